@@ -20,7 +20,7 @@ troupe_benchmark(health_checks troupe_health)
 troupe_benchmark(gossip_wire troupe_gossip_wire benchmark::benchmark)
 
 add_library(troupe_load STATIC load_client.cpp child_process.cpp constant_server.cpp yardsticks.cpp
-  datacenter_agents.cpp)
+  datacenter_agents.cpp dns_load.cpp kept_connection.cpp watchers.cpp)
 target_include_directories(troupe_load PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(troupe_load PRIVATE troupe_warnings PUBLIC Threads::Threads OpenSSL::SSL)
 troupe_benchmark(one_server troupe_load)

@@ -56,11 +56,6 @@ std::string token_of_many_policies(int port) {
   return member_of(write(port, "/v1/acl/token", R"({"Policies":[)" + links + "]}"), "SecretID");
 }
 
-double median(std::vector<double> all) {
-  std::sort(all.begin(), all.end());
-  return (all[all.size() / 2] + all[(all.size() - 1) / 2]) / 2;
-}
-
 // False: there was nothing to measure.
 bool compare(const std::string& binary, double seconds) {
   const scratch_directory scratch;

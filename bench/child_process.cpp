@@ -4,8 +4,8 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <fstream>
-#include <sstream>
 #include <utility>
 
 #include <arpa/inet.h>
@@ -68,19 +68,13 @@ child::~child() {
   waitpid(process_, nullptr, 0);
 }
 
+// By its clock: /proc counts in steps of 10 ms.
 double child::cpu_seconds() const {
-  std::ifstream file("/proc/" + std::to_string(process_) + "/stat");
-  std::string line;
-  std::getline(file, line);
-  std::istringstream fields(line.substr(line.rfind(')') + 2));
-  std::string word;
-  double ticks = 0;
-  // Fields 14 and 15 of the line; the one behind the name is the third.
-  for (int i = 3; i <= 15 && fields >> word; ++i) {
-    if (i >= 14)
-      ticks += std::atof(word.c_str());
-  }
-  return ticks / static_cast<double>(sysconf(_SC_CLK_TCK));
+  clockid_t own{};
+  timespec used{};
+  if (clock_getcpuclockid(process_, &own) != 0 || clock_gettime(own, &used) != 0)
+    return 0;
+  return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) / 1e9;
 }
 
 double child::resident_megabytes() const {
@@ -92,6 +86,14 @@ double child::resident_megabytes() const {
 
 void child::pause() const {
   kill(process_, SIGSTOP);
+}
+
+double child::allocated_megabytes() const {
+  std::ifstream file("/proc/" + std::to_string(process_) + "/statm");
+  double resident = 0;
+  double of_files = 0;
+  file >> resident >> resident >> of_files;
+  return (resident - of_files) * static_cast<double>(sysconf(_SC_PAGESIZE)) / 1e6;
 }
 
 bool child::running() const {

@@ -24,6 +24,7 @@ class child {
 
   double cpu_seconds() const;  // user and system, so far
   double resident_megabytes() const;
+  double allocated_megabytes() const;  // of these: what is no page of a file
   bool running() const;
   // As a line that is cut does to whoever is behind it: it is there, and says nothing.
   void pause() const;

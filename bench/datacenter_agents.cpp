@@ -37,16 +37,11 @@ bool knows_a_leader(int port) {
          text.find("\r\n\r\n\"\"") == std::string::npos;
 }
 
-}  // namespace
-
-child start_one_server(const std::string& binary, const std::filesystem::path& data,
-                       const agent_ports& ports, const std::vector<std::string>& more) {
+child start_agent(const std::string& binary, const std::filesystem::path& data,
+                  const agent_ports& ports, const std::vector<std::string>& more) {
   std::vector<std::string> command{binary,
                                    "agent",
-                                   "-server",
-                                   "-bootstrap-expect=1",
                                    "-bind=127.0.0.1",
-                                   "-node=bench",
                                    "-data-dir=" + data.string(),
                                    "-dns-port=-1",
                                    "-http-port=" + std::to_string(ports.http),
@@ -58,6 +53,25 @@ child start_one_server(const std::string& binary, const std::filesystem::path& d
   return child::program(command);
 }
 
+std::string joining(const agent_ports& server) {
+  return "-retry-join=127.0.0.1:" + std::to_string(server.lan);
+}
+
+}  // namespace
+
+child start_one_server(const std::string& binary, const std::filesystem::path& data,
+                       const agent_ports& ports, std::vector<std::string> more) {
+  more.insert(more.begin(), {"-server", "-bootstrap-expect=1", "-node=bench"});
+  return start_agent(binary, data, ports, more);
+}
+
+child start_client(const std::string& binary, const std::filesystem::path& data,
+                   const agent_ports& ports, const agent_ports& server,
+                   std::vector<std::string> more) {
+  more.insert(more.begin(), {"-node=client", joining(server)});
+  return start_agent(binary, data, ports, more);
+}
+
 datacenter::datacenter(std::string binary, std::filesystem::path home, std::string settings)
     : binary_(std::move(binary)),
       home_(std::move(home)),
@@ -66,29 +80,17 @@ datacenter::datacenter(std::string binary, std::filesystem::path home, std::stri
       processes_(servers + 1) {}
 
 void datacenter::start(std::size_t agent) {
-  const auto& own = ports_[agent];
   const auto name = "agent-" + std::to_string(agent);
-  std::vector<std::string> command{binary_,
-                                   "agent",
-                                   "-bind=127.0.0.1",
-                                   "-node=" + name,
-                                   "-data-dir=" + (home_ / name).string(),
-                                   "-dns-port=-1",
-                                   "-http-port=" + std::to_string(own.http),
-                                   "-server-port=" + std::to_string(own.server),
-                                   "-serf-lan-port=" + std::to_string(own.lan),
-                                   "-serf-wan-port=" + std::to_string(own.wan),
-                                   "-log-level=error",
-                                   "-retry-interval=1s"};
+  std::vector<std::string> flags{"-node=" + name, "-retry-interval=1s"};
   for (std::size_t n = 0; n < servers; ++n)
-    command.push_back("-retry-join=127.0.0.1:" + std::to_string(ports_[n].lan));
+    flags.push_back(joining(ports_[n]));
   if (agent < servers) {
-    command.emplace_back("-server");
-    command.push_back("-bootstrap-expect=" + std::to_string(servers));
+    flags.emplace_back("-server");
+    flags.push_back("-bootstrap-expect=" + std::to_string(servers));
   }
   if (!settings_.empty())
-    command.push_back("-hcl=" + settings_);
-  processes_[agent].emplace(child::program(command));
+    flags.push_back("-hcl=" + settings_);
+  processes_[agent].emplace(start_agent(binary_, home_ / name, ports_[agent], flags));
 }
 
 void datacenter::start_all() {

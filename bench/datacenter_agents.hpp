@@ -22,7 +22,10 @@ struct agent_ports {
 
 // `more`: other flags of the agent.
 child start_one_server(const std::string& binary, const std::filesystem::path& data,
-                       const agent_ports& ports, const std::vector<std::string>& more = {});
+                       const agent_ports& ports, std::vector<std::string> more = {});
+child start_client(const std::string& binary, const std::filesystem::path& data,
+                   const agent_ports& ports, const agent_ports& server,
+                   std::vector<std::string> more = {});
 
 class datacenter {
  public:

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdio>
 #include <cstdlib>
+#include <map>
 #include <string>
 #include <thread>
 #include <vector>
@@ -15,6 +16,7 @@
 
 #include "bench/child_process.hpp"
 #include "bench/datacenter_agents.hpp"
+#include "bench/dns_load.hpp"
 #include "bench/load_client.hpp"
 #include "bench/yardsticks.hpp"
 
@@ -39,8 +41,9 @@ std::string rows(int first, int count) {
     if (i % instances_a_node == 0 || i == first)
       add(R"({"Node":{"Verb":"set","Node":{"Node":")" + node + R"(","Address":"10.0.0.1"}}})");
     add(R"({"Service":{"Verb":"set","Node":")" + node + R"(","Service":{"ID":"s)" + text(i) +
-        R"(","Service":"s)" + text(i / 50) + R"(","Port":80,"Tags":["blue"]}}})");
-    add(R"({"KV":{"Verb":"set","Key":"many/)" + text(i) + R"(","Value":"dmFsdWU="}})");
+        R"(","Service":"s)" + text(i / 50) + R"(","Address":"11.)" + text(i >> 16) + "." +
+        text(i >> 8 & 255) + "." + text(i & 255) + R"(","Port":80,"Tags":["blue"]}}})");
+    add(R"({"KV":{"Verb":"set","Key":"top/many/)" + text(i) + R"(","Value":"dmFsdWU="}})");
   }
   return http_request("PUT", "/v1/txn", operations + "]");
 }
@@ -69,8 +72,12 @@ struct question {
 constexpr std::array questions = {
     question{"one key", "/v1/kv/a?"},
     question{"a folder of 10 keys", "/v1/kv/folder/?recurse&"},
+    question{"a page of 10 keys of all", "/v1/kv/top/many/?recurse&limit=10&"},
+    question{"the one folder that holds all", "/v1/kv/top/?keys&separator=/&"},
     question{"a service with 3 instances", "/v1/health/service/web?"},
     question{"a node with 3 services", "/v1/catalog/node/m?"},
+    question{"the checks that fail", "/v1/health/state/critical?"},
+    question{"the timeline's last entry", "/v1/timeline?limit=1&"},
     question{"how much there is", "/v1/operator/usage?"},
 };
 
@@ -84,31 +91,61 @@ void register_what_is_asked_for(int port) {
                            text(i) + R"(","Port":80}})"));
 }
 
+// A column for each size.
+class table {
+ public:
+  void add(const std::string& row, double figure) {
+    if (!figures_.contains(row))
+      rows_.push_back(row);
+    figures_[row].push_back(figure);
+  }
+  void print() const {
+    for (const auto& row : rows_) {
+      std::printf("%-48s", row.c_str());
+      for (const double figure : figures_.at(row))
+        std::printf("%10.0f", figure);
+      std::printf("\n");
+    }
+  }
+
+ private:
+  std::vector<std::string> rows_;
+  std::map<std::string, std::vector<double>> figures_;
+};
+
+void ask_all(const child& agent, int http_port, int dns_port, table& out) {
+  for (const auto& each : questions) {
+    const auto cost = measure({&agent}, {http_port, 64, 1}, [&](std::uint64_t n) {
+      return http_request("GET", each.path + std::string("n=") + std::to_string(n));
+    });
+    if (cost.load.errors != 0)
+      give_up(std::string(each.path) + " was refused");
+    out.add(each.name + std::string(", us CPU"), cost.cpu_us);
+  }
+  const dns_question whose{
+      .name = "1.2.0.192.in-addr.arpa", .type = dns_question::ptr, .exists = false};
+  out.add("DNS: an address that nobody has, us CPU",
+          measure({&agent}, [&] { return run_dns_load(dns_port, whose, 1); }).cpu_us);
+}
+
 void run(const std::string& binary, const std::filesystem::path& home, int largest) {
   const agent_ports ports;
+  const int dns_port = free_port();
   const child agent = start_one_server(
-      binary, home, ports, {"-hcl", "limits { http_max_conns_per_client = 0 }", "-log-level=err"});
+      binary, home, ports,
+      {"-hcl", "limits { http_max_conns_per_client = 0 }", "-dns-port=" + text(dns_port)});
   while (ask_once(ports.http, http_request("PUT", "/v1/kv/a", std::string(100, 'v'))) != 200)
     usleep(10'000);
   register_what_is_asked_for(ports.http);
-  std::printf("%-12s", "instances");
-  for (const auto& each : questions)
-    std::printf("%28s", each.name);
-  std::printf("%12s\n", "memory");
-  int size = 0;
-  for (int next = 1000; next <= largest; next *= 10) {
+  table figures;
+  for (int size = 0, next = 1000; next <= largest; size = next, next *= 10) {
     fill(ports.http, size, next);
-    size = next;
-    std::printf("%-12d", size);
-    for (const auto& each : questions) {
-      const auto cost = measure({&agent}, {ports.http, 64, 2}, [&](std::uint64_t n) {
-        return http_request("GET", each.path + std::string("n=") + std::to_string(n));
-      });
-      std::printf("%25.1f us", cost.cpu_us);
-    }
-    std::printf("%9.0f MB\n", agent.resident_megabytes());
-    std::fflush(stdout);
+    figures.add("instances, and as many keys", next);
+    ask_all(agent, ports.http, dns_port, figures);
+    figures.add("allocated then, MB", agent.allocated_megabytes());
+    figures.add("resident, with the state's file, MB", agent.resident_megabytes());
   }
+  figures.print();
 }
 
 }  // namespace

@@ -2,194 +2,176 @@
 //
 //   many AGENT [BEFORE [INSTANCES]]
 //
-// What a list of healthy instances costs beside a KV GET; how soon 10,000 who watch one service
-// know of a change; what the names of all services take. Beside another build of the agent, if one
-// is given, in the same run.
-#include <algorithm>
-#include <array>
+// What a list of healthy instances costs beside a KV GET; how soon 10,000 who watch one thing know
+// of a change; what a large catalog takes, and a large service in DNS. Beside another build of the
+// agent, if one is given, in the same run.
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
+#include <map>
 #include <string>
 #include <thread>
 #include <vector>
 
-#include <sys/epoll.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include "bench/child_process.hpp"
 #include "bench/datacenter_agents.hpp"
+#include "bench/dns_load.hpp"
+#include "bench/kept_connection.hpp"
 #include "bench/load_client.hpp"
+#include "bench/watchers.hpp"
 #include "bench/yardsticks.hpp"
 
 namespace troupe::bench {
 
 namespace {
 
-using clock = std::chrono::steady_clock;
-
 constexpr int watchers = 10'000;
-constexpr int watched_instances = 50;
+constexpr int watched_rows = 50;
 constexpr int names = 3'500;
+constexpr int nodes = 10'000;
+constexpr int large_service = 1'000;
+const std::string any_connections = "-hcl=limits { http_max_conns_per_client = 0 }";
 
-double ms_since(clock::time_point began) {
-  return std::chrono::duration<double, std::milli>(clock::now() - began).count();
+// A line for each figure; one that the other build has too stands beside that.
+void tell(const std::string& what, double figure, const std::string& unit) {
+  static std::map<std::string, double> before;
+  std::printf("  %-58s %9.2f %-12s", what.c_str(), figure, unit.c_str());
+  if (const auto [known, is_new] = before.try_emplace(what + unit, figure); !is_new)
+    std::printf(" %9.2f before: %.3f x", known->second, figure / known->second);
+  std::printf("\n");
+  std::fflush(stdout);
 }
 
-// One request after the other on a connection that is kept; its answers end with their length.
-class asker {
- public:
-  explicit asker(int port) : descriptor_(connect_to(port)) {}
-  asker(const asker&) = delete;
-  asker& operator=(const asker&) = delete;
-  ~asker() { close(descriptor_); }
-
-  void send(const std::string& request) const {
-    if (::write(descriptor_, request.data(), request.size()) !=
-        static_cast<ssize_t>(request.size()))
-      std::exit(1);
-  }
-  // The whole answer.
-  std::string receive() const {
-    std::string answer;
-    std::array<char, 65'536> buffer{};
-    for (std::size_t whole = 0; whole == 0 || answer.size() < whole;) {
-      const auto count = ::read(descriptor_, buffer.data(), buffer.size());
-      if (count <= 0)
-        std::exit(1);
-      answer.append(buffer.data(), static_cast<std::size_t>(count));
-      const auto end = answer.find("\r\n\r\n");
-      const auto length = answer.find("Content-Length: ");
-      if (whole == 0 && end != std::string::npos && length != std::string::npos)
-        whole = end + 4 + std::strtoul(answer.c_str() + length + 16, nullptr, 10);
-    }
-    return answer;
-  }
-  std::string ask(const std::string& request) const {
-    send(request);
-    return receive();
-  }
-  int descriptor() const { return descriptor_; }
-
- private:
-  int descriptor_;
-};
-
-std::string registration(const std::string& service, int instance) {
-  const auto number = std::to_string(instance);
+std::string registration(const std::string& service, int instance,
+                         const std::string& version = "1") {
+  const auto id = service + "-" + std::to_string(instance);
+  const int node = instance % nodes;
+  const auto address = "10.0." + std::to_string(node / 250) + "." + std::to_string(node % 250 + 1);
   return http_request(
       "PUT", "/v1/catalog/register",
-      R"({"Node":"node-)" + std::to_string(instance % 10'000) +
-          R"(","Address":"10.0.0.1","SkipNodeUpdate":false,"Service":{"Service":")" + service +
-          R"(","ID":")" + service + "-" + number +
-          R"(","Port":80,"Tags":["blue","v1"],"Meta":{"version":"1"}},"Check":{"CheckID":"c-)" +
-          service + "-" + number + R"(","ServiceID":")" + service + "-" + number +
+      R"({"Node":"node-)" + std::to_string(node) + R"(","Address":")" + address +
+          R"(","SkipNodeUpdate":false,"Service":{"Service":")" + service + R"(","ID":")" + id +
+          R"(","Port":80,"Tags":["blue","v1"],"Meta":{"version":")" + version +
+          R"("}},"Check":{"CheckID":"c-)" + id + R"(","ServiceID":")" + id +
           R"(","Name":"http","Status":"passing","Output":"HTTP GET http://10.0.0.1/: 200 OK"}})");
 }
 
 // By a few at a time.
-void register_many(int port, int count, const std::function<std::string(int)>& request) {
-  std::vector<std::thread> clients;
+void write_many(int port, int count, const std::function<std::string(int)>& request) {
   constexpr int at_a_time = 32;
+  std::vector<std::jthread> clients;
   for (int first = 0; first < at_a_time; ++first)
     clients.emplace_back([=, &request] {
-      const asker one(port);
+      const kept_connection one(port);
       for (int i = first; i < count; i += at_a_time)
         one.ask(request(i));
     });
-  for (auto& client : clients)
-    client.join();
 }
 
-struct figures {
-  double health_us;  // of CPU
-  double kv_us;
-  double told_ms;     // the last of the watchers
-  double watcher_us;  // of CPU
-  double names_ms;
-  double register_us;  // of CPU
-  double megabytes;
-};
-
-void watch(const child& agent, int port, figures& out) {
-  const std::string path = "/v1/health/service/watched?wait=60s&index=";
-  const asker changer(port);
-  const auto now = changer.ask(http_request("GET", path + "0"));
-  const auto index = std::strtoul(now.c_str() + now.find("X-Consul-Index: ") + 16, nullptr, 10);
-  const int poll = epoll_create1(0);
-  std::vector<std::unique_ptr<asker>> all;
-  for (int i = 0; i < watchers; ++i) {
-    all.push_back(std::make_unique<asker>(port));
-    all.back()->send(http_request("GET", path + std::to_string(index)));
-    epoll_event event{.events = EPOLLIN, .data = {.ptr = all.back().get()}};
-    epoll_ctl(poll, EPOLL_CTL_ADD, all.back()->descriptor(), &event);
-  }
-  for (double before = -1; agent.cpu_seconds() - before > 0.005; usleep(300'000))
-    before = agent.cpu_seconds();  // until it has nothing to do: all of them wait
-  const auto cpu = agent.cpu_seconds();
-  const auto began = clock::now();
-  changer.send(registration("watched", watched_instances));
-  std::vector<epoll_event> events(1024);
-  for (int told = 0; told < watchers;) {
-    const int ready = epoll_wait(poll, events.data(), static_cast<int>(events.size()), 10'000);
-    if (ready <= 0)
-      std::exit(1);
-    for (int i = 0; i < ready; ++i)
-      static_cast<asker*>(events[static_cast<std::size_t>(i)].data.ptr)->receive();
-    told += ready;
-  }
-  out.told_ms = ms_since(began);
-  out.watcher_us = (agent.cpu_seconds() - cpu) * 1e6 / watchers;
-  close(poll);
-}
-
-figures run(const std::string& binary, const std::filesystem::path& home, int instances) {
-  const agent_ports ports;
-  const child agent = start_one_server(
-      binary, home, ports, {"-hcl", "limits { http_max_conns_per_client = 0 }", "-log-level=err"});
-  while (ask_once(ports.http, http_request("PUT", "/v1/kv/a", std::string(100, 'v'))) != 200)
-    usleep(10'000);
-  figures out{};
-  register_many(ports.http, 3, [](int i) { return registration("web", i); });
-  register_many(ports.http, watched_instances, [](int i) { return registration("watched", i); });
+void ask_the_same(const child& agent, int port) {
+  kept_connection(port).ask(http_request("PUT", "/v1/kv/a", std::string(100, 'v')));
+  write_many(port, 3, [](int i) { return registration("web", i); });
   const auto get = [&](const std::string& path) {
-    return measure({&agent}, {ports.http, 64, 2},
+    return measure({&agent}, {port, 64, 0.5},
                    [&](std::uint64_t) { return http_request("GET", path); })
         .cpu_us;
   };
-  out.kv_us = get("/v1/kv/a");
-  out.health_us = get("/v1/health/service/web");
-  watch(agent, ports.http, out);
+  std::vector<double> key_us;
+  std::vector<double> ratios;
+  for (int turn = 0; turn < 5; ++turn) {
+    key_us.push_back(get("/v1/kv/a"));
+    ratios.push_back(get("/v1/health/service/web") / key_us.back());
+  }
+  tell("KV GET", median(key_us), "us CPU");
+  tell("/v1/health/service/web, 3 instances", median(ratios), "x a KV GET");
+}
+
+void tell(const std::string& what, const watch_report& report) {
+  tell("10,000 watch " + what + ": all told", report.told_ms, "ms");
+  tell("10,000 watch " + what + ": each", report.cpu_us, "us CPU");
+}
+
+watch_report watch_service(const child& agent, int port, const std::string& query = {}) {
+  write_many(port, watched_rows, [](int i) { return registration("watched", i); });
+  return watch(agent, {port, watchers, "/v1/health/service/watched?" + query, [](int round) {
+                         return registration("watched", 0, std::to_string(round + 2));
+                       }});
+}
+
+watch_report watch_folder(const child& agent, int port) {
+  const auto put = [](int key, const std::string& value) {
+    return http_request("PUT", "/v1/kv/watched/" + std::to_string(key), value);
+  };
+  write_many(port, watched_rows, [&](int i) { return put(i, std::string(100, 'v')); });
+  return watch(agent, {port, watchers, "/v1/kv/watched/?recurse&",
+                       [&](int round) { return put(round, "changed"); }});
+}
+
+void fill_catalog(const child& agent, int port, int instances) {
   const auto cpu = agent.cpu_seconds();
-  register_many(ports.http, instances,
-                [](int i) { return registration("s" + std::to_string(i % names), i); });
-  out.register_us = (agent.cpu_seconds() - cpu) * 1e6 / instances;
-  const asker one(ports.http);
+  write_many(port, instances,
+             [](int i) { return registration("s" + std::to_string(i % names), i); });
+  const auto all = std::to_string(instances) + " instances";
+  tell(all + ", one by one over HTTP: each", (agent.cpu_seconds() - cpu) * 1e6 / instances,
+       "us CPU");
+  const kept_connection one(port);
   std::vector<double> took;
   for (int i = 0; i < 9; ++i) {
-    one.ask(registration("s1", instances + i));  // so that it is another list each time
-    const auto began = clock::now();
+    one.ask(registration("s1", instances + i));  // so that the list is made anew each time
+    const auto began = std::chrono::steady_clock::now();
     one.ask(http_request("GET", "/v1/catalog/services"));
     took.push_back(ms_since(began));
   }
-  std::sort(took.begin(), took.end());
-  out.names_ms = took[took.size() / 2];
-  out.megabytes = agent.resident_megabytes();
-  return out;
+  tell("/v1/catalog/services, 3,500 names, just changed", median(took), "ms");
+  tell(all + ": resident", agent.resident_megabytes(), "MB");
 }
 
-void print(const char* what, const figures& f, int instances) {
-  std::printf("%s\n", what);
-  std::printf("  /v1/health/service/web, 3 instances   %.1f us CPU, %.2f x a KV GET (%.1f us)\n",
-              f.health_us, f.health_us / f.kv_us, f.kv_us);
-  std::printf(
-      "  %d watchers of a service with %d instances   all told after %.0f ms, %.0f us each\n",
-      watchers, watched_instances, f.told_ms, f.watcher_us);
-  std::printf("  %d instances registered   %.0f us CPU each, %.0f MB\n", instances, f.register_us,
-              f.megabytes);
-  std::printf("  /v1/catalog/services, %d names of %d instances, just changed   %.1f ms\n", names,
-              instances, f.names_ms);
+void look_up_large_service(const child& agent, int http_port, int dns_port) {
+  write_many(http_port, large_service, [](int i) { return registration("large", i); });
+  const auto look_up = [&](const std::string& what, dns_question::record type,
+                           std::uint16_t edns_bytes) {
+    const auto cost = measure({&agent}, [&] {
+      return run_dns_load(dns_port, {"large.service.consul", type, edns_bytes}, 2);
+    });
+    tell("DNS, 1,000 instances, " + what, cost.cpu_us, "us CPU");
+    tell("DNS, 1,000 instances, " + what + ": round trip", cost.load.percentile_us(0.5), "us");
+  };
+  look_up("A", dns_question::a, 0);
+  look_up("A in 1,232 bytes", dns_question::a, 1232);
+  look_up("SRV in 1,232 bytes", dns_question::srv, 1232);
+}
+
+void run_one_server(const std::string& binary, const std::filesystem::path& home, int instances) {
+  const agent_ports ports;
+  const int dns_port = free_port();
+  const child server = start_one_server(binary, home, ports,
+                                        {any_connections, "-dns-port=" + std::to_string(dns_port)});
+  milliseconds_to_write(ports.http);
+  ask_the_same(server, ports.http);
+  tell("50 instances", watch_service(server, ports.http));
+  fill_catalog(server, ports.http, instances);
+  look_up_large_service(server, ports.http, dns_port);
+  tell("50 keys", watch_folder(server, ports.http));
+}
+
+// The server has a query for each watcher, as if each had an agent of its own: its time counts.
+// With ?cached it has one for all, and the client agent's time counts.
+void run_with_client(const std::string& binary, const std::filesystem::path& home) {
+  const agent_ports of_server;
+  const child server = start_one_server(binary, home / "server", of_server);
+  milliseconds_to_write(of_server.http);
+  const agent_ports ports;
+  const child client = start_client(binary, home / "client", ports, of_server, {any_connections});
+  milliseconds_to_write(ports.http);
+  tell("50 instances at a client agent", watch_service(server, ports.http));
+  tell("the same with ?cached", watch_service(client, ports.http, "cached&"));
+}
+
+void run(const std::string& binary, const std::filesystem::path& home, int instances) {
+  std::printf("%s\n", binary.c_str());
+  run_one_server(binary, home / "alone", instances);
+  run_with_client(binary, home);
 }
 
 }  // namespace
@@ -202,9 +184,5 @@ int main(int argc, char** argv) {
   getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
   setrlimit(RLIMIT_NOFILE, &files);
-  return compare_builds(
-      argc, argv, "many AGENT [BEFORE [INSTANCES]]", 170'000,
-      [](const std::string& agent, const std::filesystem::path& home, int instances) {
-        print(agent.c_str(), run(agent, home, instances), instances);
-      });
+  return compare_builds(argc, argv, "many AGENT [BEFORE [INSTANCES]]", 170'000, run);
 }

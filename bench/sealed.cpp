@@ -44,11 +44,6 @@ std::string put(std::uint64_t n) {
   return http_request("PUT", "/v1/kv/bench/" + std::to_string(n % keys), std::string(100, 'v'));
 }
 
-double median(std::vector<double> all) {
-  std::sort(all.begin(), all.end());
-  return all[all.size() / 2];
-}
-
 std::string write(const std::filesystem::path& file, const std::string& text) {
   std::ofstream(file) << text;
   return file.string();

@@ -39,6 +39,20 @@ scratch_directory::~scratch_directory() {
   fs::remove_all(path_, ignored);
 }
 
+void give_up(const std::string& why) {
+  std::fprintf(stderr, "%s\n", why.c_str());
+  std::exit(1);
+}
+
+double ms_since(clock::time_point began) {
+  return std::chrono::duration<double, std::milli>(clock::now() - began).count();
+}
+
+double median(std::vector<double> figures) {
+  std::sort(figures.begin(), figures.end());
+  return (figures[figures.size() / 2] + figures[(figures.size() - 1) / 2]) / 2;
+}
+
 measured measure(const std::vector<const child*>& servers, const load_options& options,
                  const std::function<std::string(std::uint64_t)>& request) {
   return measure(servers, [&] { return run_load(options, request); });

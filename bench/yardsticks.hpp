@@ -2,6 +2,7 @@
 // disk's own rate.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -25,6 +26,12 @@ class scratch_directory {
  private:
   std::filesystem::path path_;
 };
+
+// Ends the program: the figure would be worth nothing.
+[[noreturn]] void give_up(const std::string& why);
+
+double ms_since(std::chrono::steady_clock::time_point began);
+double median(std::vector<double> figures);
 
 struct measured {
   load_report load;
