@@ -7,6 +7,7 @@
 
 #include "messages/go_quote.hpp"
 #include "messages/limits.hpp"
+#include "storage/kv_folders.hpp"
 #include "storage/kv_rows.hpp"
 
 namespace troupe::storage {
@@ -97,6 +98,7 @@ CommandResult delete_tree(apply_context& batch, std::string_view prefix) {
       drop_kv_row(batch, row);
   }
   if (!name_each) {
+    note_removed_tree(batch.txn(), prefix, batch.log_index());
     batch.touch_subtree(topics::kv(prefix));
     if (!prefix.empty())
       leave_tombstone(batch, prefix);

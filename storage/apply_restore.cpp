@@ -10,6 +10,7 @@
 #include "storage/archive/table_rows.hpp"
 #include "storage/kv_rows.hpp"
 #include "storage/meta.hpp"
+#include "storage/state_migration.hpp"
 
 namespace troupe::storage {
 
@@ -133,6 +134,7 @@ CommandResult finish_restore(apply_context& batch, const messages::RestoreFinish
   batch.raise_indexes_above(last.index());
   keep_roots(batch, roots, last.now_ns());
   batch.replace_everything();
+  migrate(batch.txn());
   if (!is_catalog_counted(batch.txn()))  // an older version has saved it
     count_catalog(batch.txn());
   forget_removals(batch, batch.log_index());

@@ -46,14 +46,6 @@ void touch_check(apply_context& batch, const HealthCheck& row,
     touch_instance(batch, *service);
 }
 
-void erase_service_keys(apply_context& batch, const NodeService& row) {
-  auto& txn = batch.txn();
-  txn.erase<service_by_name_table>(service_by_name_table::key(row.service(), row.node(), row.id()));
-  if (const auto target = connect_target(row); !target.empty())
-    txn.erase<service_by_connect_table>(
-        service_by_connect_table::key(target, row.node(), row.id()));
-}
-
 // Once the last instance of a name is gone, its index goes too: a name that never was and one that
 // is no more share the extinction index.
 void retire_name_if_unused(apply_context& batch, const std::string& service) {
@@ -73,17 +65,10 @@ void note_elsewhere(write_transaction& txn, const NodeService& row) {
     txn.erase<service_elsewhere_table>(key);
 }
 
-void erase_check_keys(apply_context& batch, const HealthCheck& row) {
-  auto& txn = batch.txn();
-  txn.erase<check_by_instance_table>(
-      check_by_instance_table::key(row.node(), row.service_id(), row.check_id()));
-  txn.erase<check_by_status_table>(
-      check_by_status_table::key(row.status(), row.node(), row.check_id()));
-  if (!row.service_name().empty()) {
-    txn.erase<check_by_service_table>(
-        check_by_service_table::key(row.service_name(), row.node(), row.check_id()));
+// Its instance may have another name by now.
+void touch_name_of(apply_context& batch, const HealthCheck& row) {
+  if (!row.service_name().empty())
     batch.touch(topics::service(row.service_name()));
-  }
 }
 
 void touch_coordinate(apply_context& batch, std::string_view node) {
@@ -113,27 +98,18 @@ std::vector<typename Table::value> rows_under(const transaction& txn, std::strin
 
 }  // namespace
 
-std::string_view connect_target(const NodeService& service) {
-  if (service.connect().native())
-    return service.service();
-  if (service.kind() == "connect-proxy")
-    return service.proxy().destination_service_name();
-  return {};
-}
-
 // -- nodes ------------------------------------------------------------------
 
 void put_node(apply_context& batch, const Node& row) {
   auto& txn = batch.txn();
   const auto key = node_table::key(row.node());
   const auto before = txn.get<node_table>(key);
-  if (before && !before->id().empty() && before->id() != row.id())
-    txn.erase<node_id_table>(node_id_table::key(before->id()));
-  txn.put<node_table>(key, row);
-  if (!before)
+  if (before)
+    drop_from_indexes(txn, *before);
+  else
     batch.counts().change_nodes(1);
-  if (!row.id().empty())
-    txn.put<node_id_table>(node_id_table::key(row.id()), row.node());
+  txn.put<node_table>(key, row);
+  add_to_indexes(txn, row);
   batch.bump(index_names::nodes);
   batch.touch(topics::nodes);
   batch.touch(topics::node(row.node()));
@@ -143,8 +119,7 @@ void put_node(apply_context& batch, const Node& row) {
 void erase_node(apply_context& batch, const Node& row) {
   if (batch.txn().erase<node_table>(node_table::key(row.node())))
     batch.counts().change_nodes(-1);
-  if (!row.id().empty())
-    batch.txn().erase<node_id_table>(node_id_table::key(row.id()));
+  drop_from_indexes(batch.txn(), row);
   batch.bump(index_names::nodes);
   batch.touch(topics::nodes);
   batch.touch(topics::node(row.node()));
@@ -170,19 +145,18 @@ void put_service(apply_context& batch, const NodeService& row) {
   const auto key = service_table::key(row.node(), row.id());
   const auto before = txn.get<service_table>(key);
   if (before)
-    erase_service_keys(batch, *before);
+    drop_from_indexes(txn, *before);
   txn.put<service_table>(key, row);
-  txn.put<service_by_name_table>(service_by_name_table::key(row.service(), row.node(), row.id()),
-                                 {});
-  if (const auto target = connect_target(row); !target.empty())
-    txn.put<service_by_connect_table>(service_by_connect_table::key(target, row.node(), row.id()),
-                                      {});
+  add_to_indexes(txn, row);
   note_elsewhere(txn, row);
   batch.counts().change_service(before ? &*before : nullptr, &row);
   if (before) {
     touch_instance(batch, *before);
-    if (folded(before->service()) != folded(row.service()))
+    if (folded(before->service()) != folded(row.service())) {
       retire_name_if_unused(batch, before->service());
+      for (const auto& check : checks_of_instance(txn, row.node(), row.id()))
+        add_to_indexes(txn, check, &row);  // they keep the former name
+    }
     free_virtual_address_if_unused(batch, before->service());
     free_virtual_address_if_unused(batch, connect_target(*before));
   }
@@ -194,7 +168,7 @@ void put_service(apply_context& batch, const NodeService& row) {
 
 void erase_service(apply_context& batch, const NodeService& row) {
   batch.txn().erase<service_table>(service_table::key(row.node(), row.id()));
-  erase_service_keys(batch, row);
+  drop_from_indexes(batch.txn(), row);
   batch.counts().change_service(&row, nullptr);
   touch_instance(batch, row);
   retire_name_if_unused(batch, row.service());
@@ -215,18 +189,13 @@ void put_check(apply_context& batch, const HealthCheck& row, const NodeService* 
   auto& txn = batch.txn();
   const auto key = check_table::key(row.node(), row.check_id());
   const auto before = txn.get<check_table>(key);
-  if (before)
-    erase_check_keys(batch, *before);
-  txn.put<check_table>(key, row);
-  txn.put<check_by_instance_table>(
-      check_by_instance_table::key(row.node(), row.service_id(), row.check_id()), {});
-  txn.put<check_by_status_table>(
-      check_by_status_table::key(row.status(), row.node(), row.check_id()), {});
-  if (!row.service_name().empty()) {
-    txn.put<check_by_service_table>(
-        check_by_service_table::key(row.service_name(), row.node(), row.check_id()), {});
-    batch.touch(topics::service(row.service_name()));  // the instance may have another name by now
+  if (before) {
+    drop_from_indexes(txn, *before);
+    touch_name_of(batch, *before);
   }
+  txn.put<check_table>(key, row);
+  add_to_indexes(txn, row, instance);
+  touch_name_of(batch, row);
   // A check may have moved from one instance to another: both show it.
   if (before && before->service_id() != row.service_id())
     touch_check(batch, *before);
@@ -239,7 +208,8 @@ void put_check(apply_context& batch, const HealthCheck& row, const NodeService* 
 
 void erase_check(apply_context& batch, const HealthCheck& row) {
   batch.txn().erase<check_table>(check_table::key(row.node(), row.check_id()));
-  erase_check_keys(batch, row);
+  drop_from_indexes(batch.txn(), row);
+  touch_name_of(batch, row);
   touch_check(batch, row);
   batch.counts().change_check(&row, nullptr);
   note_check(batch, &row, nullptr);

@@ -8,12 +8,9 @@
 #include <vector>
 
 #include "storage/apply.hpp"
+#include "storage/catalog_indexes.hpp"
 
 namespace troupe::storage {
-
-// The service that an instance serves inside the mesh: its own if native, a proxy's destination;
-// empty: none.
-std::string_view connect_target(const messages::NodeService& service);
 
 void put_node(apply_context& batch, const messages::Node& row);
 void erase_node(apply_context& batch, const messages::Node& row);

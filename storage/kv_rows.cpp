@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "storage/kv_folders.hpp"
+
 namespace troupe::storage {
 
 using messages::KvEntry;
@@ -32,6 +34,7 @@ void put_kv(apply_context& batch, const std::optional<KvEntry>& existing, KvEntr
   wanted.set_create_index(existing ? existing->create_index() : batch.log_index());
   wanted.set_modify_index(batch.log_index());
   txn.put<kv_table>(kv_table::key(wanted.key()), wanted);
+  note_written_key(txn, wanted.key(), batch.log_index());
   const std::string held_by = existing ? existing->session() : std::string();
   if (held_by != wanted.session()) {
     if (existing)
@@ -58,6 +61,7 @@ void drop_kv_row(apply_context& batch, const KvEntry& existing) {
 
 void erase_kv(apply_context& batch, const KvEntry& existing) {
   drop_kv_row(batch, existing);
+  note_removed_key(batch.txn(), existing.key(), batch.log_index());
   leave_tombstone(batch, existing.key());
   batch.bump(index_names::kv);
   batch.touch(topics::kv(existing.key()));

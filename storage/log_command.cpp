@@ -95,6 +95,8 @@ result<std::string> to_log(const Command& command) {
 }
 
 unsigned needed_vocabulary(const Command& command) {
+  if (command.restore().rows().rows().table() == address_table::name)
+    return 6;
   if (command.has_config_entry_set() || command.has_config_entry_delete() ||
       is_new_table(command.restore().rows().rows().table()))
     return 5;

@@ -10,7 +10,8 @@
 namespace troupe::storage {
 
 // 2: the second set of tables is in use, which versions before 0.6.0 do not know.
-inline constexpr std::uint64_t state_format = 2;
+// 3: other indexes, see state_migration.hpp.
+inline constexpr std::uint64_t state_format = 3;
 
 namespace meta_rows {
 
@@ -54,7 +55,7 @@ inline void write_applied(write_transaction& txn, log_position position) {
 
 // What a start goes by.
 inline void write_tables_in_use(write_transaction& txn) {
-  txn.put<meta_table>(meta_rows::format, number_key(1 + txn.tables()));
+  txn.put<meta_table>(meta_rows::format, number_key(state_format));
   txn.put<meta_table>(meta_rows::tables, number_key(txn.tables()));
 }
 inline messages::result<void> use_right_tables(const environment& state) {

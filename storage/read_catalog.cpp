@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/ip_address.hpp"
 #include "storage/catalog_counts.hpp"
 #include "storage/catalog_rows.hpp"
 #include "storage/read_indexes.hpp"
@@ -54,9 +55,9 @@ bool has_tags(const NodeService& service, const std::set<std::string>& folded_ta
 
 template <class Table>
 std::vector<instance> instances_under(const read_transaction& txn, node_reader& nodes,
-                                      std::string_view name, const std::set<std::string>& tags) {
+                                      const std::string& prefix,
+                                      const std::set<std::string>& tags) {
   std::vector<instance> found;
-  const auto prefix = Table::of_name(name);
   for (auto rows = txn.scan<Table>(prefix); rows.next();) {
     auto service = txn.get<service_table>(rows.key().substr(prefix.size()));
     if (!service || !has_tags(*service, tags))
@@ -68,6 +69,10 @@ std::vector<instance> instances_under(const read_transaction& txn, node_reader& 
   return found;
 }
 
+std::string instances_at(std::string_view address) {
+  return address_table::of_instances(messages::ip_address_bytes(address));
+}
+
 // Ordered by node, then by id of the instance. No service is imported from a peer and no gateway
 // carries one as long as neither can be configured.
 std::vector<instance> selected(const read_transaction& txn, node_reader& nodes,
@@ -77,9 +82,18 @@ std::vector<instance> selected(const read_transaction& txn, node_reader& nodes,
   std::set<std::string> tags;
   for (const auto& tag : selection.tags())
     tags.insert(folded(tag));
+  const auto& name = selection.service();
   if (selection.by() == ServiceSelection::CONNECT)
-    return instances_under<service_by_connect_table>(txn, nodes, selection.service(), tags);
-  return instances_under<service_by_name_table>(txn, nodes, selection.service(), tags);
+    return instances_under<service_by_connect_table>(txn, nodes,
+                                                     service_by_connect_table::of_name(name), tags);
+  if (selection.at_address().empty())
+    return instances_under<service_by_name_table>(txn, nodes, service_by_name_table::of_name(name),
+                                                  tags);
+  auto found =
+      instances_under<address_table>(txn, nodes, instances_at(selection.at_address()), tags);
+  std::erase_if(found,
+                [&](const instance& one) { return folded(one.service.service()) != folded(name); });
+  return found;
 }
 
 std::uint64_t catalog_index(const read_transaction& txn) {
@@ -149,6 +163,31 @@ void add_checks(const read_transaction& txn, std::string_view prefix, messages::
   }
 }
 
+// The checks that bear a service's name, by their keys in check_table. It ends once it has
+// `enough`.
+std::map<std::string, HealthCheck> checks_of_service(const read_transaction& txn,
+                                                     std::string_view service,
+                                                     std::size_t enough = SIZE_MAX) {
+  std::map<std::string, HealthCheck> found;
+  const auto take = [&, name = folded(service)](HealthCheck& check) {
+    auto key = check_table::key(check.node(), check.check_id());
+    if (folded(check.service_name()) == name)
+      found.try_emplace(std::move(key), std::move(check));
+  };
+  messages::HealthChecks of_renamed;
+  add_checks<check_by_service_table>(txn, check_by_service_table::of_name(service), of_renamed);
+  std::ranges::for_each(*of_renamed.mutable_checks(), take);
+  const auto prefix = service_by_name_table::of_name(service);
+  for (auto rows = txn.scan<service_by_name_table>(prefix); found.size() < enough && rows.next();) {
+    const auto key = rows.key().substr(prefix.size());
+    const auto node = first_part(key);
+    for (auto& check :
+         checks_of_instance(txn, node, key.substr(service_table::of_node(node).size())))
+      take(check);
+  }
+  return found;
+}
+
 void add_all(std::vector<HealthCheck> checks, messages::CheckServiceNode& out) {
   for (auto& check : checks)
     *out.add_checks() = std::move(check);
@@ -195,6 +234,24 @@ std::uint64_t read_nodes(const read_transaction& txn, messages::Nodes& out) {
   return largest_index(txn, {index_names::nodes});
 }
 
+std::uint64_t read_nodes_at(const read_transaction& txn, std::string_view address,
+                            messages::Nodes& out) {
+  const auto prefix = address_table::of_nodes(messages::ip_address_bytes(address));
+  for (auto rows = txn.scan<address_table>(prefix); rows.next();) {
+    if (auto node = txn.get<node_table>(rows.key().substr(prefix.size())))
+      *out.add_nodes() = std::move(*node);
+  }
+  return largest_index(txn, {index_names::nodes});
+}
+
+std::uint64_t read_services_at(const read_transaction& txn, std::string_view address,
+                               messages::Services& out) {
+  node_reader nodes(txn);
+  for (const auto& one : instances_under<address_table>(txn, nodes, instances_at(address), {}))
+    out.mutable_services()->try_emplace(one.service.service());
+  return largest_index(txn, {index_names::services});
+}
+
 std::uint64_t read_services_text(const read_transaction& txn, messages::Services& out) {
   out.set_text(service_names_text(txn));
   return largest_index(txn, {index_names::services});
@@ -207,14 +264,12 @@ std::uint64_t read_services(const read_transaction& txn,
     read_service_names(txn, out);
     return largest_index(txn, {index_names::services});
   }
-  node_reader nodes(txn);
   std::map<std::string, std::set<std::string>> tags;
-  for (auto rows = txn.scan<service_table>(); rows.next();) {
-    const auto service = rows.value();
-    const Node* node = nodes.find(service.node());
-    if (node == nullptr || !has_meta(*node, node_meta))
+  for (auto nodes = txn.scan<node_table>(); nodes.next();) {
+    if (!has_meta(nodes.value(), node_meta))
       continue;
-    tags[service.service()].insert(service.tags().begin(), service.tags().end());
+    for (const auto& service : services_of_node(txn, nodes.key()))
+      tags[service.service()].insert(service.tags().begin(), service.tags().end());
   }
   for (const auto& [name, all] : tags)
     (*out.mutable_services())[name].mutable_tags()->Assign(all.begin(), all.end());
@@ -248,15 +303,19 @@ std::uint64_t read_node_checks(const read_transaction& txn, std::string_view nod
 
 std::uint64_t read_service_checks(const read_transaction& txn, std::string_view service,
                                   messages::HealthChecks& out) {
-  add_checks<check_by_service_table>(txn, check_by_service_table::of_name(service), out);
+  for (auto& [key, check] : checks_of_service(txn, service))
+    *out.add_checks() = std::move(check);
   return largest_index(txn, {index_names::checks});
 }
 
 std::uint64_t read_checks_in_state(const read_transaction& txn, std::string_view state,
                                    messages::HealthChecks& out) {
-  if (state == "any") {
-    for (auto rows = txn.scan<check_table>(); rows.next();)
-      *out.add_checks() = rows.value();
+  if (state == "any" || !check_by_status_table::holds(state)) {
+    for (auto rows = txn.scan<check_table>(); rows.next();) {
+      auto check = rows.value();
+      if (state == "any" || !check_by_status_table::holds(check.status()))
+        *out.add_checks() = std::move(check);
+    }
   } else {
     add_checks<check_by_status_table>(txn, check_by_status_table::of_status(state), out);
   }
@@ -297,7 +356,7 @@ bool has_instances(const read_transaction& txn, const ServiceSelection& selectio
 }
 
 bool has_checks(const read_transaction& txn, std::string_view service) {
-  return txn.scan<check_by_service_table>(check_by_service_table::of_name(service)).next();
+  return !checks_of_service(txn, service, 1).empty();
 }
 
 Node read_node(const read_transaction& txn, std::string_view name) {

@@ -15,6 +15,11 @@ namespace troupe::storage {
 std::string read_elsewhere(const read_transaction& txn, std::string_view service);
 
 std::uint64_t read_nodes(const read_transaction& txn, messages::Nodes& out);
+// Who has an IP address, in whatever spelling: nodes, and the names of instances.
+std::uint64_t read_nodes_at(const read_transaction& txn, std::string_view address,
+                            messages::Nodes& out);
+std::uint64_t read_services_at(const read_transaction& txn, std::string_view address,
+                               messages::Services& out);
 // As service_names_text().
 std::uint64_t read_services_text(const read_transaction& txn, messages::Services& out);
 // Only nodes with all of `node_meta` count, if any is given.

@@ -5,16 +5,13 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
+#include "storage/kv_folders.hpp"
 #include "storage/read_indexes.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {
 
 namespace {
-
-std::uint64_t keys_index(const read_transaction& txn) {
-  return largest_index(txn, {index_names::kv, index_names::tombstones});
-}
 
 std::uint64_t tombstone_index(const read_transaction& txn, std::string_view prefix) {
   std::uint64_t largest = 0;
@@ -30,10 +27,57 @@ std::uint64_t prefix_index(const read_transaction& txn, std::string_view prefix,
                            std::uint64_t largest) {
   if (prefix.empty() || largest == 0)
     return keys_index(txn);
-  return std::max(largest, tombstone_index(txn, prefix));
+  const auto kept = folder_index(txn, prefix);
+  return kept ? *kept : std::max(largest, tombstone_index(txn, prefix));
+}
+
+// A key up to the first separator behind the prefix; empty: there is none.
+std::string_view folder_of(std::string_view key, std::string_view prefix,
+                           std::string_view separator) {
+  const auto at = separator.empty() ? std::string_view::npos : key.find(separator, prefix.size());
+  return at == std::string_view::npos ? std::string_view() : key.substr(0, at + separator.size());
+}
+
+// The first key behind all that begin with `start`; empty: there is none.
+std::string behind_all(std::string start) {
+  while (!start.empty() && start.back() == '\xff')
+    start.pop_back();
+  if (!start.empty())
+    ++start.back();
+  return start;
 }
 
 }  // namespace
+
+std::uint64_t keys_index(const read_transaction& txn) {
+  return largest_index(txn, {index_names::kv, index_names::tombstones});
+}
+
+std::uint64_t key_version(const read_transaction& txn, std::string_view key) {
+  const auto stored = txn.get_raw<kv_table>(kv_table::key(key));
+  return stored ? modify_index_of(*stored) : keys_index(txn);
+}
+
+// The prefix's own index would not do: it falls back when a tombstone is reaped.
+std::uint64_t prefix_version(const read_transaction& txn, std::string_view prefix) {
+  constexpr std::size_t looked_at_max = 512;
+  if (prefix.empty())
+    return keys_index(txn);
+  if (const auto kept = folder_index(txn, prefix))
+    return *kept;
+  const auto is_cheap = [&txn, before = txn.rows_left()] {
+    return before - txn.rows_left() < looked_at_max;
+  };
+  std::uint64_t largest = 0;
+  for (auto rows = txn.scan<kv_table>(kv_table::key(prefix)); is_cheap() && rows.next();)
+    largest = std::max(largest, modify_index_of(rows.raw()));
+  if (largest == 0)
+    return keys_index(txn);
+  for (auto rows = txn.scan<kv_tombstone_table>(prefix); is_cheap() && rows.next();)
+    largest = std::max(largest, rows.value());
+  return is_cheap() ? std::max(largest, largest_index(txn, {index_names::forgotten_removals}))
+                    : keys_index(txn);
+}
 
 std::uint64_t modify_index_of(std::string_view stored) {
   using google::protobuf::internal::WireFormatLite;
@@ -135,18 +179,26 @@ std::uint64_t read_kv_changes(const read_transaction& txn, std::string_view pref
 std::uint64_t read_kv_keys(const read_transaction& txn, std::string_view prefix,
                            std::string_view separator,
                            google::protobuf::RepeatedPtrField<std::string>& out) {
+  const bool is_index_known = prefix.empty() || folder_index(txn, prefix);
   std::uint64_t largest = 0;
   for (auto rows = txn.scan<kv_table>(kv_table::key(prefix)); rows.next();) {
     largest = std::max(largest, modify_index_of(rows.raw()));
-    std::string_view key = rows.key();
-    if (!separator.empty()) {
-      const auto at = key.find(separator, prefix.size());
-      if (at != std::string_view::npos)
-        key = key.substr(0, at + separator.size());
-    }
+    const auto folder = folder_of(rows.key(), prefix, separator);
+    const auto name = folder.empty() ? rows.key() : folder;
     // Keys with one start stand together, so a repeat is the one before.
-    if (out.empty() || out[out.size() - 1] != key)
-      out.Add(std::string(key));
+    if (!out.empty() && out[out.size() - 1] == name)
+      continue;
+    out.Add(std::string(name));
+    if (folder.empty() || folder.size() > stored_head_bytes)
+      continue;
+    // A folder's other keys are looked at only for the index.
+    if (const auto index = is_index_known ? largest : folder_index(txn, folder)) {
+      largest = std::max(largest, *index);
+      const auto behind = behind_all(std::string(folder));
+      if (behind.empty())
+        break;
+      rows.skip_to(behind);
+    }
   }
   return prefix_index(txn, prefix, largest);
 }
@@ -168,15 +220,6 @@ namespace {
 
 bool is_full(int shown, const messages::KvPage& page) {
   return page.limit() != 0 && static_cast<std::uint32_t>(shown) >= page.limit();
-}
-
-// The first key behind all that begin with `start`; empty: there is none.
-std::string behind_all(std::string start) {
-  while (!start.empty() && start.back() == '\xff')
-    start.pop_back();
-  if (!start.empty())
-    ++start.back();
-  return start;
 }
 
 bool is_folder(std::string_view name, std::string_view separator) {
@@ -224,14 +267,10 @@ std::uint64_t read_kv_keys(const read_transaction& txn, std::string_view prefix,
     const std::string_view key = rows.key();
     if (key < from || (!after.empty() && key <= after))
       continue;
-    const auto at = separator.empty() ? std::string_view::npos : key.find(separator, prefix.size());
-    if (at == std::string_view::npos) {
-      out.add_keys(std::string(key));
-      continue;
-    }
-    const std::string folder(key.substr(0, at + separator.size()));
-    out.add_keys(folder);
-    pass_over(folder);
+    const std::string folder(folder_of(key, prefix, separator));
+    out.add_keys(folder.empty() ? std::string(key) : folder);
+    if (!folder.empty())
+      pass_over(folder);
   }
   if (is_full(out.keys_size(), page))
     out.set_last(out.keys(out.keys_size() - 1));

@@ -22,6 +22,12 @@ kv_entry_at read_kv_entry(const read_transaction& txn, std::string_view key);
 std::uint64_t modify_index_of(std::string_view stored);
 bool has_kv_under(const read_transaction& txn, std::string_view prefix);
 
+// Of the last change to any key.
+std::uint64_t keys_index(const read_transaction& txn);
+// Cheap to find, and another one once a key, or one under a prefix, has changed.
+std::uint64_t key_version(const read_transaction& txn, std::string_view key);
+std::uint64_t prefix_version(const read_transaction& txn, std::string_view prefix);
+
 // Keys whose time is over, those first that were over first, and when the next one is; 0: none.
 struct ended_key {
   std::string key;

@@ -6,6 +6,7 @@
 #include "storage/catalog_counts.hpp"
 #include "storage/log_command.hpp"
 #include "storage/meta.hpp"
+#include "storage/state_migration.hpp"
 #include "storage/timeline_rows.hpp"
 
 namespace troupe::storage {
@@ -199,7 +200,7 @@ result<void> state_machine::rebuild() {
   auto txn = write_transaction::open(*env_);
   if (!txn)
     return txn.error();
-  write_tables_in_use(*txn);
+  migrate(*txn);  // of nothing: it says which format this is
   txn->put<index_table>(index_names::forgotten_removals, 0);
   write_applied(*txn, {});
   if (auto committed = txn->commit(); !committed)
@@ -244,17 +245,23 @@ result<void> state_machine::load(const snapshot_file& snapshot) {
     return txn.error();
   if (auto loaded = load_snapshot(snapshot.path, *txn); !loaded)
     return loaded.error();
+  migrate(*txn);  // before any reader sees it
   if (auto committed = txn->commit(); !committed)
     return committed.error();
   return read_meta();
 }
 
-// Another version may have written since they were counted.
-result<void> state_machine::count_anew() {
+// Another version has written the state.
+result<void> state_machine::bring_up_to_date() {
+  // This commit is not synced either: a crash must not leave half of it to be believed.
+  if (auto marked = write_durably(marker_, in_use); !marked)
+    return marked;
   auto txn = write_transaction::open(*env_);
   if (!txn)
     return txn.error();
-  count_catalog(*txn);
+  migrate(*txn);
+  if (!is_catalog_counted(*txn))
+    count_catalog(*txn);
   return txn->commit();
 }
 
@@ -273,7 +280,7 @@ result<void> state_machine::read_meta() {
     txn->fail_damaged(meta_table::name, meta_rows::configuration);
   if (const auto& failed = txn->failed())
     return *failed;
-  return is_catalog_counted(*txn) ? result<void>() : count_anew();
+  return needs_migration(*txn) || !is_catalog_counted(*txn) ? bring_up_to_date() : result<void>();
 }
 
 // -- applying ------------------------------------------------------------------------

@@ -89,7 +89,7 @@ class state_machine {
   messages::result<void> match_with(const log_view& log);
   messages::result<void> load(const snapshot_file& snapshot);
   messages::result<void> read_meta();
-  messages::result<void> count_anew();
+  messages::result<void> bring_up_to_date();
 
   std::filesystem::path marker_;
   snapshot_store snapshots_;

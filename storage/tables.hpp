@@ -152,7 +152,8 @@ struct check_by_instance_table {
   }
 };
 
-// What follows on the name in a key is the check's key in check_table.
+// Checks that still bear a name which their instance has no more: all others are found by way of
+// the instances. What follows on the name in a key is the check's key in check_table.
 struct check_by_service_table {
   static constexpr const char* name = "checks_by_service";
   static constexpr std::size_t slot = 11;
@@ -163,7 +164,7 @@ struct check_by_service_table {
   static std::string of_name(std::string_view service) { return key_prefix({folded(service)}); }
 };
 
-// What follows on the status in a key is the check's key in check_table.
+// Checks that do not pass. What follows on the status in a key is the check's key in check_table.
 struct check_by_status_table {
   static constexpr const char* name = "checks_by_status";
   static constexpr std::size_t slot = 12;
@@ -171,6 +172,7 @@ struct check_by_status_table {
   static std::string key(std::string_view status, std::string_view node, std::string_view check) {
     return composite_key({folded(status), folded(node), folded(check)});
   }
+  static bool holds(std::string_view status) { return folded(status) != "passing"; }
   static std::string of_status(std::string_view status) { return key_prefix({folded(status)}); }
 };
 
@@ -432,6 +434,18 @@ struct check_count_table {
   using value = messages::HealthCounts;
 };
 
+// Who has an IP address, by its bytes. What follows on the start of a key is the key in node_table,
+// or in service_table.
+struct address_table {
+  static constexpr const char* name = "addresses";
+  static constexpr std::size_t slot = 43;
+  using value = nothing;
+  static std::string of_nodes(std::string_view address) { return key_prefix({address, "n"}); }
+  static std::string of_instances(std::string_view address) { return key_prefix({address, "s"}); }
+  // Tables that have this row are of format 3. Unlike meta_table it travels with a saved state.
+  static constexpr std::string_view format_3 = "format 3";
+};
+
 inline constexpr std::array state_tables = {
     meta_table::name,
     index_table::name,
@@ -476,6 +490,7 @@ inline constexpr std::array state_tables = {
     usage_table::name,
     node_count_table::name,
     check_count_table::name,
+    address_table::name,
 };
 
 template <class Table, std::size_t Count>
@@ -520,7 +535,8 @@ static_assert(
     stands_in<service_name_table>(state_tables) && stands_in<timeline_table>(state_tables) &&
     stands_in<kv_by_end_table>(state_tables) && stands_in<config_entry_table>(state_tables) &&
     stands_in<service_list_table>(state_tables) && stands_in<usage_table>(state_tables) &&
-    stands_in<node_count_table>(state_tables) && stands_in<check_count_table>(state_tables));
+    stands_in<node_count_table>(state_tables) && stands_in<check_count_table>(state_tables) &&
+    stands_in<address_table>(state_tables));
 
 // -- names of rows in index_table ---------------------------------------------------
 
@@ -553,6 +569,10 @@ inline const std::string restored = "restored";
 inline const std::string service_extinction = "service_extinction";
 inline std::string service(std::string_view name) {
   return "service." + folded(name);
+}
+// Of a large folder of the store: see kv_folders.hpp.
+inline std::string folder(std::string_view name) {
+  return std::string("kvs/").append(name);
 }
 
 }  // namespace index_names

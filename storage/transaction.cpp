@@ -319,6 +319,10 @@ result<void> read_transaction::renew() {
   return {};
 }
 
+std::uint64_t read_transaction::moment() const {
+  return mdb_txn_id(txn_);
+}
+
 void read_transaction::reset() {
   if (active_)
     mdb_txn_reset(txn_);

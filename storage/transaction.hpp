@@ -219,6 +219,8 @@ class read_transaction : public transaction {
   messages::result<void> renew();
   // Lets go of the state; nothing may be read until renew().
   void reset();
+  // Transactions with the same one see the same state; a later state has a larger one.
+  std::uint64_t moment() const;
 
   // So many rows may be looked at from now on, fewer if they are large. Then nothing more is found,
   // and rows_left() is 0: what was made of it is good for nothing.

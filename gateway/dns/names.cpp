@@ -7,6 +7,7 @@
 #include <arpa/inet.h>
 
 #include "gateway/dns/wire.hpp"
+#include "messages/ip_address.hpp"
 
 namespace troupe::gateway::dns {
 
@@ -39,24 +40,11 @@ std::optional<std::string> whole_wire_name(std::string_view dotted) {
 }
 
 std::optional<named_address> parse_address(std::string_view text) {
-  std::array<char, INET6_ADDRSTRLEN> copy{};
-  if (text.empty() || text.size() >= copy.size())
+  const auto bytes = messages::ip_address_bytes(text);
+  if (bytes.empty())
     return std::nullopt;
-  std::ranges::copy(text, copy.begin());
-  named_address address;
-  if (inet_pton(AF_INET, copy.data(), address.bytes.data()) == 1) {
-    address.length = 4;
-    return address;
-  }
-  if (inet_pton(AF_INET6, copy.data(), address.bytes.data()) != 1)
-    return std::nullopt;
-  address.length = 16;
-  static constexpr std::array<std::uint8_t, 12> mapped{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
-  if (std::equal(mapped.begin(), mapped.end(), address.bytes.begin())) {
-    named_address v4{.length = 4};
-    std::copy_n(address.bytes.begin() + 12, 4, v4.bytes.begin());
-    return v4;
-  }
+  named_address address{.length = static_cast<std::uint8_t>(bytes.size())};
+  std::ranges::copy(bytes, address.bytes.begin());
   return address;
 }
 

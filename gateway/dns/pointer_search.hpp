@@ -1,7 +1,7 @@
-// Whose an address is: a node's, or else that of services. The catalog has no index by address, so
-// nodes are filtered where they are, and then the instances of one service after the other, a few
-// at a time; a search ends at the first service that has it, and at dns_pointer_services_max of
-// them.
+// Whose an address is: a node's, or else that of services. The catalog tells which nodes have it,
+// then which services, then their instances. A server of 0.9.1 has no index by address and names
+// all services: they are asked a few at a time, up to the first that has it or
+// dns_pointer_services_max.
 #pragma once
 
 #include <functional>
@@ -45,6 +45,10 @@ class pointer_search : public std::enable_shared_from_this<pointer_search<Self>>
     Query query;
     *query.mutable_context() = like_.context();
     *query.mutable_options() = like_.options();
+    if constexpr (requires { query.selection(); })
+      query.mutable_selection()->set_at_address(address_text(address_));
+    else
+      query.set_at_address(address_text(address_));
     return query;
   }
 

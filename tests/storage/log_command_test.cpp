@@ -130,11 +130,13 @@ TEST(log_command, says_what_an_earlier_version_would_pass_over) {
   m::Command entry;
   entry.mutable_config_entry_delete();
   EXPECT_EQ(needed_vocabulary(entry), 5U);
+  restore.mutable_restore()->mutable_rows()->mutable_rows()->set_table(address_table::name);
+  EXPECT_EQ(needed_vocabulary(restore), 6U);
 }
 
 // A server finds out from the version which of them knows all that stands in the log.
 TEST(log_command, a_new_kind_or_verb_comes_with_a_new_version) {
-  EXPECT_EQ(m::troupe_version, "0.9.1");
+  EXPECT_EQ(m::troupe_version, "0.10.0");
   EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 20);
   EXPECT_EQ(m::AclWrite::descriptor()->FindOneofByName("kind")->field_count(), 14);
   EXPECT_EQ(m::KvWrite::Verb_descriptor()->value_count(), 7);
