@@ -39,6 +39,10 @@ inline constexpr auto large_answer_timeout = 5min;    // how long the making of 
 // -- answers that many ask for -------------------------------------------------
 
 inline constexpr std::size_t shared_answers_bytes_max = std::size_t{64} << 20;  // of each io_thread
+inline constexpr auto shared_answer_unused_min =
+    15s;  // then it goes, at the latest after twice that
+// Inflated. Rows of the catalog shrink to a sixteenth, and so fit a frame of a link.
+inline constexpr std::size_t encoded_answer_bytes_max = std::size_t{1} << 30;
 
 // -- request cache (?cached) ---------------------------------------------------
 
@@ -328,6 +332,9 @@ inline constexpr std::size_t dns_questions_waiting_max = 4096;  // for rows, of 
 inline constexpr auto dns_answer_timeout = 5s;                  // resolvers have given up by then
 // How old rows may be, counted from when they were asked for: what a check's failure may cost.
 inline constexpr auto dns_rows_age_max = std::chrono::milliseconds{10};
+// Of so many instances it costs less to ask whether they have changed than to read them again.
+inline constexpr std::size_t dns_rows_compared_min = 8;
+inline constexpr auto dns_rows_compared_age_max = 30s;
 inline constexpr std::size_t dns_rows_kept_max = 4096;         // names, of one I/O thread
 inline constexpr std::size_t dns_rows_instances_max = 65'536;  // of all of them
 inline constexpr std::size_t dns_pointer_services_max = 4096;  // looked through for one address

@@ -33,6 +33,7 @@ caller_ptr known_caller(const local_rules& rules, const messages::AclRights& rig
   if (!rules.noted)
     return who;
   caller noted = *who;
+  noted.rights += noted.accessor;  // each is noted under its own name
   noted.may.only_tell([accessor = noted.accessor, to = rules.noted, now = rules.unix_now_ns](
                           resource of, std::string_view name, access wanted) {
     to->note(accessor, messages::acl::name_of(of), name, messages::acl::name_of(wanted), now());

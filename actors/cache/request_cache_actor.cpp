@@ -9,7 +9,7 @@
 #include <caf/send.hpp>
 
 #include "actors/cache/request_key.hpp"
-#include "actors/reads/visible.hpp"
+#include "actors/cache/shown_answer.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 
@@ -33,15 +33,11 @@ std::uint64_t ticket_of(fetch_id id) {
 // Serialised, a message is about half of what it is in memory.
 constexpr std::size_t memory_factor = 2;
 
-template <class Reply>
-Reply marked(const cached_answer& found, m::Consistency asked_for) {
-  Reply reply = static_cast<const Reply&>(*found.answer);
-  auto& meta = *reply.mutable_meta();
+void mark(m::QueryMeta& meta, const cached_answer& found, m::Consistency asked_for) {
   meta.set_consistency(asked_for);
   meta.set_cached(true);
   meta.set_cache_hit(found.hit);
   meta.set_cache_age_s(std::chrono::round<seconds>(found.age).count());
-  return reply;
 }
 
 // No wait a client asks for is longer than max_query_time, no age longer than a year matters: both
@@ -97,25 +93,22 @@ class request_cache_state::waiting_request {
 template <class Request>
 class request_cache_state::typed_waiting_request : public waiting_request {
  public:
-  typed_waiting_request(const access_rules& access, const Request& query,
+  typed_waiting_request(request_cache_state& cache, const Request& query,
                         promise_for<Request> promise)
-      : access_(access), asked_for_(query.options().consistency()), promise_(std::move(promise)) {
+      : cache_(cache), asked_for_(query.options().consistency()), promise_(std::move(promise)) {
     *asked_.mutable_context() = query.context();
   }
   void deliver(const cached_answer& found) override {
-    auto reply = marked<answer_to<Request>>(found, asked_for_);
-    if constexpr (!requires { rule<Request>::is_for_everybody; }) {
-      const auto left_out = reads::show_what_may_be_seen(access_, asked_, reply);
-      if (!left_out)
-        return refuse(left_out.error());
-      reply.mutable_meta()->set_filtered(*left_out);
-    }
-    promise_.deliver(std::move(reply));
+    auto reply = shown_answer(cache_.shown_, cache_.needs_.access, asked_, found.answer);
+    if (!reply)
+      return refuse(reply.error());
+    mark(*reply->mutable_meta(), found, asked_for_);
+    promise_.deliver(std::move(*reply));
   }
   void refuse(const messages::failure& why) override { promise_.deliver(to_caf(why)); }
 
  private:
-  access_rules access_;
+  request_cache_state& cache_;
   Request asked_;  // by whom
   m::Consistency asked_for_;
   promise_for<Request> promise_;
@@ -197,7 +190,7 @@ void request_cache_state::answer(Request& query, const promise_for<Request>& pro
   auto admitted = core_.ask(to_core(query, needs_.datacenter, needs_.access != nullptr), now());
   if (std::holds_alternative<no_room>(admitted))
     return ask_uncached(query, promise);
-  typed_waiting_request<Request> waiting(needs_.access, query, promise);
+  typed_waiting_request<Request> waiting(*this, query, promise);
   if (const auto* found = std::get_if<cached_answer>(&admitted); found != nullptr)
     return waiting.deliver(*found);
   waiting_.emplace(std::get<waiter_id>(admitted).value,
@@ -230,6 +223,7 @@ void request_cache_state::on_cancel(const m::CancelQuery& cancel) {
 void request_cache_state::on_tick() {
   armed_for_.reset();
   core_.tick(now());
+  shown_.sweep(now());
   carry_out(core_.take_output());
 }
 

@@ -19,6 +19,7 @@
 #include "actors/runtime/io_actor.hpp"
 #pragma GCC diagnostic pop
 #include "actors/cache/request_cache_core.hpp"
+#include "actors/runtime/shared_answers.hpp"
 
 namespace troupe::actors::cache {
 
@@ -70,6 +71,7 @@ class request_cache_state : public io_actor<request_cache_actor> {
 
   request_cache_needs needs_;
   request_cache_core core_;
+  shared_answers shown_;  // what of its answers each audience sees
   std::unordered_map<std::uint64_t, waiting_ptr> waiting_;  // by waiter_id
   std::optional<time_point> armed_for_;
 };

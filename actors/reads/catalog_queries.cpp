@@ -103,7 +103,9 @@ void keep_services(const read_transaction& txn, const m::ReadOptions& options,
 
 std::uint64_t query<m::NodesQuery>::run(const read_transaction& txn, const m::NodesQuery& request,
                                         const expression& filter, m::Nodes& out) {
-  const auto found_at = storage::read_nodes(txn, out);
+  const auto found_at = request.at_address().empty()
+                            ? storage::read_nodes(txn, out)
+                            : storage::read_nodes_at(txn, request.at_address(), out);
   keep_if(*out.mutable_nodes(), [&](const m::Node& node) {
     return has_pairs(node.meta(), request.options().node_meta()) && filter.matches(node);
   });
@@ -139,6 +141,8 @@ std::uint64_t query<m::ServicesQuery>::run(const read_transaction& txn,
                                            const m::ServicesQuery& request,
                                            const expression& filter, m::Services& out) {
   const auto& options = request.options();
+  if (!request.at_address().empty())
+    return storage::read_services_at(txn, request.at_address(), out);
   if (request.as_text() && options.node_meta().empty() && options.filter().empty())
     return storage::read_services_text(txn, out);
   const auto found_at = storage::read_services(txn, options.node_meta(), out);
@@ -241,28 +245,39 @@ using storage::index_names::checks;
 using storage::index_names::nodes;
 using storage::index_names::services;
 
-std::uint64_t query<m::NodesQuery>::index(const read_transaction& txn, const m::NodesQuery&) {
+std::uint64_t query<m::NodesQuery>::version(const read_transaction& txn, const m::NodesQuery&) {
   return storage::largest_index(txn, {nodes});
 }
-std::uint64_t query<m::ServicesQuery>::index(const read_transaction& txn,
-                                             const m::ServicesQuery& request) {
-  return request.options().node_meta().empty() ? storage::largest_index(txn, {services})
-                                               : storage::largest_index(txn, {services, nodes});
+std::uint64_t query<m::ServicesQuery>::version(const read_transaction& txn,
+                                               const m::ServicesQuery& request) {
+  // A filter may speak of nodes.
+  return request.options().filter().empty() ? storage::largest_index(txn, {services})
+                                            : storage::largest_index(txn, {services, nodes});
 }
-std::uint64_t query<m::ServiceNodesQuery>::index(const read_transaction& txn,
-                                                 const m::ServiceNodesQuery& request) {
+std::uint64_t query<m::ServiceNodesQuery>::version(const read_transaction& txn,
+                                                   const m::ServiceNodesQuery& request) {
   return storage::selection_index(txn, request.selection());
 }
-std::uint64_t query<m::ServiceHealthQuery>::index(const read_transaction& txn,
-                                                  const m::ServiceHealthQuery& request) {
+std::uint64_t query<m::ServiceHealthQuery>::version(const read_transaction& txn,
+                                                    const m::ServiceHealthQuery& request) {
   return storage::selection_index(txn, request.selection());
 }
-std::uint64_t query<m::ServiceChecksQuery>::index(const read_transaction& txn,
-                                                  const m::ServiceChecksQuery&) {
+std::uint64_t query<m::ServiceChecksQuery>::version(const read_transaction& txn,
+                                                    const m::ServiceChecksQuery&) {
   return storage::largest_index(txn, {checks});
 }
-std::uint64_t query<m::ChecksInStateQuery>::index(const read_transaction& txn,
-                                                  const m::ChecksInStateQuery&) {
+std::uint64_t query<m::ChecksInStateQuery>::version(const read_transaction& txn,
+                                                    const m::ChecksInStateQuery&) {
+  return storage::largest_index(txn, {checks});
+}
+
+std::uint64_t query<m::NodeServicesQuery>::version(const read_transaction& txn,
+                                                   const m::NodeServicesQuery&) {
+  return storage::largest_index(txn, {nodes, services});
+}
+
+std::uint64_t query<m::NodeChecksQuery>::version(const read_transaction& txn,
+                                                 const m::NodeChecksQuery&) {
   return storage::largest_index(txn, {checks});
 }
 

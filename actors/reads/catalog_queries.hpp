@@ -21,8 +21,8 @@ struct query<messages::NodesQuery> : catalog_query<messages::Node> {
                            const messages::filter::expression& filter, messages::Nodes& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodesQuery& request);
-  static std::uint64_t index(const storage::read_transaction& txn,
-                             const messages::NodesQuery& request);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::NodesQuery& request);
 };
 
 template <>
@@ -32,8 +32,8 @@ struct query<messages::ServicesQuery> : catalog_query<messages::ServiceNode> {
                            const messages::filter::expression& filter, messages::Services& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServicesQuery& request);
-  static std::uint64_t index(const storage::read_transaction& txn,
-                             const messages::ServicesQuery& request);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::ServicesQuery& request);
 };
 
 template <>
@@ -43,8 +43,8 @@ struct query<messages::ServiceNodesQuery> : catalog_query<messages::ServiceNode>
                            const messages::filter::expression& filter, messages::ServiceNodes& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServiceNodesQuery& request);
-  static std::uint64_t index(const storage::read_transaction& txn,
-                             const messages::ServiceNodesQuery& request);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::ServiceNodesQuery& request);
 };
 
 template <>
@@ -54,6 +54,8 @@ struct query<messages::NodeServicesQuery> : catalog_query<messages::NodeService>
                            const messages::filter::expression& filter, messages::NodeServices& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodeServicesQuery& request);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::NodeServicesQuery&);
 };
 
 template <>
@@ -63,6 +65,8 @@ struct query<messages::NodeChecksQuery> : catalog_query<messages::HealthCheck> {
                            const messages::filter::expression& filter, messages::HealthChecks& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodeChecksQuery& request);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::NodeChecksQuery&);
 };
 
 template <>
@@ -72,8 +76,8 @@ struct query<messages::ServiceChecksQuery> : catalog_query<messages::HealthCheck
                            const messages::filter::expression& filter, messages::HealthChecks& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServiceChecksQuery& request);
-  static std::uint64_t index(const storage::read_transaction& txn,
-                             const messages::ServiceChecksQuery& request);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::ServiceChecksQuery& request);
 };
 
 template <>
@@ -83,8 +87,8 @@ struct query<messages::ChecksInStateQuery> : catalog_query<messages::HealthCheck
                            const messages::filter::expression& filter, messages::HealthChecks& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ChecksInStateQuery& request);
-  static std::uint64_t index(const storage::read_transaction& txn,
-                             const messages::ChecksInStateQuery& request);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::ChecksInStateQuery& request);
 };
 
 template <>
@@ -95,8 +99,8 @@ struct query<messages::ServiceHealthQuery> : catalog_query<messages::CheckServic
                            messages::ServiceHealth& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServiceHealthQuery& request);
-  static std::uint64_t index(const storage::read_transaction& txn,
-                             const messages::ServiceHealthQuery& request);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::ServiceHealthQuery& request);
 };
 
 template <>

@@ -2,6 +2,7 @@
 
 #include "storage/change_set.hpp"
 #include "storage/read_coordinate.hpp"
+#include "storage/read_indexes.hpp"
 
 namespace troupe::actors::reads {
 
@@ -18,6 +19,11 @@ std::uint64_t query<CoordinatesQuery>::run(const read_transaction& txn, const Co
 
 watch_interest query<CoordinatesQuery>::interest(const read_transaction&, const CoordinatesQuery&) {
   return {.topics = {storage::topics::coordinates}, .prefixes = {}};
+}
+
+std::uint64_t query<CoordinatesQuery>::version(const read_transaction& txn,
+                                               const CoordinatesQuery&) {
+  return storage::largest_index(txn, {storage::index_names::coordinates});
 }
 
 std::uint64_t query<NodeCoordinatesQuery>::run(const read_transaction& txn,

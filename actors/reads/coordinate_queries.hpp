@@ -13,6 +13,8 @@ struct query<messages::CoordinatesQuery> {
                            const messages::filter::expression&, messages::Coordinates& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::CoordinatesQuery&);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::CoordinatesQuery&);
 };
 
 template <>

@@ -50,6 +50,10 @@ watch_interest query<KvGet>::interest(const read_transaction&, const KvGet& get)
   return {.topics = {storage::topics::kv(get.key())}, .prefixes = {}};
 }
 
+std::uint64_t query<KvGet>::version(const read_transaction& txn, const KvGet& get) {
+  return storage::key_version(txn, get.key());
+}
+
 std::uint64_t query<KvList>::run(const read_transaction& txn, const KvList& list, const expression&,
                                  KvEntries& out) {
   if (list.has_page())
@@ -59,6 +63,10 @@ std::uint64_t query<KvList>::run(const read_transaction& txn, const KvList& list
 
 watch_interest query<KvList>::interest(const read_transaction& txn, const KvList& list) {
   return in_folder(txn, list.prefix());
+}
+
+std::uint64_t query<KvList>::version(const read_transaction& txn, const KvList& list) {
+  return list.has_page() ? storage::keys_index(txn) : storage::prefix_version(txn, list.prefix());
 }
 
 std::uint64_t query<KvChangesQuery>::run(const read_transaction& txn, const KvChangesQuery& request,
@@ -105,6 +113,11 @@ std::uint64_t query<KvKeys>::run(const read_transaction& txn, const KvKeys& keys
 
 watch_interest query<KvKeys>::interest(const read_transaction& txn, const KvKeys& keys) {
   return in_folder(txn, keys.prefix());
+}
+
+std::uint64_t query<KvKeys>::version(const read_transaction& txn, const KvKeys& keys) {
+  return keys.has_page() || !keys.session().empty() ? storage::keys_index(txn)
+                                                    : storage::prefix_version(txn, keys.prefix());
 }
 
 }  // namespace troupe::actors::reads

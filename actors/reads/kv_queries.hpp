@@ -16,6 +16,7 @@ struct query<messages::KvGet> : kv_query {
   static std::uint64_t run(const storage::read_transaction& txn, const messages::KvGet& get,
                            const messages::filter::expression&, messages::KvEntries& out);
   static watch_interest interest(const storage::read_transaction&, const messages::KvGet& get);
+  static std::uint64_t version(const storage::read_transaction& txn, const messages::KvGet& get);
 };
 
 template <>
@@ -23,6 +24,7 @@ struct query<messages::KvList> : kv_query {
   static std::uint64_t run(const storage::read_transaction& txn, const messages::KvList& list,
                            const messages::filter::expression&, messages::KvEntries& out);
   static watch_interest interest(const storage::read_transaction&, const messages::KvList& list);
+  static std::uint64_t version(const storage::read_transaction& txn, const messages::KvList& list);
 };
 
 template <>
@@ -51,6 +53,7 @@ struct query<messages::KvKeys> : kv_query {
   static std::uint64_t run(const storage::read_transaction& txn, const messages::KvKeys& keys,
                            const messages::filter::expression&, messages::KvKeyNames& out);
   static watch_interest interest(const storage::read_transaction&, const messages::KvKeys& keys);
+  static std::uint64_t version(const storage::read_transaction& txn, const messages::KvKeys& keys);
 };
 
 }  // namespace troupe::actors::reads

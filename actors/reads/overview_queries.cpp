@@ -37,8 +37,8 @@ watch_interest query<m::ServicesOverviewQuery>::interest(const read_transaction&
                                                          const m::ServicesOverviewQuery&) {
   return in_the_catalog();
 }
-std::uint64_t query<m::ServicesOverviewQuery>::index(const read_transaction& txn,
-                                                     const m::ServicesOverviewQuery&) {
+std::uint64_t query<m::ServicesOverviewQuery>::version(const read_transaction& txn,
+                                                       const m::ServicesOverviewQuery&) {
   return storage::overview_index(txn);
 }
 
@@ -59,6 +59,11 @@ watch_interest query<m::NodesOverviewQuery>::interest(const read_transaction&,
   return {.topics = {topics::node(request.node())}, .prefixes = {}};
 }
 
+std::uint64_t query<m::NodesOverviewQuery>::version(const read_transaction& txn,
+                                                    const m::NodesOverviewQuery&) {
+  return storage::overview_index(txn);
+}
+
 const google::protobuf::Descriptor* query<m::NodeSummariesQuery>::filter_root() {
   return m::NodeSummary::descriptor();
 }
@@ -73,8 +78,8 @@ watch_interest query<m::NodeSummariesQuery>::interest(const read_transaction&,
                                                       const m::NodeSummariesQuery&) {
   return in_the_catalog();
 }
-std::uint64_t query<m::NodeSummariesQuery>::index(const read_transaction& txn,
-                                                  const m::NodeSummariesQuery&) {
+std::uint64_t query<m::NodeSummariesQuery>::version(const read_transaction& txn,
+                                                    const m::NodeSummariesQuery&) {
   return storage::overview_index(txn);
 }
 
@@ -87,6 +92,11 @@ std::uint64_t query<m::CatalogOverviewQuery>::run(const read_transaction& txn,
 watch_interest query<m::CatalogOverviewQuery>::interest(const read_transaction&,
                                                         const m::CatalogOverviewQuery&) {
   return in_the_catalog();
+}
+
+std::uint64_t query<m::CatalogOverviewQuery>::version(const read_transaction& txn,
+                                                      const m::CatalogOverviewQuery&) {
+  return storage::overview_index(txn);
 }
 
 }  // namespace troupe::actors::reads

@@ -17,8 +17,11 @@ struct query<messages::ServicesOverviewQuery> {
                            messages::ServicesOverview& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServicesOverviewQuery&);
-  static std::uint64_t index(const storage::read_transaction& txn,
-                             const messages::ServicesOverviewQuery&);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::ServicesOverviewQuery&);
+  static bool depends_on_index(const messages::ServicesOverviewQuery& request) {
+    return request.only_changed();
+  }
 };
 
 template <>
@@ -30,6 +33,8 @@ struct query<messages::NodesOverviewQuery> {
                            messages::NodesOverview& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodesOverviewQuery& request);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::NodesOverviewQuery&);
 };
 
 template <>
@@ -41,8 +46,8 @@ struct query<messages::NodeSummariesQuery> {
                            messages::NodeSummaries& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodeSummariesQuery&);
-  static std::uint64_t index(const storage::read_transaction& txn,
-                             const messages::NodeSummariesQuery&);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::NodeSummariesQuery&);
 };
 
 template <>
@@ -54,6 +59,8 @@ struct query<messages::CatalogOverviewQuery> {
                            messages::CatalogOverview& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::CatalogOverviewQuery&);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::CatalogOverviewQuery&);
 };
 
 }  // namespace troupe::actors::reads

@@ -7,7 +7,9 @@
 //
 // and, where many may ask the same:
 //
-//   static std::uint64_t index(const read_transaction&, const Request&);  // as run() returns it
+//   // Cheap, and no smaller than the index of the last change to the answer.
+//   static std::uint64_t version(const read_transaction&, const Request&);
+//   static bool depends_on_index(const Request&);  // only if ?index= may change the answer itself
 //
 // The answer has a field `meta`. Everything else (consistency, waiting, deadlines, cancelling) is
 // reader_actor.hpp's, once for all.

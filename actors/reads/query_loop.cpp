@@ -265,8 +265,8 @@ void query_loop::run_released(read_id id, const storage::read_transaction& txn) 
   auto one = take_from_gate(id);
   if (!one)
     return;
-  const auto found =
-      is_asked_beside(one->context().question()) ? outcome::too_large : try_answer(*one, txn);
+  const auto found = has_any_beside() && is_asked_beside(one->question()) ? outcome::too_large
+                                                                          : try_answer(*one, txn);
   if (found == outcome::answered)
     return;
   limit_query();

@@ -47,10 +47,12 @@ class pending_query {
   virtual const messages::ReadOptions& options() const = 0;
   virtual const messages::RequestContext& context() const = 0;
 
+  // Equal for all who would now get the same answer; 0: it is nobody else's.
+  virtual std::uint64_t question() const { return 0; }
   // Around run() on another thread, the first and the last on this one.
-  virtual bool begin_beside() { return false; }  // whether others may ask the same
-  virtual void write_beside() {}                 // for all of them
-  virtual bool end_beside() { return false; }    // whether that was done
+  virtual std::uint64_t begin_beside() { return 0; }  // the question that it looks for
+  virtual void write_beside(const storage::read_transaction& /*txn*/) {}  // for all who ask it
+  virtual bool end_beside() { return false; }                             // whether that was done
   // What another one has found who asked the same.
   virtual void adopt(const pending_query& /*leader*/) {}
   // Whether what all were told who ask the same still stands.
@@ -115,6 +117,7 @@ class query_loop {
     (void)watch(std::move(waiting), interest);
   }
   void answer_beside(std::unique_ptr<pending_query> large, const watch_interest& interest);
+  bool has_any_beside() const { return !followed_.empty(); }
   // Whether somebody looks for it beside; 0: it is nobody else's question.
   bool is_asked_beside(std::uint64_t question) const { return followed_.contains(question); }
 
@@ -155,10 +158,11 @@ class query_loop {
   enum class outcome : std::uint8_t { answered, unchanged, too_large };
   outcome try_answer(pending_query& one, const storage::read_transaction& txn);
   void run_beside(watch_id id, std::vector<watch_id> with = {});
+  void lead_beside(watch_id id, std::vector<watch_id>& with);
   struct beside;
   void on_run_beside(watch_id id, const beside& ran);
   bool follows_another(watch_id id);
-  void answer_followers(const pending_query& leader, std::optional<std::uint64_t> found_at);
+  void answer_followers(const beside& leader, bool is_for_all);
   bool is_known(const pending_query& one);
 
   duties& host_;

@@ -11,6 +11,7 @@ using messages::failure;
 
 struct query_loop::beside {
   std::shared_ptr<pending_query> one;
+  std::uint64_t question;
   bool is_due;  // it is answered, changed or not
   std::uint64_t found_at = 0;
   std::optional<failure> broken = {};
@@ -31,7 +32,7 @@ void query_loop::beside::run(const storage::environment& state) {
   found_at = one->run(*txn);
   broken = txn->failed();
   if (!one->given_up && !broken)
-    one->write_beside();
+    one->write_beside(*txn);
   if (one->given_up || broken || !is_answer())
     one->forget_answer();
 }
@@ -44,8 +45,10 @@ void query_loop::answer_beside(std::unique_ptr<pending_query> large,
 
 // Whether another one looks for the same. No change need wake it meanwhile.
 bool query_loop::follows_another(watch_id id) {
+  if (!has_any_beside())
+    return false;
   auto& one = *waiting_.at(id.value);
-  const auto others = followed_.find(one.context().question());
+  const auto others = followed_.find(one.question());
   if (others == followed_.end())
     return false;
   one.queued = true;
@@ -55,32 +58,39 @@ bool query_loop::follows_another(watch_id id) {
 
 // Its watch stands meanwhile, so no change is missed; its deadline does not, for it is busy.
 void query_loop::run_beside(watch_id id, std::vector<watch_id> with) {
-  if (follows_another(id))
-    return;
-  watches_.set_deadline(id, std::nullopt);
-  const auto& one = waiting_.at(id.value);
-  one->queued = false;
-  if (one->begin_beside())
-    followed_[one->context().question()].in_time = std::exchange(with, {});
-  one->is_beside = true;
-  one->touched = false;
-  const bool is_due = one->options().min_index() == 0 || host_.now() >= one->deadline;
-  const auto ran = std::make_shared<beside>(beside{one, is_due});
-  host_.run_beside([ran, &state = state_] { ran->run(state); },
-                   [this, id, ran] { on_run_beside(id, *ran); });
+  if (!follows_another(id))
+    lead_beside(id, with);
   // What they may see has changed since they asked, so each has to look for itself.
   for (const auto other : with)
     run_beside(other);
 }
 
+// Takes those along who ask the same.
+void query_loop::lead_beside(watch_id id, std::vector<watch_id>& with) {
+  watches_.set_deadline(id, std::nullopt);
+  const auto& one = waiting_.at(id.value);
+  one->queued = false;
+  auto question = one->begin_beside();
+  if (is_asked_beside(question))
+    question = 0;  // its rights have changed this very moment, to those of another who looks
+  if (question != 0)
+    followed_[question].in_time = std::exchange(with, {});
+  one->is_beside = true;
+  one->touched = false;
+  const bool is_due = one->options().min_index() == 0 || host_.now() >= one->deadline;
+  const auto ran = std::make_shared<beside>(beside{one, question, is_due});
+  host_.run_beside([ran, &state = state_] { ran->run(state); },
+                   [this, id, ran] { on_run_beside(id, *ran); });
+}
+
 void query_loop::on_run_beside(watch_id id, const beside& ran) {
   auto& one = *ran.one;
-  const bool is_for_all = one.end_beside();
-  answer_followers(one, is_for_all ? std::optional(ran.found_at) : std::nullopt);
+  answer_followers(ran, one.end_beside());
   if (!waiting_.contains(id.value))
     return;  // cancelled
   one.is_beside = false;
   if (!ran.broken && !ran.is_answer()) {
+    one.forget_answer();
     if (one.touched)
       return run_beside(id);
     watches_.set_deadline(id, one.deadline);
@@ -99,9 +109,8 @@ void query_loop::on_run_beside(watch_id id, const beside& ran) {
 
 // Who asked before the look began takes what it found. Whoever came later might miss a write that
 // was acknowledged before they asked: they look once more, again one for all.
-void query_loop::answer_followers(const pending_query& leader,
-                                  std::optional<std::uint64_t> found_at) {
-  auto others = followed_.extract(leader.context().question());
+void query_loop::answer_followers(const beside& leader, bool is_for_all) {
+  auto others = followed_.extract(leader.question);
   if (others.empty())
     return;
   auto& [in_time, late] = others.mapped();
@@ -111,9 +120,10 @@ void query_loop::answer_followers(const pending_query& leader,
       continue;  // cancelled
     auto& one = *found->second;
     const auto min_index = one.options().min_index();
-    if (found_at && (*found_at > min_index || host_.now() >= one.deadline)) {
-      one.adopt(leader);
-      one.deliver(meta(*found_at, one.consistency));
+    if (is_for_all && one.question() == leader.question &&
+        (leader.found_at > min_index || host_.now() >= one.deadline)) {
+      one.adopt(*leader.one);
+      one.deliver(meta(leader.found_at, one.consistency));
       watches_.remove(id);
       waiting_.erase(found);
     } else {

@@ -1,6 +1,7 @@
 #include "actors/reads/session_queries.hpp"
 
 #include "storage/change_set.hpp"
+#include "storage/read_indexes.hpp"
 #include "storage/read_session.hpp"
 #include "storage/read_txn.hpp"
 
@@ -40,6 +41,10 @@ std::uint64_t query<SessionList>::run(const read_transaction& txn, const Session
 
 watch_interest query<SessionList>::interest(const read_transaction&, const SessionList&) {
   return {.topics = {storage::topics::sessions}, .prefixes = {}};
+}
+
+std::uint64_t query<SessionList>::version(const read_transaction& txn, const SessionList&) {
+  return storage::largest_index(txn, {storage::index_names::sessions});
 }
 
 // The answer is of no one table: Consul 1.22.7 gives the index 1 with it.

@@ -36,6 +36,7 @@ struct query<messages::SessionList> : session_query {
                            const messages::filter::expression&, messages::Sessions& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::SessionList& request);
+  static std::uint64_t version(const storage::read_transaction& txn, const messages::SessionList&);
 };
 
 template <>

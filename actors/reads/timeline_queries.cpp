@@ -5,6 +5,7 @@
 
 #include "messages/ascii.hpp"
 #include "storage/change_set.hpp"
+#include "storage/read_indexes.hpp"
 #include "storage/read_timeline.hpp"
 
 namespace troupe::actors::reads {
@@ -34,6 +35,10 @@ std::uint64_t query<TimelineQuery>::run(const read_transaction& txn, const Timel
 
 watch_interest query<TimelineQuery>::interest(const read_transaction&, const TimelineQuery&) {
   return {.topics = {storage::topics::timeline}, .prefixes = {}};
+}
+
+std::uint64_t query<TimelineQuery>::version(const read_transaction& txn, const TimelineQuery&) {
+  return storage::largest_index(txn, {storage::index_names::timeline});
 }
 
 }  // namespace troupe::actors::reads

@@ -15,6 +15,9 @@ struct query<messages::TimelineQuery> {
                            const messages::TimelineQuery& request,
                            const messages::filter::expression& filter, messages::Timeline& out);
   static watch_interest interest(const storage::read_transaction&, const messages::TimelineQuery&);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::TimelineQuery&);
+  static bool depends_on_index(const messages::TimelineQuery&) { return true; }
 };
 
 }  // namespace troupe::actors::reads

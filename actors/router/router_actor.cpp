@@ -108,11 +108,14 @@ caf::result<m::PreparedQueryResult> router_state::hand_on(m::PreparedQueryExecut
 }
 
 caf::result<m::ServiceHealth> router_state::hand_on(m::ServiceHealthQuery& request) {
+  // Another datacenter fails over to this one and has to see the rows. One of 0.9.1 passes on what
+  // its own asker takes.
+  if (request.or_elsewhere() && !request.context().datacenter().empty())
+    request.mutable_context()->clear_takes_encoded();
   // Whoever names a datacenter wants to know of that one.
   if (!request.or_elsewhere() || !request.context().datacenter().empty() ||
       other_datacenters().empty())
     return delegate(needs_.catalog, std::move(request));
-  request.mutable_context()->clear_question();  // what is found here is looked at first
   auto promise = make_response_promise<m::ServiceHealth>();
   std::make_shared<service_elsewhere>(*this, caf::strong_actor_ptr(ctrl()), needs_.catalog,
                                       std::move(request), needs_.others.datacenters, promise)

@@ -1,25 +1,16 @@
 #include "actors/router/service_elsewhere.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "actors/router/failover_order.hpp"
 #include "actors/router/router_actor.hpp"
+#include "messages/elsewhere.hpp"
 
 namespace troupe::actors::router {
 
 namespace {
 
 constexpr std::int64_t look_again_ms = 10'000;
-
-bool is_usable(const m::CheckServiceNode& instance) {
-  return std::none_of(instance.checks().begin(), instance.checks().end(),
-                      [](const auto& check) { return check.status() == "critical"; });
-}
-
-bool has_usable(const m::ServiceHealth& answer) {
-  return std::any_of(answer.instances().begin(), answer.instances().end(), is_usable);
-}
 
 }  // namespace
 
@@ -40,8 +31,10 @@ void service_elsewhere::start() {
 
 void service_elsewhere::ask_here(bool may_wait) {
   auto request = request_;
-  if (!may_wait)
+  if (!may_wait) {
     request.mutable_options()->clear_min_index();
+    request.mutable_context()->clear_question();  // no gateway will fetch this answer
+  }
   router_.request(catalog_, caf::infinite, std::move(request))
       .then([self = shared_from_this(),
              may_wait](m::ServiceHealth& answer) { self->on_own_answer(answer, may_wait); },
@@ -49,7 +42,7 @@ void service_elsewhere::ask_here(bool may_wait) {
 }
 
 void service_elsewhere::on_own_answer(m::ServiceHealth& answer, bool has_waited) {
-  const bool stays = has_usable(answer) || answer.elsewhere().empty();
+  const bool stays = !m::goes_elsewhere(answer);  // as a shared answer always does
   if (!has_waited) {
     auto& options = *request_.mutable_options();
     if (!stays && (options.wait_ms() == 0 || options.wait_ms() > look_again_ms))
@@ -76,7 +69,7 @@ void service_elsewhere::ask_next() {
   router_.request(caf::actor_cast<router_actor>(&router_), caf::infinite, request_)
       .then(
           [self = shared_from_this()](m::ServiceHealth& answer) {
-            if (has_usable(answer)) {
+            if (m::has_usable_instance(answer)) {
               self->own_.mutable_instances()->Swap(answer.mutable_instances());
               self->left_.clear();
             }

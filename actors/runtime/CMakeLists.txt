@@ -32,7 +32,8 @@ target_link_libraries(troupe_authorize PUBLIC troupe_acl PRIVATE troupe_warnings
 troupe_library(troupe_runtime EXCLUDE
   "/(allocator|authorize|elapsed_clock|exit_descriptor|go_words|http_text|log|metrics|name_lookup|nameless_file|open_files|outside|process_memory|target_url|text_file)[.]cpp$")
 target_link_libraries(troupe_runtime
-  PUBLIC troupe_messages troupe_authorize troupe_log troupe_metrics troupe_outside CAF::core spdlog::spdlog)
+  PUBLIC troupe_messages troupe_authorize troupe_log troupe_metrics troupe_outside CAF::core spdlog::spdlog
+  PRIVATE ZLIB::ZLIB)
 
 # In place of the C library's: blocks go from thread to thread here, which it is slow at. Sanitizers bring their own.
 add_library(troupe_allocator INTERFACE)

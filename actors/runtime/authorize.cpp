@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/request_rules.hpp"
+#include "actors/runtime/digest.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/explanation.hpp"
 #include "messages/config_entries/definition.hpp"
@@ -68,6 +69,24 @@ messages::result<void> authorize(const caller& who, resource of, std::string_vie
   return denied(who, of, name, wanted);
 }
 
+std::optional<audience> audience::of(const access_rules& rules,
+                                     const messages::RequestContext& asked) {
+  audience found;
+  if (!rules)
+    return found;
+  auto who = rules->find(asked);
+  if (!who || (*who)->rights.empty())
+    return std::nullopt;
+  found.who_ = *std::move(who);
+  return found;
+}
+
+// Each change makes another object, also one that is taken back.
+bool audience::still_has(const access_rules& rules, const messages::RequestContext& asked) const {
+  const auto now = of(rules, asked);
+  return now && now->who_ == who_;
+}
+
 caller_ptr own_work(const messages::RequestContext& asked, std::string_view datacenter) {
   static const auto everything = made(acl::permissions::all());
   static const auto distant = of_distant_server();
@@ -83,11 +102,15 @@ caller_ptr own_work(const messages::RequestContext& asked, std::string_view data
 
 caller_ptr caller_with(const messages::AclRights& rights, bool allowed_otherwise) {
   caller known{rights.accessor_id(), acl::permissions(allowed_otherwise), rights.expiration_time()};
+  // Only who has a name is told that something was left out.
+  std::string all_rules = {is_named(known) ? 'n' : '-', allowed_otherwise ? 'a' : '-'};
   for (const auto& source : rights.sources()) {
+    all_rules += std::to_string(source.rules().size()) + ":" + source.rules();
     // Whoever wrote the policy was told what is wrong with it.
     if (auto rules = acl::parse_rules(source.rules()))
       known.may.add({source.policy(), *std::move(rules)});
   }
+  known.rights = sha256_digest_of(all_rules);
   return std::make_shared<const caller>(std::move(known));
 }
 

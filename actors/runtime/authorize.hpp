@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,6 +22,8 @@ struct caller {
   std::string accessor;  // of the token that was shown; empty: none, or a node's own work
   messages::acl::permissions may;
   std::int64_t expires_at_ns = 0;  // since 1970; 0: never
+  // Equal for all who are shown the same, whatever their tokens; empty: like nobody else.
+  std::string rights = {};
 };
 using caller_ptr = std::shared_ptr<const caller>;
 
@@ -82,6 +85,22 @@ inline messages::result<void> identify(const access_rules& rules,
   const auto who = rules ? rules->find(asked) : messages::result<caller_ptr>(nullptr);
   return who ? messages::result<void>() : messages::result<void>(who.error());
 }
+
+// Whoever asks, as one of all who are shown the same.
+class audience {
+ public:
+  // Unset: their answer is theirs alone.
+  static std::optional<audience> of(const access_rules& rules,
+                                    const messages::RequestContext& asked);
+  // Empty: there is no access control.
+  std::string_view rights() const { return who_ ? who_->rights : std::string_view(); }
+  // Rights change on other threads: only if they have not is what was shown meanwhile for all of
+  // them.
+  bool still_has(const access_rules& rules, const messages::RequestContext& asked) const;
+
+ private:
+  caller_ptr who_;
+};
 
 // What a node does of its own accord; null: somebody else asks. `datacenter`: this node's.
 caller_ptr own_work(const messages::RequestContext& asked, std::string_view datacenter);

@@ -2,77 +2,129 @@
 
 #include <utility>
 
-#include "messages/ensure.hpp"
+#include "actors/runtime/metrics.hpp"
 
 namespace troupe::actors {
 
-namespace {
+shared_answers::shared_answers(std::size_t bytes_max)
+    : bytes_max_(bytes_max),
+      written_(process_metrics().counter({"answers.written"},
+                                         "Answers that were written for all who ask the same.")) {}
 
-constexpr std::size_t bytes_beside = 1024;  // of what is known of a question without its answer
+// -- questions -------------------------------------------------------------------
 
-}  // namespace
-
-// Whose rights count is part of the question: another object is made of them when they change.
-std::uint64_t shared_answers::number_of(std::string words, const caller_ptr& who,
-                                        const std::function<writer()>& how) {
-  const auto* rights = who.get();
-  words.append(reinterpret_cast<const char*>(&rights), sizeof rights);
-  const auto [known, is_new] = by_words_.try_emplace(words, last_ + 1);
-  if (!is_new) {
-    const auto at = by_number_.at(known->second);
-    all_.splice(all_.end(), all_, at);
-    return known->second;
-  }
-  ++last_;
-  all_.emplace_back(last_, question{who, how(), std::move(words)});
-  by_number_[last_] = std::prev(all_.end());
-  bytes_ += bytes_of(all_.back().second);
-  forget_some();
-  return last_;
+void shared_answers::add_word(std::string& words, std::string_view word) {
+  words.append(std::to_string(word.size())).append(1, ':').append(word);
 }
 
-shared_answers::question* shared_answers::find(std::uint64_t number) {
+shared_answers::question_ptr shared_answers::find(std::string_view words) {
+  const auto found = by_words_.find(words);
+  return found == by_words_.end() ? nullptr : use(found->second);
+}
+
+shared_answers::question_ptr shared_answers::find(std::uint64_t number) {
   const auto found = by_number_.find(number);
-  return found == by_number_.end() ? nullptr : &found->second->second;
+  return found == by_number_.end() ? nullptr : use(found->second);
 }
 
-void shared_answers::write(question& one, std::uint64_t index, bool is_filtered,
-                           google::protobuf::Message& answer) {
-  keep(one, index, is_filtered, one.write(answer));
+shared_answers::question_ptr shared_answers::add(std::string words, writer write) {
+  auto one =
+      std::make_shared<question>(question{++last_number_, std::move(words), std::move(write)});
+  const auto at = in_use_.insert(in_use_.end(), {one, sweeps_});
+  by_number_.emplace(one->number, at);
+  by_words_.emplace(one->words, at);
+  bytes_ += bytes_of(*one);
+  make_room();
+  return one;
 }
 
-void shared_answers::keep(question& one, std::uint64_t index, bool is_filtered, text answer) {
-  bytes_ -= bytes_of(one);
-  one.answer = std::move(answer);
-  one.index = index;
-  one.is_filtered = is_filtered;
-  bytes_ += bytes_of(one);
+shared_answers::question_ptr shared_answers::variant(const question_ptr& of,
+                                                     std::string_view in_common) {
+  if (in_common.empty())
+    return of;
+  auto words = (of->words + '/').append(in_common);
+  const auto known = find(words);
+  return known ? known : add(std::move(words), of->write);
 }
 
-const shared_answers::question& shared_answers::fetch(std::uint64_t number) {
-  auto* one = find(number);
-  messages::ensure(one != nullptr && one->owed > 0);
-  --one->owed;
-  return *one;
+void shared_answers::keep(const question_ptr& one, kept_answer answer) {
+  written_.add();
+  use(by_number_.at(one->number));
+  bytes_ -= bytes_of(*one);
+  one->answer = std::move(answer);
+  bytes_ += bytes_of(*one);
+  make_room();
 }
 
-std::size_t shared_answers::bytes_of(const question& one) {
-  return bytes_beside + one.words.size() + (one.answer.body ? one.answer.body->size() : 0);
+shared_answers::question_ptr shared_answers::use(place at) {
+  in_use_.splice(in_use_.end(), at->is_set_aside ? set_aside_ : in_use_, at);
+  if (std::exchange(at->is_set_aside, false))
+    bytes_ += bytes_of(*at->asked);
+  at->sweeps = sweeps_;
+  return at->asked;
 }
 
-// The one that was just asked stays.
-void shared_answers::forget_some() {
-  for (auto each = all_.begin(); bytes_ > bytes_max_ && std::next(each) != all_.end();) {
-    const auto& [number, one] = *each;
-    if (one.owed > 0) {
-      ++each;
-      continue;
-    }
-    bytes_ -= bytes_of(one);
-    by_words_.erase(one.words);
-    by_number_.erase(number);
-    each = all_.erase(each);
+// -- from a reader to the gateway ---------------------------------------------------
+
+std::uint64_t shared_answers::hand_over(written_ptr answer) {
+  if (free_receipts_.empty()) {
+    handed_over_.push_back(std::move(answer));
+    return handed_over_.size();
   }
+  const auto receipt = free_receipts_.back();
+  free_receipts_.pop_back();
+  handed_over_[receipt - 1] = std::move(answer);
+  return receipt;
+}
+
+written_ptr shared_answers::fetch(std::uint64_t receipt) {
+  if (receipt - 1 >= handed_over_.size() || !handed_over_[receipt - 1])
+    return nullptr;
+  free_receipts_.push_back(receipt);
+  return std::move(handed_over_[receipt - 1]);
+}
+
+// -- forgetting -----------------------------------------------------------------------
+
+// Its writer holds the words once more.
+std::size_t shared_answers::bytes_of(const question& one) {
+  constexpr std::size_t bookkeeping_bytes = 1024;
+  const auto& written = one.answer.written;
+  return bookkeeping_bytes + 2 * one.words.size() + (written ? written->bytes() : 0);
+}
+
+// The one that was just used stays.
+void shared_answers::make_room() {
+  while (bytes_ > bytes_max_ && in_use_.size() > 1)
+    retire_oldest();
+}
+
+void shared_answers::sweep(time_point now) {
+  if (now < next_sweep_)
+    return;
+  next_sweep_ = now + messages::limits::shared_answer_unused_min;
+  for (auto each = set_aside_.begin(); each != set_aside_.end();)
+    forget_unless_held(each++);
+  while (!in_use_.empty() && in_use_.front().sweeps < sweeps_)
+    retire_oldest();
+  ++sweeps_;
+}
+
+void shared_answers::retire_oldest() {
+  const auto at = in_use_.begin();
+  bytes_ -= bytes_of(*at->asked);
+  at->asked->answer = {};
+  at->is_set_aside = true;
+  set_aside_.splice(set_aside_.end(), in_use_, at);
+  forget_unless_held(at);
+}
+
+void shared_answers::forget_unless_held(place set_aside) {
+  if (set_aside->asked.use_count() > 1)
+    return;
+  by_words_.erase(set_aside->asked->words);
+  by_number_.erase(set_aside->asked->number);
+  set_aside_.erase(set_aside);
 }
 
 }  // namespace troupe::actors

@@ -207,8 +207,7 @@ void node::parts::start_readers() {
   coordinates = actors::coordinates::spawn_coordinate_batcher(*system, {.raft_peer = raft.peer});
   const auto overviews = std::make_shared<actors::reads::kept_overviews>();
   for (auto& thread : threads) {
-    shared.push_back(
-        std::make_shared<actors::shared_answers>(messages::limits::shared_answers_bytes_max));
+    shared.push_back(std::make_shared<actors::shared_answers>());
     const actors::reads::reader_needs needs{.state = &storage.machine->state(),
                                             .leads = &leads,
                                             .raft_peer = raft.peer,

@@ -1,6 +1,8 @@
 #include "gateway/dns/answer.hpp"
 
 #include <algorithm>
+#include <bitset>
+#include <functional>
 #include <numeric>
 #include <span>
 #include <utility>
@@ -22,6 +24,24 @@ bool is_address_type(record_type type) {
 record_type type_of(const named_address& address) {
   return address.length == 4 ? record_type::a : record_type::aaaa;
 }
+
+// Which addresses stand in some records. These are looked through only where a hash says they may.
+class address_set {
+ public:
+  bool is_new(const named_address& address, const std::vector<record>& among) {
+    const std::string_view bytes(reinterpret_cast<const char*>(address.bytes.data()),
+                                 address.length);
+    auto seen = hashes_[std::hash<std::string_view>()(bytes) % hashes_.size()];
+    const bool is_there = seen && std::ranges::any_of(among, [&](const record& each) {
+                            return each.address == address;
+                          });
+    seen = true;
+    return !is_there;
+  }
+
+ private:
+  std::bitset<16'384> hashes_;  // four for each address that the longest message holds
+};
 
 class builder {
  public:
@@ -120,10 +140,10 @@ class builder {
   }
 
   void nameservers(std::vector<record>& to) {
-    shuffle();
+    set_order();
     std::size_t named = 0;
-    for (const auto at : order_) {
-      const auto& server = found_.instances[at];
+    for (std::size_t n = 0; n < order_.size(); ++n) {
+      const auto& server = nth(n);
       if (server.node.empty() || named == nameservers_max)
         continue;
       auto made = name_record(record_type::ns, in_domain(server.node), node_ttl());
@@ -207,19 +227,19 @@ class builder {
     return limit > 0 && out_.answers.size() >= static_cast<std::size_t>(limit);
   }
 
+  // One more than fits is made, so that write_reply() sees that there is more.
+  bool has_room() const {
+    return out_.answers.size() <= needs_.room.answers_max && bytes_min_ <= needs_.room.bytes_max;
+  }
+
   void service_addresses(std::uint32_t ttl_s) {
-    for (const auto at : order_) {
-      if (is_full())
-        break;
-      const auto address = address_for(found_.instances[at]);
-      const bool known =
-          address.length == 0 ||
-          (order_.size() <= duplicates_scan_max
-               ? std::ranges::any_of(out_.answers,
-                                     [&](const record& each) { return each.address == address; })
-               : !seen_.insert(address));
-      if (!known)
-        out_.answers.push_back(address_record(own_name(), address, ttl_s));
+    address_set seen;
+    for (std::size_t n = 0; n < order_.size() && has_room() && !is_full(); ++n) {
+      const auto address = address_for(nth(n));
+      if (address.length == 0 || !seen.is_new(address, out_.answers))
+        continue;
+      out_.answers.push_back(address_record(own_name(), address, ttl_s));
+      bytes_min_ += least_bytes_of(out_.answers.back());
     }
     if (out_.answers.empty())
       first_host(ttl_s);
@@ -227,8 +247,8 @@ class builder {
 
   // A name may have one CNAME, and nothing beside it (RFC 1034 section 3.6.2).
   void first_host(std::uint32_t ttl_s) {
-    for (const auto at : order_) {
-      const auto& it = found_.instances[at];
+    for (std::size_t n = 0; n < order_.size(); ++n) {
+      const auto& it = nth(n);
       if (it.host.empty())
         continue;
       alias(it, ttl_s);
@@ -246,8 +266,9 @@ class builder {
   }
 
   void service_places(std::uint32_t ttl_s) {
-    for (const auto at : order_) {
-      const auto& it = found_.instances[at];
+    for (std::size_t n = 0; n < order_.size() && has_room(); ++n) {
+      const auto& it = nth(n);
+      const auto additionals = out_.additionals.size();
       const auto number = static_cast<std::uint32_t>(out_.answers.size());
       const wire_name target = it.host.empty() ? in_domain(it.target) : wire_name{{}, it.host};
       auto made = name_record(record_type::srv, target, ttl_s);
@@ -263,6 +284,9 @@ class builder {
       }
       if (needs_.settings.node_meta_txt && !it.node.empty())
         texts(it, in_domain(it.node), ttl_s, out_.additionals, number);
+      bytes_min_ += least_bytes_of(made);
+      for (const auto& each : std::span(out_.additionals).subspan(additionals))
+        bytes_min_ += least_bytes_of(each);
     }
   }
 
@@ -289,39 +313,18 @@ class builder {
   // -- order -------------------------------------------------------------------------
 
   void set_order() {
-    if (!found_.of_query)
-      return shuffle();
     order_.resize(found_.instances.size());
     std::iota(order_.begin(), order_.end(), 0U);
+    drawn_ = found_.of_query ? order_.size() : 0;
   }
 
-  // Fisher and Yates; every answer anew, so that clients which take the first one spread.
-  void shuffle() {
-    auto& order = order_;
-    order.resize(found_.instances.size());
-    std::iota(order.begin(), order.end(), 0U);
-    for (std::size_t left = order.size(); left > 1; --left)
-      std::swap(order[left - 1], order[needs_.random.below(left)]);
+  // Fisher and Yates, as far as is needed; every answer anew, so that clients which take the first
+  // one spread.
+  const instance& nth(std::size_t n) {
+    for (; drawn_ <= n; ++drawn_)
+      std::swap(order_[drawn_], order_[drawn_ + needs_.random.below(order_.size() - drawn_)]);
+    return found_.instances[order_[n]];
   }
-
-  // Addresses seen, of a large service.
-  class address_set {
-   public:
-    // False: it was there.
-    bool insert(const named_address& address) {
-      const auto place = std::ranges::lower_bound(all_, address, before);
-      if (place != all_.end() && *place == address)
-        return false;
-      all_.insert(place, address);
-      return true;
-    }
-
-   private:
-    static bool before(const named_address& a, const named_address& b) { return a.bytes < b.bytes; }
-    std::vector<named_address> all_;
-  };
-
-  static constexpr std::size_t duplicates_scan_max = 64;
 
   const question& question_;
   const asked_name& asked_;
@@ -329,7 +332,8 @@ class builder {
   const answer_needs& needs_;
   reply& out_;
   std::vector<std::uint32_t> order_;
-  address_set seen_;
+  std::size_t drawn_ = 0;                              // so many of it are settled
+  std::size_t bytes_min_ = least_bytes_of(question_);  // of the reply so far
 };
 
 }  // namespace

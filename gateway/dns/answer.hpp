@@ -40,6 +40,7 @@ struct answer_needs {
   const dns_settings& settings;
   shuffler& random;
   std::uint32_t unix_time_s = 0;  // the zone's serial
+  reply_limits room;              // records are made until one is surely too many for it
 };
 
 // Everything but recursion. `out` is views into all that is passed in.

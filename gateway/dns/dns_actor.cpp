@@ -4,6 +4,7 @@
 
 #include <caf/send.hpp>
 
+#include "actors/runtime/encoded_answer.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/outside.hpp"
 #include "gateway/dns/names.hpp"
@@ -143,7 +144,10 @@ std::size_t dns_lane::reply_code_only(reply_code code, const asker& who,
 
 handled dns_lane::reply_from(const findings& found, const asker& who, std::span<std::uint8_t> out,
                              std::size_t& bytes) {
-  const answer_needs needs{.settings = settings_, .random = random_, .unix_time_s = unix_time_s_};
+  const answer_needs needs{.settings = settings_,
+                           .random = random_,
+                           .unix_time_s = unix_time_s_,
+                           .room = limits_for(question_, who.over_tcp, settings_)};
   build_answer(question_, asked_, found, needs, reply_);
   bytes = write(who, out);
   return bytes > 0 ? handled::replied : handled::ignored;
@@ -240,16 +244,29 @@ Query dns_lane::read_query() const {
 template <class Target, class Query, class Digest>
 void dns_lane::ask_for_rows(const Target& asked, Query query, const std::string& key,
                             Digest digest) {
+  auto known = kept_.to_compare(key);
+  if (known) {
+    query.mutable_context()->set_takes_encoded(true);
+    query.mutable_context()->set_known_digest(known->digest);
+  }
   request(asked, caf::infinite, std::move(query))
       .then(
-          [this, key, digest](typename Digest::reply& reply) {
+          [this, key, digest, known = std::move(known)](typename Digest::reply& reply) {
+            const auto meta = std::move(*reply.mutable_meta());
+            if (meta.last_contact_ms() > stale_after_ms)
+              stale_answers_.add();
+            if (meta.has_encoded()) {
+              if (known && known->digest == meta.encoded().digest())
+                return found(key, known);
+              if (const auto read = actors::decode_answer(meta.encoded(), reply); !read)
+                return not_found(key, read.error());
+            }
             if (settings_.uses_wan_addresses)
               use_wan_addresses(reply, settings_.datacenter);
-            if (reply.meta().last_contact_ms() > stale_after_ms)
-              stale_answers_.add();
             m::result<findings> rows = digest(reply);
             if (!rows)
               return not_found(key, rows.error());
+            rows->digest = meta.encoded().digest();
             resolve_hosts(key, *std::move(rows));
           },
           [this, key](const caf::error& why) { not_found(key, actors::from_caf(why)); });
@@ -332,7 +349,7 @@ void dns_lane::ask_for_instances(const std::string& key) {
   selection.set_peer(asked_.peer);
   if (!asked_.tag.empty())
     selection.add_tags(asked_.tag);
-  query.set_or_elsewhere(selection.by() == m::ServiceSelection::NAME);
+  query.set_or_elsewhere(selection.by() == m::ServiceSelection::NAME && asked_.datacenter.empty());
   if (asked_.kind == asked_kind::virtual_ip)
     ask_by_cache(std::move(query), key, digest_virtual{});
   else
@@ -363,6 +380,7 @@ void dns_lane::resolve_hosts(const std::string& key, findings rows) {
     if (!question)
       continue;
     ++*left;
+    shared->digest.clear();  // what recursors say may change by itself
     const bool asked = recursion_->ask(
         *question, false, [shared, &each, finish](const std::vector<std::uint8_t>& answer) {
           each.host_addresses = addresses_in(answer, record_type::a);

@@ -37,6 +37,7 @@ struct findings {
   bool of_query = false;
   std::string service;                 // whose instances they are
   std::optional<std::uint32_t> ttl_s;  // unset: that service's
+  std::string digest;                  // of the encoded answer, if they follow from that alone
 };
 
 // Instances without a critical check, or with all passing; one without a usable address is left

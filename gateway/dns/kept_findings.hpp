@@ -1,6 +1,7 @@
 // Findings that are young enough to answer from again. Their age counts from when they were asked
 // for, so that what the catalog learns afterwards is told at the latest dns_rows_age_max later.
-// Pure: the time comes in.
+// Those of a large service stay longer, to be used again once a server says that nothing has
+// changed. Pure: the time comes in.
 #pragma once
 
 #include <chrono>
@@ -19,6 +20,8 @@ class kept_findings {
 
   // Null: none, or too old. Valid until the next keep().
   const findings* find(std::string_view key, time_point now) const;
+  // Of any age; null: none, or too few to be worth comparing.
+  std::shared_ptr<const findings> to_compare(std::string_view key) const;
   void keep(const std::string& key, std::shared_ptr<const findings> found, time_point asked_at);
   // Drops what is too old.
   void sweep(time_point now);
@@ -35,6 +38,8 @@ class kept_findings {
       return std::hash<std::string_view>()(text);
     }
   };
+
+  void drop_old(time_point now, time_point::duration of_large);
 
   std::unordered_map<std::string, entry, hash, std::equal_to<>> entries_;
   std::size_t instances_ = 0;

@@ -102,7 +102,7 @@ void packet_writer::write_name(const wire_name& value, bool may_point) {
   for (std::size_t i = 0; i < count; ++i) {
     const auto known = known_place(hashes[i], labels.subspan(i), among);
     if (known && may_point)
-      return u16(static_cast<std::uint16_t>(0xc000U | *known));
+      return pointer(*known);
     const auto place = size_;
     u8(labels[i].length);
     text({labels[i].text, labels[i].length});

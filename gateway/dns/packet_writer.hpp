@@ -36,6 +36,7 @@ class packet_writer {
   void bytes(std::span<const std::uint8_t> value);
   void text(std::string_view value);
   void name(const wire_name& value) { write_name(value, true); }
+  void pointer(std::size_t place) { u16(static_cast<std::uint16_t>(0xc000U | place)); }
   // Without a pointer, where a type's RFC wants that; others may still point into it.
   void whole_name(const wire_name& value) { write_name(value, false); }
 

@@ -50,8 +50,7 @@ void write_data(packet_writer& out, const record& what, const soa_settings& soa)
   }
 }
 
-void write_record(packet_writer& out, const record& what, const soa_settings& soa) {
-  out.name(what.owner);
+void write_behind_owner(packet_writer& out, const record& what, const soa_settings& soa) {
   out.u16(static_cast<std::uint16_t>(what.type));
   out.u16(static_cast<std::uint16_t>(record_class::in));
   out.u32(what.ttl_s);
@@ -93,6 +92,7 @@ std::uint16_t flags_of(const question& asked, const reply& what, const dns_setti
 
 constexpr std::size_t flags_place = 2;
 constexpr std::size_t counts_place = 4;
+constexpr std::size_t question_place = 12;
 
 // One try: the first `answers`, and what belongs to them.
 class attempt {
@@ -144,7 +144,16 @@ class attempt {
     out_.name({{}, asked_.name});
     out_.bytes(asked_.section.last(4));
   }
-  void put(const record& each) { write_record(out_, each, settings_.soa); }
+  void put(const record& each) {
+    // Most are owned by the very name that was asked, which need not be searched for.
+    const bool is_asked =
+        each.owner.prefix.empty() && each.owner.suffix.data() == asked_.name.data();
+    if (is_asked && settings_.compress)
+      out_.pointer(question_place);
+    else
+      out_.name(each.owner);
+    write_behind_owner(out_, each, settings_.soa);
+  }
 
   const question& asked_;
   const reply& what_;
@@ -170,6 +179,18 @@ reply_limits limits_for(const question& asked, bool over_tcp, const dns_settings
   return made;
 }
 
+std::size_t least_bytes_of(const record& what) {
+  constexpr std::size_t head_bytes = 12;  // a pointer to its owner, type, class, TTL, length
+  if (what.type == record_type::srv)
+    return head_bytes + 6 + what.target.prefix.size() + what.target.suffix.size();
+  return head_bytes + what.address.length + what.text.size();
+}
+
+std::size_t least_bytes_of(const question& asked) {
+  constexpr std::size_t opt_bytes = 11;
+  return question_place + asked.name.size() + 4 + (asked.edns.present ? opt_bytes : 0);
+}
+
 std::size_t write_reply(const question& asked, const reply& what, const reply_limits& limits,
                         const dns_settings& settings, std::span<std::uint8_t> out) {
   out = out.first(std::min(out.size(), limits.bytes_max));
@@ -182,9 +203,11 @@ std::size_t write_reply(const question& asked, const reply& what, const reply_li
       first.tell_truncation(flags_of(asked, what, settings));
     return first.size();
   }
-  // The most answers that fit, by halving; authorities are the first to go.
-  for (auto below = tried; fits < below;) {
-    const auto middle = below - (below - fits) / 2;
+  // The most answers that fit, authorities being the first to go. Few were made in vain: it is
+  // searched for from the top in growing steps, then by halving.
+  auto below = what.authorities.empty() && tried > 0 ? tried - 1 : tried;
+  for (std::size_t step = 0; fits < below; step = 2 * step + 1) {
+    const auto middle = below - std::min(step, (below - fits) / 2);
     if (attempt(asked, what, settings, out).write(middle, false, true))
       fits = middle;
     else

@@ -55,6 +55,10 @@ struct reply_limits {
 
 reply_limits limits_for(const question& asked, bool over_tcp, const dns_settings& settings);
 
+// What a record takes however well it is compressed; and a reply without any.
+std::size_t least_bytes_of(const record& what);
+std::size_t least_bytes_of(const question& asked);
+
 // Writes what fits of it: answers go from the end, additional records with theirs. `out` has at
 // least limits.bytes_max bytes. The size; 0 if not even a header fits.
 std::size_t write_reply(const question& asked, const reply& what, const reply_limits& limits,

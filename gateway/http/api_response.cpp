@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <utility>
 
 #include "messages/failure_text.hpp"
 #include "messages/json_codec.hpp"
@@ -125,16 +126,30 @@ void add_cache_headers(api_response& response, const messages::QueryMeta& meta) 
 }
 
 void add_query_meta(api_response& response, const messages::QueryMeta& meta, meta_style style) {
+  constexpr std::size_t usual_head_bytes = 320;
+  auto& lines = response.header_lines_;
+  const auto from = lines.size();
+  lines.reserve(from + usual_head_bytes);
   // 0 would make a client's next blocking query return at once, for ever.
-  response.header("X-Consul-Index", std::max<std::uint64_t>(meta.index(), 1))
-      .header("X-Consul-Knownleader", meta.known_leader() ? "true" : "false")
-      .header("X-Consul-Lastcontact", meta.last_contact_ms())
-      .header("X-Consul-Query-Backend", "blocking-query");
+  response.header("X-Consul-Index", std::max<std::uint64_t>(meta.index(), 1));
+  lines +=
+      meta.known_leader() ? "X-Consul-Knownleader: true\r\n" : "X-Consul-Knownleader: false\r\n";
+  response.header("X-Consul-Lastcontact", meta.last_contact_ms());
+  lines += "X-Consul-Query-Backend: blocking-query\r\n";
   if (meta.filtered())
-    response.header("X-Consul-Results-Filtered-By-Acls", "true");
+    lines += "X-Consul-Results-Filtered-By-Acls: true\r\n";
   add_cache_headers(response, meta);
   if (style.effective_consistency)
     response.header("X-Consul-Effective-Consistency", consistency_name(meta));
+  response.meta_ = {from, lines.size(), style};
+}
+
+std::optional<meta_style> api_response::remove_query_meta() {
+  const auto added = std::exchange(meta_, std::nullopt);
+  if (!added)
+    return std::nullopt;
+  header_lines_.erase(added->from, added->to - added->from);
+  return added->style;
 }
 
 std::string_view consistency_name(const messages::QueryMeta& meta) {

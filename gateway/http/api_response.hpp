@@ -23,6 +23,10 @@ inline constexpr std::string_view json_type = "application/json";
 inline constexpr std::string_view empty_json_type = "application/json; charset=utf-8";
 inline constexpr std::string_view text_type = "text/plain; charset=utf-8";
 
+struct meta_style {
+  bool effective_consistency = true;
+};
+
 class api_response {
  public:
   unsigned status = 200;
@@ -44,9 +48,20 @@ class api_response {
   const std::string& header_lines() const { return header_lines_; }
   // For the agent's own requests, and tests.
   std::optional<std::string> header_value(std::string_view name) const;
+  // Takes away what add_query_meta() added, which is each asker's own; unset: there was none.
+  std::optional<meta_style> remove_query_meta();
 
  private:
+  friend void add_query_meta(api_response& response, const messages::QueryMeta& meta,
+                             meta_style style);
+  struct meta_lines {
+    std::size_t from;
+    std::size_t to;
+    meta_style style;
+  };
+
   std::string header_lines_;
+  std::optional<meta_lines> meta_;
 };
 
 api_response json_response(const google::protobuf::Message& message, bool pretty);
@@ -69,9 +84,6 @@ void write_query_meta(messages::json_writer& out, const messages::QueryMeta& met
                       std::string_view consistency);
 
 // X-Consul-Index and its kin, with the cache's; section 1 of the API.
-struct meta_style {
-  bool effective_consistency = true;
-};
 void add_query_meta(api_response& response, const messages::QueryMeta& meta, meta_style style = {});
 
 }  // namespace troupe::gateway

@@ -33,12 +33,11 @@ template <class Reply, class Sent>
 void take_answer(gateway& self, Sent sent, std::uint64_t ticket, const renderer& how) {
   sent.then(
       [&self, ticket, &how](Reply& reply) {
-        if constexpr (requires { reply.meta().question(); }) {
-          if (const auto question = reply.meta().question(); question != 0) {
-            const auto& same = self.needs().shared->fetch(question);
-            reply.mutable_meta()->set_index(same.index);
-            return self.on_shared_answer(ticket, reply, same.answer, how);
-          }
+        if constexpr (requires { reply.meta().receipt(); }) {
+          if (reply.meta().receipt() != 0)
+            return self.on_shared_answer(ticket, reply.meta());
+          if (reply.meta().has_encoded())
+            return self.on_encoded_answer(ticket, reply, *reply.mutable_meta(), how);
         }
         self.on_answer(ticket, reply, is_large(reply), how);
       },

@@ -1,7 +1,6 @@
 #include "gateway/http/gateway.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include <caf/send.hpp>
@@ -43,6 +42,8 @@ gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_opt
                  options_.acl_default_policy + "\r\n"),
       lane_(lane),
       times_(actors::process_metrics()) {
+  if (!needs_.shared)
+    needs_.shared = std::make_shared<actors::shared_answers>();
   api_response configured;
   for (const auto& [name, value] : options_.response_headers)
     configured.header(name, value);
@@ -122,18 +123,6 @@ void gateway::finish(api_response& response, const api_request& request) const {
     response.lines(api_lines_);
   response.lines(common_lines_);
   pack(response, request);
-}
-
-void pack(api_response& response, const api_request& request) {
-  if (std::exchange(response.is_packed, true) || !request.takes_gzip ||
-      response.body.size() < messages::limits::gzip_bytes_min)
-    return;
-  if (auto smaller = gzip(response.body)) {
-    response.body = std::move(*smaller);
-    response.lines("Content-Encoding: gzip\r\n");
-    if (!response.of_the_api)
-      response.lines("Vary: Accept-Encoding\r\n");
-  }
 }
 
 // -- for serve<Endpoint> ---------------------------------------------------------
@@ -222,6 +211,7 @@ gateway::waiter* gateway::find(std::uint64_t ticket) {
 void gateway::forget(exchange& what) {
   if (auto* waits = find(what.ticket); waits != nullptr) {
     waits->what = nullptr;
+    waits->known.reset();
     free_.push_back(static_cast<std::uint32_t>(what.ticket & place_mask));
   }
   what.ticket = 0;
@@ -242,75 +232,18 @@ const caf::actor& gateway::actor_for(target whom) const {
 
 void gateway::on_answer(std::uint64_t ticket, google::protobuf::Message& reply, bool is_large,
                         const renderer& how) {
-  if (is_large)
-    return render_beside(ticket, reply, how);
-  if (auto* waiting = take(ticket))
-    respond(*waiting, how.answer(reply, waiting->request));
-}
-
-void gateway::on_shared_answer(std::uint64_t ticket, google::protobuf::Message& reply,
-                               const actors::shared_answers::text& same, const renderer& how) {
-  auto* waiting = take(ticket);
-  if (waiting == nullptr)
+  const auto* waits = find(ticket);
+  if (waits == nullptr)
     return;
-  auto response = how.answer(reply, waiting->request);
-  response.body.clear();
-  response.shared_body = same.body;
-  response.lines(same.header_lines);
-  response.is_packed = true;
-  respond(*waiting, std::move(response));
-}
-
-namespace {
-
-// All that an answer depends on, but for the rights of who asks.
-std::string words_of(const api_request& request) {
-  constexpr std::array<std::string_view, 7> of_one = {"index",  "wait",       "token",    "stale",
-                                                      "leader", "consistent", "max_stale"};
-  std::string words;
-  words.reserve(request.target.size() + 8);
-  words.append(request.path).push_back('\0');
-  for (const auto& [name, value] : request.query) {
-    if (std::find(of_one.begin(), of_one.end(), name) != of_one.end())
-      continue;
-    words.append(name).append(1, '\0').append(value).push_back('\0');
-  }
-  words.push_back(request.pretty ? 'p' : ' ');
-  words.push_back(request.takes_gzip ? 'z' : ' ');
-  return words;
-}
-
-actors::shared_answers::text write_once(google::protobuf::Message& answer,
-                                        const api_request& request, const renderer& how) {
-  api_response written;
-  written.of_the_api = true;
-  written.body = how.answer(answer, request).body;
-  pack(written, request);
-  return {std::make_shared<const std::string>(std::move(written.body)), written.header_lines()};
-}
-
-}  // namespace
-
-std::uint64_t gateway::question_of(const exchange& what, const messages::RequestContext& asked,
-                                   const renderer& how) const {
-  const auto& request = what.request;
-  // What is near, and what nodes are like, changes while the list's index stays; and what has
-  // changed depends on since when.
-  if (!needs_.shared || request.has("near") || request.has("node-meta") || request.has("changed") ||
-      (request.has("filter") && request.path == "/v1/catalog/services"))
-    return 0;
-  actors::caller_ptr who;
-  if (needs_.access) {
-    const auto found = needs_.access->find(asked);
-    if (!found)
-      return 0;
-    who = *found;
-  }
-  return needs_.shared->number_of(words_of(request), who, [&]() -> actors::shared_answers::writer {
-    return [request, &how](google::protobuf::Message& answer) {
-      return write_once(answer, request, how);
-    };
-  });
+  const auto& request = waits->what->request;
+  auto response = is_large ? api_response() : how.answer(reply, request);
+  if (how.shared == sharing::when_worth_it &&
+      (is_large || response.body.size() >= messages::limits::gzip_bytes_min))
+    question_of(request, how, true);  // for who asks next
+  if (is_large)
+    render_beside(ticket, reply, how);
+  else
+    respond(*take(ticket), std::move(response));
 }
 
 void gateway::on_failure(std::uint64_t ticket, const messages::failure& why, const renderer& how) {
@@ -376,6 +309,7 @@ void gateway::tick_later() {
 // The targets keep time limits of their own; this is for one that broke its promise.
 void gateway::on_tick() {
   ++tick_;
+  needs_.shared->sweep(system().clock().now());
   // By place: an answer may let a connection's next request in, which grows the list.
   // NOLINTNEXTLINE(modernize-loop-convert)
   for (std::size_t place = 0; place < waiters_.size(); ++place) {
@@ -394,9 +328,9 @@ const gateway_options& options_of(const gateway& self) {
   return self.options();
 }
 
-std::uint64_t question_of(const gateway& self, const exchange& what, const m::RequestContext& asked,
-                          const renderer& how) {
-  return self.question_of(what, asked, how);
+void ask_with_others(gateway& self, const exchange& what, target whom, m::RequestContext& asked,
+                     const renderer& how) {
+  self.ask_with_others(what, whom, asked, how);
 }
 
 bool has_cache(const gateway& self) {

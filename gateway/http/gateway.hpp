@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -24,6 +25,7 @@
 #include "gateway/http/gateway_options.hpp"
 #include "gateway/http/request_times.hpp"
 #include "gateway/http/serve.hpp"
+#include "gateway/http/shared_response.hpp"
 
 namespace troupe::gateway {
 
@@ -39,7 +41,7 @@ struct gateway_needs {
   std::shared_ptr<actors::request_limits> limits{};  // null: none
   actors::access_rules access{};                     // null: everybody may do everything
   std::shared_ptr<actors::shared_answers>
-      shared{};  // with the readers of its io_thread; null: none
+      shared{};  // with the readers of its io_thread; null: there are none
   actors::state_restorer_actor restorer{};
 };
 
@@ -87,12 +89,13 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   // Takes the reply where rendering it would hold up the thread.
   void on_answer(std::uint64_t ticket, google::protobuf::Message& reply, bool is_large,
                  const renderer& how);
-  // The reply has no more than its meta: the rest is what all get who ask the same.
-  void on_shared_answer(std::uint64_t ticket, google::protobuf::Message& reply,
-                        const actors::shared_answers::text& same, const renderer& how);
-  // The number by which the readers find what others have asked alike; 0: it is answered alone.
-  std::uint64_t question_of(const exchange& what, const messages::RequestContext& asked,
-                            const renderer& how) const;
+  // Lets whoever answers know that others may ask the same.
+  void ask_with_others(const exchange& what, target whom, messages::RequestContext& asked,
+                       const renderer& how);
+  // Replies that have no more than their meta: from a reader of this thread, and from anybody else.
+  void on_shared_answer(std::uint64_t ticket, const messages::QueryMeta& meta);
+  void on_encoded_answer(std::uint64_t ticket, const google::protobuf::Message& reply,
+                         messages::QueryMeta& meta, const renderer& how);
   void on_failure(std::uint64_t ticket, const messages::failure& why, const renderer& how);
   void respond(exchange& what, api_response response);
   void respond_with(exchange& what, api_response head, std::unique_ptr<body_stream> body);
@@ -104,7 +107,14 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
     exchange* what = nullptr;  // none: the place is free
     std::uint32_t generation = 0;
     std::uint64_t due_tick = 0;
+    shared_response_ptr known;  // whose digest was told
   };
+  using question_ptr = actors::shared_answers::question_ptr;
+  struct decoding;
+
+  // Null: nobody has asked it lately, and it is not to be added.
+  question_ptr question_of(const api_request& request, const renderer& how, bool add) const;
+  void on_decoded(const decoding& work);
 
   waiter* find(std::uint64_t ticket);
   void render_beside(std::uint64_t ticket, google::protobuf::Message& reply, const renderer& how);
@@ -123,12 +133,10 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   request_times times_;
   std::vector<waiter> waiters_;
   std::vector<std::uint32_t> free_;
+  // Under way, by question and digest.
+  std::map<std::pair<std::uint64_t, std::string>, std::shared_ptr<decoding>> decodings_;
   std::uint64_t tick_ = 0;  // seconds since the start
 };
-
-// Compresses the body if the client takes that and it is worth it. Once: finish() does it for those
-// that were not seen yet.
-void pack(api_response& response, const api_request& request);
 
 struct spawned_gateway {
   actors::gateway_actor handle;

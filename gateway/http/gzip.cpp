@@ -1,6 +1,7 @@
 #include "gateway/http/gzip.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <zlib.h>
 
@@ -20,10 +21,23 @@ std::optional<std::string> gzip(std::string_view text) {
   stream.avail_out = static_cast<uInt>(out.size());
   const int outcome = deflate(&stream, Z_FINISH);
   out.resize(stream.total_out);
+  out.shrink_to_fit();  // it may be kept
   deflateEnd(&stream);
   if (outcome != Z_STREAM_END)
     return std::nullopt;
   return out;
+}
+
+void pack(api_response& response, const api_request& request) {
+  if (std::exchange(response.is_packed, true) || !request.takes_gzip ||
+      response.body.size() < messages::limits::gzip_bytes_min)
+    return;
+  if (auto smaller = gzip(response.body)) {
+    response.body = std::move(*smaller);
+    response.lines("Content-Encoding: gzip\r\n");
+    if (!response.of_the_api)
+      response.lines("Vary: Accept-Encoding\r\n");
+  }
 }
 
 bool takes_gzip(std::string_view accept_encoding) {

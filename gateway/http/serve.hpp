@@ -27,6 +27,7 @@ class gateway;
 struct renderer {
   api_response (*answer)(google::protobuf::Message& reply, const api_request& http);
   api_response (*failure)(const m::failure& why);
+  sharing shared = sharing::never;
 };
 
 // What a gateway does for serve<Endpoint>.
@@ -40,8 +41,8 @@ std::uint64_t wait_for_answer(gateway& self, exchange& what, target whom,
 void ask(gateway& self, std::uint64_t ticket, target whom, google::protobuf::Message& message,
          const renderer& how);
 bool has_cache(const gateway& self);
-std::uint64_t question_of(const gateway& self, const exchange& what, const m::RequestContext& asked,
-                          const renderer& how);
+void ask_with_others(gateway& self, const exchange& what, target whom, m::RequestContext& asked,
+                     const renderer& how);
 
 // What a target may take beyond its own limits before it is given up.
 inline constexpr auto answer_margin = std::chrono::seconds{5};
@@ -99,6 +100,14 @@ api_response rendered_failure(const m::failure& why) {
 }
 
 template <class Endpoint>
+constexpr sharing sharing_of() {
+  if constexpr (requires { Endpoint::shared; })
+    return Endpoint::shared;
+  else
+    return sharing::never;
+}
+
+template <class Endpoint>
 inline constexpr renderer renderer_of = {
     [](google::protobuf::Message& message, const api_request& http) {
       auto& reply = static_cast<typename Endpoint::reply&>(message);
@@ -108,7 +117,7 @@ inline constexpr renderer renderer_of = {
       }
       return Endpoint::render(reply, http);
     },
-    rendered_failure<Endpoint>};
+    rendered_failure<Endpoint>, sharing_of<Endpoint>()};
 
 // Whom to ask: the request cache answers some in the router's stead.
 template <class Endpoint>
@@ -140,7 +149,7 @@ inline bool wants_stream(const exchange& what) {
 template <class Endpoint>
 void serve(gateway& self, exchange& what) {
   using message_type = typename Endpoint::message;
-  if constexpr (requires { Endpoint::is_shared; }) {
+  if constexpr (requires { Endpoint::has_stream; }) {
     if (wants_stream(what))
       return serve_stream(self, what, rows_of<Endpoint>());
   }
@@ -163,11 +172,8 @@ void serve(gateway& self, exchange& what) {
     if (whom != target::cache && message->options().has_cache())
       message->mutable_options()->clear_cache();
   }
-  if constexpr (requires { Endpoint::is_shared; }) {
-    if (whom == target::router)
-      message->mutable_context()->set_question(
-          question_of(self, what, message->context(), renderer_of<Endpoint>));
-  }
+  if constexpr (sharing_of<Endpoint>() != sharing::never)
+    ask_with_others(self, what, whom, *message->mutable_context(), renderer_of<Endpoint>);
   ask(self, ticket, whom, *message, renderer_of<Endpoint>);
 }
 

@@ -53,7 +53,8 @@ struct catalog_nodes {
   using message = m::NodesQuery;
   using reply = m::Nodes;
   static constexpr auto ask = target::router;
-  static constexpr bool is_shared = true;
+  static constexpr auto shared = sharing::always;
+  static constexpr bool has_stream = true;
   static constexpr row_names rows = node_row;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
@@ -64,7 +65,8 @@ struct catalog_services {
   using message = m::ServicesQuery;
   using reply = m::Services;
   static constexpr auto ask = target::router;
-  static constexpr bool is_shared = true;
+  static constexpr auto shared = sharing::always;
+  static constexpr bool has_stream = true;
   static constexpr row_names rows = service_row;
   static constexpr auto cached = cache_use::when_asked;
   static constexpr bool meta_on_failure = true;
@@ -87,7 +89,8 @@ struct catalog_service_by {
   using message = m::ServiceNodesQuery;
   using reply = m::ServiceNodes;
   static constexpr auto ask = target::router;
-  static constexpr bool is_shared = true;
+  static constexpr auto shared = sharing::always;
+  static constexpr bool has_stream = true;
   static constexpr row_names rows = instance_row;
   static constexpr auto cached = cache_use::when_asked;
   static constexpr bool meta_on_failure = true;
@@ -102,6 +105,7 @@ struct catalog_node {
   using message = m::NodeServicesQuery;
   using reply = m::NodeServices;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::when_worth_it;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
@@ -112,6 +116,7 @@ struct catalog_node_services {
   using message = m::NodeServicesQuery;
   using reply = m::NodeServices;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::when_worth_it;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);

@@ -19,6 +19,7 @@ struct coordinate_nodes {
   using message = m::CoordinatesQuery;
   using reply = m::Coordinates;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::always;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

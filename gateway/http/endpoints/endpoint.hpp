@@ -9,9 +9,9 @@
 //   };
 //
 // With `static constexpr auto cached = cache_use::...` the agent's request cache may answer. With
-// `static constexpr bool is_shared = true` all who ask the same get one answer: its body depends on
-// nothing but path, query and rights, and its reader tells by an index whether it is still so. Such
-// an answer can be streamed, and `static constexpr row_names rows` says what names its rows then.
+// `static constexpr auto shared = sharing::...` all who ask the same get one answer: it depends on
+// nothing but path, query and rights, and its query has a version(). With `static constexpr bool
+// has_stream = true` it takes ?stream, and `static constexpr row_names rows` names its rows then.
 // serve<kv_read> in routes.cpp makes it a route; the gateway does the rest. An endpoint that needs
 // nobody's answer is a plain function from request and options to response. One that shows a read
 // as it is need not be written: shown_as_it_is<m::UsageQuery>.
@@ -33,6 +33,11 @@
 namespace troupe::gateway {
 
 enum class cache_use : std::uint8_t { when_asked, always };
+enum class sharing : std::uint8_t {
+  never,
+  when_worth_it,  // waited for, or large: a small one costs less to write than to keep
+  always,
+};
 
 // Fills `into` from the body; Consul's prefix before what went wrong.
 inline m::result<void> decode_body(const api_request& http, google::protobuf::Message& into,

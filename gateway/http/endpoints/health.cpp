@@ -60,7 +60,8 @@ result<m::ServiceHealthQuery> health_service_by<by>::parse(api_request& http) {
   if (!only_passing)
     return only_passing.error();
   query->set_only_passing(*only_passing);
-  query->set_or_elsewhere(*only_passing && by == m::ServiceSelection::NAME);
+  query->set_or_elsewhere(*only_passing && by == m::ServiceSelection::NAME &&
+                          query->context().datacenter().empty());
   return query;
 }
 

@@ -10,6 +10,7 @@ struct health_node {
   using message = m::NodeChecksQuery;
   using reply = m::HealthChecks;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::when_worth_it;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
@@ -19,7 +20,8 @@ struct health_checks {
   using message = m::ServiceChecksQuery;
   using reply = m::HealthChecks;
   static constexpr auto ask = target::router;
-  static constexpr bool is_shared = true;
+  static constexpr auto shared = sharing::always;
+  static constexpr bool has_stream = true;
   static constexpr row_names rows = check_row;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
@@ -30,7 +32,8 @@ struct health_state {
   using message = m::ChecksInStateQuery;
   using reply = m::HealthChecks;
   static constexpr auto ask = target::router;
-  static constexpr bool is_shared = true;
+  static constexpr auto shared = sharing::always;
+  static constexpr bool has_stream = true;
   static constexpr row_names rows = check_row;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
@@ -42,7 +45,8 @@ struct health_service_by {
   using message = m::ServiceHealthQuery;
   using reply = m::ServiceHealth;
   static constexpr auto ask = target::router;
-  static constexpr bool is_shared = true;
+  static constexpr auto shared = sharing::always;
+  static constexpr bool has_stream = true;
   static constexpr row_names rows = health_row;
   static constexpr auto cached = cache_use::when_asked;
   static m::result<message> parse(api_request& http);

@@ -12,6 +12,7 @@ struct kv_read {
   using message = m::KvGet;
   using reply = m::KvEntries;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::when_worth_it;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
@@ -21,6 +22,7 @@ struct kv_list {
   using message = m::KvList;
   using reply = m::KvEntries;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::when_worth_it;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
@@ -30,6 +32,7 @@ struct kv_keys {
   using message = m::KvKeys;
   using reply = m::KvKeyNames;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::when_worth_it;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

@@ -17,7 +17,8 @@ struct services_overview {
   using message = m::ServicesOverviewQuery;
   using reply = m::ServicesOverview;
   static constexpr auto ask = target::router;
-  static constexpr bool is_shared = true;
+  static constexpr auto shared = sharing::always;
+  static constexpr bool has_stream = true;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
@@ -27,6 +28,7 @@ struct nodes_overview {
   using message = m::NodesOverviewQuery;
   using reply = m::NodesOverview;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::always;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
@@ -37,7 +39,8 @@ struct node_summaries {
   using message = m::NodeSummariesQuery;
   using reply = m::NodeSummaries;
   static constexpr auto ask = target::router;
-  static constexpr bool is_shared = true;
+  static constexpr auto shared = sharing::always;
+  static constexpr bool has_stream = true;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
@@ -47,6 +50,7 @@ struct node_overview {
   using message = m::NodesOverviewQuery;
   using reply = m::NodesOverview;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::always;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
@@ -56,6 +60,7 @@ struct catalog_overview {
   using message = m::CatalogOverviewQuery;
   using reply = m::CatalogOverview;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::always;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

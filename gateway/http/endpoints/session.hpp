@@ -57,6 +57,7 @@ struct session_list {
   using message = m::SessionList;
   using reply = m::Sessions;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::always;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

@@ -12,6 +12,7 @@ struct timeline_read {
   using message = m::TimelineQuery;
   using reply = m::Timeline;
   static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::always;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

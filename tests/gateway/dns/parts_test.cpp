@@ -32,6 +32,17 @@ TEST(kept_findings, are_used_for_as_long_as_a_failure_may_go_unseen_and_no_longe
   EXPECT_EQ(kept.find("other", start), nullptr);
 }
 
+TEST(kept_findings, of_a_large_service_stay_to_be_compared_but_are_not_used_unasked) {
+  kept_findings kept;
+  kept.keep("small", rows(limits::dns_rows_compared_min - 1), start);
+  kept.keep("large", rows(limits::dns_rows_compared_min), start);
+  EXPECT_EQ(kept.to_compare("small"), nullptr);
+  kept.sweep(start + 1s);
+  EXPECT_EQ(kept.size(), 1U);
+  EXPECT_NE(kept.to_compare("large"), nullptr);
+  EXPECT_EQ(kept.find("large", start + 1s), nullptr);
+}
+
 TEST(kept_findings, take_no_more_than_their_limits) {
   kept_findings kept;
   for (std::size_t i = 0; i < limits::dns_rows_kept_max + 10; ++i)
@@ -41,7 +52,7 @@ TEST(kept_findings, take_no_more_than_their_limits) {
   EXPECT_EQ(kept.size(), 1U);
   kept.keep("one more", rows(1), start + 1s);
   EXPECT_EQ(kept.find("one more", start + 1s), nullptr);
-  kept.sweep(start + 2s);
+  kept.sweep(start + 2s + limits::dns_rows_compared_age_max);
   EXPECT_EQ(kept.size(), 0U);
 }
 

@@ -94,6 +94,7 @@ std::vector<std::uint8_t> dns_zone::ask(dns::packet_view packet, bool over_tcp) 
   std::vector<std::vector<std::string_view>> domains;
   for (const auto& each : settings.domains)
     domains.emplace_back(each.labels.begin(), each.labels.end());
+  const auto limits = dns::limits_for(question, over_tcp, settings);
   dns::reply reply;
   dns::findings found;
   dns::asked_name asked;
@@ -107,10 +108,9 @@ std::vector<std::uint8_t> dns_zone::ask(dns::packet_view packet, bool over_tcp) 
     } else {
       if (what != dns::wanted::nothing && what != dns::wanted::recursion)
         found = look_up(what, asked);
-      dns::build_answer(question, asked, found, {settings, random_, unix_time_s}, reply);
+      dns::build_answer(question, asked, found, {settings, random_, unix_time_s, limits}, reply);
     }
   }
-  const auto limits = dns::limits_for(question, over_tcp, settings);
   std::vector<std::uint8_t> out(limits.bytes_max);
   out.resize(dns::write_reply(question, reply, limits, settings, out));
   return out;

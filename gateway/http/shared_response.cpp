@@ -1,0 +1,71 @@
+#include "gateway/http/shared_response.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "gateway/http/gzip.hpp"
+
+namespace troupe::gateway {
+
+namespace {
+
+bool is_of_one_asker(const query_parameter& each) {
+  constexpr std::array<std::string_view, 7> those = {"index",  "wait",       "token",    "stale",
+                                                     "leader", "consistent", "max_stale"};
+  return std::ranges::find(those, each.name) != those.end();
+}
+
+}  // namespace
+
+std::string words_of(const api_request& request) {
+  using actors::shared_answers;
+  std::string words;
+  words.reserve(request.target.size() + 16);
+  words.push_back(request.pretty ? 'p' : '-');
+  words.push_back(request.takes_gzip ? 'z' : '-');
+  shared_answers::add_word(words, request.path);
+  for (const auto& each : request.query) {
+    if (is_of_one_asker(each))
+      continue;
+    shared_answers::add_word(words, each.name);
+    shared_answers::add_word(words, each.value);
+  }
+  return words;
+}
+
+api_request common_part_of(const api_request& request) {
+  api_request common;
+  common.path = request.path;
+  common.tail_at = request.tail_at;
+  common.query = request.query;
+  std::erase_if(common.query, is_of_one_asker);
+  common.takes_gzip = request.takes_gzip;
+  common.pretty = request.pretty;
+  common.datacenter = request.datacenter;
+  common.uses_wan_addresses = request.uses_wan_addresses;
+  return common;
+}
+
+shared_response::shared_response(api_response rendered, const api_request& request,
+                                 std::string digest)
+    : common_(std::move(rendered)),
+      style_(common_.remove_query_meta()),
+      digest_(std::move(digest)) {
+  common_.of_the_api = true;
+  pack(common_, request);
+  common_.shared_body = std::make_shared<const std::string>(std::exchange(common_.body, {}));
+}
+
+api_response shared_response::for_one(const messages::QueryMeta& meta) const {
+  auto response = common_;
+  if (style_)
+    add_query_meta(response, meta, *style_);
+  return response;
+}
+
+std::size_t shared_response::bytes() const {
+  return common_.shared_body->capacity() + common_.header_lines().capacity();
+}
+
+}  // namespace troupe::gateway
