@@ -102,9 +102,7 @@ bool child::running() const {
 
 int free_port() {
   const int descriptor = socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  auto address = loopback(0);
   if (bind(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0)
     std::perror("no free port");
   socklen_t size = sizeof address;
@@ -115,10 +113,7 @@ int free_port() {
 
 int ask_once(int port, const std::string& request) {
   const int descriptor = socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<std::uint16_t>(port));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  auto address = loopback(port);
   char answer[64] = {};
   if (connect(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
       send(descriptor, request.data(), request.size(), MSG_NOSIGNAL) > 0) {
@@ -133,10 +128,7 @@ int ask_once(int port, const std::string& request) {
 
 std::string answer_to(int port, const std::string& request) {
   const int descriptor = socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<std::uint16_t>(port));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  auto address = loopback(port);
   const timeval limit{.tv_sec = 1, .tv_usec = 0};
   setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
   std::string text;

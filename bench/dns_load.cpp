@@ -39,10 +39,7 @@ std::string packet_of(const dns_question& question) {
 
 int udp_socket_to(int port) {
   const int descriptor = socket(AF_INET, SOCK_DGRAM, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<std::uint16_t>(port));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  const auto address = loopback(port);
   const timeval patience{.tv_sec = 10, .tv_usec = 0};
   setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   if (connect(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)

@@ -141,10 +141,7 @@ SSL* seal(ssl_ctx_st* by, int descriptor) {
 namespace {
 
 bool connects(int descriptor, int port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<std::uint16_t>(port));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  auto address = loopback(port);
   return connect(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
 }
 
@@ -178,6 +175,14 @@ double load_report::percentile_us(double share) const {
 load_report run_load(const load_options& options,
                      const std::function<std::string(std::uint64_t n)>& request) {
   return load(options, request).run(options.seconds);
+}
+
+sockaddr_in loopback(int port) {
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(static_cast<std::uint16_t>(port));
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  return address;
 }
 
 std::string http_request(const std::string& method, const std::string& target,

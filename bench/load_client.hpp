@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <netinet/in.h>
+
 struct ssl_ctx_st;
 struct ssl_st;
 
@@ -32,6 +34,8 @@ struct load_report {
 // `request` makes the whole text of the n-th request.
 load_report run_load(const load_options& options,
                      const std::function<std::string(std::uint64_t n)>& request);
+
+sockaddr_in loopback(int port);
 
 // Each ends the program if nobody listens there, or shakes hands.
 int connect_to(int port);

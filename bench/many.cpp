@@ -149,7 +149,10 @@ void run_one_server(const std::string& binary, const std::filesystem::path& home
                                         {any_connections, "-dns-port=" + std::to_string(dns_port)});
   milliseconds_to_write(ports.http);
   ask_the_same(server, ports.http);
-  tell("50 instances", watch_service(server, ports.http));
+  const auto watched = watch_service(server, ports.http);
+  tell("50 instances", watched);
+  tell("the same, beside a server that only writes the bytes",
+       watched.cpu_us / watch_bare_server(watchers, watched.answer_bytes).cpu_us, "x its CPU");
   fill_catalog(server, ports.http, instances);
   look_up_large_service(server, ports.http, dns_port);
   tell("50 keys", watch_folder(server, ports.http));

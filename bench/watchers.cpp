@@ -1,5 +1,6 @@
 #include "bench/watchers.hpp"
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
@@ -7,7 +8,9 @@
 #include <span>
 #include <vector>
 
+#include <arpa/inet.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "bench/kept_connection.hpp"
@@ -43,7 +46,48 @@ void receive_news(int poll, int watchers, std::uint64_t after) {
   }
 }
 
+// It knows what watch() does, in which order.
+void serve_barely(int listener, int watchers, std::size_t answer_bytes) {
+  const auto answer_of = [&](int index) {
+    constexpr std::size_t head_bytes = 60;
+    const std::string body(answer_bytes - head_bytes, 'x');
+    return "HTTP/1.1 200 OK\r\nX-Consul-Index: " + std::to_string(index) +
+           "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+  };
+  std::array<char, 4096> request{};
+  const auto hear = [&](int from) { recv(from, request.data(), request.size(), 0); };
+  const auto say = [](int to, const std::string& text) { send(to, text.data(), text.size(), 0); };
+  const int changer = accept(listener, nullptr, nullptr);
+  std::vector<int> all(static_cast<std::size_t>(watchers));
+  for (int& each : all)
+    each = accept(listener, nullptr, nullptr);
+  for (int index = 1; index <= rounds; ++index) {
+    hear(changer);
+    say(changer, answer_of(index));
+    for (const int each : all)
+      hear(each);
+    hear(changer);
+    const auto news = answer_of(index + 1);
+    say(changer, news);
+    for (const int each : all)
+      say(each, news);
+  }
+  hear(changer);  // its end: until then this process is measured
+}
+
 }  // namespace
+
+watch_report watch_bare_server(int watchers, std::size_t answer_bytes) {
+  const int port = free_port();
+  const int listener = socket(AF_INET, SOCK_STREAM, 0);
+  const auto address = loopback(port);
+  if (bind(listener, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+      listen(listener, watchers) != 0)
+    give_up("no port for the bare server");
+  const auto server = child::function([&] { serve_barely(listener, watchers, answer_bytes); });
+  close(listener);
+  return watch(server, {port, watchers, "/?", [](int) { return http_request("PUT", "/"); }});
+}
 
 watch_report watch(const child& agent, const watch_options& options) {
   const kept_connection changer(options.port);
@@ -55,8 +99,10 @@ watch_report watch(const child& agent, const watch_options& options) {
   }
   std::vector<double> told_ms;
   std::vector<double> cpu_us;
+  std::string current;
   for (int round = 0; round < rounds; ++round) {
-    const auto index = index_in(changer.ask(http_request("GET", options.target)));
+    current = changer.ask(http_request("GET", options.target));
+    const auto index = index_in(current);
     const auto request = http_request("GET", options.target + "index=" + std::to_string(index));
     for (const auto& each : all)
       each.send(request);
@@ -70,7 +116,7 @@ watch_report watch(const child& agent, const watch_options& options) {
     changer.receive();
   }
   close(poll);
-  return {median(told_ms), median(cpu_us)};
+  return {median(told_ms), median(cpu_us), current.size()};
 }
 
 }  // namespace troupe::bench

@@ -20,8 +20,12 @@ struct watch_options {
 struct watch_report {
   double told_ms;
   double cpu_us;  // of `agent`, a watcher
+  std::size_t answer_bytes;
 };
 
 watch_report watch(const child& agent, const watch_options& options);
+
+// The yardstick: a server that does nothing but write so many bytes to each.
+watch_report watch_bare_server(int watchers, std::size_t answer_bytes);
 
 }  // namespace troupe::bench

@@ -74,8 +74,8 @@ inline constexpr auto kv_ttl_max = 87'600h;  // ten years; an end has to fit int
 inline constexpr std::size_t key_ends_at_once = 256;  // deletions under way when many are over
 inline constexpr auto key_end_retry_min = 100ms;
 inline constexpr auto key_end_retry_max = 10s;
-inline constexpr std::size_t recent_keys_max = 16'384;  // changes that who follows lives on
-inline constexpr std::size_t recent_keys_bytes_max = std::size_t{4} << 20;
+inline constexpr std::size_t recent_changes_max = 16'384;  // changes that who follows lives on
+inline constexpr std::size_t recent_changes_bytes_max = std::size_t{4} << 20;
 inline constexpr auto tombstone_ttl = 15min;
 inline constexpr auto tombstone_granularity = 30s;
 

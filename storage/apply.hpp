@@ -14,6 +14,7 @@
 #include "messages/command.pb.h"
 #include "storage/catalog_counts.hpp"
 #include "storage/change_set.hpp"
+#include "storage/followed_catalog.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {
@@ -21,7 +22,8 @@ namespace troupe::storage {
 // The batch being applied.
 class apply_context {
  public:
-  apply_context(write_transaction& txn, change_set& changes) : txn_(txn), changes_(changes) {}
+  apply_context(write_transaction& txn, change_set& changes, bool is_catalog_followed)
+      : txn_(txn), changes_(changes), is_catalog_followed_(is_catalog_followed) {}
 
   // Every command is applied under its own log index, and what a restored state is ahead by.
   void start(std::uint64_t log_index, bool is_awaited, std::int64_t written_at_ms) {
@@ -50,6 +52,19 @@ class apply_context {
   std::uint32_t next_timeline_number() { return ++timeline_numbers_; }
   void tell(messages::TimelineEntry entry) { changes_.told.push_back(std::move(entry)); }
 
+  // For streams. `row`: as it is stored; empty: it went.
+  void tell_key(std::string_view key, std::string row) {
+    changes_.add_row(topics::kv(key), log_index_, std::move(row));
+  }
+  void tell_instance(const messages::NodeService& row) {
+    if (is_catalog_followed_)
+      followed_.note(row);
+    else
+      changes_.lacks_catalog_rows = true;
+  }
+  bool is_catalog_followed() const { return is_catalog_followed_; }
+  void end_entry() { followed_.tell(txn_, counts_, log_index_, changes_); }
+
   catalog_counts& counts() { return counts_; }
 
   // Rows of index_table; written once a batch, by finish().
@@ -60,6 +75,7 @@ class apply_context {
     for (const auto& [name, value] : part.indexes_)
       indexes_[name] = value;
     counts_.absorb(part.counts_);
+    followed_.absorb(part.followed_);
   }
   // Another state is in the tables now, whose indexes go up to `restored`. Whoever has seen one of
   // this state or of that one sees only larger ones from here on.
@@ -79,6 +95,8 @@ class apply_context {
  private:
   write_transaction& txn_;
   change_set& changes_;
+  bool is_catalog_followed_;
+  followed_catalog followed_;
   std::uint64_t log_index_ = 0;
   std::uint64_t index_lead_ = 0;
   bool is_awaited_ = false;

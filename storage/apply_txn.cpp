@@ -239,7 +239,7 @@ std::string run(apply_context& batch, const TxnOp& op, txn_results& results) {
 CommandResult apply_txn(apply_context& batch, const messages::Txn& command) {
   auto txn = batch.txn().nested();
   change_set changes;
-  apply_context inside(txn, changes);
+  apply_context inside(txn, changes, batch.is_catalog_followed());
   inside.start(batch.log_index(), batch.is_awaited(), batch.written_at_ms());
   CommandResult result;
   auto& out = *result.mutable_txn();

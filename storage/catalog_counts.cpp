@@ -183,7 +183,7 @@ void catalog_counts::write(write_transaction& txn) {
   clear();
 }
 
-void catalog_counts::write_names(write_transaction& txn) {
+std::set<std::string> catalog_counts::write_names(write_transaction& txn) {
   std::set<std::string> lists;  // that have got or lost something
   for (const auto& [key, by] : names_) {
     const auto [before, now] = change<service_name_table>(txn, key, by);
@@ -200,6 +200,8 @@ void catalog_counts::write_names(write_transaction& txn) {
     else
       txn.erase<service_list_table>(key_prefix({name}));
   }
+  names_.clear();
+  return lists;
 }
 
 void catalog_counts::write_nodes(write_transaction& txn) {
@@ -304,6 +306,18 @@ std::string service_names_text(const read_transaction& txn) {
       text += rows.raw();
   }
   return text + "}";
+}
+
+std::optional<messages::ServiceChange> listed_service(const transaction& txn,
+                                                      const std::string& name) {
+  const auto kept = txn.get<service_list_table>(key_prefix({name}));
+  if (kept && kept->empty())
+    return std::nullopt;
+  messages::ServiceChange now;
+  now.set_name(name);
+  now.set_text(kept ? *kept : service_text(txn, name));
+  now.set_is_gone(!kept);
+  return now;
 }
 
 void read_usage(const read_transaction& txn, messages::DatacenterUsage& out) {

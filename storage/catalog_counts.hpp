@@ -6,6 +6,8 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "messages/catalog.pb.h"
@@ -27,6 +29,8 @@ class catalog_counts {
   void clear() { *this = {}; }
   // Adds it to what is stored, and is empty then.
   void write(write_transaction& txn);
+  // Only the list of services; the names that it shows otherwise now.
+  std::set<std::string> write_names(write_transaction& txn);
 
  private:
   struct node_changes {
@@ -36,7 +40,6 @@ class catalog_counts {
   };
   using changes = std::map<std::string, std::int64_t>;
 
-  void write_names(write_transaction& txn);
   void write_nodes(write_transaction& txn);
   void write_checks(write_transaction& txn) const;
   void write_usage(write_transaction& txn) const;
@@ -55,6 +58,9 @@ void count_catalog(write_transaction& txn);
 void read_service_names(const read_transaction& txn, messages::Services& out);
 // The same as JSON: {"web":["blue"]}
 std::string service_names_text(const read_transaction& txn);
+// Of one name, as it is listed now; unset: it has too many tags to write them at each change.
+std::optional<messages::ServiceChange> listed_service(const transaction& txn,
+                                                      const std::string& name);
 void read_usage(const read_transaction& txn, messages::DatacenterUsage& out);
 messages::NodeCounts read_node_counts(const read_transaction& txn, std::string_view node);
 // Nodes by the worst state of their own checks, checks by their names.

@@ -17,6 +17,7 @@ namespace {
 void touch_instance(apply_context& batch, const NodeService& row) {
   batch.bump(index_names::service(row.service()));
   batch.touch(topics::service(row.service()));
+  batch.tell_instance(row);
   if (const auto target = connect_target(row); !target.empty())
     batch.touch(topics::connect(target));
 }
@@ -230,6 +231,18 @@ std::vector<HealthCheck> checks_of_instance(const transaction& txn, std::string_
       found.push_back(std::move(*check));
   }
   return found;
+}
+
+messages::CheckServiceNode whole_instance(const transaction& txn, const NodeService& service) {
+  messages::CheckServiceNode whole;
+  if (auto node = txn.get<node_table>(node_table::key(service.node())))
+    *whole.mutable_node() = std::move(*node);
+  for (const auto of : {std::string_view(), std::string_view(service.id())}) {
+    for (auto& check : checks_of_instance(txn, service.node(), of))
+      *whole.add_checks() = std::move(check);
+  }
+  *whole.mutable_service() = service;
+  return whole;
 }
 
 }  // namespace troupe::storage

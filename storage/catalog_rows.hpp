@@ -30,5 +30,8 @@ std::vector<messages::HealthCheck> checks_of_node(const transaction& txn, std::s
 // service_id "": the checks of the node itself.
 std::vector<messages::HealthCheck> checks_of_instance(const transaction& txn, std::string_view node,
                                                       std::string_view service_id);
+// With its node and all checks that count for it.
+messages::CheckServiceNode whole_instance(const transaction& txn,
+                                          const messages::NodeService& service);
 
 }  // namespace troupe::storage

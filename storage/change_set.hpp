@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "messages/command.pb.h"
 #include "messages/timeline.pb.h"
 #include "storage/key.hpp"
 
@@ -78,6 +79,12 @@ struct lock_delay {
   bool operator==(const lock_delay&) const = default;
 };
 
+// Each change of some rows after one index and up to another, in order.
+struct known_changes {
+  std::vector<const messages::RowChange*> rows;
+  std::uint64_t up_to = 0;
+};
+
 struct change_set {
   std::set<std::string> topics;
   // Every topic that starts with one of these was touched. A watcher of topic T is woken if T
@@ -86,6 +93,18 @@ struct change_set {
   bool everything = false;  // the whole state was replaced, or too much to name
   std::vector<lock_delay> lock_delays;
   std::vector<messages::TimelineEntry> told;  // of the timeline, for the log
+  // For streams: each version of a key, and on request of instances and of the list of services.
+  std::vector<messages::RowChange> rows;
+  bool lacks_catalog_rows = false;
+
+  void add_row(std::string topic, std::uint64_t index, std::string row) {
+    if (everything)
+      return;
+    auto& added = rows.emplace_back();
+    added.set_topic(std::move(topic));
+    added.set_index(index);
+    added.set_row(std::move(row));
+  }
 
   void touch(std::string topic) {
     if (everything)
@@ -102,6 +121,7 @@ struct change_set {
     everything = true;
     topics.clear();
     subtrees.clear();
+    rows.clear();
   }
   // Adds what another one touched.
   void absorb(change_set other) {
@@ -113,6 +133,9 @@ struct change_set {
       touch_subtree(subtree);
     for (auto& each : other.lock_delays)
       lock_delays.push_back(std::move(each));
+    for (auto& each : other.rows)
+      rows.push_back(std::move(each));
+    lacks_catalog_rows = lacks_catalog_rows || other.lacks_catalog_rows;
     for (auto& each : other.told)
       told.push_back(std::move(each));
   }

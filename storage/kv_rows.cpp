@@ -33,7 +33,9 @@ void put_kv(apply_context& batch, const std::optional<KvEntry>& existing, KvEntr
   auto& txn = batch.txn();
   wanted.set_create_index(existing ? existing->create_index() : batch.log_index());
   wanted.set_modify_index(batch.log_index());
-  txn.put<kv_table>(kv_table::key(wanted.key()), wanted);
+  auto stored = wanted.SerializeAsString();
+  txn.put_raw(kv_table::slot, kv_table::key(wanted.key()), stored);
+  batch.tell_key(wanted.key(), std::move(stored));
   note_written_key(txn, wanted.key(), batch.log_index());
   const std::string held_by = existing ? existing->session() : std::string();
   if (held_by != wanted.session()) {
@@ -65,6 +67,7 @@ void erase_kv(apply_context& batch, const KvEntry& existing) {
   leave_tombstone(batch, existing.key());
   batch.bump(index_names::kv);
   batch.touch(topics::kv(existing.key()));
+  batch.tell_key(existing.key(), {});
 }
 
 void leave_tombstone(apply_context& batch, std::string_view key) {

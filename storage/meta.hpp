@@ -47,6 +47,11 @@ inline log_position applied_position(const transaction& txn) {
           {meta_number(txn, meta_rows::applied_term)}};
 }
 
+// The applied index as clients see it.
+inline std::uint64_t shown_index(const transaction& txn) {
+  return meta_number(txn, meta_rows::applied_index) + meta_number(txn, meta_rows::index_lead);
+}
+
 inline void write_applied(write_transaction& txn, log_position position) {
   txn.put<meta_table>(meta_rows::applied_index, number_key(position.index.value));
   txn.put<meta_table>(meta_rows::applied_term, number_key(position.term.value));

@@ -44,6 +44,13 @@ class node_reader {
   std::map<std::string, std::optional<Node>> nodes_;
 };
 
+std::set<std::string> tags_of(const ServiceSelection& selection) {
+  std::set<std::string> tags;
+  for (const auto& tag : selection.tags())
+    tags.insert(folded(tag));
+  return tags;
+}
+
 bool has_tags(const NodeService& service, const std::set<std::string>& folded_tags) {
   if (folded_tags.empty())
     return true;
@@ -79,9 +86,7 @@ std::vector<instance> selected(const read_transaction& txn, node_reader& nodes,
                                const ServiceSelection& selection) {
   if (!selection.peer().empty() || selection.by() == ServiceSelection::INGRESS)
     return {};
-  std::set<std::string> tags;
-  for (const auto& tag : selection.tags())
-    tags.insert(folded(tag));
+  const auto tags = tags_of(selection);
   const auto& name = selection.service();
   if (selection.by() == ServiceSelection::CONNECT)
     return instances_under<service_by_connect_table>(txn, nodes,
@@ -346,6 +351,10 @@ std::uint64_t read_service_health(const read_transaction& txn, const ServiceSele
 
 std::string read_elsewhere(const read_transaction& txn, std::string_view service) {
   return txn.get<service_elsewhere_table>(service_elsewhere_table::key(service)).value_or("");
+}
+
+bool has_selected_tags(const NodeService& service, const ServiceSelection& selection) {
+  return has_tags(service, tags_of(selection));
 }
 
 bool has_instances(const read_transaction& txn, const ServiceSelection& selection) {

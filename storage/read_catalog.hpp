@@ -49,6 +49,8 @@ std::uint64_t read_service_health(const read_transaction& txn,
                                   const messages::ServiceSelection& selection,
                                   messages::ServiceHealth& out);
 
+bool has_selected_tags(const messages::NodeService& service,
+                       const messages::ServiceSelection& selection);
 // Whether there is any, whatever its tags.
 bool has_instances(const read_transaction& txn, const messages::ServiceSelection& selection);
 bool has_checks(const read_transaction& txn, std::string_view service);

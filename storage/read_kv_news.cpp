@@ -1,5 +1,7 @@
 #include "storage/read_kv_news.hpp"
 
+#include <map>
+
 #include "storage/meta.hpp"
 #include "storage/read_indexes.hpp"
 #include "storage/read_kv.hpp"
@@ -27,15 +29,14 @@ void add_removal(std::string_view key, std::uint64_t index, KvNews& out) {
 }
 
 void add_news_of(const read_transaction& txn, std::string_view key, std::uint64_t after,
-                 std::uint64_t up_to, KvNews& out) {
-  const auto is_news = [&](std::uint64_t index) { return index > after && index <= up_to; };
+                 KvNews& out) {
   if (const auto row = txn.get_raw<kv_table>(kv_table::key(key))) {
-    if (!is_news(modify_index_of(*row)))
+    if (modify_index_of(*row) <= after)
       return;
     if (!decode_value(*row, *out.add_entries()))
       txn.fail_damaged(kv_table::name, key);
   } else if (const auto gone = txn.get<kv_tombstone_table>(kv_tombstone_table::key(key));
-             gone && is_news(*gone)) {
+             gone && *gone > after) {
     add_removal(key, *gone, out);
   }
 }
@@ -61,21 +62,35 @@ void add_changed_rows(const read_transaction& txn, std::string_view prefix, std:
   }
 }
 
+// A transaction may write a key twice: only what it left was ever there.
+void add_known(const known_changes& known, KvNews& out) {
+  std::map<std::pair<std::uint64_t, std::string_view>, const std::string*> left;
+  for (const auto* change : known.rows)
+    left[{change->index(), change->topic()}] = &change->row();
+  for (const auto& [place, row] : left) {
+    if (row->empty())
+      add_removal(place.second.substr(topics::kv_prefix.size()), place.first, out);
+    else
+      out.add_entries()->ParseFromString(*row);
+  }
+  out.set_reached(known.up_to);
+}
+
 }  // namespace
 
 void read_kv_news(const read_transaction& txn, const KvNewsQuery& query, std::uint64_t after,
-                  const touched_keys* touched, KvNews& out) {
-  const auto applied = applied_position(txn).index.value;
+                  const known_changes* known, KvNews& out) {
+  const auto applied = shown_index(txn);
+  if (known != nullptr && after != 0 && after <= applied)
+    return add_known(*known, out);
   out.set_reached(applied);
   if (!knows_since(txn, after, applied))
     return add_all(txn, query, out);
+  out.set_is_compacted(true);
   if (query.is_one_key())
-    return add_news_of(txn, query.prefix(), after, applied, out);
-  if (touched == nullptr)
-    return add_changed_rows(txn, query.prefix(), after, out);
-  out.set_reached(touched->up_to);
-  for (const auto key : touched->keys)
-    add_news_of(txn, key, after, touched->up_to, out);
+    add_news_of(txn, query.prefix(), after, out);
+  else
+    add_changed_rows(txn, query.prefix(), after, out);
 }
 
 }  // namespace troupe::storage

@@ -68,18 +68,6 @@ struct row_under_way {
   }
 };
 
-messages::CheckServiceNode whole_instance(const read_transaction& txn, const NodeService& service) {
-  messages::CheckServiceNode whole;
-  if (auto node = txn.get<node_table>(node_table::key(service.node())))
-    *whole.mutable_node() = std::move(*node);
-  for (const auto* const of : {"", service.id().c_str()}) {
-    for (auto& check : checks_of_instance(txn, service.node(), of))
-      *whole.add_checks() = std::move(check);
-  }
-  *whole.mutable_service() = service;
-  return whole;
-}
-
 std::string own_datacenter(const read_transaction& txn) {
   auto rows = txn.scan<node_table>();
   return rows.next() ? rows.value().datacenter() : std::string();

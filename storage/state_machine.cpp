@@ -292,7 +292,7 @@ result<applied_batch> state_machine::apply(entry_list entries, log_index awaited
   auto txn = write_transaction::open(*env_);
   if (!txn)
     return txn.error();
-  apply_context batch(*txn, out.changes);
+  apply_context batch(*txn, out.changes, is_catalog_followed_);
   batch.index_lead(index_lead_);
   out.results.reserve(entries.size());
   auto expected = applied_.index.value;
@@ -303,6 +303,7 @@ result<applied_batch> state_machine::apply(entry_list entries, log_index awaited
     auto applied = apply_entry(batch, entry, entry.index() >= awaited_from.value);
     if (!applied)
       return std::move(applied).error();
+    batch.end_entry();
     applied->set_index(entry.index());
     out.results.push_back(std::move(*applied));
     if (entry.kind() == LogEntry::CONFIGURATION)

@@ -60,7 +60,12 @@ class state_machine {
   // would cost memory that nobody asked for.
   messages::result<applied_batch> apply(entry_list entries, messages::log_index awaited_from = {});
 
+  // Whether the next batches tell each version of instances and of the list of services.
+  void follow_catalog(bool wanted) { is_catalog_followed_ = wanted; }
+
   log_position applied() const { return applied_; }
+  // Its index as clients see it: a restored state may be ahead of the log.
+  std::uint64_t shown_index() const { return applied_.index.value + index_lead_; }
   const opening_report& report() const { return report_; }
   // The newest configuration entry applied, and its index (0: none).
   messages::RaftConfiguration configuration() const { return configuration_; }
@@ -99,6 +104,7 @@ class state_machine {
   messages::RaftConfiguration configuration_;
   messages::log_index configuration_index_;
   opening_report report_;
+  bool is_catalog_followed_ = false;
   bool sound_ = false;  // open, and no write has failed: a clean close may say so
 };
 

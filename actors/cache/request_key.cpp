@@ -19,6 +19,7 @@ void keep_what_is_asked(messages::RequestContext& context, messages::ReadOptions
   options.clear_min_index();
   options.clear_wait_ms();
   options.clear_cache();
+  options.clear_follow();
   options.clear_max_stale_ms();
   // The answer will be old anyway: no reason to trouble the leader.
   options.set_consistency(messages::STALE);

@@ -24,6 +24,9 @@ class plain_stream final : public byte_stream {
   }
 
   step write(std::span<const std::string_view> pieces) override {
+    if (pieces.size() == 1)  // the kernel has no list of pieces to fetch then
+      return judge(::send(descriptor(), pieces[0].data(), pieces[0].size(), MSG_NOSIGNAL),
+                   outcome::wants_write);
     std::array<iovec, 4> parts;
     const auto count = std::min(parts.size(), pieces.size());
     for (std::size_t i = 0; i < count; ++i)

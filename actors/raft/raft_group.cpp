@@ -65,6 +65,7 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
                                           .awaited = awaited,
                                           .shared = needs.shared,
                                           .watchers = needs.watchers,
+                                          .catalog_followers = needs.catalog_followers,
                                           .access_changed = needs.access_changed,
                                           .lines = timeline_lines(told_before(needs.storage))};
   const auto machine_actor = spawn_on<installing_state_machine_actor, state_machine_state>(

@@ -46,9 +46,10 @@ struct raft_group_needs {
   raft_storage storage;
   // `configuration`: the servers of the first start; what the state recorded since takes its place.
   raft_options options;
-  std::uint64_t random_seed = 0;                         // differs from server to server
-  leadership* shared = nullptr;                          // outlives the actors
-  const key_watchers* watchers = nullptr;                // see state_machine_needs
+  std::uint64_t random_seed = 0;           // differs from server to server
+  leadership* shared = nullptr;            // outlives the actors
+  const key_watchers* watchers = nullptr;  // see state_machine_needs
+  const key_watchers* catalog_followers = nullptr;
   std::function<void()> access_changed = {};             // likewise
   std::function<void(m::RaftMessage&&)> send_to_server;  // this and the next: see raft_peer_needs
   std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server = {};

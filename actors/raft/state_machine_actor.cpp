@@ -31,6 +31,8 @@ m::ChangeSet to_message(const storage::change_set& changes, std::uint64_t index)
     delayed.set_key(each.key);
     delayed.set_delay_ns(each.delay.count());
   }
+  message.mutable_rows()->Assign(changes.rows.begin(), changes.rows.end());
+  message.set_lacks_catalog_rows(changes.lacks_catalog_rows);
   return message;
 }
 
@@ -106,6 +108,8 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
   for (auto& entry : *request.mutable_entries())
     entries_.push_back(std::move(entry));
   const bool is_awaited = request.awaited_from() != 0;
+  needs_.machine->follow_catalog(needs_.catalog_followers != nullptr &&
+                                 needs_.catalog_followers->any());
   auto batch = needs_.machine->apply(entries_, {is_awaited ? request.awaited_from() : UINT64_MAX});
   if (!batch)
     fatal("the state cannot follow the Raft log: " + batch.error().detail);
@@ -203,13 +207,12 @@ void state_machine_state::publish(const storage::change_set& changes) {
   if (changes.everything) {
     state_replaced_ = true;
     for (const auto& subscriber : subscribers_to_everything_)
-      caf::anon_send(subscriber, to_message(changes, needs_.machine->applied().index.value));
+      caf::anon_send(subscriber, to_message(changes, needs_.machine->shown_index()));
   }
   if (changes.empty() || subscribers_.empty() ||
       (needs_.watchers != nullptr && is_of_keys_alone(changes) && !needs_.watchers->any()))
     return;
-  const auto message =
-      caf::make_message(to_message(changes, needs_.machine->applied().index.value));
+  const auto message = caf::make_message(to_message(changes, needs_.machine->shown_index()));
   for (const auto& subscriber : subscribers_)
     caf::anon_send(subscriber, message);
 }

@@ -33,9 +33,10 @@ struct state_machine_needs {
   log_writer_actor log_writer;
   std::shared_ptr<const current_snapshot_rules> rules;
   std::shared_ptr<awaited_results> awaited;
-  leadership* shared = nullptr;               // outlives the actor
-  const key_watchers* watchers = nullptr;     // likewise; null: subscribers hear of every change
-  std::function<void()> access_changed = {};  // policies, roles or tokens are others now
+  leadership* shared = nullptr;            // outlives the actor
+  const key_watchers* watchers = nullptr;  // likewise; null: subscribers hear of every change
+  const key_watchers* catalog_followers = nullptr;  // readers with streams of its changes
+  std::function<void()> access_changed = {};        // policies, roles or tokens are others now
   timeline_lines lines = timeline_lines();
   metrics_registry* metrics = &process_metrics();
 };

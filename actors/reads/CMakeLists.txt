@@ -3,5 +3,5 @@ troupe_library(troupe_reads_core EXCLUDE "(_actor[a-z_]*|_loop[^/]*|_timer)\\.cp
 target_link_libraries(troupe_reads_core
   PUBLIC troupe_storage troupe_authorize troupe_filter troupe_query PRIVATE troupe_certificates troupe_url)
 
-troupe_library(troupe_reads EXCLUDE "(watch_registry|recent_keys|read_gate|_queries|query_execution|visible|login|enrollment|identity|jwt|jwk)\\.cpp$")
+troupe_library(troupe_reads EXCLUDE "(watch_registry|recent_changes|read_gate|_queries|query_execution|visible|login|enrollment|identity|jwt|jwk)\\.cpp$")
 target_link_libraries(troupe_reads PUBLIC troupe_reads_core troupe_runtime CAF::core)

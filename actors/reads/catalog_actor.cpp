@@ -21,6 +21,8 @@ catalog_actor::behavior_type catalog::make_behavior() {
 
 catalog_actor spawn_catalog(caf::actor_system& system, io_thread& home, reader_needs needs) {
   needs.watchers = nullptr;  // nobody waits for a key here
+  needs.recent =
+      std::make_shared<recent_changes>(recent_changes::of::catalog, needs.catalog_followers);
   return system.spawn<catalog>(std::ref(home), std::move(needs));
 }
 

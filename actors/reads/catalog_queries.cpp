@@ -71,6 +71,12 @@ bool is_passing(const m::CheckServiceNode& instance) {
                      [](const auto& check) { return check.status() == "passing"; });
 }
 
+bool is_wanted(const m::CheckServiceNode& instance, const m::ServiceHealthQuery& request,
+               const expression& filter) {
+  return has_pairs(instance.node().meta(), request.options().node_meta()) &&
+         (!request.only_passing() || is_passing(instance)) && filter.matches(instance);
+}
+
 // The filter of a list of services speaks of instances: a service stays if one of its instances
 // does, with the tags of those that do.
 void keep_services(const read_transaction& txn, const m::ReadOptions& options,
@@ -180,8 +186,7 @@ std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
                                                 const expression& filter, m::ServiceHealth& out) {
   const auto found_at = storage::read_service_health(txn, request.selection(), out);
   keep_if(*out.mutable_instances(), [&](const m::CheckServiceNode& instance) {
-    return has_pairs(instance.node().meta(), request.options().node_meta()) &&
-           (!request.only_passing() || is_passing(instance)) && filter.matches(instance);
+    return is_wanted(instance, request, filter);
   });
   nearest_first(txn, request.options().near(), *out.mutable_instances(),
                 [](const m::CheckServiceNode& instance) { return instance.node().node(); });
@@ -279,6 +284,39 @@ std::uint64_t query<m::NodeServicesQuery>::version(const read_transaction& txn,
 std::uint64_t query<m::NodeChecksQuery>::version(const read_transaction& txn,
                                                  const m::NodeChecksQuery&) {
   return storage::largest_index(txn, {checks});
+}
+
+// -- change by change -------------------------------------------------------------------
+
+std::string query<m::ServicesQuery>::followed_topic(const read_transaction&,
+                                                    const m::ServicesQuery& request) {
+  const auto& options = request.options();
+  return options.filter().empty() && options.node_meta().empty() ? topics::services : std::string();
+}
+
+void query<m::ServicesQuery>::add_change(const std::string& row, const m::ServicesQuery&,
+                                         const expression&, m::Services& out) {
+  out.add_changes()->ParseFromString(row);
+}
+
+// Whether another datacenter answers depends on the whole list.
+std::string query<m::ServiceHealthQuery>::followed_topic(const read_transaction& txn,
+                                                         const m::ServiceHealthQuery& request) {
+  const auto& selection = request.selection();
+  if (selection.by() != m::ServiceSelection::NAME || !selection.peer().empty() ||
+      (request.or_elsewhere() && !storage::read_elsewhere(txn, selection.service()).empty()))
+    return {};
+  return topics::service(selection.service());
+}
+
+void query<m::ServiceHealthQuery>::add_change(const std::string& row,
+                                              const m::ServiceHealthQuery& request,
+                                              const expression& filter, m::ServiceHealth& out) {
+  auto& instance = *out.add_instances();
+  instance.ParseFromString(row);
+  if (!storage::has_selected_tags(instance.service(), request.selection()) ||
+      !is_wanted(instance, request, filter))
+    instance.set_is_gone(true);
 }
 
 // -- how much there is ------------------------------------------------------------------

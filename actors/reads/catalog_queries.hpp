@@ -34,6 +34,10 @@ struct query<messages::ServicesQuery> : catalog_query<messages::ServiceNode> {
                                  const messages::ServicesQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
                                const messages::ServicesQuery& request);
+  static std::string followed_topic(const storage::read_transaction& txn,
+                                    const messages::ServicesQuery& request);
+  static void add_change(const std::string& row, const messages::ServicesQuery& request,
+                         const messages::filter::expression& filter, messages::Services& out);
 };
 
 template <>
@@ -101,6 +105,10 @@ struct query<messages::ServiceHealthQuery> : catalog_query<messages::CheckServic
                                  const messages::ServiceHealthQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
                                const messages::ServiceHealthQuery& request);
+  static std::string followed_topic(const storage::read_transaction& txn,
+                                    const messages::ServiceHealthQuery& request);
+  static void add_change(const std::string& row, const messages::ServiceHealthQuery& request,
+                         const messages::filter::expression& filter, messages::ServiceHealth& out);
 };
 
 template <>

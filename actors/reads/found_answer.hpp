@@ -18,6 +18,10 @@ template <class Reply>
 struct found_answer : shared_answers::kept_answer {
   Reply reply{};
   std::optional<messages::failure> refused = {};  // their token has gone
+  // For who follows: see FollowedPosition.
+  std::uint64_t reached = 0;
+  std::uint64_t rights = 0;
+  bool only_changes = false;
 
   void note_shown(const messages::result<bool>& left_out) {
     if (left_out)
@@ -30,6 +34,11 @@ struct found_answer : shared_answers::kept_answer {
                  const messages::RequestContext& asked) {
     meta.set_filtered(is_filtered);
     meta.set_restored(restored);
+    if (reached != 0) {
+      meta.mutable_position()->set_reached(reached);
+      meta.mutable_position()->set_rights(rights);
+      meta.set_only_changes(only_changes);
+    }
     if (written && asked.question() != 0)
       meta.set_receipt(needs.shared->hand_over(std::move(written)));
     else if (written)
@@ -37,13 +46,6 @@ struct found_answer : shared_answers::kept_answer {
     *reply.mutable_meta() = std::move(meta);
     return std::move(reply);
   }
-};
-
-// What it is asked is what has changed.
-template <class Request>
-concept follows_keys = requires(const storage::read_transaction& txn, const Request& request,
-                                answer_to<Request>& out) {
-  query<Request>::run(txn, request, nullptr, 0, out);
 };
 
 // Its rows are kept from one time to the next.
@@ -90,25 +92,15 @@ void fill_page(const reader_needs& needs, const storage::read_transaction& txn,
   }
 }
 
-// For who follows keys: what the reader's thread knows of them, and `touched_from` of
-// pending_query.
-struct key_history {
-  recent_keys* recent = nullptr;
-  std::uint64_t touched_from = 0;
-};
-
 // On any thread.
 template <class Request>
 found_answer<answer_to<Request>> read_answer(const reader_needs& needs,
                                              const storage::read_transaction& txn,
                                              const Request& request,
-                                             const messages::filter::expression& filter,
-                                             key_history keys = {}) {
+                                             const messages::filter::expression& filter) {
   found_answer<answer_to<Request>> found;
   found.restored = storage::restored_index(txn);
-  if constexpr (follows_keys<Request>)
-    found.index = query<Request>::run(txn, request, keys.recent, keys.touched_from, found.reply);
-  else if constexpr (uses_overviews<Request>)
+  if constexpr (uses_overviews<Request>)
     found.index = query<Request>::run(txn, request, filter, *needs.overviews, found.reply);
   else
     found.index = query<Request>::run(txn, request, filter, found.reply);
@@ -140,7 +132,7 @@ void write_answer(const reader_needs& needs, const same_question& same,
     found.reply = {};
 }
 
-// On the reader's thread. `asked`: of question_of().
+// `asked`: of question_of(), on the reader's thread; else null.
 template <class Request>
 found_answer<answer_to<Request>> find_answer(const reader_needs& needs,
                                              const storage::read_transaction& txn,
@@ -158,7 +150,7 @@ found_answer<answer_to<Request>> find_answer(const reader_needs& needs,
       return found;
     }
   }
-  return read_answer(needs, txn, request, filter, {needs.recent.get()});
+  return read_answer(needs, txn, request, filter);
 }
 
 }  // namespace troupe::actors::reads

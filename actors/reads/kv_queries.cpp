@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "storage/change_set.hpp"
+#include "storage/meta.hpp"
 #include "storage/read_kv.hpp"
 #include "storage/read_kv_news.hpp"
 
@@ -80,17 +81,16 @@ watch_interest query<KvChangesQuery>::interest(const read_transaction& txn,
 }
 
 std::uint64_t query<KvNewsQuery>::run(const read_transaction& txn, const KvNewsQuery& request,
-                                      recent_keys* recent, std::uint64_t touched_from,
+                                      recent_changes* recent, std::uint64_t touched_from,
                                       KvNews& out) {
   const auto after = request.options().min_index();
-  const auto since = std::max(after, touched_from == 0 ? 0 : touched_from - 1);
-  std::optional<storage::touched_keys> touched;
-  if (!request.is_one_key() && recent != nullptr && recent->knows_since(since))
-    touched = {.keys = recent->touched_since(since, request.prefix()),
-               .up_to = std::max(after, recent->heard())};
-  storage::read_kv_news(txn, request, after, touched ? &*touched : nullptr, out);
-  if (recent != nullptr)
-    recent->looked_at(out.reached());
+  std::optional<storage::known_changes> known;
+  if (recent != nullptr) {
+    recent->looked_at(storage::shown_index(txn));
+    known = recent->find(
+        {storage::topics::kv(request.prefix()), !request.is_one_key(), after, touched_from});
+  }
+  storage::read_kv_news(txn, request, after, known ? &*known : nullptr, out);
   const bool is_news = out.is_whole() || !out.entries().empty() || !out.removals().empty();
   return is_news ? std::max(out.reached(), after + 1) : after;
 }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/reads/query.hpp"
-#include "actors/reads/recent_keys.hpp"
+#include "actors/reads/recent_changes.hpp"
 #include "messages/kv.pb.h"
 
 namespace troupe::actors::reads {
@@ -42,7 +42,7 @@ struct query<messages::KvNewsQuery> : kv_query {
   // `recent`: null: it looks at all there is. `touched_from`: no key of it was touched between
   // min_index and there.
   static std::uint64_t run(const storage::read_transaction& txn,
-                           const messages::KvNewsQuery& request, recent_keys* recent,
+                           const messages::KvNewsQuery& request, recent_changes* recent,
                            std::uint64_t touched_from, messages::KvNews& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::KvNewsQuery& request);

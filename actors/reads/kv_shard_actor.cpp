@@ -12,7 +12,7 @@ kv_shard_actor::behavior_type kv_shard::make_behavior() {
 }
 
 kv_shard_actor spawn_kv_shard(caf::actor_system& system, io_thread& home, reader_needs needs) {
-  needs.recent = std::make_shared<recent_keys>(needs.watchers);
+  needs.recent = std::make_shared<recent_changes>(recent_changes::of::keys, needs.watchers);
   return system.spawn<kv_shard>(std::ref(home), std::move(needs));
 }
 

@@ -11,6 +11,12 @@
 //   static std::uint64_t version(const read_transaction&, const Request&);
 //   static bool depends_on_index(const Request&);  // only if ?index= may change the answer itself
 //
+// and, where streams follow it change by change:
+//
+//   static std::string followed_topic(const read_transaction&, const Request&);  // empty: none
+//   static void add_change(const std::string& row, const Request&, const expression& filter,
+//                          answer_to<Request>& out);  // `row`: of a RowChange
+//
 // The answer has a field `meta`. Everything else (consistency, waiting, deadlines, cancelling) is
 // reader_actor.hpp's, once for all.
 #pragma once

@@ -17,9 +17,10 @@ namespace limits = messages::limits;
 
 namespace {
 
-// What everybody waits for must not keep the thread's connections waiting in turn: about 0.3 ms of
-// work with small answers, some milliseconds with the largest.
-constexpr std::size_t queries_a_turn = 256;
+// What everybody waits for must not keep the thread's connections waiting in turn: some
+// milliseconds of work with the largest answers. The gateway takes as many in a turn: more would
+// pile up before it and have left the processor's cache by then.
+constexpr std::size_t queries_a_turn = 64;
 constexpr std::size_t rows_a_turn = 4096;
 
 const failure no_leader{errc::no_leader, "No cluster leader"};
@@ -265,8 +266,9 @@ void query_loop::run_released(read_id id, const storage::read_transaction& txn) 
   auto one = take_from_gate(id);
   if (!one)
     return;
-  const auto found = has_any_beside() && is_asked_beside(one->question()) ? outcome::too_large
-                                                                          : try_answer(*one, txn);
+  const auto found = may_join_another(one->options()) && is_asked_beside(one->question())
+                         ? outcome::too_large
+                         : try_answer(*one, txn);
   if (found == outcome::answered)
     return;
   limit_query();
@@ -282,7 +284,7 @@ void query_loop::run_woken(watch_id id, const storage::read_transaction& txn) {
   if (found == waiting_.end())
     return;  // cancelled
   ++woken_;
-  if (follows_another(id))
+  if (may_join_another(found->second->options()) && follows_another(id))
     return;
   found->second->queued = false;
   const auto ended = try_answer(*found->second, txn);

@@ -117,7 +117,10 @@ class query_loop {
     (void)watch(std::move(waiting), interest);
   }
   void answer_beside(std::unique_ptr<pending_query> large, const watch_interest& interest);
-  bool has_any_beside() const { return !followed_.empty(); }
+  // Whether it may be worth its while to wait for a list that another one looks for beside.
+  bool may_join_another(const messages::ReadOptions& options) const {
+    return !followed_.empty() && options.follow().reached() == 0;  // else single changes may do
+  }
   // Whether somebody looks for it beside; 0: it is nobody else's question.
   bool is_asked_beside(std::uint64_t question) const { return followed_.contains(question); }
 

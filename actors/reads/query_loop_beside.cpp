@@ -45,8 +45,6 @@ void query_loop::answer_beside(std::unique_ptr<pending_query> large,
 
 // Whether another one looks for the same. No change need wake it meanwhile.
 bool query_loop::follows_another(watch_id id) {
-  if (!has_any_beside())
-    return false;
   auto& one = *waiting_.at(id.value);
   const auto others = followed_.find(one.question());
   if (others == followed_.end())

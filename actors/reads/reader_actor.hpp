@@ -93,7 +93,7 @@ caf::result<answer_to<Request>> reader_actor<Handle>::answer(const Request& requ
     filter = std::move(*compiled);
   }
   loop_.expect_wait(options);
-  if constexpr (follows_keys<Request>)
+  if (is_follower(request))
     needs_.recent->listen();
   const auto txn = loop_.begin_read();
   if (!txn)
@@ -105,10 +105,10 @@ caf::result<answer_to<Request>> reader_actor<Handle>::answer(const Request& requ
   bool answered = false;
   bool is_large = false;
   if (decision.route == read_route::serve) {
-    is_large =
-        loop_.has_any_beside() && loop_.is_asked_beside(find_same(needs_, asked, request).number());
+    is_large = loop_.may_join_another(options) &&
+               loop_.is_asked_beside(find_same(needs_, asked, request).number());
     if (!is_large) {
-      found = find_answer(needs_, **txn, request, filter, asked);
+      found = run_query(needs_, request, {**txn, filter, asked, needs_.recent.get()});
       is_large = (*txn)->rows_left() == 0;
     }
     answered = !is_large && (options.min_index() == 0 || found.index > options.min_index());

@@ -6,7 +6,7 @@
 
 #include "actors/interfaces.hpp"
 #include "actors/reads/kept_overviews.hpp"
-#include "actors/reads/recent_keys.hpp"
+#include "actors/reads/recent_changes.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/key_watchers.hpp"
 #include "actors/runtime/leadership.hpp"
@@ -22,11 +22,12 @@ struct reader_needs {
   raft_peer_actor raft_peer;
   state_machine_actor state_machine;
   std::uint64_t jitter_seed = 0;
-  key_watchers* watchers = nullptr;             // of a kv_shard; null: it hears of every change
+  key_watchers* watchers = nullptr;  // of a kv_shard; null: it hears of every change
+  key_watchers* catalog_followers = nullptr;
   access_rules access = {};                     // null: everybody may see everything
   std::shared_ptr<shared_answers> shared = {};  // of its io_thread; null: each answer is its own
   metrics_registry* metrics = &process_metrics();
-  std::shared_ptr<recent_keys> recent = {};  // a kv_shard's own
+  std::shared_ptr<recent_changes> recent = {};  // each reader's own
   // Of all readers.
   std::shared_ptr<kept_overviews> overviews = std::make_shared<kept_overviews>();
 };

@@ -28,6 +28,8 @@ std::string words_of(Request request) {
   options.clear_max_stale_ms();
   options.clear_min_index();
   options.clear_wait_ms();
+  if (options.has_follow())
+    options.mutable_follow()->Clear();
   std::string words;
   shared_answers::add_word(words, Request::descriptor()->name());
   shared_answers::add_word(words, request.SerializeAsString());

@@ -7,7 +7,7 @@
 
 #include <caf/typed_response_promise.hpp>
 
-#include "actors/reads/found_answer.hpp"
+#include "actors/reads/followed_changes.hpp"
 #include "actors/reads/query_loop.hpp"
 #include "actors/reads/read_metrics.hpp"
 #include "actors/runtime/errors.hpp"
@@ -30,17 +30,16 @@ class typed_pending_query : public pending_query {
         promise_(std::move(promise)) {
     if (request_.options().min_index() > 0)
       counted_.emplace(blocking);
-    if constexpr (follows_keys<Request>)
+    if (is_follower(request_))
       recent_ = needs.recent->hold();
   }
 
   std::uint64_t run(const storage::read_transaction& txn) override {
     if (is_beside)
-      found_ = read_answer(needs_, txn, request_, filter_);
-    else if constexpr (follows_keys<Request>)
-      found_ = read_answer(needs_, txn, request_, filter_, {needs_.recent.get(), touched_from});
+      found_ = run_query(needs_, request_, {txn, filter_, nullptr, nullptr});
     else
-      found_ = find_answer(needs_, txn, request_, filter_, asked_);
+      found_ =
+          run_query(needs_, request_, {txn, filter_, asked_, needs_.recent.get(), touched_from});
     return found_.index;
   }
   watch_interest interest(const storage::read_transaction& txn) const override {
@@ -96,7 +95,7 @@ class typed_pending_query : public pending_query {
   caf::typed_response_promise<reply> promise_;
   found_answer<reply> found_;
   std::optional<counted_among> counted_;  // if it is to block
-  std::shared_ptr<void> recent_;          // of who follows keys
+  std::shared_ptr<void> recent_;          // of who follows
   same_question beside_for_;              // while it is run beside
 };
 

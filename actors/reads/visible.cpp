@@ -96,6 +96,9 @@ bool leave_visible(const caller& who, m::Nodes& answer) {
 }
 
 bool leave_visible(const caller& who, m::Services& answer) {
+  if (!answer.changes().empty())
+    return keep_if(*answer.mutable_changes(),
+                   [&](const auto& row) { return reads(who, resource::service, row.name()); });
   if (!answer.text().empty()) {
     if (who.may.allow_under(resource::service, {}, access::read))
       return false;

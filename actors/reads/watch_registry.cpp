@@ -2,11 +2,8 @@
 
 #include <algorithm>
 
-#include "messages/ensure.hpp"
-
 namespace troupe::actors::reads {
 
-using messages::ensure;
 using messages::errc;
 using messages::failure;
 using messages::result;
@@ -57,10 +54,9 @@ bool watch_registry::remove(watch_id id) {
 void watch_registry::set_deadline(watch_id id, std::optional<time_point> deadline) {
   watch& one = watches_.at(id.value);
   if (one.deadline)
-    ensure(deadlines_.erase({*one.deadline, id.value}) == 1);
-  one.deadline = deadline;
+    deadlines_.erase(*std::exchange(one.deadline, std::nullopt));
   if (deadline)
-    deadlines_.emplace(*deadline, id.value);
+    one.deadline = deadlines_.emplace(*deadline, id.value).first;
 }
 
 void watch_registry::join(watch& joining, topic_map& map, const std::string& topic) {

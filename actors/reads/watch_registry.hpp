@@ -70,9 +70,10 @@ class watch_registry {
     topic_map::iterator topic;
     std::size_t place;  // in topic->second
   };
+  using deadline_set = std::set<std::pair<time_point, std::uint64_t>>;
   struct watch {
     watch_id id;
-    std::optional<time_point> deadline;
+    std::optional<deadline_set::iterator> deadline;
     query_ticket ticket;
     std::vector<membership> memberships;
   };
@@ -89,7 +90,7 @@ class watch_registry {
   topic_map topics_;
   topic_map prefixes_;
   std::unordered_map<std::uint64_t, watch_id> tickets_;
-  std::set<std::pair<time_point, std::uint64_t>> deadlines_;
+  deadline_set deadlines_;
 };
 
 }  // namespace troupe::actors::reads

@@ -110,8 +110,10 @@ caf::result<m::PreparedQueryResult> router_state::hand_on(m::PreparedQueryExecut
 caf::result<m::ServiceHealth> router_state::hand_on(m::ServiceHealthQuery& request) {
   // Another datacenter fails over to this one and has to see the rows. One of 0.9.1 passes on what
   // its own asker takes.
-  if (request.or_elsewhere() && !request.context().datacenter().empty())
+  if (request.or_elsewhere() && !request.context().datacenter().empty()) {
     request.mutable_context()->clear_takes_encoded();
+    request.mutable_options()->clear_follow();
+  }
   // Whoever names a datacenter wants to know of that one.
   if (!request.or_elsewhere() || !request.context().datacenter().empty() ||
       other_datacenters().empty())

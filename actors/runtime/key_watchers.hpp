@@ -1,5 +1,6 @@
 // Whether somebody waits for a key of the store to change. The state machine looks before it tells
-// the readers of a batch: a write that nobody waits for wakes nobody.
+// the readers of a batch: a write that nobody waits for wakes nobody. Another one says whether
+// somebody follows the catalog change by change.
 //
 // Either the state machine sees the reader here, or the reader sees the change in the state: hence
 // the order and the fences.

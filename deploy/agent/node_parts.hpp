@@ -56,6 +56,7 @@ struct node::parts {
   std::shared_ptr<actors::raft::current_snapshot_rules> snapshots = actors::raft::make_current();
   actors::leadership leads;
   actors::key_watchers watchers;
+  actors::key_watchers catalog_followers;
   std::shared_ptr<actors::link::link_directory> servers =
       std::make_shared<actors::link::link_directory>();
   // What a server knows of other datacenters; empty until its pools were looked at.

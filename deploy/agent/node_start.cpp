@@ -159,6 +159,7 @@ result<void> node::parts::start_servers_actors() {
   needs.random_seed = actors::random_seed();
   needs.shared = &leads;
   needs.watchers = &watchers;
+  needs.catalog_followers = &catalog_followers;
   if (state_access)
     needs.access_changed = [known = state_access] { known->changed(); };
   needs.send_to_server = actors::link::raft_sender(servers);
@@ -214,6 +215,7 @@ void node::parts::start_readers() {
                                             .state_machine = raft.state_machine,
                                             .jitter_seed = actors::random_seed(),
                                             .watchers = &watchers,
+                                            .catalog_followers = &catalog_followers,
                                             .access = access,
                                             .shared = shared.back(),
                                             .overviews = overviews};

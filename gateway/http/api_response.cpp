@@ -5,6 +5,7 @@
 #include <charconv>
 #include <utility>
 
+#include "gateway/http/list_changes.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/json_codec.hpp"
 
@@ -139,6 +140,8 @@ void add_query_meta(api_response& response, const messages::QueryMeta& meta, met
   if (meta.filtered())
     lines += "X-Consul-Results-Filtered-By-Acls: true\r\n";
   add_cache_headers(response, meta);
+  if (meta.has_position())
+    response.header(position_header, text_of_position(meta.position()));
   if (style.effective_consistency)
     response.header("X-Consul-Effective-Consistency", consistency_name(meta));
   response.meta_ = {from, lines.size(), style};

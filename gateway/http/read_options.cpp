@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "actors/runtime/http_text.hpp"
+#include "gateway/http/list_changes.hpp"
 #include "messages/ascii.hpp"
 #include "messages/go_duration.hpp"
 #include "messages/go_quote.hpp"
@@ -111,6 +112,8 @@ result<void> parse_wait(const api_request& http, m::ReadOptions& options) {
 
 void parse_selection(const api_request& http, m::ReadOptions& options) {
   options.set_filter(std::string(http.value("filter")));
+  if (has_position(http))
+    *options.mutable_follow() = parse_position(http.value(position_parameter));
   const auto near = http.value("near");
   options.set_near(std::string(near == "_agent" ? http.node_name : near));
   for (const auto& each : http.query) {

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "messages/ascii.hpp"
 #include "messages/json_scanner.hpp"
 
 namespace troupe::gateway {
@@ -86,21 +87,43 @@ std::string text_of(const json_part& row) {
 
 }  // namespace
 
+// A node, and what is on it, stays the same row of the catalog when it is spelled in another case.
+std::string row_changes::key_of(const std::string& name) const {
+  return !names_.empty() && names_.front().shown == "Node" ? messages::folded(name) : name;
+}
+
+void row_changes::take_one(std::string_view alone, bool is_gone, std::vector<change>& news) {
+  json_parts rows(alone);
+  if (!rows.next())
+    return;
+  known_row row{name_of(rows.part(), names_), std::hash<std::string_view>()(rows.part().value)};
+  auto key = key_of(row.name);
+  const auto before = known_.extract(key);
+  if (before && (is_gone || before.mapped().name != row.name))
+    news.push_back({.is_removal = true, .data = before.mapped().name});
+  if (is_gone)
+    return;
+  if (!before || before.mapped() != row)
+    news.push_back({.is_removal = false, .data = text_of(rows.part())});
+  known_.emplace(std::move(key), std::move(row));
+}
+
 std::vector<row_changes::change> row_changes::take_in(std::string_view answer) {
   std::vector<change> written;
   decltype(known_) now;
   for (json_parts rows(answer); rows.next();) {
-    auto name = name_of(rows.part(), names_);
-    const auto fingerprint = std::hash<std::string_view>()(rows.part().value);
-    const auto before = known_.find(name);
-    if (before == known_.end() || before->second != fingerprint)
+    known_row row{name_of(rows.part(), names_), std::hash<std::string_view>()(rows.part().value)};
+    auto key = key_of(row.name);
+    const auto before = known_.find(key);
+    if (before == known_.end() || before->second != row)
       written.push_back({.is_removal = false, .data = text_of(rows.part())});
-    now.emplace(std::move(name), fingerprint);
+    now.emplace(std::move(key), std::move(row));
   }
   std::vector<change> changes;
-  for (const auto& [name, fingerprint] : std::exchange(known_, std::move(now))) {
-    if (!known_.contains(name))
-      changes.push_back({.is_removal = true, .data = name});
+  for (const auto& [key, row] : std::exchange(known_, std::move(now))) {
+    const auto still = known_.find(key);
+    if (still == known_.end() || still->second.name != row.name)
+      changes.push_back({.is_removal = true, .data = row.name});
   }
   changes.insert(changes.end(), std::make_move_iterator(written.begin()),
                  std::make_move_iterator(written.end()));

@@ -23,10 +23,19 @@ class row_changes {
 
   // `answer`: a list or an object as the API writes it, compact. Removals come first.
   std::vector<change> take_in(std::string_view answer);
+  // `alone`: such an answer with one row, which is so now, or gone. Adds what is news of it.
+  void take_one(std::string_view alone, bool is_gone, std::vector<change>& news);
 
  private:
+  struct known_row {
+    std::string name;  // as it was told
+    std::size_t fingerprint = 0;
+    bool operator==(const known_row&) const = default;
+  };
+  std::string key_of(const std::string& name) const;
+
   row_names names_;
-  std::map<std::string, std::size_t, std::less<>> known_;  // by what names them
+  std::map<std::string, known_row, std::less<>> known_;
 };
 
 }  // namespace troupe::gateway

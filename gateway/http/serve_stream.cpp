@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "gateway/http/gateway.hpp"
+#include "gateway/http/list_changes.hpp"
 #include "gateway/http/own_request.hpp"
 #include "gateway/http/read_options.hpp"
 #include "gateway/http/serve.hpp"
@@ -27,7 +28,8 @@ constexpr auto pause_after_failure = 1s;
 
 // What the stream says itself.
 bool is_of_one_answer(const query_parameter& each) {
-  constexpr std::array<std::string_view, 5> those = {"stream", "index", "wait", "token", "pretty"};
+  constexpr std::array<std::string_view, 6> those = {"stream", "index",  "wait",
+                                                     "token",  "pretty", position_parameter};
   return std::find(those.begin(), those.end(), each.name) != those.end();
 }
 
@@ -102,8 +104,9 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
 
   // An answer may come before the call returns: it is looked at in another turn of the thread.
   void ask(const std::string& wait, std::function<void(api_response&)> then) {
-    const auto target = target_ + "&wait=" + wait + "&index=" + std::to_string(index_);
-    asked_ = ask_own_api(entry_, target, token_, "stream",
+    const auto target =
+        target_ + "&wait=" + wait + "&index=" + std::to_string(index_) + events_->parameters();
+    asked_ = ask_own_api(entry_, target, token_, std::string(stream_asker),
                          [this, then = std::move(then)](api_response answer) {
                            home_.post([self = weak_from_this(), then,
                                        kept = std::make_shared<api_response>(std::move(answer))] {

@@ -5,14 +5,15 @@
 #include <utility>
 
 #include "gateway/http/gzip.hpp"
+#include "gateway/http/list_changes.hpp"
 
 namespace troupe::gateway {
 
 namespace {
 
 bool is_of_one_asker(const query_parameter& each) {
-  constexpr std::array<std::string_view, 7> those = {"index",  "wait",       "token",    "stale",
-                                                     "leader", "consistent", "max_stale"};
+  constexpr std::array<std::string_view, 8> those = {
+      "index", "wait", "token", "stale", "leader", "consistent", "max_stale", position_parameter};
   return std::ranges::find(those, each.name) != those.end();
 }
 
@@ -24,6 +25,7 @@ std::string words_of(const api_request& request) {
   words.reserve(request.target.size() + 16);
   words.push_back(request.pretty ? 'p' : '-');
   words.push_back(request.takes_gzip ? 'z' : '-');
+  words.push_back(has_position(request) ? 'f' : '-');
   shared_answers::add_word(words, request.path);
   for (const auto& each : request.query) {
     if (is_of_one_asker(each))

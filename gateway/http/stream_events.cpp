@@ -1,10 +1,12 @@
 #include "gateway/http/stream_events.hpp"
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <utility>
 
 #include "gateway/http/endpoints/kv.hpp"
+#include "gateway/http/list_changes.hpp"
 #include "gateway/http/row_changes.hpp"
 #include "messages/json_writer.hpp"
 
@@ -50,31 +52,59 @@ class change_events : public event_maker {
   }
 };
 
-// Found by comparing an answer with the one before.
+// The servers tell each one while they know all since the last answer. Else, and of the lists that
+// they do not follow, changes are found by comparing an answer with the one before.
 class row_events final : public change_events {
  public:
   explicit row_events(row_names names) : rows_(names) {}
 
+  std::string parameters() const override {
+    return "&" + std::string(position_parameter) + "=" + position_;
+  }
   std::string events_of(api_response& answer, answer_indexes indexes) override {
-    const std::string_view all = answer.status == 404 ? "[]" : std::string_view(answer.body);
-    const auto changes = rows_.take_in(all);
-    std::string events;
-    if (!std::exchange(has_begun_, true)) {
-      // Whoever comes back and has seen this state needs it for comparison alone.
-      if (indexes.now != indexes.before)
-        add_event(events, "snapshot", indexes.now, all);
-    } else {
-      // They came together, so only behind the last one everything up to the index was told.
-      for (const auto& each : changes)
-        add_event(events, each.is_removal ? "delete" : "put",
-                  &each == &changes.back() ? indexes.now : indexes.before, each.data);
-    }
+    const auto events = has_only_changes(answer) ? of_changes(answer) : of_whole(answer, indexes);
+    position_ = answer.header_value(position_header).value_or("");
     return events.empty() ? progress(indexes) : events;
   }
 
  private:
+  using changes = std::vector<row_changes::change>;
+
+  // They came together, so only behind the last one everything up to the index was told.
+  static void add_together(std::string& events, const changes& all, answer_indexes indexes) {
+    for (const auto& each : all)
+      add_event(events, each.is_removal ? "delete" : "put",
+                &each == &all.back() ? indexes.now : indexes.before, each.data);
+  }
+
+  std::string of_whole(const api_response& answer, answer_indexes indexes) {
+    const std::string_view all = answer.status == 404 ? "[]" : std::string_view(answer.body);
+    const auto found = rows_.take_in(all);
+    std::string events;
+    if (std::exchange(has_begun_, true)) {
+      if (!position_.empty() && !found.empty())
+        events = compacted_word;
+      add_together(events, found, indexes);
+    } else if (indexes.now != indexes.before) {
+      // Whoever comes back and has seen this state needs it for comparison alone.
+      add_event(events, "snapshot", indexes.now, all);
+    }
+    return events;
+  }
+
+  std::string of_changes(const api_response& answer) {
+    std::map<std::uint64_t, changes> by_index;
+    for (const auto& each : changes_in(answer))
+      rows_.take_one(each.alone, each.is_gone, by_index[each.index]);
+    std::string events;
+    for (const auto& [index, together] : by_index)
+      add_together(events, together, {index - 1, index});
+    return events;
+  }
+
   row_changes rows_;
   bool has_begun_ = false;
+  std::string position_;  // empty: the servers told none
 };
 
 // The servers tell which keys have changed: see kv_news.

@@ -16,6 +16,10 @@ namespace troupe::gateway {
 // Appends one event. `id` is what its client names to go on behind it.
 void add_event(std::string& out, std::string_view type, std::uint64_t id, std::string_view data);
 
+// Before changes of which some may be missing. A comment, which no client mistakes for a change.
+inline constexpr std::string_view compacted_word =
+    ": behind: of each row only the last change follows\n\n";
+
 // The indexes of an answer and of the one before it; 0: there was none.
 struct answer_indexes {
   std::uint64_t before = 0;
@@ -28,6 +32,8 @@ class event_maker {
 
   // Whether the question takes ?stream with it.
   virtual bool asks_for_changes() const { return false; }
+  // What the next question says beside its index, each with & before it.
+  virtual std::string parameters() const { return {}; }
   // Never empty: somebody between may want to see that the connection lives.
   virtual std::string events_of(api_response& answer, answer_indexes indexes) = 0;
   // A refusal ends the stream with this; empty: it is asked again after a while.

@@ -39,7 +39,7 @@ ArchiveFacts measure(const read_transaction& state, std::int64_t unix_now_ns) {
   const auto applied = applied_position(state);
   facts.set_format(std::string(archive_words::format));
   facts.set_version(archive_words::version);
-  facts.set_index(applied.index.value + meta_number(state, meta_rows::index_lead));
+  facts.set_index(shown_index(state));
   facts.set_term(applied.term.value);
   facts.set_created(unix_now_ns);
   facts.set_id(std::to_string(facts.term()) + "-" + std::to_string(facts.index()) + "-" +

@@ -1,7 +1,11 @@
 """?stream=changes: all there is, then each change once and in order, also for who comes back."""
 
+import base64
+import concurrent.futures
 import socket
 import threading
+
+import pytest
 
 from support.access import DENY, ROOT, ask, token_for
 from support.agent import wait_for
@@ -88,6 +92,9 @@ def test_who_comes_back_is_told_what_they_missed(agents):
     for _ in range(2):
         later = events(server, path, after=seen)
         told = [later.next() for _ in range(2)]
+        if not later.was_behind:  # it has come to a thread that still has each version
+            assert told[0].data["Value"] == "Mw=="
+            told = [told[1], later.next()]
         assert [each.kind for each in told] == ["delete", "put"]
         assert (told[0].data, told[1].data["Value"]) == ({"Key": "b"}, "NA==")
         # Over a kill, too.
@@ -240,3 +247,78 @@ def test_a_slow_reader_is_told_what_is_current_when_it_takes_again(agents):
         taken += slow.recv(1 << 20)
     slow.close()
     assert taken.count(b"event: put") < 30, "what was overwritten meanwhile was not kept for it"
+    assert b": behind" in taken, "and it is told so"
+
+
+@pytest.mark.parametrize("at", ["server", "client"])
+def test_no_version_is_left_out_however_fast_they_follow_each_other(agents, at):
+    here = site(agents, "dc1")
+    server = here.server()
+    asked = server if at == "server" else here.client()
+    wait_for(lambda: server.get("/v1/health/service/consul").json(), what="the server's own rows")
+    followed = {
+        "/v1/kv/hot?": lambda row: int(base64.b64decode(row["Value"])),
+        "/v1/kv/?recurse&": lambda row: int(base64.b64decode(row["Value"])),
+        "/v1/health/service/web?passing&": lambda row: row["Service"]["Port"],
+        "/v1/catalog/services?": lambda row: int(row["web"][0]),
+    }
+    streams = {path: events(asked, path + "stream=changes") for path in followed}
+
+    def write(number):
+        row = instance("m1", port=number)
+        row["Service"]["Tags"] = [str(number)]
+        assert server.put("/v1/catalog/register", row).status == server.put("/v1/kv/hot", str(number)).status == 200
+
+    write(1000)
+    for each in streams.values():
+        assert [each.next().kind for _ in range(2)] == ["snapshot", "put"]
+    numbers = list(range(1, 401))
+    with concurrent.futures.ThreadPoolExecutor(16) as writers:
+        list(writers.map(write, numbers))
+    for path, number_in in followed.items():
+        told = [streams[path].next() for _ in numbers]
+        assert sorted(number_in(each.data) for each in told) == numbers, path
+        assert [each.id for each in told] == sorted({each.id for each in told}), path
+
+
+def test_of_a_transaction_is_told_what_it_left(agents):
+    server = agents()
+    server.put("/v1/kv/a", "1")
+    stream = events(server, "/v1/kv/?recurse&stream=changes")
+    stream.next()
+
+    def transact(*steps):
+        return server.put("/v1/txn", [{"KV": {"Verb": verb, "Key": key}} for verb, key in steps]).status
+
+    assert transact(("set", "never"), ("get", "missing")) == 409
+    assert transact(("set", "a"), ("delete", "a"), ("set", "b")) == 200
+    assert [(each.kind, each.data["Key"]) for each in (stream.next(), stream.next())] == [("delete", "a"), ("put", "b")]
+
+
+def test_changes_of_the_catalog_are_told_as_far_as_the_rights_of_the_moment_allow(agents):
+    server = agents(config=DENY)
+    wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the first token")
+    rules = 'service "web" { policy = "read" } node "%s" { policy = "read" }'
+    reader = token_for(server, rules % "m1")
+    health, names = (
+        events(server, f"/v1/{path}?stream=changes", reader["SecretID"]) for path in ("health/service/web", "catalog/services")
+    )
+    assert (health.next().data, names.next().data) == ([], {})
+    for row in (instance("m1", "secret"), instance("m2"), instance("m1")):
+        assert ask(server, "PUT", "/v1/catalog/register", ROOT, row).status == 200
+    assert (health.next().data["Node"]["Node"], names.next().data) == ("m1", {"web": []})
+    assert ask(server, "PUT", f"/v1/acl/policy/{reader['Policies'][0]['ID']}", ROOT, {"Name": "p", "Rules": rules % "m2"}).status == 200
+    assert ask(server, "PUT", "/v1/catalog/register", ROOT, instance("m3")).status == 200
+    assert health.next()[::2] == ("delete", {"Node": "m1", "ServiceID": "web"})
+    assert health.next().data["Node"]["Node"] == "m2"
+
+
+def test_keys_are_followed_in_a_restored_state_whose_indexes_are_ahead_of_the_log(agents):
+    older, server = agents(), agents()
+    for n in range(200):
+        older.put("/v1/kv/a", str(n))
+    assert server.put("/v1/snapshot", older.get("/v1/snapshot").body).status == 200
+    stream = events(server, "/v1/kv/?recurse&stream=changes")
+    assert named(stream.next().data) == ["a"]
+    server.put("/v1/kv/b", "1")
+    assert stream.next()[:2] == ("put", index_of(server, "b"))

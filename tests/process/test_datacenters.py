@@ -9,24 +9,12 @@ import time
 import pytest
 
 from support.agent import BINARY, wait_for
-from support.ports import free_port
+from support.ports import free_port, ports_of_its_own
 from support.sites import site, wan_address
 
 
 def datacenters(agent):
     return agent.get("/v1/catalog/datacenters").json()
-
-
-def ports_of_its_own():
-    return {
-        "http": free_port(),
-        "dns": free_port(),
-        "server": free_port(),
-        "serf_lan": free_port(),
-        "serf_wan": free_port(),
-        "grpc": -1,
-        "grpc_tls": -1,
-    }
 
 
 @pytest.fixture

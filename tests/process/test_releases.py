@@ -6,6 +6,9 @@ import time
 
 import pytest
 
+from support.command import looked_up
+from support.ports import ports_of_its_own
+
 RELEASES = pathlib.Path(__file__).resolve().parents[1] / "data" / "releases"
 
 
@@ -24,7 +27,8 @@ def server_on(agents, tmp_path):
         with tarfile.open(RELEASES / f"{archive}.tar.gz") as stored:
             stored.extractall(tmp_path / "data")
         renew_checks(tmp_path / "data")
-        return agents(*flags, data_dir=tmp_path / "data")
+        ports = ports_of_its_own()
+        return agents(*flags, data_dir=tmp_path / "data", config={"ports": ports}, port=ports["http"])
 
     return start
 
@@ -44,6 +48,10 @@ def expect_all_that_was_stored(server):
     [web] = server.get("/v1/health/service/web?passing").json()
     assert web["Service"]["Meta"] == {"v": "1"}
     assert server.get("/v1/agent/checks").json()["service:web"]["Output"] == "fine"
+    assert server.get("/v1/health/state/warning").json() == instance["Checks"]
+    [check] = server.get("/v1/health/checks/web").json()
+    assert check in server.get("/v1/health/state/passing").json()
+    assert looked_up(server, "-x", instance["Node"]["Address"]) == [instance["Node"]["Node"] + ".node.dc1.consul."]
 
     [session] = server.get("/v1/session/list").json()
     assert session["Name"] == "holder"
@@ -51,12 +59,19 @@ def expect_all_that_was_stored(server):
     assert [each["Name"] for each in server.get("/v1/query").json()] == ["nearest-web"]
 
 
-@pytest.mark.parametrize("archive", ["format_1", "format_2", "state_format_2"])
+@pytest.mark.parametrize("archive", ["format_1", "format_2", "state_format_2", "state_format_3"])
 def test_opens_whole(server_on, archive):
     server = server_on(archive)
     expect_all_that_was_stored(server)
     server.kill()
     server.start()
+    expect_all_that_was_stored(server)
+
+
+def test_a_snapshot_that_was_saved_in_format_2_is_restored_whole(server_on):
+    server = server_on("state_format_3")
+    assert server.request("DELETE", "/v1/kv/?recurse").text == "true"
+    assert server.put("/v1/snapshot", (RELEASES / "state_format_2.snap").read_bytes()).status == 200
     expect_all_that_was_stored(server)
 
 

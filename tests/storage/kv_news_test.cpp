@@ -141,7 +141,7 @@ TEST(kv_news_property, whoever_follows_has_what_there_is) {
         "a", "a/1", "a/2", "b", std::string(600, 'l') + "1", std::string(600, 'l') + "2"};
     std::map<std::string, std::string> followed;
     std::uint64_t seen = 0;
-    std::set<std::string> touched;
+    std::vector<m::RowChange> touched;
     for (int step = 0; step < 300; ++step) {
       const auto kind = random() % 20;
       m::Command command = put(pick(keys), std::to_string(random() % 3));
@@ -152,21 +152,27 @@ TEST(kv_news_property, whoever_follows_has_what_there_is) {
       else if (kind == 6)
         command.mutable_reap_tombstones()->set_up_to_index(store.index() - random() % 5);
       const auto changes = store.run(command).changes;
-      for (const auto& topic : changes.topics)
-        touched.insert(topic.substr(topics::kv_prefix.size()));
+      touched.insert(touched.end(), changes.rows.begin(), changes.rows.end());
       if (random() % 4 != 0)
         continue;
       m::KvNews out;
-      const touched_keys known{{touched.begin(), touched.end()}, store.index()};
+      known_changes known{{}, store.index()};
+      for (const auto& each : touched)
+        known.rows.push_back(&each);
       read_kv_news(store.read(), {}, seen, random() % 2 == 0 ? &known : nullptr, out);
       touched.clear();
       seen = out.reached();
       if (out.is_whole())
         followed.clear();
-      for (const auto& entry : out.entries())
+      std::map<std::string, std::uint64_t> written_at;
+      for (const auto& entry : out.entries()) {
         followed[entry.key()] = entry.value();
-      for (const auto& removal : out.removals())
-        followed.erase(removal.key());
+        written_at[entry.key()] = entry.modify_index();
+      }
+      for (const auto& removal : out.removals()) {
+        if (removal.index() > written_at[removal.key()])
+          followed.erase(removal.key());
+      }
       std::map<std::string, std::string> there;
       google::protobuf::RepeatedPtrField<m::KvEntry> all;
       read_kv_tree(store.read(), "", all);

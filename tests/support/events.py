@@ -18,10 +18,12 @@ class events:
         self.connection.request("GET", path, headers={name: str(value) for name, value in headers.items() if value})
         self.answer = self.connection.getresponse()
         self.seen = after  # what a client sends to go on
+        self.was_behind = False  # it was told that versions of rows may be missing
 
     def line(self):
         line = self.answer.readline().decode()
         assert line, "the stream has ended"
+        self.was_behind |= line.startswith(": behind")
         return line.rstrip("\n")
 
     def next(self):

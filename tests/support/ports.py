@@ -40,3 +40,16 @@ def _lock(port):
         return False
     _held[port] = lock
     return True
+
+
+def ports_of_its_own():
+    """An agent's, with one for DNS."""
+    return {
+        "http": free_port(),
+        "dns": free_port(),
+        "server": free_port(),
+        "serf_lan": free_port(),
+        "serf_wan": free_port(),
+        "grpc": -1,
+        "grpc_tls": -1,
+    }

@@ -35,6 +35,7 @@ class site:
             *flags,
             server=False,
             config=config,
+            port=(config or {}).get("ports", {}).get("http"),
         )
 
 

@@ -2,6 +2,8 @@
 
 #include <map>
 
+#include "gateway/http/list_changes.hpp"
+
 namespace troupe::gateway {
 
 using m::errc;
@@ -119,6 +121,12 @@ result<m::ServicesQuery> catalog_services::parse(api_request& http) {
 }
 
 api_response catalog_services::render(m::Services& answer, const api_request& http) {
+  if (answer.meta().only_changes()) {
+    auto changes = changes_response(answer.meta());
+    for (const auto& row : answer.changes())
+      add_change(changes, {row.changed_at(), row.is_gone(), "{" + row.text() + "}"});
+    return changes;
+  }
   auto response = json_with_meta(answer.meta());
   if (!answer.text().empty()) {
     response.body = std::move(*answer.mutable_text());

@@ -1,6 +1,7 @@
 #include "gateway/http/endpoints/health.hpp"
 
 #include "gateway/http/endpoints/catalog.hpp"
+#include "gateway/http/list_changes.hpp"
 
 namespace troupe::gateway {
 
@@ -67,7 +68,12 @@ result<m::ServiceHealthQuery> health_service_by<by>::parse(api_request& http) {
 
 template <m::ServiceSelection::By by>
 api_response health_service_by<by>::render(m::ServiceHealth& answer, const api_request& http) {
-  return list_response(answer.meta(), answer.instances(), http);
+  if (!answer.meta().only_changes())
+    return list_response(answer.meta(), answer.instances(), http);
+  auto response = changes_response(answer.meta());
+  for (const auto& row : answer.instances())
+    add_change(response, {row.changed_at(), row.is_gone(), "[" + m::to_json(row) + "]"});
+  return response;
 }
 
 template struct health_service_by<m::ServiceSelection::NAME>;

@@ -88,6 +88,8 @@ void add_changes(const m::KvNews& news, std::string& out) {
     changes.push_back({entry.modify_index(), "put", &entry});
   std::stable_sort(changes.begin(), changes.end(),
                    [](const change& a, const change& b) { return a.index < b.index; });
+  if (news.is_compacted() && !changes.empty())
+    out += compacted_word;
   for (auto each = changes.begin(); each != changes.end(); ++each) {
     const auto next = std::next(each);
     const bool is_last = next == changes.end() || next->index != each->index;

@@ -99,6 +99,7 @@ class reader_world {
       change.add_topics(topic);
     for (const auto& subtree : batch->changes.subtrees)
       change.add_subtrees(subtree);
+    change.mutable_rows()->Assign(batch->changes.rows.begin(), batch->changes.rows.end());
     change.set_everything(batch->changes.everything);
     self_->send(kv_, change);
     self_->send(catalog_, change);

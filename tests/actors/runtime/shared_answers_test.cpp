@@ -2,71 +2,144 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/common.pb.h"
+#include "actors/runtime/authorize.hpp"
+#include "actors/runtime/encoded_answer.hpp"
+#include "messages/acl/built_in.hpp"
+#include "messages/kv.pb.h"
 
-namespace troupe::actors {
+namespace troupe::actors::shared_answers_cases {
 namespace {
+
+struct sized_answer final : written_answer {
+  explicit sized_answer(std::size_t given) : size(given) {}
+  std::size_t bytes() const override { return size; }
+  std::size_t size;
+};
 
 class shared_answers_test : public ::testing::Test {
  protected:
-  std::uint64_t ask(const std::string& words, const caller_ptr& who = nullptr) {
-    return shared_.number_of(words, who, [this]() -> shared_answers::writer {
-      ++made_;
-      return [](google::protobuf::Message& answer) {
-        const auto& said = static_cast<messages::CancelQuery&>(answer);
-        return shared_answers::text{
-            std::make_shared<const std::string>(std::string(said.ticket(), 'x')), {}};
-      };
-    });
+  shared_answers::question_ptr ask(const std::string& words) {
+    const auto known = shared_.find(words);
+    return known ? known : shared_.add(words, encode_answer);
   }
-  void answer(std::uint64_t number, std::size_t bytes, std::uint64_t index = 1) {
-    messages::CancelQuery said;
-    said.set_ticket(bytes);
-    shared_.write(*shared_.find(number), index, false, said);
+  void answer(const std::string& words, std::size_t bytes, std::uint64_t index = 1) {
+    shared_.keep(ask(words), {.written = std::make_shared<sized_answer>(bytes), .index = index});
   }
+  void let_time_pass() { shared_.sweep(now_ += messages::limits::shared_answer_unused_min); }
 
-  shared_answers shared_{12'000};
-  int made_ = 0;
+  static constexpr std::size_t bytes_max = 12'000;
+  shared_answers shared_{bytes_max};
+  shared_answers::time_point now_;
 };
 
 TEST_F(shared_answers_test, who_asks_the_same_with_the_same_rights_has_one_question) {
-  const auto one = std::make_shared<const caller>(caller{"a", messages::acl::permissions(true), 0});
-  const auto other = std::make_shared<const caller>(*one);
-  const auto number = ask("a", one);
-  EXPECT_EQ(ask("a", one), number);
-  EXPECT_NE(ask("a", other), number);
-  EXPECT_NE(ask("b", one), number);
-  EXPECT_EQ(made_, 3);
+  const auto one = shared_.variant(ask("a"), "reader");
+  EXPECT_EQ(shared_.variant(ask("a"), "reader"), one);
+  EXPECT_NE(shared_.variant(ask("a"), "writer"), one);
+  EXPECT_NE(shared_.variant(ask("b"), "reader"), one);
+  EXPECT_NE(ask("a"), one);
 }
 
-TEST_F(shared_answers_test, what_was_promised_is_kept_and_else_the_oldest_goes) {
-  const auto owed = ask("owed");
-  answer(owed, 4000);
-  shared_answers::promise(*shared_.find(owed));
-  const auto old = ask("old");
-  answer(old, 4000);
-  const auto kept = ask("kept");
-  answer(kept, 4000);
-  ask("new");
-  EXPECT_EQ(shared_.find(old), nullptr);
-  ASSERT_NE(shared_.find(kept), nullptr);
-  EXPECT_EQ(shared_.fetch(owed).answer.body->size(), 4000U);
-  ask("newer");
-  for (int i = 0; i < 10; ++i)
+TEST_F(shared_answers_test, what_was_handed_over_is_kept_and_else_the_oldest_goes) {
+  answer("owed", 4001);
+  const auto receipt = shared_.hand_over(ask("owed")->answer.written);
+  answer("old", 4000);
+  answer("kept", 4000);
+  answer("new", 4000);
+  EXPECT_EQ(shared_.find("owed"), nullptr);
+  EXPECT_EQ(shared_.find("old"), nullptr);
+  EXPECT_NE(shared_.find("kept"), nullptr);
+  EXPECT_EQ(shared_.fetch(receipt)->bytes(), 4001U);
+  EXPECT_EQ(shared_.fetch(receipt), nullptr);
+  EXPECT_EQ(shared_.fetch(77), nullptr);
+  for (int i = 0; i < 20; ++i)
     ask("more " + std::to_string(i));
-  EXPECT_EQ(shared_.find(owed), nullptr);
-  EXPECT_LE(shared_.bytes(), 13'000U);
+  EXPECT_LE(shared_.bytes(), bytes_max);
 }
 
 TEST_F(shared_answers_test, a_new_answer_takes_the_place_of_the_last_one) {
-  const auto number = ask("a");
-  answer(number, 10, 1);
-  const auto before = shared_.find(number)->answer.body;
-  answer(number, 20, 2);
-  EXPECT_EQ(before->size(), 10U);
-  EXPECT_EQ(shared_.find(number)->answer.body->size(), 20U);
-  EXPECT_EQ(shared_.find(number)->index, 2U);
+  answer("a", 10, 1);
+  const auto before = ask("a")->answer.written;
+  answer("a", 20, 2);
+  EXPECT_EQ(before->bytes(), 10U);
+  EXPECT_EQ(ask("a")->answer.written->bytes(), 20U);
+  EXPECT_EQ(ask("a")->answer.index, 2U);
+}
+
+TEST_F(shared_answers_test, those_who_wait_keep_their_question_but_not_its_bytes) {
+  const std::vector waiting = {ask("a"), ask("b"), ask("c")};
+  for (const auto& each : waiting)
+    answer(each->words, 8000);
+  EXPECT_LE(shared_.bytes(), bytes_max);
+  EXPECT_EQ(waiting[0]->answer.written, nullptr);
+  EXPECT_EQ(ask("a"), waiting[0]);
+}
+
+TEST_F(shared_answers_test, what_nobody_asks_any_more_is_forgotten) {
+  answer("once", 100);
+  answer("often", 100);
+  auto waiting = ask("waited for");
+  for (int i = 0; i < 3; ++i) {
+    let_time_pass();
+    EXPECT_NE(ask("often")->answer.written, nullptr);
+  }
+  EXPECT_EQ(shared_.find("once"), nullptr);
+  waiting.reset();
+  let_time_pass();
+  let_time_pass();
+  EXPECT_EQ(shared_.find("waited for"), nullptr);
+  EXPECT_EQ(shared_.bytes(), 0U);
+}
+
+TEST(rights, are_the_same_for_the_same_rules_whatever_the_token) {
+  const auto rights = [](std::string_view accessor, const char* rules) {
+    messages::AclRights told;
+    told.set_accessor_id(std::string(accessor));
+    told.add_sources()->set_rules(rules);
+    return caller_with(told, false)->rights;
+  };
+  const auto* const reads_a = R"(key "a" { policy = "read" })";
+  EXPECT_EQ(rights("one", reads_a), rights("other", reads_a));
+  EXPECT_NE(rights("one", reads_a), rights("one", R"(key "b" { policy = "read" })"));
+  EXPECT_NE(rights("one", reads_a), rights(messages::acl::anonymous_accessor, reads_a));
+}
+
+messages::EncodedAnswer encoded(const std::string& key, const std::string& known_digest = {}) {
+  messages::KvKeyNames rows;
+  rows.add_keys(key);
+  messages::RequestContext asked;
+  asked.set_known_digest(known_digest);
+  messages::QueryMeta meta;
+  put_encoded(*encode_answer(rows), asked, meta);
+  return meta.encoded();
+}
+
+TEST(encoded_answer, is_read_back_and_has_no_data_for_who_knows_it) {
+  for (const auto& key : {std::string("a"), std::string(100'000, 'a')}) {
+    const auto whole = encoded(key, encoded("another").digest());
+    EXPECT_LT(whole.data().size(), 1000U);
+    messages::KvKeyNames rows;
+    ASSERT_TRUE(decode_answer(whole, rows));
+    EXPECT_EQ(rows.keys(0), key);
+    const auto known = encoded(key, whole.digest());
+    EXPECT_EQ(known.digest(), whole.digest());
+    EXPECT_EQ(known.data(), "");
+    EXPECT_FALSE(decode_answer(known, rows)) << "it must not pass for an empty list";
+  }
+}
+
+TEST(encoded_answer, is_refused_if_it_is_cut_or_lies_about_its_size) {
+  const auto whole = encoded(std::string(100'000, 'a'));
+  messages::KvKeyNames rows;
+  for (const auto size : {whole.size() - 1, whole.size() + 1, UINT64_MAX}) {
+    auto lying = whole;
+    lying.set_size(size);
+    EXPECT_FALSE(decode_answer(lying, rows)) << size;
+  }
+  auto cut = whole;
+  cut.mutable_data()->pop_back();
+  EXPECT_FALSE(decode_answer(cut, rows));
 }
 
 }  // namespace
-}  // namespace troupe::actors
+}  // namespace troupe::actors::shared_answers_cases

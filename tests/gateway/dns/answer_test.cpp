@@ -47,6 +47,41 @@ TEST(virtual_address, is_told_of_a_service_that_has_one_however_its_instances_do
   EXPECT_TRUE(addresses_in(other_family, record_type::aaaa).empty());
 }
 
+TEST(large_service, is_answered_as_if_all_its_records_had_been_made) {
+  messages::ServiceHealth rows;
+  for (auto& each : zone_of(250).instances) {
+    (*each.mutable_node()->mutable_meta())["rack"] = "7";
+    *rows.add_instances() = each;
+    *rows.add_instances() = each;  // its address is told once
+  }
+  const auto found = found_instances(rows, false);
+  auto settings = dns_zone().settings;
+  settings.enable_truncate = true;
+  asked_name asked;
+  asked.kind = asked_kind::service;
+  for (int udp_bytes = 500; udp_bytes < 4200; udp_bytes += 7) {
+    settings.compress = udp_bytes % 3 != 0;
+    const auto type = udp_bytes % 2 == 0 ? record_type::a : record_type::srv;
+    const auto packet =
+        tests::packet_of({.name = "web.service.consul", .type = type, .udp_bytes = udp_bytes});
+    question read;
+    ASSERT_EQ(read_question(packet, read), verdict::answer);
+    const auto limits = limits_for(read, false, settings);
+    reply made;
+    const auto answer_with = [&](const reply_limits& room) {
+      shuffler random(7);
+      build_answer(read, asked, found, {settings, random, 0, room}, made);
+      std::vector<std::uint8_t> bytes(limits.bytes_max);
+      bytes.resize(write_reply(read, made, limits, settings, bytes));
+      return bytes;
+    };
+    const auto of_all = answer_with({.bytes_max = SIZE_MAX});
+    ASSERT_EQ(made.answers.size(), type == record_type::a ? 250U : 500U);
+    ASSERT_EQ(answer_with(limits), of_all) << udp_bytes;
+    ASSERT_LE(made.answers.size(), limits.bytes_max / 16);
+  }
+}
+
 // Chi-squared against even odds: with 5 instances in each of 5 places there are 16 degrees of
 // freedom, and one seed in 100,000 goes beyond 50.
 TEST(order, is_fair_over_10000_answers) {

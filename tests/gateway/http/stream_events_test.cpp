@@ -5,6 +5,7 @@
 
 #include "gateway/http/endpoints/kv.hpp"
 #include "gateway/http/front_door.hpp"
+#include "gateway/http/list_changes.hpp"
 #include "gateway/http/row_changes.hpp"
 
 namespace troupe::gateway::stream_events_cases {
@@ -91,6 +92,25 @@ TEST(stream_events, of_changes_begin_with_all_and_name_then_what_is_another) {
       << "whoever has seen the first alone begins before it";
   EXPECT_EQ(told(*events, R"([{"Node":"b"}])", {8, 9}), "id: 9\n\n");
   EXPECT_EQ(told(*events, R"([{"Node":"b"}])", {9, 9}), ":\n\n");
+}
+
+TEST(stream_events, tell_each_change_that_the_servers_know_and_say_when_some_may_be_missing) {
+  const auto events = make_events(asked("/v1/catalog/nodes?stream=changes"), node_row);
+  told(*events, R"([{"Node":"a"}])", {0, 5});
+  m::QueryMeta meta;
+  *meta.mutable_position() = parse_position("12.34");
+  auto changes = changes_response(meta);
+  add_change(changes, {6, false, R"([{"Node":"a"}])"});
+  add_change(changes, {7, true, R"([{"Node":"never told"}])"});
+  add_change(changes, {9, false, R"([{"Node":"A"}])"});
+  add_change(changes, {10, true, R"([{"Node":"a"}])"});
+  EXPECT_EQ(events->events_of(changes, {5, 10}),
+            "event: delete\nid: 8\ndata: {\"Node\":\"a\"}\n\n"
+            "event: put\nid: 9\ndata: {\"Node\":\"A\"}\n\n"
+            "event: delete\nid: 10\ndata: {\"Node\":\"A\"}\n\n");
+  EXPECT_EQ(events->parameters(), "&position=12.34");
+  EXPECT_EQ(told(*events, R"([{"Node":"b"}])", {10, 99}),
+            std::string(compacted_word) + "event: put\nid: 99\ndata: {\"Node\":\"b\"}\n\n");
 }
 
 TEST(stream_events, go_on_without_a_snapshot_where_nothing_has_changed) {

@@ -1,5 +1,5 @@
-// Which keys of the store were touched lately: who follows keys change by change looks at those
-// alone, and not at all there are. Belongs to the io_thread of its reader.
+// The latest changes of rows, each version of them: what streams tell one by one. Belongs to the
+// io_thread of its reader.
 //
 // It listens from the first question on, and stops when as much has changed as it keeps while
 // nobody asks or waits.
@@ -9,25 +9,28 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <string>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "actors/runtime/key_watchers.hpp"
 #include "messages/command.pb.h"
 #include "messages/limits.hpp"
+#include "storage/change_set.hpp"
 
 namespace troupe::actors::reads {
 
-class recent_keys {
+class recent_changes {
  public:
+  enum class of : std::uint8_t { keys, catalog };
+
   // Null: every change is told, whether anybody watches or not.
-  explicit recent_keys(key_watchers* watchers,
-                       std::size_t keys_max = messages::limits::recent_keys_max)
-      : watchers_(watchers), keys_max_(keys_max) {}
-  ~recent_keys() { stop(); }
-  recent_keys(const recent_keys&) = delete;
-  recent_keys& operator=(const recent_keys&) = delete;
+  recent_changes(of rows, key_watchers* watchers,
+                 std::size_t rows_max = messages::limits::recent_changes_max)
+      : of_(rows), watchers_(watchers), rows_max_(rows_max) {}
+  ~recent_changes() { stop(); }
+  recent_changes(const recent_changes&) = delete;
+  recent_changes& operator=(const recent_changes&) = delete;
 
   // Before a question looks at the state.
   void listen();
@@ -39,15 +42,20 @@ class recent_keys {
 
   // Whether all that was touched after an index is here.
   bool knows_since(std::uint64_t index) const { return is_whole_ && index >= known_from_; }
-  // The last change that was told.
-  std::uint64_t heard() const { return heard_; }
-  // Keys that were touched after an index, each once; good until the next change.
-  std::vector<std::string_view> touched_since(std::uint64_t index, std::string_view prefix) const;
+
+  struct wanted {
+    std::string_view topic;
+    bool is_prefix = false;
+    std::uint64_t after = 0;
+    std::uint64_t touched_from = 0;  // as in pending_query
+  };
+  // As many as make one answer, good until the next change. Unset: not all of them are here.
+  std::optional<storage::known_changes> find(const wanted& those) const;
 
  private:
   struct batch {
     std::uint64_t index = 0;
-    std::vector<std::string> keys = {};  // sorted
+    std::vector<messages::RowChange> rows = {};  // by topic, then in order
     std::size_t bytes = 0;
   };
 
@@ -55,16 +63,17 @@ class recent_keys {
   void forget_up_to(std::uint64_t index);
   void drop_oldest();
 
+  of of_;
   key_watchers* watchers_;
-  std::size_t keys_max_;
+  std::size_t rows_max_;
   bool listens_ = false;
   bool is_whole_ = false;  // a state was looked at since it listens
   std::uint64_t known_from_ = 0;
   std::uint64_t heard_ = 0;
   std::deque<batch> batches_;
-  std::size_t keys_ = 0;
+  std::size_t rows_ = 0;
   std::size_t bytes_ = 0;
-  std::size_t unasked_ = 0;  // keys that came since somebody asked
+  std::size_t unasked_ = 0;  // rows that came since somebody asked
   std::shared_ptr<void> held_ = std::make_shared<int>();
 };
 
