@@ -39,6 +39,7 @@ inline constexpr auto large_answer_timeout = 5min;    // how long the making of 
 // -- answers that many ask for -------------------------------------------------
 
 inline constexpr std::size_t shared_answers_bytes_max = std::size_t{64} << 20;  // of each io_thread
+inline constexpr std::size_t shared_questions_max = 8192;  // likewise; many are asked only once
 inline constexpr auto shared_answer_unused_min =
     15s;  // then it goes, at the latest after twice that
 // Inflated. Rows of the catalog shrink to a sixteenth, and so fit a frame of a link.

@@ -95,7 +95,7 @@ std::size_t shared_answers::bytes_of(const question& one) {
 
 // The one that was just used stays.
 void shared_answers::make_room() {
-  while (bytes_ > bytes_max_ && in_use_.size() > 1)
+  while (in_use_.size() > (bytes_ > bytes_max_ ? 1 : messages::limits::shared_questions_max))
     retire_oldest();
 }
 

@@ -36,6 +36,8 @@ constexpr std::size_t slow_bytes = std::size_t{64} * 1024;
 constexpr int slow_sweeps_max = 3;
 // A body up to this size is copied behind its head: cheaper than a second buffer.
 constexpr std::size_t joined_body_bytes_max = std::size_t{8} * 1024;
+// Of one that thousands get at once, each copy would go to memory that is in no cache.
+constexpr std::size_t joined_shared_bytes_max = 512;
 // Memory kept by a connection between requests.
 constexpr std::size_t kept_bytes_max = std::size_t{64} * 1024;
 
@@ -312,13 +314,15 @@ void connection::respond(api_response response) {
     response.body.clear();
     response.shared_body.reset();
   }
-  if (size() <= joined_body_bytes_max) {
+  if (size() <=
+      (response.shared_body && may_block ? joined_shared_bytes_max : joined_body_bytes_max)) {
     out_.append(response.shared_body ? *response.shared_body : response.body);
   } else if (response.shared_body) {
     shared_body_ = std::move(response.shared_body);
     // Each who has not fetched it yet bears a part.
-    held_ = {home_->unfetched(),
-             shared_body_->size() / static_cast<std::size_t>(shared_body_.use_count())};
+    if (shared_body_->size() > joined_body_bytes_max)
+      held_ = {home_->unfetched(),
+               shared_body_->size() / static_cast<std::size_t>(shared_body_.use_count())};
   } else {
     body_ = std::move(response.body);
     held_ = {home_->unfetched(), body_.capacity()};

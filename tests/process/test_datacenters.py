@@ -9,7 +9,7 @@ import time
 import pytest
 
 from support.agent import BINARY, wait_for
-from support.ports import free_port, ports_of_its_own
+from support.ports import ports_of_its_own
 from support.sites import site, wan_address
 
 

@@ -91,6 +91,14 @@ TEST_F(shared_answers_test, what_nobody_asks_any_more_is_forgotten) {
   EXPECT_EQ(shared_.bytes(), 0U);
 }
 
+TEST(shared_questions, are_bounded_in_number_too) {
+  shared_answers shared;
+  for (std::size_t i = 0; i <= messages::limits::shared_questions_max; ++i)
+    shared.add(std::to_string(i), encode_answer);
+  EXPECT_EQ(shared.find("0"), nullptr);
+  EXPECT_NE(shared.find("1"), nullptr);
+}
+
 TEST(rights, are_the_same_for_the_same_rules_whatever_the_token) {
   const auto rights = [](std::string_view accessor, const char* rules) {
     messages::AclRights told;
