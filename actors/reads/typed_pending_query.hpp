@@ -11,6 +11,7 @@
 #include "actors/reads/query_loop.hpp"
 #include "actors/reads/read_metrics.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/prefetch.hpp"
 
 namespace troupe::actors::reads {
 
@@ -35,6 +36,9 @@ class typed_pending_query : public pending_query {
   }
 
   std::uint64_t run(const storage::read_transaction& txn) override {
+    prefetch(*this);
+    prefetch(request_.context());
+    prefetch(request_.options());
     if (is_beside)
       found_ = run_query(needs_, request_, {txn, filter_, nullptr, nullptr});
     else
