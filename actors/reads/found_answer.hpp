@@ -40,7 +40,7 @@ struct found_answer : shared_answers::kept_answer {
       meta.set_only_changes(only_changes);
     }
     if (written && asked.question() != 0)
-      meta.set_receipt(needs.shared->hand_over(std::move(written)));
+      meta.set_question(needs.shared->hand_over(std::move(written)));
     else if (written)
       put_encoded(*written, asked, meta);
     *reply.mutable_meta() = std::move(meta);

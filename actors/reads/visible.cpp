@@ -96,12 +96,12 @@ bool leave_visible(const caller& who, m::Nodes& answer) {
 }
 
 bool leave_visible(const caller& who, m::Services& answer) {
-  if (!answer.changes().empty())
-    return keep_if(*answer.mutable_changes(),
-                   [&](const auto& row) { return reads(who, resource::service, row.name()); });
+  const bool hides_changes = keep_if(*answer.mutable_changes(), [&](const auto& row) {
+    return reads(who, resource::service, row.name());
+  });
   if (!answer.text().empty()) {
     if (who.may.allow_under(resource::service, {}, access::read))
-      return false;
+      return hides_changes;
     const auto text = "{\"services\":" + std::exchange(*answer.mutable_text(), {}) + "}";
     if (!m::from_json(text, answer))
       answer.clear_services();
@@ -113,7 +113,7 @@ bool leave_visible(const caller& who, m::Services& answer) {
   }
   for (const auto& name : unseen)
     answer.mutable_services()->erase(name);
-  return !unseen.empty();
+  return hides_changes || !unseen.empty();
 }
 
 bool leave_visible(const caller& who, m::ServiceNodes& answer) {

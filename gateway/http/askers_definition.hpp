@@ -33,8 +33,8 @@ template <class Reply, class Sent>
 void take_answer(gateway& self, Sent sent, std::uint64_t ticket, const renderer& how) {
   sent.then(
       [&self, ticket, &how](Reply& reply) {
-        if constexpr (requires { reply.meta().receipt(); }) {
-          if (reply.meta().receipt() != 0)
+        if constexpr (requires { reply.meta().question(); }) {
+          if (reply.meta().question() != 0)
             return self.on_shared_answer(ticket, reply.meta());
           if (reply.meta().has_encoded())
             return self.on_encoded_answer(ticket, reply, *reply.mutable_meta(), how);
