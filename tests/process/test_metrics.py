@@ -12,7 +12,7 @@ import subprocess
 import pytest
 
 from support.agent import BINARY, wait_for
-from support.ports import free_port
+from support.ports import free_port, ports_of_its_own
 
 NAMES = pathlib.Path(__file__).resolve().parents[1] / "data" / "metrics" / "names_in_use.txt"
 TELEMETRY = {"prometheus_retention_time": "60s", "disable_hostname": True}
@@ -41,15 +41,7 @@ def value(agent, series):
 
 
 def test_the_names_that_dashboards_and_alerts_ask_for_are_there(agents):
-    ports = {
-        "http": free_port(),
-        "dns": free_port(),
-        "server": free_port(),
-        "serf_lan": free_port(),
-        "serf_wan": free_port(),
-        "grpc": -1,
-        "grpc_tls": -1,
-    }
+    ports = ports_of_its_own()
     agent = agents(port=ports["http"], config={"ports": ports, "telemetry": TELEMETRY, "acl": {"enabled": True, "default_policy": "allow"}})
     wanted = dict(reversed(line.split()) for line in NAMES.read_text().splitlines() if line and not line.startswith("#"))
     assert len(wanted) > 70
