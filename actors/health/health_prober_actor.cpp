@@ -6,7 +6,7 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/runtime/own_request.hpp"
+#include "actors/runtime/authorize.hpp"
 
 namespace troupe::actors {
 
@@ -30,6 +30,27 @@ check_options core_options(const health_prober_options& options) {
                                  : static_cast<std::size_t>(definition.output_max_size());
   core.initial = options.initial;
   return core;
+}
+
+// What the servers would show this token of another node.
+void hide_unreadable(const messages::AclRights& rights, const alias_target& target,
+                     messages::CheckStates& states) {
+  const auto who = caller_with(rights, rights.settings().default_allow());
+  const bool reads_node = who->may.allow(resource::node, target.node, access::read);
+  if (target.service_id.empty()
+          ? !reads_node
+          : !who->may.allow(resource::service, states.service_name(), access::read))
+    states.set_target_missing(true);
+  if (reads_node)
+    return;
+  auto& checks = *states.mutable_checks();
+  checks.erase(std::remove_if(checks.begin(), checks.end(),
+                              [](const auto& check) { return check.service_id().empty(); }),
+               checks.end());
+}
+
+check_result alias_failure(const std::string& why) {
+  return {check_status::critical, "Failure checking aliased node or service: " + why};
 }
 
 }  // namespace
@@ -80,6 +101,37 @@ void health_prober::on_ttl_report(const messages::TtlReport& told) {
 void health_prober::on_check_states(const messages::CheckStates& states) {
   if (options_.plan.kind != check_kind::alias || asks_for_alias_)
     return;
+  local_states_ = states;
+  // The registry starts another prober when the token changes.
+  if (states.has_token() && !local_rights_) {
+    messages::AclRightsQuery query;
+    query.mutable_context()->set_token(states.token());
+    local_rights_.emplace(*this, needs_.cache, std::move(query), [this] {
+      judge_local_alias();
+      arm();
+    });
+    local_rights_->ask();
+  }
+  judge_local_alias();
+}
+
+// While no server answers, the token's last known permissions apply.
+void health_prober::judge_local_alias() {
+  auto states = local_states_;
+  if (states.has_token() && local_rights_) {
+    const auto* rights = local_rights_->latest();
+    if (rights == nullptr) {
+      if (local_rights_->failures() > 1)
+        report(alias_failure(local_rights_->why()));
+      return;
+    }
+    const auto& acls = rights->settings();
+    if (acls.enabled() && acls.enforce() && !acls.tokenless_agents()) {
+      if (!rights->known() && !states.token().empty())
+        return report(alias_failure(unknown_token(true).detail));
+      hide_unreadable(*rights, alias_, states);
+    }
+  }
   report(evaluate_alias(alias_, {states.checks(), states.target_missing()}));
 }
 
@@ -87,42 +139,52 @@ void health_prober::on_check_states(const messages::CheckStates& states) {
 void health_prober::follow_alias() {
   const auto about = [this]<class Query>(Query query) {
     query.set_node(alias_.node);
-    ask_with(*query.mutable_context(), options_.plan.definition.token());
+    *query.mutable_context() = options_.alias_readers.at(remote_views_.size());
     return query;
   };
   const auto judge = [this] {
     judge_alias();
     arm();
   };
-  alias_checks_.emplace(*this, needs_.cache, about(messages::NodeChecksQuery()), judge);
-  alias_services_.emplace(*this, needs_.cache, about(messages::NodeServicesQuery()), judge);
-  alias_checks_->ask();
-  alias_services_->ask();
+  remote_views_.push_back({{*this, needs_.cache, about(messages::NodeChecksQuery()), judge},
+                           {*this, needs_.cache, about(messages::NodeServicesQuery()), judge}});
+  remote_views_.back().checks.ask();
+  remote_views_.back().services.ask();
 }
 
 void health_prober::judge_alias() {
-  const bool checks_fail = alias_checks_->failures() > 0;
-  if (checks_fail || alias_services_->failures() > 0) {
-    const int failures = std::max(alias_checks_->failures(), alias_services_->failures());
-    const auto& why = checks_fail ? alias_checks_->why() : alias_services_->why();
-    if (failures > 1)  // one failure may be no more than a change of leader
-      report({check_status::critical, "Failure checking aliased node or service: " + why});
-    return;
+  check_result not_found;
+  for (const auto& view : remote_views_) {
+    const int failures = std::max(view.checks.failures(), view.services.failures());
+    if (failures > 1) {
+      not_found =
+          alias_failure(view.checks.failures() > 0 ? view.checks.why() : view.services.why());
+      continue;
+    }
+    const auto* checks = view.checks.latest();
+    const auto* services = view.services.latest();
+    // One failure may be no more than a change of leader.
+    if (failures > 0 || checks == nullptr || services == nullptr)
+      return;
+    if (has_check_of(alias_, checks->checks()) || is_registered(alias_, *services))
+      return report(evaluate_alias(alias_, {checks->checks(), false}));
+    not_found = evaluate_alias(alias_, {checks->checks(), true});
   }
-  const auto* checks = alias_checks_->latest();
-  const auto* services = alias_services_->latest();
-  if (checks == nullptr || services == nullptr)
-    return;
-  const bool is_there = has_check_of(alias_, checks->checks()) || is_registered(alias_, *services);
-  report(evaluate_alias(alias_, {checks->checks(), !is_there}));
+  if (remote_views_.size() < options_.alias_readers.size())
+    return follow_alias();
+  report(std::move(not_found));
 }
 
 void health_prober::on_tick() {
   armed_for_ = check_core::time_point::max();
-  if (alias_checks_ && now() >= alias_checks_->due())
-    alias_checks_->ask();
-  if (alias_services_ && now() >= alias_services_->due())
-    alias_services_->ask();
+  for (auto& view : remote_views_) {
+    if (now() >= view.checks.due())
+      view.checks.ask();
+    if (now() >= view.services.due())
+      view.services.ask();
+  }
+  if (local_rights_ && now() >= local_rights_->due())
+    local_rights_->ask();
   core_->tick(now());
   carry_out();
 }
@@ -154,8 +216,10 @@ void health_prober::carry_out() {
 // a TTL that is renewed a thousand times costs no thousand timers.
 void health_prober::arm() {
   auto due = core_->next_deadline();
-  if (asks_for_alias_)
-    due = std::min({due, alias_checks_->due(), alias_services_->due()});
+  for (const auto& view : remote_views_)
+    due = std::min({due, view.checks.due(), view.services.due()});
+  if (local_rights_)
+    due = std::min(due, local_rights_->due());
   if (due >= armed_for_)
     return;
   armed_for_ = due;

@@ -5,10 +5,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <random>
 #include <string>
+#include <vector>
 
 #include <caf/fwd.hpp>
 
@@ -34,6 +36,9 @@ struct health_prober_options {
   std::string check_id;
   check_plan plan;
   check_result initial;  // what the registry shows until the first result
+  // For an alias of another node. The next one is tried when those before it do not find the
+  // target.
+  std::vector<messages::RequestContext> alias_readers = {messages::RequestContext()};
 };
 
 class health_prober : public io_actor<health_prober_actor> {
@@ -47,10 +52,17 @@ class health_prober : public io_actor<health_prober_actor> {
   check_core::time_point now() const;
 
  private:
+  // The aliased node as one of the readers sees it.
+  struct remote_view {
+    followed_answer<health_prober, messages::NodeChecksQuery> checks;
+    followed_answer<health_prober, messages::NodeServicesQuery> services;
+  };
+
   // -- from the registry ---------------------------------------------------
 
   void on_ttl_report(const messages::TtlReport& report);
   void on_check_states(const messages::CheckStates& states);
+  void judge_local_alias();
 
   // -- an alias of another node --------------------------------------------
 
@@ -71,8 +83,9 @@ class health_prober : public io_actor<health_prober_actor> {
   std::unique_ptr<probe> probe_;      // null for ttl and alias
   alias_target alias_;
   bool asks_for_alias_ = false;  // an alias of another node
-  std::optional<followed_answer<health_prober, messages::NodeChecksQuery>> alias_checks_;
-  std::optional<followed_answer<health_prober, messages::NodeServicesQuery>> alias_services_;
+  std::list<remote_view> remote_views_;
+  messages::CheckStates local_states_;
+  std::optional<followed_answer<health_prober, messages::AclRightsQuery>> local_rights_;
   check_core::time_point armed_for_ = check_core::time_point::max();  // the tick that is under way
 };
 

@@ -1,6 +1,7 @@
 #include "actors/registry/anti_entropy_core.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::actors {
 
@@ -69,6 +70,21 @@ void anti_entropy_core::on_sent(send_outcome outcome, time_point now) {
   changed_ = true;
 }
 
+void anti_entropy_core::on_denied(std::size_t nodes, time_point now) {
+  if (denied_due_ != time_point::max())
+    return;
+  if (last_retry_ + options_.retry_max < now)
+    denials_ = 0;
+  // The cause may be that the node or service is missing from the catalog.
+  if (denials_ == 0)
+    compare_soon(now);
+  denied_due_ = now + (next_try(denials_, now) - now) * anti_entropy_scale(nodes);
+}
+
+void anti_entropy_core::on_tokens_changed() {
+  tokens_changed_ = true;
+}
+
 void anti_entropy_core::on_watched(bool news, std::size_t nodes, time_point now) {
   watching_ = false;
   short_watches_ = now - watch_began_ < options_.watch_pause ? short_watches_ + 1 : 0;
@@ -109,10 +125,19 @@ anti_entropy_duties anti_entropy_core::take_output(time_point now) {
   }
   if (phase_ != phase::idle)
     return duties;
+  if (std::exchange(tokens_changed_, false)) {
+    full_due_ = denied_due_ = now;
+    denials_ = 0;
+  }
   if (full_due_ <= now) {
     phase_ = phase::reading;
     duties.read_catalog = true;
-  } else if (changed_ && changes_due_ <= now) {
+  } else if ((changed_ && changes_due_ <= now) || denied_due_ <= now) {
+    duties.retry_denied = denied_due_ <= now;
+    if (duties.retry_denied) {
+      denied_due_ = time_point::max();
+      last_retry_ = now;
+    }
     phase_ = phase::sending;
     changed_ = false;
     changes_due_ = time_point::max();
@@ -124,7 +149,7 @@ anti_entropy_duties anti_entropy_core::take_output(time_point now) {
 anti_entropy_core::time_point anti_entropy_core::next_deadline() const {
   switch (phase_) {
     case phase::idle:
-      return std::min({full_due_, changes_due_, watch_due_});
+      return std::min({full_due_, changes_due_, watch_due_, denied_due_});
     case phase::reading:
       return watch_due_;
     default:

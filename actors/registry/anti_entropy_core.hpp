@@ -40,6 +40,7 @@ struct anti_entropy_duties {
   bool read_catalog = false;
   bool send_changes = false;
   bool watch_catalog = false;
+  bool retry_denied = false;  // with send_changes: include what ACLs denied
 };
 
 enum class send_outcome : std::uint8_t {
@@ -63,6 +64,11 @@ class anti_entropy_core {
   // The catalog was read and compared, or could not be.
   void on_catalog(bool read, std::size_t nodes, time_point now);
   void on_sent(send_outcome outcome, time_point now);
+  // ACLs denied a service or check. It is retried with backoff, and without a comparison: that
+  // would also resend every row that the agent may not read.
+  void on_denied(std::size_t nodes, time_point now);
+  // Everything is compared and retried at once.
+  void on_tokens_changed();
   // The watch has an answer. `news`: somebody else changed what the catalog has of this node.
   void on_watched(bool news, std::size_t nodes, time_point now);
   // It failed: no server can be asked. Once one can, all is compared.
@@ -91,6 +97,10 @@ class anti_entropy_core {
   bool changed_ = false;
   int failures_ = 0;  // in a row
   int refusals_ = 0;  // in a row
+  int denials_ = 0;   // in a row
+  time_point denied_due_ = time_point::max();
+  time_point last_retry_ = time_point::min();  // of what was denied
+  bool tokens_changed_ = false;
   // The last comparison that followed news would have been due then, had there been one an
   // interval.
   time_point last_news_due_;

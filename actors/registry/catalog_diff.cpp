@@ -132,10 +132,10 @@ messages::RegisterRequest registration(const local_state& state, const Node& nod
 }
 
 sync_step registration_step(const local_state& state, messages::RegisterRequest request,
-                            std::string token, std::vector<sync_mark> marks) {
+                            sync_credential credential, std::vector<sync_mark> marks) {
   sync_step step;
   *step.command.mutable_register_() = std::move(request);
-  step.token = std::move(token);
+  step.credential = std::move(credential);
   step.marks = std::move(marks);
   if (!state.node_in_sync())
     step.marks.push_back({sync_mark::item::node, {}, 0});
@@ -156,8 +156,11 @@ sync_step deregistration_step(const Node& node, const std::string& service,
 void add_removals(const local_state& state, const Node& node, std::vector<sync_step>& steps) {
   std::map<std::string, std::size_t> step_of_service;
   for (const auto& [id, entry] : state.removed_services()) {
+    if (state.is_denied(sync_item::removed_service, id, entry.version))
+      continue;
     step_of_service[id] = steps.size();
     steps.push_back(deregistration_step(node, id, {}));
+    steps.back().credential = entry.credential;
     steps.back().marks.push_back({sync_mark::item::removed_service, id, entry.version});
   }
   for (const auto& [id, entry] : state.removed_checks()) {
@@ -167,28 +170,53 @@ void add_removals(const local_state& state, const Node& node, std::vector<sync_s
       steps[with->second].marks.push_back(mark);
       continue;
     }
+    // A service that could not be removed keeps its checks, or it would count as healthy.
+    if (state.removed_services().contains(entry.service_id) ||
+        state.is_denied(mark.what, id, mark.version))
+      continue;
     steps.push_back(deregistration_step(node, {}, id));
+    steps.back().credential = entry.credential;
     steps.back().marks.push_back(mark);
   }
 }
 
-using checks_by_service = std::map<std::string, std::vector<const local_state::check_entry*>>;
-
-void add_checks(const std::vector<const local_state::check_entry*>& checks,
-                messages::RegisterRequest& request, std::vector<sync_mark>& marks) {
-  for (const auto* check : checks) {
-    *request.add_checks() = check->shown;
-    marks.push_back({sync_mark::item::check, check->shown.check_id(), check->sync.version});
-  }
+void add_check(const local_state::check_entry& check, sync_step& step) {
+  *step.command.mutable_register_()->add_checks() = check.shown;
+  step.marks.push_back({sync_item::check, check.shown.check_id(), check.sync.version});
 }
 
-checks_by_service checks_out_of_sync(const local_state& state) {
-  checks_by_service checks;
-  for (const auto& id : state.checks_to_sync()) {
-    const auto& entry = state.checks().at(id);
-    checks[entry.shown.service_id()].push_back(&entry);
+bool sends_service(const local_state& state, const std::string& id) {
+  return state.services_to_sync().contains(id) &&
+         !state.is_denied(sync_item::service, id, state.services().at(id).sync.version);
+}
+
+bool goes_with_service(const local_state& state, const local_state::check_entry& check) {
+  return !state.acls_enabled() || check.credential == state.credential_of(check.shown.service_id());
+}
+
+void add_registrations(const local_state& state, const Node& node, std::vector<sync_step>& steps) {
+  for (const auto& id : state.services_to_sync()) {
+    if (!sends_service(state, id))
+      continue;
+    const auto& entry = state.services().at(id);
+    auto request = registration(state, node);
+    *request.mutable_service() = entry.service;
+    steps.push_back(registration_step(state, std::move(request), entry.credential,
+                                      {{sync_item::service, id, entry.sync.version}}));
+    for (const auto& check_id : state.checks_of(id)) {
+      const auto& check = state.checks().at(check_id);
+      if (!check.sync.in_sync && goes_with_service(state, check))
+        add_check(check, steps.back());
+    }
   }
-  return checks;
+  for (const auto& id : state.checks_to_sync()) {
+    const auto& check = state.checks().at(id);
+    if (sends_service(state, check.shown.service_id()) ||
+        state.is_denied(sync_item::check, id, check.sync.version))
+      continue;
+    steps.push_back(registration_step(state, registration(state, node), check.credential, {}));
+    add_check(check, steps.back());
+  }
 }
 
 }  // namespace
@@ -202,17 +230,22 @@ void compare_with_catalog(local_state& state, const Node& node,
   compare_checks(state, checks);
 }
 
-bool shows_checks(const local_state& state, const messages::HealthChecks& catalog) {
+bool shows_checks(const local_state& state, const messages::HealthChecks& catalog,
+                  const std::set<std::string>& seen_before) {
   std::map<std::string_view, const HealthCheck*> rows;
   for (const auto& row : catalog.checks())
     rows.emplace(row.check_id(), &row);
+  const auto may_be_hidden = [&](const std::string& id) {
+    return state.acls_enabled() && !seen_before.contains(id);
+  };
   // The leader's goes with the node.
-  return rows.contains(leaders_check) &&
+  return (rows.contains(leaders_check) || may_be_hidden(std::string(leaders_check))) &&
          std::all_of(state.checks().begin(), state.checks().end(), [&](const auto& own) {
            const auto& [id, entry] = own;
            const auto found = rows.find(id);
            return !entry.sync.in_sync ||
-                  (found != rows.end() && same(entry.shown, *found->second, !entry.output_due));
+                  (found == rows.end() ? may_be_hidden(id)
+                                       : same(entry.shown, *found->second, !entry.output_due));
          });
 }
 
@@ -221,27 +254,20 @@ std::vector<sync_step> pending_steps(const local_state& state, const Node& node)
   // Before that the rows may be another node's, which lives under this name.
   if (state.node_in_sync())
     add_removals(state, node, steps);
-  const auto first_registration = steps.size();
-  auto checks = checks_out_of_sync(state);
-  for (const auto& id : state.services_to_sync()) {
-    const auto& entry = state.services().at(id);
-    auto request = registration(state, node);
-    *request.mutable_service() = entry.service;
-    std::vector<sync_mark> marks{{sync_mark::item::service, id, entry.sync.version}};
-    add_checks(checks[id], request, marks);
-    checks.erase(id);
-    steps.push_back(registration_step(state, std::move(request), entry.token, std::move(marks)));
-  }
-  for (const auto& [service, rows] : checks) {
-    auto request = registration(state, node);
-    std::vector<sync_mark> marks;
-    add_checks(rows, request, marks);
+  // A service's token may not update the node, so with ACLs the node goes first and alone.
+  if (state.node_in_sync() || !state.acls_enabled())
+    add_registrations(state, node, steps);
+  if (!state.node_in_sync() && steps.empty())
     steps.push_back(
-        registration_step(state, std::move(request), rows.front()->token, std::move(marks)));
-  }
-  if (!state.node_in_sync() && steps.size() == first_registration)
-    steps.push_back(registration_step(state, registration(state, node), {}, {}));
+        registration_step(state, registration(state, node), state.credential_of({}), {}));
   return steps;
+}
+
+bool needs_second_round(const local_state& state) {
+  return !state.node_in_sync() || std::ranges::any_of(state.checks_to_sync(), [&](const auto& id) {
+    const auto& check = state.checks().at(id);
+    return sends_service(state, check.shown.service_id()) && !goes_with_service(state, check);
+  });
 }
 
 void mark_done(local_state& state, const sync_step& step) {

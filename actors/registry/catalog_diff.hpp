@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,7 @@
 namespace troupe::actors {
 
 struct sync_mark {
-  enum class item : std::uint8_t { node, service, check, removed_service, removed_check };
+  using item = sync_item;
   item what = item::node;
   std::string id;
   std::uint64_t version = 0;
@@ -26,7 +27,7 @@ struct sync_mark {
 // One command and what is in sync once it is applied.
 struct sync_step {
   messages::Command command;
-  std::string token;
+  sync_credential credential;
   std::vector<sync_mark> marks;
 };
 
@@ -36,11 +37,17 @@ void compare_with_catalog(local_state& state, const messages::Node& node,
                           const messages::HealthChecks& checks);
 
 // Whether the catalog has the node's checks as they were sent. Those that were not are left out.
-bool shows_checks(const local_state& state, const messages::HealthChecks& catalog);
+// With ACLs a missing check may only be hidden, so it counts only if it is in `seen_before`.
+bool shows_checks(const local_state& state, const messages::HealthChecks& catalog,
+                  const std::set<std::string>& seen_before = {});
 
 // A command for everything that is not in sync: a service together with its checks. They may be
-// proposed side by side, in this order.
+// proposed side by side, in this order. Left out is what ACLs denied, and what must follow one of
+// these commands.
 std::vector<sync_step> pending_steps(const local_state& state, const messages::Node& node);
+
+// Whether pending_steps() leaves something for a second round.
+bool needs_second_round(const local_state& state);
 
 void mark_done(local_state& state, const sync_step& step);
 

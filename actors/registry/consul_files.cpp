@@ -47,6 +47,7 @@ messages::KeptService read_consuls_service(const std::string& text) {
     return {};
   kept.mutable_service()->set_name(member(service, "Service").string_value());
   kept.set_token(member(document, "Token").string_value());
+  kept.set_token_is_recorded(true);
   return kept;
 }
 
@@ -62,6 +63,7 @@ messages::KeptCheck read_consuls_check(const std::string& text) {
   check.set_notes(member(shown, "Notes").string_value());
   check.set_service_id(member(shown, "ServiceID").string_value());
   kept.set_token(member(document, "Token").string_value());
+  kept.set_token_is_recorded(true);
   return kept;
 }
 

@@ -1,7 +1,6 @@
 #include "actors/registry/joined_steps.hpp"
 
 #include <map>
-#include <string_view>
 
 namespace troupe::actors {
 
@@ -18,7 +17,7 @@ std::deque<step_group> join_steps(const std::vector<sync_step>& steps) {
     std::size_t bytes = 0;
   };
   std::deque<step_group> groups;
-  std::map<std::string_view, open_group> by_token;
+  std::map<sync_credential, open_group> by_token;
   for (std::size_t i = 0; i < steps.size(); ++i) {
     const auto& step = steps[i];
     if (!step.command.has_register_()) {
@@ -26,7 +25,7 @@ std::deque<step_group> join_steps(const std::vector<sync_step>& steps) {
       continue;
     }
     const auto bytes = step.command.ByteSizeLong();
-    const auto [open, is_new] = by_token.try_emplace(step.token);
+    const auto [open, is_new] = by_token.try_emplace(step.credential);
     auto& last = open->second;
     if (is_new || groups[last.place].size() == steps_max || last.bytes + bytes > bytes_max) {
       last = {.place = groups.size()};

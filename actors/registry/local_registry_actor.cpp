@@ -36,6 +36,11 @@ failure unknown_check(const std::string& id) {
 
 constexpr auto by_api = definition_origin::api;
 
+// The token that was authorized is the one that syncs.
+const std::string& registering_token(const m::RequestContext& context, const std::string& in_body) {
+  return context.token().empty() ? in_body : context.token();
+}
+
 bool is_status(const std::string& text) {
   return text == "passing" || text == "warning" || text == "critical";
 }
@@ -60,6 +65,7 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
                  random_);
   core_.emplace(settings_.anti_entropy, random_, now());
   reap_due_ = now() + settings_.reap_interval;
+  subscribe_to_acl_changes();
   restore_services();
   return {
       // From the gateway.
@@ -78,25 +84,28 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
       [this](const m::ConfiguredDefinitions& all) { return on_configured(all); },
       // From a prober.
       [this](const m::CheckUpdate& update) { on_check_update(update); },
-      // From its own timer.
-      [this](const m::RegistryTick&) { on_tick(); },
+      // From its own timer, and when permissions or tokens change.
+      [this](const m::RegistryTick& tick) { on_tick(tick); },
   };
 }
 
 // -- requests ----------------------------------------------------------------
 
 caf::result<m::Done> local_registry_state::on_register_service(const m::RegisterService& request) {
-  const auto& definition = request.service();
+  auto definition = request.service();
   if (auto allowed = authorize(needs_.access, request.context(), resource::service,
                                definition.name(), access::write);
       !allowed)
     return to_caf(allowed.error());
+  definition.set_token(registering_token(request.context(), request.service().token()));
   auto plan = plan_service(definition, plan_context(by_api));
   if (!plan)
     return to_caf(plan.error());
+  if (auto allowed = permit(request, *plan); !allowed)
+    return to_caf(allowed.error());
   if (auto kept = keep(*plan, request); !kept)
     return to_caf(kept.error());
-  apply(*plan, by_api, request.replace_existing_checks());
+  apply(*plan, by_api, token_fallback::default_token, request.replace_existing_checks());
   return changed_by_request();
 }
 
@@ -111,7 +120,7 @@ caf::result<m::Done> local_registry_state::on_deregister_service(
     return to_caf(unknown_service(request.service_id()));
   if (auto allowed = check_write_allowed(request.context(), service->id()); !allowed)
     return to_caf(allowed.error());
-  drop_service(request.service_id());
+  drop_service(request.service_id(), request.context().token());
   return changed_by_request();
 }
 
@@ -131,11 +140,16 @@ caf::result<m::Done> local_registry_state::on_register_check(const m::RegisterCh
   auto planned = plan_lone_check(definition, service, plan_context(by_api));
   if (!planned)
     return to_caf(planned.error());
-  const std::string token =
-      definition.token().empty() ? request.context().token() : definition.token();
-  if (auto kept = keep(*planned, token); !kept)
+  const auto who = find_caller(request.context());
+  if (!who)
+    return to_caf(who.error());
+  if (auto allowed = permit(**who, planned->shown); !allowed)
+    return to_caf(allowed.error());
+  const sync_credential credential{.token =
+                                       registering_token(request.context(), definition.token())};
+  if (auto kept = keep(*planned, credential); !kept)
     return to_caf(kept.error());
-  apply(*planned, token, by_api);
+  apply(*planned, credential, by_api);
   return changed_by_request();
 }
 
@@ -145,7 +159,7 @@ caf::result<m::Done> local_registry_state::on_deregister_check(const m::Deregist
     return to_caf(unknown_check(request.check_id()));
   if (auto allowed = check_write_allowed(request.context(), check->shown.service_id()); !allowed)
     return to_caf(allowed.error());
-  drop_check(request.check_id());
+  drop_check(request.check_id(), request.context().token());
   return changed_by_request();
 }
 
@@ -190,8 +204,8 @@ caf::result<m::Done> local_registry_state::on_maintenance(const m::SetMaintenanc
   }
   if (auto allowed = check_write_allowed(request.context(), request.service_id()); !allowed)
     return to_caf(allowed.error());
-  if (auto set =
-          set_maintenance(service, request.enable(), request.reason(), request.context().token());
+  if (auto set = set_maintenance(service, request.enable(), request.reason(),
+                                 {.token = request.context().token()});
       !set)
     return to_caf(set.error());
   return changed_by_request();
@@ -199,17 +213,19 @@ caf::result<m::Done> local_registry_state::on_maintenance(const m::SetMaintenanc
 
 caf::result<m::LocalServices> local_registry_state::on_services(
     const m::LocalServicesQuery& query) {
-  if (auto known = identify(needs_.access, query.context()); !known)
-    return to_caf(known.error());
+  const auto who = find_caller(query.context());
+  if (!who)
+    return to_caf(who.error());
   const auto filter =
       m::filter::expression::compile(query.filter(), *m::AgentService::descriptor());
   if (!filter)
     return to_caf(filter.error());
   m::LocalServices answer;
   for (const auto& [id, entry] : state_->services()) {
-    if (!authorize(needs_.access, query.context(), resource::service, entry.service.service(),
-                   access::read))
+    if (!(*who)->may.allow(resource::service, entry.service.service(), access::read)) {
+      answer.set_filtered(is_named(**who));
       continue;
+    }
     auto service = state_->agent_service(entry.service);
     if (filter->matches(service))
       (*answer.mutable_services())[id] = std::move(service);
@@ -218,14 +234,7 @@ caf::result<m::LocalServices> local_registry_state::on_services(
 }
 
 caf::result<m::LocalService> local_registry_state::on_service(const m::LocalServiceQuery& query) {
-  const auto* service = state_->find_service(query.service_id());
-  if (service != nullptr) {
-    const auto allowed = authorize(needs_.access, query.context(), resource::service,
-                                   service->service(), access::read);
-    if (!allowed)
-      return to_caf(allowed.error());
-  }
-  hash_waiter waiter{query.service_id(), query.hash(), query.context().ticket(),
+  hash_waiter waiter{query.service_id(), query.hash(), query.context(),
                      now() + with_jitter(query_time(query.wait_ms()), random_),
                      self_->make_response_promise<m::LocalService>()};
   auto promise = waiter.promise;
@@ -241,31 +250,41 @@ caf::result<m::LocalService> local_registry_state::on_service(const m::LocalServ
 }
 
 caf::result<m::LocalChecks> local_registry_state::on_checks(const m::LocalChecksQuery& query) {
-  if (auto known = identify(needs_.access, query.context()); !known)
-    return to_caf(known.error());
+  const auto who = find_caller(query.context());
+  if (!who)
+    return to_caf(who.error());
   const auto filter = m::filter::expression::compile(query.filter(), *m::HealthCheck::descriptor());
   if (!filter)
     return to_caf(filter.error());
   m::LocalChecks answer;
   for (const auto& [id, entry] : state_->checks()) {
     const bool of_service = !entry.shown.service_id().empty();
-    const auto allowed =
-        authorize(needs_.access, query.context(), of_service ? resource::service : resource::node,
-                  of_service ? entry.shown.service_name() : entry.shown.node(), access::read);
-    if (allowed && filter->matches(entry.shown))
+    const bool allowed = (*who)->may.allow(
+        of_service ? resource::service : resource::node,
+        of_service ? entry.shown.service_name() : entry.shown.node(), access::read);
+    if (!allowed)
+      answer.set_filtered(is_named(**who));
+    else if (filter->matches(entry.shown))
       (*answer.mutable_checks())[id] = entry.shown;
   }
   return answer;
 }
 
 caf::result<m::LocalHealth> local_registry_state::on_health(const m::LocalHealthQuery& query) {
+  const auto* by_id = state_->find_service(query.service_id());
+  const auto& service_name = by_id != nullptr ? by_id->service() : query.service_name();
+  const auto allowed = service_name.empty()
+                           ? identify(needs_.access, query.context())
+                           : authorize(needs_.access, query.context(), resource::service,
+                                       service_name, access::read);
+  if (!allowed)
+    return to_caf(allowed.error());
   m::LocalHealth answer;
   for (const auto& [id, entry] : state_->services()) {
     const bool asked_for = query.service_id().empty()
                                ? entry.service.service() == query.service_name()
                                : id == query.service_id();
-    if (asked_for && authorize(needs_.access, query.context(), resource::service,
-                               entry.service.service(), access::read))
+    if (asked_for)
       *answer.add_instances() = state_->health_of(entry.service);
   }
   return answer;
@@ -273,7 +292,7 @@ caf::result<m::LocalHealth> local_registry_state::on_health(const m::LocalHealth
 
 void local_registry_state::on_cancel(const m::CancelQuery& cancel) {
   std::erase_if(waiters_, [&](hash_waiter& waiter) {
-    const bool is_meant = cancel.ticket() != 0 && waiter.ticket == cancel.ticket();
+    const bool is_meant = cancel.ticket() != 0 && waiter.context.ticket() == cancel.ticket();
     if (is_meant)
       waiter.promise.deliver(to_caf(cancelled()));
     return is_meant;
@@ -316,8 +335,9 @@ void local_registry_state::take_result(const local_state::check_entry& check,
   changed();
 }
 
-void local_registry_state::on_tick() {
+void local_registry_state::on_tick(const m::RegistryTick& tick) {
   tick_.came(now());
+  on_acl_change(tick);
   if (state_->tick(now()))
     core_->on_local_change();
   reap();
@@ -344,11 +364,23 @@ void local_registry_state::reap() {
 }
 
 bool local_registry_state::answer_if_due(hash_waiter& waiter) {
+  const auto who = find_caller(waiter.context);
+  if (!who) {
+    waiter.promise.deliver(to_caf(who.error()));
+    return true;
+  }
   const auto* service = state_->find_service(waiter.service_id);
   if (service == nullptr) {
     waiter.promise.deliver(to_caf({errc::not_found, "unknown service ID: " + waiter.service_id}));
     return true;
   }
+  if (auto allowed = authorize(**who, resource::service, service->service(), access::read);
+      !allowed) {
+    waiter.promise.deliver(to_caf(allowed.error()));
+    return true;
+  }
+  const std::chrono::nanoseconds valid_for{(*who)->expires_at_ns - needs_.unix_now_ns()};
+  waiter.token_expires = valid_for.count() > 0 ? now() + valid_for : time_point::max();
   m::LocalService answer;
   *answer.mutable_service() = state_->agent_service(*service);
   answer.mutable_service()->set_content_hash(content_hash(answer.service()));
@@ -365,7 +397,7 @@ void local_registry_state::answer_waiters() {
 local_registry_state::time_point local_registry_state::next_deadline() const {
   auto next = std::min({core_->next_deadline(), state_->next_deadline(), reap_due_});
   for (const auto& waiter : waiters_)
-    next = std::min(next, waiter.deadline);
+    next = std::min({next, waiter.deadline, waiter.token_expires});
   for (const auto& waiter : change_waiters_)
     next = std::min(next, waiter.deadline);
   return next;

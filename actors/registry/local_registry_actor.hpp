@@ -7,13 +7,17 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include <caf/actor_system.hpp>
 
 #include "actors/interfaces.hpp"
 #include "actors/registry/anti_entropy_core.hpp"
 #include "actors/registry/check_rules.hpp"
+#include "actors/runtime/agent_tokens.hpp"
+#include "actors/runtime/metrics.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors {
@@ -37,6 +41,8 @@ struct prober_order {
   std::string status;  // as the registry holds it
   std::string output;
   local_registry_actor registry;  // is sent the CheckUpdates
+  std::vector<m::RequestContext> alias_readers =
+      {};  // for an alias of another node, tried in order
 };
 
 struct local_registry_needs {
@@ -47,6 +53,8 @@ struct local_registry_needs {
   std::function<std::int64_t()> unix_now_ns;   // wall clock: how old a kept TTL report is
   std::function<std::size_t()> cluster_nodes;  // alive members of the cluster, this one included
   access_rules access = {};                    // null: everybody may do everything
+  std::shared_ptr<agent_tokens> tokens = std::make_shared<agent_tokens>();
+  metrics_registry* metrics = &process_metrics();
 };
 
 local_registry_actor spawn_local_registry(caf::actor_system& system,

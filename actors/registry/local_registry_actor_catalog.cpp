@@ -20,6 +20,25 @@ constexpr std::size_t commands_under_way_max = 32;
 // How long the answer to a registration waits for the catalog to have it.
 constexpr std::chrono::seconds change_answer_max{3};
 
+void mark_all_unsynced(local_state& state) {
+  state.set_node_in_sync(false);
+  for (const auto& [id, entry] : state.services())
+    state.mark_service(id, false);
+  for (const auto& [id, entry] : state.checks())
+    state.mark_check(id, false);
+}
+
+std::string items_of(const sync_step& step) {
+  std::string text;
+  for (const auto& mark : step.marks) {
+    if (mark.what == sync_item::service || mark.what == sync_item::removed_service)
+      text += " service=" + mark.id;
+    else if (mark.what != sync_item::node)
+      text += " check=" + mark.id;
+  }
+  return text;
+}
+
 // Consul's lines.
 void log_done(const sync_step& step) {
   using item = sync_mark::item;
@@ -68,7 +87,15 @@ void local_registry_state::answer_change_waiters() {
 void local_registry_state::turn() {
   if (!is_configured_)
     return;
+  // A client agent may learn this from its servers at any time.
+  if (state_->acls_enabled() != acls_enabled()) {
+    state_->set_acls_enabled(acls_enabled());
+    core_->on_tokens_changed();
+    tell_aliases({});
+  }
   const auto duties = core_->take_output(now());
+  if (duties.retry_denied)
+    state_->retry_denied();
   if (duties.read_catalog)
     read_catalog();
   if (duties.send_changes)
@@ -97,6 +124,12 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
             if (services.node().id() == settings_.node.id())
               carry_out_orders(checks);
             compare_with_catalog(*state_, settings_.node, services, checks);
+            // An insufficient token should show now, not when a check first fails.
+            if (state_->acls_enabled() && !std::exchange(tokens_are_tested_, true))
+              mark_all_unsynced(*state_);
+            name_is_taken_ =
+                !services.node().id().empty() && services.node().id() != settings_.node.id();
+            note_seen(checks);
             watched_index_ = checks.meta().index();
             restored_ = checks.meta().restored();
             answer_waiters();  // tags may have been taken over
@@ -109,7 +142,19 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
 void local_registry_state::catalog_unread(const caf::error& why) {
   log::warn("registry: the catalog cannot be read, tried again later: {}", text_of(why));
   core_->on_catalog(false, needs_.cluster_nodes(), now());
+  // An invalid agent token must not hold up services that have tokens of their own.
+  if (from_caf(why).code == errc::forbidden && !name_is_taken_ &&
+      !pending_steps(*state_, settings_.node).empty())
+    core_->on_local_change();
   turn();
+}
+
+void local_registry_state::note_seen(const m::HealthChecks& catalog) {
+  seen_checks_.clear();
+  if (!state_->acls_enabled())
+    return;
+  for (const auto& check : catalog.checks())
+    seen_checks_.insert(check.check_id());
 }
 
 // A node that goes takes all its checks with it, so they tell of that too.
@@ -124,8 +169,9 @@ void local_registry_state::watch_catalog() {
             watched_index_ = checks.meta().index();
             // Of a state that was restored the services may be others, too.
             const bool is_another = checks.meta().restored() != restored_;
-            const bool is_news =
-                is_another || orders_.has_new(checks) || !shows_checks(*state_, checks);
+            const bool is_news = is_another || orders_.has_new(checks) ||
+                                 !shows_checks(*state_, checks, seen_checks_);
+            note_seen(checks);
             core_->on_watched(is_news, needs_.cluster_nodes(), now());
             turn();
           },
@@ -139,6 +185,7 @@ void local_registry_state::send_changes() {
   sending_ = {};
   sending_.steps = pending_steps(*state_, settings_.node);
   sending_.left = join_steps(sending_.steps);
+  sending_.needs_second_round = needs_second_round(*state_);
   ++rounds_;
   sending_now_ = true;
   send_next_steps();
@@ -149,28 +196,35 @@ void local_registry_state::send_next_steps() {
     ++sending_.under_way;
     auto group = std::move(sending_.left.front());
     sending_.left.pop_front();
-    propose(std::move(group));
+    auto untried = contexts_for(sending_.steps[group.front()]);
+    propose(std::move(group), std::move(untried));
   }
   if (sending_.under_way > 0)
     return;
   sending_now_ = false;
-  answer_change_waiters();
-  // Removals have waited for the node itself: see pending_steps().
-  const bool removes_more =
-      !state_->removed_services().empty() || !state_->removed_checks().empty();
-  if (removes_more && sending_.outcome == send_outcome::done)
+  if (sending_.needs_second_round && sending_.outcome == send_outcome::done) {
     core_->on_local_change();
+    for (auto& waiter : change_waiters_)
+      waiter.round = std::max(waiter.round, rounds_ + 1);
+  }
+  answer_change_waiters();
   core_->on_sent(sending_.outcome, now());
   turn();
 }
 
-void local_registry_state::propose(step_group group) {
+void local_registry_state::propose(step_group group, contexts untried) {
   m::Propose proposal;
-  ask_with(*proposal.mutable_context(), sending_.steps[group.front()].token);
+  *proposal.mutable_context() = std::move(untried.front());
+  untried.erase(untried.begin());
   *proposal.mutable_command() = command_of(sending_.steps, group);
   self_->request(needs_.router, catalog_timeout, std::move(proposal))
       .then([this, group](const m::CommandResult& outcome) { on_proposed(group, outcome); },
-            [this, group](const caf::error& why) { on_not_proposed(why, group); });
+            [this, group, untried](const caf::error& why) {
+              if (!untried.empty() && from_caf(why).code == errc::forbidden)
+                propose(group, untried);
+              else
+                on_not_proposed(why, group);
+            });
 }
 
 void local_registry_state::on_proposed(const step_group& group, const m::CommandResult& outcome) {
@@ -182,7 +236,7 @@ void local_registry_state::on_proposed(const step_group& group, const m::Command
       mark_done(*state_, step);
       log_done(step);
     } else {
-      log::warn("registry: the catalog refuses a change: {}", refusal);
+      log::warn("registry: the catalog refuses a change: {}{}", refusal, items_of(step));
       sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
     }
   }
@@ -198,7 +252,12 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
       sending_.left.push_back({step});
     return steps_ended();
   }
-  log::warn("registry: a change has not reached the catalog: {}", text_of(why));
+  if (failed.code == errc::forbidden) {
+    on_denied(sending_.steps[group.front()], failed.detail.substr(0, failed.detail.find('\n')));
+    return steps_ended();
+  }
+  log::warn("registry: a change has not reached the catalog: {}{}", text_of(why),
+            items_of(sending_.steps[group.front()]));
   // What is refused for itself would only be refused again, and hold up other changes; the next
   // comparison finds the item.
   if (is_for_itself)
@@ -206,6 +265,21 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
   else
     sending_.outcome = send_outcome::failed;
   steps_ended();
+}
+
+void local_registry_state::on_denied(const sync_step& step, const std::string& why) {
+  for (const auto& mark : step.marks) {
+    report_denied(mark, why);
+    if (mark.what != sync_item::node) {
+      state_->deny(mark.what, mark.id, mark.version);
+      core_->on_denied(needs_.cluster_nodes(), now());
+    } else if (name_is_taken_) {
+      sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
+    } else if (step.marks.size() == 1) {
+      // The leader registers every member, so services can go on. The next comparison tries again.
+      state_->set_node_in_sync(true);
+    }
+  }
 }
 
 void local_registry_state::steps_ended() {

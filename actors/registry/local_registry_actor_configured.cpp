@@ -39,14 +39,14 @@ caf::result<m::Done> local_registry_state::on_configured(const m::ConfiguredDefi
   // Planned once more, one after the other: a sidecar's port depends on those before it.
   for (const auto& service : all.services()) {
     if (const auto plan = plan_service(service, plan_context(configured)))
-      apply(*plan, configured, false);
+      apply(*plan, configured, token_fallback::configuration, false);
     else
       log::error("registry: service {} is not registered: {}", service.name(), plan.error().detail);
   }
   for (const auto& check : all.checks()) {
     const auto* service = state_->find_service(check.service_id());
     if (const auto planned = plan_lone_check(check, service, plan_context(configured)))
-      apply(*planned, check.token(), configured);
+      apply(*planned, {check.token(), token_fallback::configuration}, configured);
     else
       log::error("registry: check {} is not registered: {}", check.name(), planned.error().detail);
   }

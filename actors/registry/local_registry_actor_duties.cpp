@@ -39,34 +39,34 @@ m::result<void> local_registry_state::check_write_allowed(const m::RequestContex
 }
 
 void local_registry_state::apply(const service_plan& plan, definition_origin origin,
-                                 bool replace_checks) {
+                                 token_fallback fallback, bool replace_checks) {
   if (replace_checks) {
     drop_other_checks(plan.main);
     for (const auto& sidecar : plan.sidecar)
       drop_other_checks(sidecar);
   }
-  apply(plan.main, origin, false);
+  apply(plan.main, origin, fallback, false);
   for (const auto& sidecar : plan.sidecar)
-    apply(sidecar, origin, true);
+    apply(sidecar, origin, fallback, true);
   answer_waiters();
 }
 
 void local_registry_state::apply(const planned_service& planned, definition_origin origin,
-                                 bool sidecar) {
-  state_->put_service(planned, origin, sidecar);
+                                 token_fallback fallback, bool sidecar) {
+  state_->put_service(planned, origin, sidecar, fallback);
   if (origin == definition_origin::configuration)
     forget_file(&registry_store::remove_service, planned.service.id());
   for (const auto& check : planned.checks)
-    apply(check, planned.token, origin);
+    apply(check, {planned.token, fallback}, origin);
   if (planned.checks.empty())  // by whom aliases would have been told
     tell_aliases(planned.service.id());
 }
 
-void local_registry_state::apply(const planned_check& planned, const std::string& token,
+void local_registry_state::apply(const planned_check& planned, const sync_credential& credential,
                                  definition_origin origin) {
   const auto& id = planned.shown.check_id();
   const bool is_new = state_->find_check(id) == nullptr;
-  state_->put_check(planned, token, origin);
+  state_->put_check(planned, credential.token, origin, credential.fallback);
   if (origin == definition_origin::configuration)
     forget_file(&registry_store::remove_definition, id);
   const auto* check = state_->find_check(id);
@@ -86,11 +86,11 @@ void local_registry_state::drop_other_checks(const planned_service& planned) {
       others.push_back(id);
   }
   for (const auto& id : others)
-    drop_check(id);
+    drop_check(id, planned.token);
 }
 
-void local_registry_state::drop_service(const std::string& id) {
-  const auto gone = state_->remove_service(id);
+void local_registry_state::drop_service(const std::string& id, const std::string& token) {
+  const auto gone = state_->remove_service(id, token);
   // The service's file goes first: a check without its service is passed over at the next start.
   for (const auto& service : gone.services)
     forget_file(&registry_store::remove_service, service);
@@ -103,12 +103,12 @@ void local_registry_state::drop_service(const std::string& id) {
   answer_waiters();
 }
 
-void local_registry_state::drop_check(const std::string& id) {
+void local_registry_state::drop_check(const std::string& id, const std::string& token) {
   const auto* check = state_->find_check(id);
   if (check == nullptr)
     return;
   const std::string service = check->shown.service_id();
-  state_->remove_check(id);
+  state_->remove_check(id, token);
   forget_file(&registry_store::remove_check, id);
   stop_prober(id);
   tell_aliases(service);
@@ -116,17 +116,17 @@ void local_registry_state::drop_check(const std::string& id) {
 
 m::result<void> local_registry_state::set_maintenance(const m::NodeService* service, bool enable,
                                                       const std::string& reason,
-                                                      const std::string& token) {
+                                                      const sync_credential& credential) {
   const auto check = maintenance_check(settings_.node.node(), service, reason);
   const auto id = check.shown.check_id();
   if (enable == (state_->find_check(id) != nullptr))
     return {};
   if (enable) {
-    if (auto kept = keep(check, token); !kept)
+    if (auto kept = keep(check, credential); !kept)
       return kept;
-    apply(check, token, definition_origin::api);
+    apply(check, credential, definition_origin::api);
   } else {
-    drop_check(id);
+    drop_check(id, credential.token);
   }
   const auto* turned = enable ? "entered" : "left";
   if (service == nullptr)
@@ -143,12 +143,14 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
   stop_prober(id);
   if (m::is_maintenance(id))
     return;
-  auto handle = needs_.start_prober({.definition = check.definition,
-                                     .type = check.shown.type(),
-                                     .origin = check.origin,
-                                     .status = check.shown.status(),
-                                     .output = check.shown.output(),
-                                     .registry = self_});
+  auto handle = needs_.start_prober(
+      {.definition = check.definition,
+       .type = check.shown.type(),
+       .origin = check.origin,
+       .status = check.shown.status(),
+       .output = check.shown.output(),
+       .registry = self_,
+       .alias_readers = state_->aliases().contains(id) ? alias_readers(check) : contexts()});
   probers_.insert_or_assign(id, prober{std::move(handle), now()});
   if (is_alias_of_this_node(check.definition, settings_.node.node()))
     tell_alias(check);
@@ -182,7 +184,15 @@ void local_registry_state::tell_alias(const local_state::check_entry& alias) {
     if (check != &alias)
       *states.add_checks() = check->shown;
   }
-  states.set_target_missing(!target.empty() && state_->find_service(target) == nullptr);
+  const auto* service = state_->find_service(target);
+  states.set_target_missing(!target.empty() && service == nullptr);
+  if (service != nullptr)
+    states.set_service_name(service->service());
+  // The author of the agent's configuration can read all of its checks anyway.
+  if (acls_enabled() && alias.origin == definition_origin::api) {
+    if (const auto reader = alias_readers(alias).front(); reader.token_only())
+      states.set_token(reader.agent_token());
+  }
   self_->send(found->second.handle, std::move(states));
 }
 

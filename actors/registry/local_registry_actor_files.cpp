@@ -9,9 +9,10 @@
 namespace troupe::actors {
 
 m::KeptCheck local_registry_state::kept_check(const planned_check& planned,
-                                              const std::string& token) {
+                                              const sync_credential& credential) {
   m::KeptCheck kept;
-  kept.set_token(token);
+  kept.set_token(credential.token);
+  kept.set_token_is_recorded(credential.fallback == token_fallback::default_token);
   *kept.mutable_check() = planned.asked;
   return kept;
 }
@@ -21,10 +22,12 @@ m::result<void> local_registry_state::keep(const service_plan& plan,
   if (!store_)
     return {};
   m::KeptService kept;
-  kept.set_token(request.context().token());
+  kept.set_token(plan.main.token);
+  kept.set_token_is_recorded(true);
   auto& definition = *kept.mutable_service();
   definition = request.service();
   definition.set_id(plan.main.service.id());
+  definition.clear_token();
   definition.clear_check();
   definition.clear_checks();
   if (!plan.sidecar.empty())
@@ -33,19 +36,20 @@ m::result<void> local_registry_state::keep(const service_plan& plan,
   else if (const auto* earlier = state_->find_sidecar(definition.id()))
     // It stays, though this registration names none.
     *definition.mutable_connect()->mutable_sidecar_service() =
-        whole_sidecar(earlier->service, earlier->token);
+        whole_sidecar(earlier->service, earlier->credential.token);
   std::vector<m::KeptCheck> checks;
   for (const auto* planned : {&plan.main, plan.sidecar.empty() ? nullptr : plan.sidecar.data()}) {
     if (planned == nullptr)
       continue;
     for (const auto& check : planned->checks)
-      checks.push_back(kept_check(check, planned->token));
+      checks.push_back(kept_check(check, {.token = planned->token}));
   }
   return store_->save(kept, checks);
 }
 
-m::result<void> local_registry_state::keep(const planned_check& planned, const std::string& token) {
-  return store_ ? store_->save(kept_check(planned, token)) : m::result<void>();
+m::result<void> local_registry_state::keep(const planned_check& planned,
+                                           const sync_credential& credential) {
+  return store_ ? store_->save(kept_check(planned, credential)) : m::result<void>();
 }
 
 void local_registry_state::keep_report(const std::string& check_id) {
@@ -101,10 +105,16 @@ void local_registry_state::restore_service(const m::KeptService& kept) {
     log::warn("registry: service {} is not restored: {}", kept.service().id(), plan.error().detail);
     return;
   }
-  // A sidecar's checks have files of their own, like all others.
-  for (auto& sidecar : plan->sidecar)
+  if (plan->main.token.empty())
+    plan->main.token = kept.token();
+  for (auto& sidecar : plan->sidecar) {
+    // A sidecar's checks have files of their own, like all others.
     sidecar.checks.clear();
-  apply(*plan, definition_origin::api, false);
+    if (sidecar.token.empty())
+      sidecar.token = plan->main.token;
+  }
+  apply(*plan, definition_origin::api,
+        kept.token_is_recorded() ? token_fallback::default_token : token_fallback::node, false);
 }
 
 void local_registry_state::restore_check(const m::KeptCheck& kept) {
@@ -116,8 +126,11 @@ void local_registry_state::restore_check(const m::KeptCheck& kept) {
     forget_file(&registry_store::remove_check, definition.id());
     return;
   }
+  const auto credential = kept.token_is_recorded() || !kept.token().empty()
+                              ? sync_credential{.token = kept.token()}
+                              : state_->credential_of(definition.service_id());
   if (m::is_maintenance(definition.id())) {
-    apply(maintenance_check(settings_.node.node(), service, definition.notes()), kept.token(),
+    apply(maintenance_check(settings_.node.node(), service, definition.notes()), credential,
           definition_origin::api);
     return;
   }
@@ -126,7 +139,7 @@ void local_registry_state::restore_check(const m::KeptCheck& kept) {
     log::warn("registry: check {} is not restored: {}", definition.id(), planned.error().detail);
     return;
   }
-  apply(*planned, kept.token(), definition_origin::api);
+  apply(*planned, credential, definition_origin::api);
 }
 
 void local_registry_state::restore_report(const local_state::check_entry& check) {

@@ -28,8 +28,10 @@ failure no_agent(const std::string& node) {
   return {errc::not_found, "No agent of a node " + m::go_quote(node) + " is known"};
 }
 
-// Whoever may not read the node sees no such check either.
-std::string node_with_agent(const m::HealthChecks& checks) {
+// A service's token need not be able to read the node: then the server decides on the order alone.
+std::string node_with_agent(const m::HealthChecks& checks, const std::string& named) {
+  if (checks.checks().empty() && checks.meta().filtered())
+    return named;
   const auto found =
       std::ranges::find(checks.checks(), m::serf_health_id,
                         [](const m::HealthCheck& check) { return check.check_id(); });
@@ -56,7 +58,7 @@ caf::result<m::Done> local_registry_state::give_order(const m::RequestContext& a
       .then(
           [this, promise, failed, given = std::move(given), node,
            context = in_the_name_of(asked)](const m::HealthChecks& checks) mutable {
-            const auto found = node_with_agent(checks);
+            const auto found = node_with_agent(checks, node);
             if (found.empty()) {
               promise.deliver(to_caf(no_agent(node)));
               return;
@@ -88,16 +90,23 @@ void local_registry_state::carry_out_orders(const m::HealthChecks& catalog) {
     // Of a service that is gone the next comparison takes it away.
     if (!given.service_id.empty() && service == nullptr)
       continue;
+    // The servers authorized the order for the catalog's row, which another service may have taken.
+    if (service != nullptr && acls_enabled() && given.service_name != service->service()) {
+      log::warn(
+          "registry: ignoring an order that was authorized for another service: service={} "
+          "authorized={}",
+          given.service_id, given.service_name);
+      continue;
+    }
     if (given.what == agent_order::deed::remove_service) {
       log::info("agent: Service is removed by order from another node: service={}",
                 given.service_id);
       drop_service(given.service_id);
       continue;
     }
-    const std::string token =
-        service == nullptr ? std::string() : state_->services().at(service->id()).token;
+    const auto credential = state_->credential_of(given.service_id);
     const bool enable = given.what == agent_order::deed::begin_maintenance;
-    if (auto kept = set_maintenance(service, enable, given.reason, token); !kept)
+    if (auto kept = set_maintenance(service, enable, given.reason, credential); !kept)
       log::warn("registry: an order from another node is not carried out: {}", kept.error().detail);
   }
 }

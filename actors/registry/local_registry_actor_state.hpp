@@ -1,9 +1,10 @@
 // The state of local_registry_actor; private to this folder. Requests are answered in
 // local_registry_actor.cpp and carried out in local_registry_actor_duties.cpp, with the probers;
 // _files has what outlives the process, _catalog anti-entropy, _configured what the configuration
-// names, _orders what nodes tell each other to do.
+// names, _orders what nodes tell each other to do, _acl permissions and tokens.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <deque>
 #include <map>
@@ -57,9 +58,10 @@ class local_registry_state {
   struct hash_waiter {
     std::string service_id;
     std::string hash;
-    std::uint64_t ticket = 0;
+    m::RequestContext context;
     time_point deadline;
     caf::typed_response_promise<m::LocalService> promise;
+    time_point token_expires = time_point::max();
   };
   // A registration whose answer waits until its change was sent, so that its client finds in the
   // catalog what it registered.
@@ -74,7 +76,9 @@ class local_registry_state {
     std::deque<step_group> left;
     std::size_t under_way = 0;
     send_outcome outcome = send_outcome::done;
+    bool needs_second_round = false;
   };
+  using contexts = std::vector<m::RequestContext>;
 
   // -- requests ------------------------------------------------------------
 
@@ -94,26 +98,45 @@ class local_registry_state {
   // -- from probers and from its own timer -----------------------------------
 
   void on_check_update(const m::CheckUpdate& update);
-  void on_tick();
+  void on_tick(const m::RegistryTick& tick);
   // What a check's own run or a report of it says: shown, told on and, when the check turned,
   // logged.
   void take_result(const local_state::check_entry& check, const std::string& status,
                    const std::string& output);
+
+  // -- permissions and tokens ------------------------------------------------------
+
+  bool acls_enabled() const { return needs_.access && needs_.access->enabled(); }
+  void subscribe_to_acl_changes();
+  void on_acl_change(const m::RegistryTick& change);
+  m::result<caller_ptr> find_caller(const m::RequestContext& context) const;
+  // The new definition, and those that it replaces.
+  m::result<void> permit(const m::RegisterService& request, const service_plan& plan) const;
+  m::result<void> permit(const caller& who, const planned_service& planned) const;
+  m::result<void> permit(const caller& who, const m::HealthCheck& check) const;
+  // In the order in which they are tried; never empty.
+  contexts contexts_for(const sync_credential& credential) const;
+  contexts contexts_for(const sync_step& step) const;
+  contexts alias_readers(const local_state::check_entry& alias) const;
+  void report_denied(const sync_mark& mark, const std::string& why);
 
   // -- registrations -----------------------------------------------------------
 
   service_plan_context plan_context(definition_origin origin) const;
   m::result<void> check_write_allowed(const m::RequestContext& asked,
                                       const std::string& service_id);
-  void apply(const service_plan& plan, definition_origin origin, bool replace_checks);
-  void apply(const planned_service& planned, definition_origin origin, bool sidecar);
-  void apply(const planned_check& planned, const std::string& token, definition_origin origin);
+  void apply(const service_plan& plan, definition_origin origin, token_fallback fallback,
+             bool replace_checks);
+  void apply(const planned_service& planned, definition_origin origin, token_fallback fallback,
+             bool sidecar);
+  void apply(const planned_check& planned, const sync_credential& credential,
+             definition_origin origin);
   void drop_other_checks(const planned_service& planned);
-  void drop_service(const std::string& id);
-  void drop_check(const std::string& id);
+  void drop_service(const std::string& id, const std::string& token = {});
+  void drop_check(const std::string& id, const std::string& token = {});
   // Of a service, or of the node (null). What is so already is no change.
   m::result<void> set_maintenance(const m::NodeService* service, bool enable,
-                                  const std::string& reason, const std::string& token);
+                                  const std::string& reason, const sync_credential& credential);
 
   // -- orders from node to node --------------------------------------------------
 
@@ -131,8 +154,8 @@ class local_registry_state {
   // -- files ---------------------------------------------------------------------
 
   m::result<void> keep(const service_plan& plan, const m::RegisterService& request);
-  m::result<void> keep(const planned_check& planned, const std::string& token);
-  static m::KeptCheck kept_check(const planned_check& planned, const std::string& token);
+  m::result<void> keep(const planned_check& planned, const sync_credential& credential);
+  static m::KeptCheck kept_check(const planned_check& planned, const sync_credential& credential);
   void keep_report(const std::string& check_id);
   using removal = m::result<void> (registry_store::*)(std::string_view id) const;
   void forget_file(removal remove, const std::string& id);
@@ -163,9 +186,11 @@ class local_registry_state {
   void watch_catalog();
   void send_changes();
   void send_next_steps();
-  void propose(step_group group);
+  void propose(step_group group, contexts untried);
   void on_proposed(const step_group& group, const m::CommandResult& outcome);
   void on_not_proposed(const caf::error& why, const step_group& group);
+  void on_denied(const sync_step& step, const std::string& why);
+  void note_seen(const m::HealthChecks& catalog);
   void steps_ended();
 
   // -- time ------------------------------------------------------------------------
@@ -197,6 +222,12 @@ class local_registry_state {
   bool sending_now_ = false;
   time_point reap_due_ = time_point::max();
   next_tick<m::RegistryTick> tick_;
+  std::set<std::string> seen_checks_;   // with ACLs: those in the last answer of the catalog
+  bool tokens_are_tested_ = false;      // everything was sent with the present tokens
+  bool name_is_taken_ = false;          // the catalog has this name under another node ID
+  std::set<std::string> labelled_ids_;  // those with their own series in the metrics of denials
+  std::atomic<bool> permissions_changed_{false};  // a tick that says so is under way
+  std::vector<change_listeners::subscription> subscriptions_;
 };
 
 }  // namespace troupe::actors

@@ -7,6 +7,7 @@
 #include <google/protobuf/util/message_differencer.h>
 
 #include "actors/registry/sidecar.hpp"
+#include "messages/ascii.hpp"
 #include "messages/check_ids.hpp"
 
 namespace troupe::actors {
@@ -49,6 +50,19 @@ void mark(Entries& entries, std::set<std::string>& to_sync, const std::string& i
     to_sync.erase(id);
   else
     to_sync.insert(id);
+}
+
+std::vector<std::string> spellings_of(const std::set<std::pair<std::string, std::string>>& all,
+                                      const std::string& id) {
+  std::vector<std::string> found;
+  const auto key = messages::folded(id);
+  for (auto at = all.lower_bound({key, {}}); at != all.end() && at->first == key; ++at)
+    found.push_back(at->second);
+  return found;
+}
+
+sync_credential token_or(const std::string& token, const sync_credential& otherwise) {
+  return token.empty() ? otherwise : sync_credential{.token = token};
 }
 
 bool is_alias(const messages::CheckDefinition& definition) {
@@ -104,25 +118,29 @@ void local_state::show_service(const std::string& id) {
 // -- changes -----------------------------------------------------------------
 
 void local_state::put_service(const planned_service& planned, definition_origin origin,
-                              bool managed_sidecar) {
+                              bool managed_sidecar, token_fallback fallback) {
   const auto& id = planned.service.id();
   auto& entry = services_[id];
-  const bool is_same = entry.sync.version != 0 && entry.token == planned.token &&
+  service_spellings_.emplace(messages::folded(id), id);
+  auto credential = make_credential(planned.token, fallback);
+  const bool is_same = entry.sync.version != 0 && entry.credential == credential &&
                        MessageDifferencer::Equals(entry.service, planned.service);
   entry.service = planned.service;
-  entry.token = planned.token;
+  entry.credential = std::move(credential);
   entry.origin = origin;
   entry.managed_sidecar = managed_sidecar;
-  if (!is_same)
+  // Registering again retries what ACLs denied.
+  if (!is_same || is_denied(sync_item::service, id, entry.sync.version))
     change(id, entry);
   removed_services_.erase(id);
   show_service(id);
 }
 
 void local_state::put_check(const planned_check& planned, std::string token,
-                            definition_origin origin) {
+                            definition_origin origin, token_fallback fallback) {
   const auto& id = planned.shown.check_id();
   auto& entry = checks_[id];
+  check_spellings_.emplace(messages::folded(id), id);
   const auto before = entry;
   const auto status = entry.shown.status();
   const auto output = entry.shown.output();
@@ -132,20 +150,21 @@ void local_state::put_check(const planned_check& planned, std::string token,
     entry.shown.set_output(output);
   }
   entry.definition = planned.definition;
-  entry.token = std::move(token);
+  entry.credential = make_credential(std::move(token), fallback);
   entry.origin = origin;
   removed_checks_.erase(id);
   forget_places(id, before);
   checks_of_[entry.shown.service_id()].insert(id);
   if (is_alias(entry.definition))
     aliases_.insert(id);
-  if (before.sync.version != 0 && before.token == entry.token &&
+  if (before.sync.version != 0 && before.credential == entry.credential &&
+      !is_denied(sync_item::check, id, before.sync.version) &&
       MessageDifferencer::Equals(before.shown, entry.shown))
     return;
   change(id, entry);
 }
 
-local_state::removal local_state::remove_service(const std::string& id) {
+local_state::removal local_state::remove_service(const std::string& id, const std::string& token) {
   removal gone;
   if (!services_.contains(id))
     return gone;
@@ -155,20 +174,25 @@ local_state::removal local_state::remove_service(const std::string& id) {
   for (const auto& service : gone.services) {
     const auto& checks = checks_of(service);
     gone.checks.insert(gone.checks.end(), checks.begin(), checks.end());
+    // The caller was authorized for the service, not for its sidecar.
+    const auto own = credential_of(service);
     services_.erase(service);
+    service_spellings_.erase({messages::folded(service), service});
     services_to_sync_.erase(service);
-    note(removed_services_, service, {{}, ++versions_});
+    note(removed_services_, service, {{}, ++versions_, service == id ? token_or(token, own) : own});
   }
   for (const auto& check : gone.checks)
     remove_check(check);
   return gone;
 }
 
-bool local_state::remove_check(const std::string& id) {
+bool local_state::remove_check(const std::string& id, const std::string& token) {
   const auto found = checks_.find(id);
   if (found == checks_.end())
     return false;
-  note(removed_checks_, id, {found->second.shown.service_id(), ++versions_});
+  note(removed_checks_, id,
+       {found->second.shown.service_id(), ++versions_, token_or(token, found->second.credential)});
+  check_spellings_.erase({messages::folded(id), id});
   plan_output(id, found->second, std::nullopt);
   checks_to_sync_.erase(id);
   forget_places(id, found->second);
@@ -240,16 +264,18 @@ void local_state::adopt_tags(const std::string& id,
 }
 
 void local_state::note_stray_service(const std::string& id) {
-  note(removed_services_, id, {{}, ++versions_});
+  removed_services_.try_emplace(id, removed_entry{{}, ++versions_, credential_of({}), true});
 }
 
 void local_state::note_stray_check(const std::string& id, const std::string& service_id) {
-  note(removed_checks_, id, {service_id, ++versions_});
+  removed_checks_.try_emplace(
+      id, removed_entry{service_id, ++versions_, credential_of(service_id), true});
 }
 
 void local_state::forget_removed() {
-  removed_services_.clear();
-  removed_checks_.clear();
+  for (auto* removed : {&removed_services_, &removed_checks_})
+    std::erase_if(*removed,
+                  [this](const auto& each) { return each.second.is_stray || !acls_enabled_; });
 }
 
 void local_state::service_synced(const std::string& id, std::uint64_t version) {
@@ -305,6 +331,25 @@ const local_state::service_entry* local_state::find_sidecar(const std::string& s
 const local_state::check_entry* local_state::find_check(const std::string& id) const {
   const auto found = checks_.find(id);
   return found == checks_.end() ? nullptr : &found->second;
+}
+
+std::vector<std::string> local_state::services_like(const std::string& id) const {
+  return spellings_of(service_spellings_, id);
+}
+
+std::vector<std::string> local_state::checks_like(const std::string& id) const {
+  return spellings_of(check_spellings_, id);
+}
+
+sync_credential local_state::credential_of(const std::string& service_id) const {
+  const auto found = services_.find(service_id);
+  return found == services_.end() ? sync_credential{.fallback = token_fallback::node}
+                                  : found->second.credential;
+}
+
+bool local_state::is_denied(sync_item what, const std::string& id, std::uint64_t version) const {
+  const auto found = denied_.find({what, id});
+  return found != denied_.end() && found->second == version;
 }
 
 messages::AgentService local_state::agent_service(const messages::NodeService& service) const {

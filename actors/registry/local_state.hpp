@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "actors/registry/service_validation.hpp"
+#include "actors/registry/sync_credential.hpp"
 #include "messages/agent.pb.h"
 #include "messages/catalog.pb.h"
 
@@ -33,13 +34,15 @@ struct sync_flag {
   std::uint64_t version = 0;
 };
 
+enum class sync_item : std::uint8_t { node, service, check, removed_service, removed_check };
+
 class local_state {
  public:
   using time_point = std::chrono::steady_clock::time_point;
 
   struct service_entry {
     messages::NodeService service;
-    std::string token;
+    sync_credential credential;
     definition_origin origin = definition_origin::api;
     bool managed_sidecar = false;  // goes with the service it stands before
     sync_flag sync;
@@ -47,7 +50,7 @@ class local_state {
   struct check_entry {
     messages::HealthCheck shown;
     messages::CheckDefinition definition;
-    std::string token;
+    sync_credential credential;
     definition_origin origin = definition_origin::api;
     std::optional<time_point> critical_since;
     std::optional<time_point> output_due;  // a changed output is sent then
@@ -58,6 +61,8 @@ class local_state {
   struct removed_entry {
     std::string service_id;  // of a check; empty: of the node
     std::uint64_t version = 0;
+    sync_credential credential = {.fallback = token_fallback::node};
+    bool is_stray = false;  // found in the catalog, not removed here
   };
   struct removal {
     std::vector<std::string> services;
@@ -69,12 +74,15 @@ class local_state {
   // -- changes -------------------------------------------------------------
 
   // What it was already is no change.
-  void put_service(const planned_service& planned, definition_origin origin, bool managed_sidecar);
+  void put_service(const planned_service& planned, definition_origin origin, bool managed_sidecar,
+                   token_fallback fallback = token_fallback::default_token);
   // A check that keeps its id keeps its status and output.
-  void put_check(const planned_check& planned, std::string token, definition_origin origin);
+  void put_check(const planned_check& planned, std::string token, definition_origin origin,
+                 token_fallback fallback = token_fallback::default_token);
   // With its checks, its managed sidecar and that one's checks. Nothing if it is unknown.
-  removal remove_service(const std::string& id);
-  bool remove_check(const std::string& id);
+  // `token` is the caller's. It replaces the item's own, which may have been deleted by now.
+  removal remove_service(const std::string& id, const std::string& token = {});
+  bool remove_check(const std::string& id, const std::string& token = {});
   // Whether anything that a client sees changed. Unknown checks are passed over.
   bool update_check(const std::string& id, const std::string& status, const std::string& output,
                     time_point now);
@@ -84,6 +92,13 @@ class local_state {
   // -- the catalog's side --------------------------------------------------------
 
   void set_node_in_sync(bool in_sync) { node_in_sync_ = in_sync; }
+  // With ACLs, each item needs its own credential and the catalog may hide this node's rows.
+  void set_acls_enabled(bool enabled) { acls_enabled_ = enabled; }
+  // ACLs denied that version of the item: it is not sent until it changes, or until retry_denied().
+  void deny(sync_item what, const std::string& id, std::uint64_t version) {
+    denied_[{what, id}] = version;
+  }
+  void retry_denied() { denied_.clear(); }
   void mark_service(const std::string& id, bool in_sync);
   void mark_check(const std::string& id, bool in_sync);
   void adopt_tags(const std::string& id,
@@ -91,7 +106,8 @@ class local_state {
   // The catalog has a service or check that this node does not know.
   void note_stray_service(const std::string& id);
   void note_stray_check(const std::string& id, const std::string& service_id);
-  // The catalog was read and had none of what was removed before.
+  // The catalog was read and had none of what was removed before. With ACLs that proves nothing, so
+  // only strays are forgotten.
   void forget_removed();
   // A command about that version of the item is applied.
   void service_synced(const std::string& id, std::uint64_t version);
@@ -115,6 +131,8 @@ class local_state {
 
   const std::map<std::string, removed_entry>& removed_services() const { return removed_services_; }
   const std::map<std::string, removed_entry>& removed_checks() const { return removed_checks_; }
+  bool acls_enabled() const { return acls_enabled_; }
+  bool is_denied(sync_item what, const std::string& id, std::uint64_t version) const;
   bool node_in_sync() const { return node_in_sync_; }
   bool all_in_sync() const {
     return node_in_sync_ && removed_services_.empty() && removed_checks_.empty() &&
@@ -125,6 +143,11 @@ class local_state {
   // The one that goes with this service.
   const service_entry* find_sidecar(const std::string& service_id) const;
   const check_entry* find_check(const std::string& id) const;
+  // The local IDs that share a catalog row with `id`: the catalog ignores case.
+  std::vector<std::string> services_like(const std::string& id) const;
+  std::vector<std::string> checks_like(const std::string& id) const;
+  // The service's credential; the node's if there is no such service.
+  sync_credential credential_of(const std::string& service_id) const;
 
   messages::AgentService agent_service(const messages::NodeService& service) const;
   // Its own checks and the node's. As /v1/agent/health shows it: the worst status, or
@@ -158,8 +181,12 @@ class local_state {
   std::set<std::pair<time_point, std::string>> outputs_due_;
   std::map<std::string, removed_entry> removed_services_;
   std::map<std::string, removed_entry> removed_checks_;
+  std::set<std::pair<std::string, std::string>> service_spellings_;  // folded ID, ID
+  std::set<std::pair<std::string, std::string>> check_spellings_;
+  std::map<std::pair<sync_item, std::string>, std::uint64_t> denied_;  // to the version
   std::uint64_t versions_ = 0;
   bool node_in_sync_ = false;
+  bool acls_enabled_ = false;
 };
 
 // The check that stands for maintenance of the node (service null) or of a service. An empty reason

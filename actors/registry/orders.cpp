@@ -42,7 +42,7 @@ HealthCheck check_of(const agent_order& given, const std::string& node) {
 std::optional<agent_order> order_in(const HealthCheck& check) {
   if (!is_order(check))
     return std::nullopt;
-  agent_order found{.service_id = check.service_id()};
+  agent_order found{.service_id = check.service_id(), .service_name = check.service_name()};
   if (check.check_id().starts_with(removal_prefix))
     found.what = deed::remove_service;
   else if (!messages::is_maintenance(check.check_id()))

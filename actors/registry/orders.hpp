@@ -16,8 +16,9 @@ namespace troupe::actors {
 struct agent_order {
   enum class deed : std::uint8_t { begin_maintenance, end_maintenance, remove_service };
   deed what = deed::begin_maintenance;
-  std::string service_id = {};  // empty: the node
-  std::string reason = {};      // of a maintenance that begins
+  std::string service_id = {};    // empty: the node
+  std::string reason = {};        // of a maintenance that begins
+  std::string service_name = {};  // in the catalog: the name that the order was authorized for
 };
 
 messages::HealthCheck check_of(const agent_order& given, const std::string& node);

@@ -39,16 +39,17 @@ void fill_in_proxy(const ServiceDefinition& parent, ServiceDefinition& sidecar) 
     proxy.set_destination_service_name(parent.name());
   if (proxy.destination_service_id().empty())
     proxy.set_destination_service_id(parent.id());
-  const bool nowhere = proxy.local_service_address().empty() && proxy.local_service_port() == 0 &&
-                       proxy.local_service_socket_path().empty();
-  if (!nowhere)
+  if (!proxy.local_service_socket_path().empty())
     return;
-  if (!parent.socket_path().empty()) {
+  const bool nowhere = proxy.local_service_address().empty() && proxy.local_service_port() < 1;
+  if (nowhere && !parent.socket_path().empty()) {
     proxy.set_local_service_socket_path(parent.socket_path());
     return;
   }
-  proxy.set_local_service_address("127.0.0.1");
-  proxy.set_local_service_port(parent.port());
+  if (proxy.local_service_address().empty())
+    proxy.set_local_service_address("127.0.0.1");
+  if (proxy.local_service_port() < 1)
+    proxy.set_local_service_port(parent.port());
 }
 
 void add_checks(const ServiceDefinition& parent, ServiceDefinition& sidecar) {

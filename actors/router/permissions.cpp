@@ -2,10 +2,17 @@
 #include <algorithm>
 
 #include "actors/request_rules.hpp"
+#include "actors/router/catalog_permissions.hpp"
 #include "actors/router/settling.hpp"
+#include "actors/runtime/authorize_writes.hpp"
 #include "messages/config_entries/definition.hpp"
 #include "messages/config_entries/entry_rules.hpp"
+#include "messages/event_names.hpp"
+#include "messages/failure_text.hpp"
 #include "messages/txn_verbs.hpp"
+#include "storage/read_query.hpp"
+#include "storage/read_session.hpp"
+#include "storage/tables.hpp"
 
 namespace troupe::actors {
 
@@ -24,37 +31,78 @@ result<void> permit_kv(const m::KvWrite& write, const caller& who) {
   return denied(who, resource::key, key, access::write);
 }
 
-// Of the checks that come with it each is its service's or its node's.
-result<void> permit_register(const m::RegisterRequest& wanted, const asking& who) {
-  if (auto node = authorize(who.by, resource::node, wanted.node(), access::write); !node)
-    return node;
-  if (!wanted.has_service())
-    return {};
-  return authorize(who.by, resource::service, wanted.service().service(), access::write);
+// A failed read must not pass for a missing row.
+template <class Decide>
+result<void> with_state(const asking& who, Decide decide) {
+  const auto* state = who.facts.state();
+  if (state == nullptr)
+    return failure{errc::unavailable, "only a server can authorize this request"};
+  const auto txn = storage::read_transaction::open(*state);
+  if (!txn)
+    return txn.error();
+  auto decision = decide(*txn);
+  if (const auto& failed = txn->failed())
+    return *failed;
+  return decision;
 }
 
-// Whoever may write the node may take all of it away.
-result<void> permit_deregister(const m::DeregisterRequest& wanted, const asking& who) {
-  auto node = authorize(who.by, resource::node, wanted.node(), access::write);
-  if (node || wanted.service_id().empty())
-    return node;
-  const auto service = who.facts.name_of_service(wanted.node(), wanted.service_id());
-  return service.empty() ? node : authorize(who.by, resource::service, service, access::write);
+result<void> permit_catalog(const m::Command& command, const asking& who) {
+  return with_state(who, [&](const storage::read_transaction& txn) -> result<void> {
+    router::catalog_permissions catalog(who.by, txn);
+    if (command.has_register_())
+      return catalog.permit(command.register_());
+    if (command.has_deregister())
+      return catalog.permit(command.deregister());
+    for (const auto& each : command.registrations().requests()) {
+      if (auto allowed = catalog.permit(each); !allowed)
+        return allowed;
+    }
+    return {};
+  });
+}
+
+result<void> permit_new_session(const std::string& node, const asking& who) {
+  return with_state(who, [&](const storage::read_transaction& txn) {
+    auto allowed = authorize(who.by, resource::session, node, access::write);
+    const auto stored = txn.get<storage::node_table>(storage::node_table::key(node));
+    if (!allowed || !stored || stored->node() == node)
+      return allowed;
+    return authorize(who.by, resource::session, stored->node(), access::write);
+  });
 }
 
 result<void> permit_session(const std::string& id, const asking& who) {
-  const auto node = who.facts.node_of_session(id);
-  return node.empty() ? result<void>() : authorize(who.by, resource::session, node, access::write);
+  return with_state(who, [&](const storage::read_transaction& txn) {
+    const auto stored = storage::find_session(txn, id);
+    return stored ? authorize(who.by, resource::session, stored->node(), access::write)
+                  : result<void>();
+  });
 }
 
-// One without a name is known by its id alone, which nobody guesses.
-result<void> permit_query(const std::string& name, const caller& who) {
-  return name.empty() ? result<void>() : authorize(who, resource::query, name, access::write);
+// A query without a name is protected by its ID alone. A template without one matches every name.
+result<void> permit_query(const m::PreparedQuery& query, const caller& who) {
+  if (query.name().empty() && !storage::is_template(query))
+    return {};
+  return authorize_name_write(who, resource::query, query.name());
+}
+
+result<void> permit_stored_query(const std::string& id, const asking& who) {
+  return with_state(who, [&](const storage::read_transaction& txn) {
+    const auto stored = storage::find_query_by_id(txn, id);
+    return stored ? permit_query(*stored, who.by) : result<void>();
+  });
+}
+
+// These commands are not validated, and a CA root of the caller's choice would make it a server.
+result<void> permit_internal(const m::RequestContext& context, const caller& who) {
+  if (context.token_only() || (!context.this_node() && !context.other_node().server()))
+    return failure{errc::forbidden, "Permission denied: only servers may propose this command"};
+  return authorize(who, resource::acl, {}, access::write);
 }
 
 result<void> permit_entry(const std::string& kind, const std::string& name, const caller& who) {
   const auto guard = guard_of_entry(kind, name);
-  return authorize(who, guard.of, guard.name, access::write);
+  return authorize_name_write(who, guard.of, guard.name);
 }
 
 // Whoever leads others to a service must be able to see it.
@@ -86,9 +134,10 @@ result<void> rule<m::SessionRenew>::permit(const m::SessionRenew& request, const
 
 // In the pool an event has a longer name.
 result<void> rule<m::FireUserEvent>::permit(const m::FireUserEvent& request, const asking& who) {
-  const std::string_view name = request.name();
-  const auto own = name.substr(std::min(name.rfind(':') + 1, name.size()));
-  if (who.by.may.allow(resource::event, own, access::write))
+  std::string_view name = request.name();
+  if (name.starts_with(m::event_pool_prefix))
+    name.remove_prefix(m::event_pool_prefix.size());
+  if (who.by.may.allow(resource::event, name, access::write))
     return {};
   return failure{errc::forbidden, "Permission denied"};
 }
@@ -114,28 +163,21 @@ result<void> rule<m::Propose>::permit(const m::Propose& request, const asking& w
     case m::Command::kKv:
       return permit_kv(command.kv(), who.by);
     case m::Command::kRegister:
-      return permit_register(command.register_(), who);
     case m::Command::kRegistrations:
-      for (const auto& each : command.registrations().requests()) {
-        if (auto may = permit_register(each, who); !may)
-          return may;
-      }
-      return {};
     case m::Command::kDeregister:
-      return permit_deregister(command.deregister(), who);
+      return permit_catalog(command, who);
     case m::Command::kSessionCreate:
-      return authorize(who.by, resource::session, command.session_create().session().node(),
-                       access::write);
+      return permit_new_session(command.session_create().session().node(), who);
     case m::Command::kSessionDestroy:
       return permit_session(command.session_destroy().id(), who);
     case m::Command::kQuerySet: {
       const auto& query = command.query_set().query();
-      if (auto before = permit_query(who.facts.name_of_query(query.id()), who.by); !before)
+      if (auto before = permit_stored_query(query.id(), who); !before)
         return before;
-      return permit_query(query.name(), who.by);
+      return permit_query(query, who.by);
     }
     case m::Command::kQueryDelete:
-      return permit_query(who.facts.name_of_query(command.query_delete().id()), who.by);
+      return permit_stored_query(command.query_delete().id(), who);
     case m::Command::kAcl:
       return permit_acl(command.acl(), who);
     case m::Command::kConfigEntrySet:
@@ -146,47 +188,121 @@ result<void> rule<m::Propose>::permit(const m::Propose& request, const asking& w
     case m::Command::kVirtualIps:
       return authorize(who.by, resource::mesh, {}, access::write);
     case m::Command::kRestore:
+    case m::Command::kNodeTrust:
       return authorize(who.by, resource::acl, {}, access::write);
     case m::Command::kTxn:  // each operation is judged: refuse_forbidden()
       return {};
-    default:
+    case m::Command::kAutopilot:
       return authorize(who.by, resource::operator_, {}, access::write);
+    default:
+      return permit_internal(request.context(), who.by);
   }
 }
 
 namespace router {
 
-result<void> permit(const m::TxnOp& op, const asking& who) {
-  const auto wanted = m::only_reads(op) ? access::read : access::write;
-  const auto of_service = [&](const std::string& node, const std::string& id, std::string name) {
-    if (name.empty())
-      name = who.facts.name_of_service(node, id);
-    return authorize(who.by, resource::service, name, wanted);
+namespace {
+
+using txn_ops = google::protobuf::RepeatedPtrField<m::TxnOp>;
+
+// Plain reads need nothing here: their results are filtered. A check-* verb also reveals the key
+// through its error.
+result<void> permit_kv_op(const m::TxnOp& op, const caller& who) {
+  const auto& key = op.kv().key();
+  const auto& verb = op.kv().verb();
+  if (verb.starts_with("get"))
+    return {};
+  if (verb != "delete-tree")
+    return authorize(who, resource::key, key, m::only_reads(op) ? access::read : access::write);
+  if (who.may.allow_under(resource::key, key, access::write))
+    return {};
+  return denied(who, resource::key, key, access::write);
+}
+
+// Adds an error for each denied operation.
+result<void> find_denied_ops(const txn_ops& ops, const asking& who, m::TxnOutcome& outcome) {
+  return with_state(who, [&](const storage::read_transaction& txn) {
+    catalog_permissions catalog(who.by, txn);
+    for (int i = 0; i < ops.size(); ++i) {
+      const auto& op = ops[i];
+      if (!op.has_kv() && m::only_reads(op))
+        continue;
+      const auto allowed = op.has_kv() ? permit_kv_op(op, who.by) : catalog.permit(op);
+      if (allowed)
+        continue;
+      auto& error = *outcome.add_errors();
+      error.set_op_index(i);
+      error.set_what(messages::text_of(allowed.error()));
+    }
+    return result<void>();
+  });
+}
+
+// An agent that may not read its rows has no other way to learn that it can stop retrying.
+bool is_finished_removal(const m::Propose& request, const asking& who) {
+  const auto& context = request.context();
+  if (!request.command().has_deregister() || (!context.this_node() && !context.has_other_node()))
+    return false;
+  const auto& removal = request.command().deregister();
+  // With node:write it is proposed, to follow a registration that may still be in the log.
+  if (who.by.may.may(resource::node, removal.node(), access::write))
+    return false;
+  bool is_finished = false;
+  const auto read = with_state(who, [&](const storage::read_transaction& txn) {
+    is_finished = catalog_permissions(who.by, txn).removes_nothing(removal);
+    return result<void>();
+  });
+  return read && is_finished;
+}
+
+bool may_read_result(const caller& who, const m::TxnResult& row) {
+  const auto reads = [&](resource of, const std::string& name) {
+    return who.may.allow(of, name, access::read);
   };
-  switch (op.kind_case()) {
-    case m::TxnOp::kKv: {
-      const auto& key = op.kv().key();
-      const bool is_tree = op.kv().verb().ends_with("-tree");
-      if (is_tree ? who.by.may.allow_under(resource::key, key, wanted)
-                  : who.by.may.allow(resource::key, key, wanted))
-        return {};
-      return denied(who.by, resource::key, key, wanted);
-    }
-    case m::TxnOp::kNode:
-      return authorize(who.by, resource::node, op.node().node().node(), wanted);
-    case m::TxnOp::kService: {
-      const auto& service = op.service().service();
-      return of_service(op.service().node(), service.id(), service.service());
-    }
-    case m::TxnOp::kCheck: {
-      const auto& check = op.check().check();
-      return check.service_id().empty() ? authorize(who.by, resource::node, check.node(), wanted)
-                                        : of_service(check.node(), check.service_id(), {});
-    }
-    case m::TxnOp::KIND_NOT_SET:
-      break;
+  if (row.has_kv())
+    return reads(resource::key, row.kv().key());
+  if (row.has_node())
+    return reads(resource::node, row.node().node());
+  if (row.has_service())
+    return reads(resource::service, row.service().service());
+  return row.check().service_id().empty() ? reads(resource::node, row.check().node())
+                                          : reads(resource::service, row.check().service_name());
+}
+
+}  // namespace
+
+settled<m::Propose> refuse_forbidden(const m::Propose& request, const asking& who) {
+  m::CommandResult answer;
+  if (request.command().has_txn()) {
+    if (auto read = find_denied_ops(request.command().txn().ops(), who, *answer.mutable_txn());
+        !read)
+      return read.error();
+    if (!answer.txn().errors().empty())
+      return answer;
   }
-  return {};
+  if (is_finished_removal(request, who)) {
+    answer.set_done(true);
+    return answer;
+  }
+  if (auto allowed = rule<m::Propose>::permit(request, who); !allowed)
+    return allowed.error();
+  return std::nullopt;
+}
+
+settled<m::TxnRead> refuse_forbidden(const m::TxnRead& request, const asking& who) {
+  m::TxnReadReply answer;
+  if (auto read = find_denied_ops(request.ops(), who, *answer.mutable_outcome()); !read)
+    return read.error();
+  if (answer.outcome().errors().empty())
+    return std::nullopt;
+  return answer;
+}
+
+void filter_txn_results(const caller& who, m::TxnOutcome& outcome) {
+  auto& rows = *outcome.mutable_results();
+  rows.erase(std::remove_if(rows.begin(), rows.end(),
+                            [&](const auto& row) { return !may_read_result(who, row); }),
+             rows.end());
 }
 
 }  // namespace router

@@ -6,7 +6,6 @@
 #include "actors/router/txn_validation.hpp"
 #include "actors/router/write_validation.hpp"
 #include "messages/coordinate_distance.hpp"
-#include "messages/failure_text.hpp"
 #include "messages/readable.hpp"
 #include "messages/version.hpp"
 
@@ -42,27 +41,11 @@ messages::result<void> refuse_unreadable(const m::Propose& request) {
   return {};
 }
 
-settled<m::Propose> refuse_forbidden(const m::Propose& request, const asking& who) {
-  m::CommandResult answer;
-  const auto& ops = request.command().txn().ops();
-  for (int i = 0; i < ops.size(); ++i) {
-    const auto allowed = permit(ops[i], who);
-    if (allowed)
-      continue;
-    auto& refused = *answer.mutable_txn()->add_errors();
-    refused.set_op_index(i);
-    refused.set_what(messages::text_of(allowed.error()));
-  }
-  if (answer.has_txn())
-    return answer;
-  if (auto allowed = rule<m::Propose>::permit(request, who); !allowed)
-    return allowed.error();
-  return std::nullopt;
-}
-
 settled<m::Propose> settle(m::Propose& request, const settling& here) {
   auto& command = *request.mutable_command();
   give_query_id(command, here);
+  if (command.has_node_trust() && here.unix_now_ns)
+    command.mutable_node_trust()->set_now_ns(here.unix_now_ns());
   if (command.acl().has_bootstrap() && here.bootstrap_reset)
     command.mutable_acl()->mutable_bootstrap()->set_reset_index(here.bootstrap_reset());
   if (command.has_acl() && here.new_id && here.unix_now_ns) {

@@ -62,6 +62,9 @@ settled<Request> refuse_forbidden(const Request& request, const asking& who) {
   return std::nullopt;
 }
 settled<m::Propose> refuse_forbidden(const m::Propose& request, const asking& who);
-m::result<void> permit(const m::TxnOp& op, const asking& who);
+settled<m::TxnRead> refuse_forbidden(const m::TxnRead& request, const asking& who);
+
+// Removes the results of a write transaction that its caller may not read.
+void filter_txn_results(const caller& who, m::TxnOutcome& outcome);
 
 }  // namespace troupe::actors::router

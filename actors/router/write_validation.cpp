@@ -22,6 +22,9 @@ using messages::result;
 
 namespace {
 
+// Bounds the work of authorizing one command. Agents send at most half as many.
+constexpr int registrations_max = 128;
+
 failure refusal(std::string why) {
   return {errc::failed, std::move(why)};
 }
@@ -171,6 +174,9 @@ result<void> validate_write(Command& command, std::string_view own_datacenter) {
     case Command::kRegistrations:
       if (command.registrations().requests().empty())
         break;
+      if (command.registrations().requests_size() > registrations_max)
+        return refusal("more than " + std::to_string(registrations_max) +
+                       " registrations in one command");
       for (auto& each : *command.mutable_registrations()->mutable_requests()) {
         if (auto valid = validate_register(each, own_datacenter); !valid)
           return valid;
@@ -198,6 +204,7 @@ result<void> validate_write(Command& command, std::string_view own_datacenter) {
     case Command::kCaRoot:
     case Command::kCaUpdate:
     case Command::kJoinTokenUse:
+    case Command::kNodeTrust:
     case Command::kAutopilot:
     case Command::kReapTombstones:
     case Command::kCoordinates:

@@ -75,6 +75,7 @@ actors::health_prober_actor prober_factory::start(const actors::prober_order& or
   options.initial = {
       actors::parse_check_status(order.status).value_or(actors::check_status::critical),
       order.output};
+  options.alias_readers = order.alias_readers;
   actors::health_prober_needs needs;
   needs.registry = order.registry;
   needs.cache = cache_;

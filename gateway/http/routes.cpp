@@ -7,6 +7,7 @@
 
 #include "actors/runtime/outside.hpp"
 #include "gateway/http/endpoints/acl.hpp"
+#include "gateway/http/endpoints/acl_node_trust.hpp"
 #include "gateway/http/endpoints/agent.hpp"
 #include "gateway/http/endpoints/catalog.hpp"
 #include "gateway/http/endpoints/config_entry.hpp"
@@ -26,7 +27,9 @@
 #include "gateway/http/endpoints/timeline.hpp"
 #include "gateway/http/endpoints/txn.hpp"
 #include "gateway/http/exchange.hpp"
+#include "gateway/http/gateway.hpp"
 #include "gateway/http/serve.hpp"
+#include "gateway/http/serve_acl_questions.hpp"
 
 namespace troupe::gateway {
 
@@ -52,6 +55,12 @@ void read_kv(gateway& self, exchange& what) {
     serve<kv_list>(self, what);
   else
     serve<kv_read>(self, what);
+}
+
+void read_gateway_services(gateway& self, exchange& what) {
+  self.when_allowed(what, actors::resource::service, std::string(what.request.path_tail()),
+                    actors::access::read,
+                    [&self](exchange& allowed) { serve<catalog_gateway_services>(self, allowed); });
 }
 
 void read_nodes_overview(gateway& self, exchange& what) {
@@ -148,7 +157,7 @@ constexpr route routes[] = {
     {"/v1/catalog/connect/", {{get<catalog_connect>}}},
     {"/v1/catalog/node/", {{get<catalog_node>}}},
     {"/v1/catalog/node-services/", {{get<catalog_node_services>}}},
-    {"/v1/catalog/gateway-services/", {{get<catalog_gateway_services>}}},
+    {"/v1/catalog/gateway-services/", {{{GET, &read_gateway_services}}}},
 
     // -- health, 3.4
     {"/v1/health/node/", {{get<health_node>}}},
@@ -249,8 +258,11 @@ constexpr route routes[] = {
     {"/v1/acl/login", {{{POST, &serve_acl<acl_login>}}}},
     {"/v1/acl/logout", {{{POST, &serve_acl<acl_logout>}}}},
     {"/v1/acl/replication", {{get_acl<acl_replication>}}},
+    {"/v1/acl/tokenless-agents", {{get_acl<acl_tokenless_read>, put_acl<acl_tokenless_update>}}},
+    {"/v1/acl/revoked-nodes", {{get_acl<acl_revoked_node_list>}}},
+    {"/v1/acl/revoked-nodes/", {{put_acl<acl_node_revoke>, del_acl<acl_node_reinstate>}}},
     {"/v1/acl/refusals", {{get_acl<acl_refusals>}}},
-    {"/v1/acl/why", {{get_acl<acl_why>}}},
+    {"/v1/acl/why", {{{GET, &serve_acl_why}}}},
     {"/v1/acl/policies", {{get_acl<acl_policy_list>}}},
     {"/v1/acl/policy", {{put_acl<acl_policy_create>}}},
     {"/v1/acl/policy/",
@@ -289,7 +301,7 @@ constexpr route routes[] = {
     {"/v1/peerings", {{no_peering(GET)}}},
 
     // -- what the real web interface asks, 3.14
-    {"/v1/internal/acl/authorize", {{{POST, &serve_acl<acl_authorize>}}}},
+    {"/v1/internal/acl/authorize", {{{POST, &serve_acl_authorize}}}},
     {"/v1/internal/ui/services", {{get<services_overview>}}},
     {"/v1/internal/ui/nodes", {{{GET, &read_nodes_overview}}}},
     {"/v1/internal/ui/node/", {{get<node_overview>}}},

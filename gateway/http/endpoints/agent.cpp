@@ -37,6 +37,12 @@ api_response map_response(const Map& map, const api_request& http) {
   return response;
 }
 
+api_response with_acl_filter_header(api_response response, bool filtered) {
+  if (filtered)
+    response.header("X-Consul-Results-Filtered-By-Acls", "true");
+  return response;
+}
+
 }  // namespace
 
 // -- the node ------------------------------------------------------------------
@@ -82,7 +88,7 @@ result<m::MembersQuery> agent_members::parse(api_request& http) {
 }
 
 api_response agent_members::render(m::Members& answer, const api_request& http) {
-  return array_response(answer.members(), http);
+  return with_acl_filter_header(array_response(answer.members(), http), answer.filtered());
 }
 
 result<m::LeaveRequest> agent_leave::parse(api_request& http) {
@@ -126,7 +132,7 @@ result<m::LocalServicesQuery> agent_services::parse(api_request& http) {
 }
 
 api_response agent_services::render(m::LocalServices& answer, const api_request& http) {
-  return map_response(answer.services(), http);
+  return with_acl_filter_header(map_response(answer.services(), http), answer.filtered());
 }
 
 result<m::LocalServiceQuery> agent_service::parse(api_request& http) {
@@ -157,7 +163,7 @@ result<m::LocalChecksQuery> agent_checks::parse(api_request& http) {
 }
 
 api_response agent_checks::render(m::LocalChecks& answer, const api_request& http) {
-  return map_response(answer.checks(), http);
+  return with_acl_filter_header(map_response(answer.checks(), http), answer.filtered());
 }
 
 // -- health with a status code ---------------------------------------------------

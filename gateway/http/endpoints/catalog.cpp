@@ -159,6 +159,7 @@ result<m::ServicesQuery> catalog_gateway_services::parse(api_request& http) {
 }
 
 api_response catalog_gateway_services::render(m::Services& answer, const api_request& /*http*/) {
+  answer.mutable_meta()->clear_filtered();  // hidden services are not this gateway's
   auto response = json_with_meta(answer.meta());
   response.body = "[]";
   return response;

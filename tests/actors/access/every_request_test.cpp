@@ -12,6 +12,7 @@
 #include "actors/request_rules.hpp"
 #include "actors/router/settling.hpp"
 #include "tests/messages/random_message.hpp"
+#include "tests/storage/replica.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -24,14 +25,45 @@ const std::set<std::string> for_all = {
 // Things are there, and have names: else nothing is asked of a permission.
 class some_facts final : public access_control {
  public:
+  some_facts() {
+    std::vector<m::Command> commands(3);
+    commands[0].mutable_register_()->set_node("a");
+    auto& session = *commands[1].mutable_session_create()->mutable_session();
+    session.set_id("stored");
+    session.set_node("a");
+    auto& query = *commands[2].mutable_query_set();
+    query.set_create(true);
+    query.mutable_query()->set_id("stored");
+    query.mutable_query()->set_name("a");
+    for (const auto& command : commands)
+      EXPECT_EQ(stored_.run(command).result.error(), "");
+  }
+
   m::result<caller_ptr> find(const m::RequestContext&) override { return caller_ptr(); }
   bool lists_need_permission() const override { return lists_need_permission_; }
-  std::string node_of_session(const std::string&) override { return "a"; }
-  std::string name_of_query(const std::string&) override { return "a"; }
-  std::string name_of_service(const std::string&, const std::string&) override { return "a"; }
+  const storage::environment* state() const override { return &stored_.machine().state(); }
 
   bool lists_need_permission_ = false;
+
+ private:
+  tests::temporary_directory directory_;
+  mutable storage::tests::replica stored_{directory_.path()};
 };
+
+template <class Request>
+void name_stored_row(Request&) {}
+void name_stored_row(m::SessionRenew& request) {
+  request.set_id("stored");
+}
+void name_stored_row(m::Propose& request) {
+  auto& command = *request.mutable_command();
+  if (command.has_session_destroy())
+    command.mutable_session_destroy()->set_id("stored");
+  if (command.has_query_set())
+    command.mutable_query_set()->mutable_query()->set_id("stored");
+  if (command.has_query_delete())
+    command.mutable_query_delete()->set_id("stored");
+}
 
 int rows_of(const google::protobuf::Message& answer) {
   int rows = 0;
@@ -63,6 +95,7 @@ class every_request : public ::testing::Test {
     const auto& name = Request::descriptor()->name();
     Request request;
     tests::fill_at_random(request, random_, 3, tests::contents::codec);
+    name_stored_row(request);
     if (is_for_everybody(request)) {
       EXPECT_TRUE(for_all.contains(name)) << name << " is for everybody";
       return;

@@ -183,5 +183,26 @@ TEST(anti_entropy_scale, grows_by_one_with_each_doubling_beyond_128) {
     EXPECT_EQ(anti_entropy_scale(nodes), scale) << nodes;
 }
 
+TEST_F(anti_entropy_test, retries_denied_items_with_backoff_and_one_comparison) {
+  read_once();
+  core.on_denied(1, now);
+  ASSERT_TRUE(next().read_catalog);
+  core.on_catalog(true, 1, now);
+  EXPECT_FALSE(next().retry_denied);
+  core.on_sent(send_outcome::done, now);
+  for (const auto pause : {500ms, 1000ms, 2000ms, 4000ms}) {
+    const auto before = now;
+    ASSERT_TRUE(next().retry_denied);
+    EXPECT_GE(now - before, pause);
+    EXPECT_LE(now - before, 2 * pause);
+    core.on_denied(1, now);
+    core.on_sent(send_outcome::done, now);
+  }
+  core.on_tokens_changed();
+  ASSERT_TRUE(core.take_output(now).read_catalog);
+  core.on_catalog(true, 1, now);
+  EXPECT_TRUE(core.take_output(now).retry_denied);
+}
+
 }  // namespace
 }  // namespace troupe::actors

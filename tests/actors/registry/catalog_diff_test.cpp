@@ -282,5 +282,38 @@ TEST_F(catalog_diff_test, one_round_brings_any_catalog_in_line) {
   }
 }
 
+TEST_F(catalog_diff_test, with_acls_each_item_goes_with_its_own_credential) {
+  state.set_acls_enabled(true);
+  put_service("web", 80, true);
+  state.put_check(maintenance_check("n1", state.find_service("web"), ""), "operator",
+                  definition_origin::api);
+  EXPECT_EQ(pending_steps(state, node).at(0).credential.fallback, token_fallback::node);
+  send();
+  EXPECT_TRUE(catalog.services.empty());
+  EXPECT_TRUE(needs_second_round(state));
+  send();
+  EXPECT_EQ(catalog.checks.size(), 1U);
+  EXPECT_FALSE(needs_second_round(state));
+  EXPECT_EQ(pending_steps(state, node).at(0).credential.token, "operator");
+}
+
+TEST_F(catalog_diff_test, hidden_rows_are_no_news_and_cancel_no_removal) {
+  put_service("web", 80, true);
+  send();
+  state.set_acls_enabled(true);
+  EXPECT_TRUE(shows_checks(state, {}));
+  EXPECT_FALSE(shows_checks(state, {}, {"service:web"}));
+  state.remove_service("web", "caller");
+  compare_with_catalog(state, node, {}, {});
+  send();
+  const auto removal = pending_steps(state, node).at(0);
+  EXPECT_EQ(removal.credential.token, "caller");
+  state.deny(sync_item::removed_service, "web", removal.marks.at(0).version);
+  EXPECT_EQ(send(), 0U) << "its check stays with it";
+  state.retry_denied();
+  send();
+  EXPECT_TRUE(catalog.services.empty());
+}
+
 }  // namespace
 }  // namespace troupe::actors

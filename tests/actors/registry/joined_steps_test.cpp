@@ -10,7 +10,7 @@ sync_step registration(const std::string& service, const std::string& token = {}
   sync_step step;
   step.command.mutable_register_()->mutable_service()->set_id(service);
   step.command.mutable_register_()->add_checks()->set_output(std::string(output_bytes, 'x'));
-  step.token = token;
+  step.credential.token = token;
   return step;
 }
 

@@ -164,5 +164,17 @@ TEST(service_validation, refuses_a_lone_check_with_the_words_of_its_own_endpoint
   EXPECT_TRUE(validate_lone_check(check, rules));
 }
 
+TEST(service_validation, defaults_a_sidecars_local_address_and_port_independently) {
+  const auto target = [](const std::string& given) {
+    const auto planned = plan(
+        R"({"Name": "foo", "Port": 80, "Connect": {"SidecarService": {"Proxy": )" + given + "}}}");
+    const auto& proxy = planned->sidecar.at(0).service.proxy();
+    return proxy.local_service_address() + ":" + std::to_string(proxy.local_service_port());
+  };
+  EXPECT_EQ(target(R"({"LocalServiceAddress": "127.0.0.2"})"), "127.0.0.2:80");
+  EXPECT_EQ(target(R"({"LocalServicePort": 81})"), "127.0.0.1:81");
+  EXPECT_EQ(target(R"({"LocalServiceSocketPath": "/a"})"), ":0");
+}
+
 }  // namespace
 }  // namespace troupe::actors
