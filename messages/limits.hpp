@@ -356,4 +356,15 @@ inline constexpr std::size_t log_watch_bytes_max = std::size_t{256} << 10;      
 inline constexpr std::size_t log_watch_line_bytes_max = std::size_t{16} << 10;  // the rest is cut
 inline constexpr auto reload_timeout = 10s;  // for the registry to take in what is configured
 
+// -- ACLs ---------------------------------------------------------------------------
+
+// Compiled tokens and agent identities on a server, each; beyond it some are compiled again.
+inline constexpr std::size_t acl_cached_callers_max = 32'768;
+// Tokens that a secondary's server follows at the primary; then the oldest is resolved again on
+// use.
+inline constexpr std::size_t acl_primary_tokens_max = 16'384;
+inline constexpr auto acl_resolution_timeout = 3s;
+// The names in a join token's list of services, which travels in every TLS handshake.
+inline constexpr std::size_t join_token_services_bytes_max = 4096;
+
 }  // namespace troupe::messages::limits

@@ -5,7 +5,7 @@
 
 namespace troupe::messages {
 
-inline constexpr std::string_view troupe_version = "0.10.0";
+inline constexpr std::string_view troupe_version = "0.11.0";
 
 // What log entries may ask of a server that an older one would pass over in silence, so that the
 // states would differ, or stop at. A leader takes such a command once no follower knows less than
@@ -16,7 +16,8 @@ inline constexpr std::string_view troupe_version = "0.10.0";
 //   4: Command.virtual_ips
 //   5: Command.config_entry_set and config_entry_delete
 //   6: a restore of tables in format 3
-inline constexpr unsigned log_vocabulary = 6;
+//   7: Command.node_trust, AclTokenSet.rename
+inline constexpr unsigned log_vocabulary = 7;
 
 // What clients are told: they choose by it what they may send.
 inline constexpr std::string_view consul_version = "1.22.7";

@@ -99,7 +99,7 @@ CommandResult create_token(apply_context& batch, AclToken row, const std::string
   return put_token(batch, std::nullopt, std::move(row));
 }
 
-CommandResult change_token(apply_context& batch, AclToken row) {
+CommandResult change_token(apply_context& batch, AclToken row, bool rename) {
   const auto before = find_acl_token(batch.txn(), row.accessor_id());
   if (!before)
     return refused("Cannot find token \"" + row.accessor_id() + "\"");
@@ -110,7 +110,8 @@ CommandResult change_token(apply_context& batch, AclToken row) {
   if (row.expiration_time() != 0 && row.expiration_time() != before->expiration_time())
     return refused("Cannot change expiration time");
   row.set_secret_id(before->secret_id());
-  row.set_name(before->name());
+  if (!rename)
+    row.set_name(before->name());
   row.set_auth_method(before->auth_method());
   row.set_create_time(before->create_time());
   row.set_expiration_time(before->expiration_time());
@@ -376,7 +377,7 @@ CommandResult apply_acl(apply_context& batch, AclWrite command) {
     case AclWrite::kTokenSet: {
       auto& set = *command.mutable_token_set();
       return set.create() ? create_token(batch, std::move(*set.mutable_token()), set.clone_of())
-                          : change_token(batch, std::move(*set.mutable_token()));
+                          : change_token(batch, std::move(*set.mutable_token()), set.rename());
     }
     case AclWrite::kTokenDelete:
       return delete_token(batch, command.token_delete());

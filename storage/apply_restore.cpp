@@ -10,6 +10,7 @@
 #include "storage/archive/table_rows.hpp"
 #include "storage/kv_rows.hpp"
 #include "storage/meta.hpp"
+#include "storage/node_trust.hpp"
 #include "storage/state_migration.hpp"
 
 namespace troupe::storage {
@@ -128,11 +129,14 @@ CommandResult finish_restore(apply_context& batch, const messages::RestoreFinish
   if (progress.pieces() != last.pieces() || last.pieces() == 0)
     return refused("pieces of the snapshot are missing");
   const auto roots = roots_in(batch.txn());
+  messages::AclNodeTrust trust;
+  read_node_trust(batch.txn(), false, trust);
   clear_tables(batch.txn());
   batch.txn().change_tables();
   write_tables_in_use(batch.txn());
   batch.raise_indexes_above(last.index());
   keep_roots(batch, roots, last.now_ns());
+  retain_node_restrictions(batch.txn(), trust);
   batch.replace_everything();
   migrate(batch.txn());
   if (!is_catalog_counted(batch.txn()))  // an older version has saved it

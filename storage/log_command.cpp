@@ -63,6 +63,9 @@ std::string_view unknown_part(const Command& command) {
   }
   if (command.has_acl() && command.acl().kind_case() == messages::AclWrite::KIND_NOT_SET)
     return "a verb of access control";
+  if (command.has_node_trust() &&
+      command.node_trust().change_case() == messages::NodeTrustUpdate::CHANGE_NOT_SET)
+    return "a node trust update";
   return {};
 }
 
@@ -95,10 +98,13 @@ result<std::string> to_log(const Command& command) {
 }
 
 unsigned needed_vocabulary(const Command& command) {
-  if (command.restore().rows().rows().table() == address_table::name)
+  const auto& restored = command.restore().rows().rows().table();
+  if (command.has_node_trust() || command.acl().token_set().rename() ||
+      restored == node_trust_table::name || restored == revoked_node_table::name)
+    return 7;
+  if (restored == address_table::name)
     return 6;
-  if (command.has_config_entry_set() || command.has_config_entry_delete() ||
-      is_new_table(command.restore().rows().rows().table()))
+  if (command.has_config_entry_set() || command.has_config_entry_delete() || is_new_table(restored))
     return 5;
   if (command.has_virtual_ips())
     return 4;

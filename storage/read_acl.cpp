@@ -186,8 +186,8 @@ std::uint64_t read_binding_rules(const read_transaction& txn,
 }
 
 std::uint64_t acl_index(const read_transaction& txn) {
-  return largest_index(
-      txn, {index_names::acl_policies, index_names::acl_roles, index_names::acl_tokens});
+  return largest_index(txn, {index_names::acl_policies, index_names::acl_roles,
+                             index_names::acl_tokens, index_names::node_trust});
 }
 
 void add_acl_sources(const read_transaction& txn, const AclToken& token, messages::AclTokens& out) {
@@ -214,12 +214,19 @@ void read_acl_rights(const read_transaction& txn, std::string_view secret,
   const auto token = find_acl_token_by_secret(txn, secret);
   if (!token)
     return;
+  messages::AclTokens expanded;
+  add_acl_sources(txn, *token, expanded);
+  *expanded.add_tokens() = *token;
+  add_acl_rights(std::move(expanded), datacenter, out);
+}
+
+void add_acl_rights(messages::AclTokens from, std::string_view datacenter,
+                    messages::AclRights& out) {
+  const auto& token = from.tokens(0);
   out.set_known(true);
-  out.set_accessor_id(token->accessor_id());
-  out.set_expiration_time(token->expiration_time());
+  out.set_accessor_id(token.accessor_id());
+  out.set_expiration_time(token.expiration_time());
   const auto own = messages::folded(datacenter);
-  messages::AclTokens from;
-  add_acl_sources(txn, *token, from);
   for (auto& policy : *from.mutable_policies()) {
     if (!is_for(policy.datacenters(), own))
       continue;
@@ -227,7 +234,7 @@ void read_acl_rights(const read_transaction& txn, std::string_view secret,
     source.set_policy(std::move(*policy.mutable_name()));
     source.set_rules(std::move(*policy.mutable_rules()));
   }
-  add_identities(*token, own, out);
+  add_identities(token, own, out);
   for (const auto& role : from.roles())
     add_identities(role, own, out);
 }

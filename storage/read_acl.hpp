@@ -42,5 +42,8 @@ void add_acl_sources(const read_transaction& txn, const messages::AclToken& toke
 // What a token may do in a datacenter.
 void read_acl_rights(const read_transaction& txn, std::string_view secret,
                      std::string_view datacenter, messages::AclRights& out);
+// The same from one token with its policies and roles, as AclTokenGet returns it.
+void add_acl_rights(messages::AclTokens from, std::string_view datacenter,
+                    messages::AclRights& out);
 
 }  // namespace troupe::storage

@@ -6,6 +6,7 @@
 #include "storage/catalog_counts.hpp"
 #include "storage/log_command.hpp"
 #include "storage/meta.hpp"
+#include "storage/node_trust.hpp"
 #include "storage/state_migration.hpp"
 #include "storage/timeline_rows.hpp"
 
@@ -77,6 +78,8 @@ CommandResult apply_command(apply_context& batch, Command& command) {
       return apply_config_entry_delete(batch, command.config_entry_delete());
     case Command::kAcl:
       return apply_acl(batch, std::move(*command.mutable_acl()));
+    case Command::kNodeTrust:
+      return apply_node_trust(batch, command.node_trust());
     case Command::KIND_NOT_SET:
       break;
   }

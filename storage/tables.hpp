@@ -446,6 +446,21 @@ struct address_table {
   static constexpr std::string_view format_3 = "format 3";
 };
 
+// One row. States of 0.10.0 and earlier have none.
+struct node_trust_table {
+  static constexpr const char* name = "node_trust";
+  static constexpr std::size_t slot = 44;
+  using value = messages::NodeTrustSettings;
+  static constexpr std::string_view current = "current";
+};
+
+struct revoked_node_table {
+  static constexpr const char* name = "revoked_nodes";
+  static constexpr std::size_t slot = 45;
+  using value = messages::RevokedNode;
+  static std::string key(std::string_view node) { return folded(node); }
+};
+
 inline constexpr std::array state_tables = {
     meta_table::name,
     index_table::name,
@@ -491,6 +506,8 @@ inline constexpr std::array state_tables = {
     node_count_table::name,
     check_count_table::name,
     address_table::name,
+    node_trust_table::name,
+    revoked_node_table::name,
 };
 
 template <class Table, std::size_t Count>
@@ -536,7 +553,8 @@ static_assert(
     stands_in<kv_by_end_table>(state_tables) && stands_in<config_entry_table>(state_tables) &&
     stands_in<service_list_table>(state_tables) && stands_in<usage_table>(state_tables) &&
     stands_in<node_count_table>(state_tables) && stands_in<check_count_table>(state_tables) &&
-    stands_in<address_table>(state_tables));
+    stands_in<address_table>(state_tables) && stands_in<node_trust_table>(state_tables) &&
+    stands_in<revoked_node_table>(state_tables));
 
 // -- names of rows in index_table ---------------------------------------------------
 
@@ -560,6 +578,7 @@ inline const std::string acl_roles = "acl-roles";
 inline const std::string acl_tokens = "acl-tokens";
 inline const std::string acl_auth_methods = "acl-auth-methods";
 inline const std::string acl_binding_rules = "acl-binding-rules";
+inline const std::string node_trust = "node-trust";
 inline const std::string timeline = "timeline";
 inline const std::string config_entries = "config-entries";
 inline const std::string acl_bootstrap = "acl-token-bootstrap";  // when the first token was made

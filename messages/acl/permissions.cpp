@@ -71,18 +71,24 @@ bool permissions::allow_under(resource of, std::string_view prefix, access wante
 }
 
 bool permissions::passes(resource of, std::string_view name, access wanted) const {
-  if (!told_ || of == resource::acl)
-    return false;
+  if (!told_ || of == resource::acl || (tolerated_ && !tolerated_->may(of, name, wanted)))
+    return united_ && united_->passes(of, name, wanted);
   told_(of, name, wanted);
   return true;
 }
 
 bool permissions::may(resource of, std::string_view name, access wanted) const {
-  return everything_ || is_enough(find(of, name), of, wanted);
+  return everything_ || is_enough(find(deciding(of), name), of, wanted) ||
+         (united_ && united_->may(of, name, wanted));
+}
+
+resource permissions::deciding(resource of) const {
+  const bool falls_back = (of == resource::mesh || of == resource::peering) && !find(of, {});
+  return falls_back ? resource::operator_ : of;
 }
 
 bool permissions::may_under(resource of, std::string_view prefix, access wanted) const {
-  if (everything_)
+  if (everything_ || (united_ && united_->may_under(of, prefix, wanted)))
     return true;
   const auto& rules = rules_[static_cast<std::size_t>(of)];
   if (!is_enough(find_prefix(rules, prefix), of, wanted))
@@ -98,9 +104,12 @@ bool permissions::may_under(resource of, std::string_view prefix, access wanted)
 }
 
 permissions::reason permissions::why(resource of, std::string_view name) const {
+  if (united_ && !find(of, name))
+    return united_->why(of, name);
+  of = deciding(of);
   const auto& rules = rules_[static_cast<std::size_t>(of)];
   if (const auto exact = rules.names.find(name); exact != rules.names.end())
-    return {&exact->second.policy, exact->second.allowed, exact->first, false};
+    return {&exact->second.policy, exact->second.allowed, exact->first, false, of};
   const auto* found = find_prefix(rules, name);
   if (found == nullptr)
     return {};
@@ -108,7 +117,7 @@ permissions::reason permissions::why(resource of, std::string_view name) const {
       rules.prefix_lengths.begin(), rules.prefix_lengths.end(), [&](std::size_t length) {
         return length <= name.size() && rules.prefixes.contains(name.substr(0, length));
       });
-  return {&found->policy, found->allowed, name.substr(0, *longest), true};
+  return {&found->policy, found->allowed, name.substr(0, *longest), true, of};
 }
 
 }  // namespace troupe::messages::acl

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -32,6 +33,10 @@ class permissions {
   bool allow(resource of, std::string_view name, access wanted) const;
   // Whether all that begins so may be.
   bool allow_under(resource of, std::string_view prefix, access wanted) const;
+  // Like allow() and allow_under(), without what is merely tolerated, and without reporting. For
+  // the first of several alternatives.
+  bool may(resource of, std::string_view name, access wanted) const;
+  bool may_under(resource of, std::string_view prefix, access wanted) const;
 
   // Which rule decides, and whose it is. Null: none does.
   struct reason {
@@ -39,6 +44,7 @@ class permissions {
     access allowed = access::deny;
     std::string_view name;  // of the rule
     bool for_prefix = false;
+    resource of = resource::acl;  // of the rule: mesh and peering fall back to operator
   };
   reason why(resource of, std::string_view name) const;
 
@@ -46,6 +52,13 @@ class permissions {
   // anybody could read or make a token that is good later.
   using observer = std::function<void(resource of, std::string_view name, access wanted)>;
   void only_tell(observer whom) { told_ = std::move(whom); }
+  // Whatever `other` allows is allowed too; neither's deny rules restrict the other.
+  void unite(std::shared_ptr<const permissions> other) { united_ = std::move(other); }
+  // Like only_tell(), but only within `bounds`.
+  void tolerate(std::shared_ptr<const permissions> bounds, observer whom) {
+    tolerated_ = std::move(bounds);
+    told_ = std::move(whom);
+  }
 
  private:
   struct judgement {
@@ -59,9 +72,8 @@ class permissions {
     std::vector<std::size_t> prefix_lengths;  // those that there are, longest first
   };
 
-  bool may(resource of, std::string_view name, access wanted) const;
+  resource deciding(resource of) const;
   bool passes(resource of, std::string_view name, access wanted) const;
-  bool may_under(resource of, std::string_view prefix, access wanted) const;
   const judgement* find(resource of, std::string_view name) const;
   const judgement* find_prefix(const of_resource& rules, std::string_view name) const;
   bool is_enough(const judgement* found, resource of, access wanted) const;
@@ -70,6 +82,8 @@ class permissions {
   bool allowed_otherwise_;
   bool everything_ = false;
   observer told_;
+  std::shared_ptr<const permissions> united_;
+  std::shared_ptr<const permissions> tolerated_;
 };
 
 }  // namespace troupe::messages::acl

@@ -45,6 +45,10 @@ bool add_names(X509* certificate, const leaf_terms& terms) {
   const names_ptr names(GENERAL_NAMES_new());
   if (names == nullptr || !add_name(names.get(), GEN_URI, ASN1_IA5STRING_new(), terms.uri))
     return false;
+  for (const auto& uri : terms.more_uris) {
+    if (!add_name(names.get(), GEN_URI, ASN1_IA5STRING_new(), uri))
+      return false;
+  }
   for (const auto& name : terms.names) {
     if (!add_name(names.get(), GEN_DNS, ASN1_IA5STRING_new(), name))
       return false;
@@ -137,6 +141,21 @@ result<LeafCertificate> sign_leaf(const CaRoot& root, const std::string& request
   leaf.set_valid_after(from * ns_a_second);
   leaf.set_valid_before(until * ns_a_second);
   return leaf;
+}
+
+std::vector<std::string> uris_of(const std::string& pem) {
+  const auto certificate = read_certificate(pem);
+  if (!certificate)
+    return {};
+  const names_ptr names(static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(certificate->get(), NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<std::string> uris;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    if (const auto* name = sk_GENERAL_NAME_value(names.get(), i); name->type == GEN_URI)
+      uris.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.ia5)),
+                        static_cast<std::size_t>(ASN1_STRING_length(name->d.ia5)));
+  }
+  return uris;
 }
 
 }  // namespace troupe::messages::certificates

@@ -27,10 +27,14 @@ struct leaf_terms {
   std::int64_t now_unix_s = 0;
   std::int64_t valid_s = 0;
   std::int64_t clock_slack_s = 60;
+  std::vector<std::string> more_uris = {};
 };
 // Good for both ends of a connection. Behind it stand the certificates that link its root to
 // earlier ones. Fails with errc::bad_request for a request that nobody signed with its key.
 result<LeafCertificate> sign_leaf(const CaRoot& root, const std::string& request,
                                   const leaf_terms& terms);
+
+// The URI subject alternative names of the first certificate in `pem`.
+std::vector<std::string> uris_of(const std::string& pem);
 
 }  // namespace troupe::messages::certificates

@@ -57,7 +57,8 @@ constexpr auto kinds =
              acl_token_table, acl_token_by_secret_table, acl_auth_method_table,
              acl_binding_rule_table, ca_configuration_table, join_token_table, service_name_table,
              timeline_table, kv_by_end_table, config_entry_table, service_list_table, usage_table,
-             node_count_table, check_count_table, address_table>();
+             node_count_table, check_count_table, address_table, node_trust_table,
+             revoked_node_table>();
 
 consteval bool all_are_known() {
   for (const auto& kind : kinds) {

@@ -132,12 +132,17 @@ TEST(log_command, says_what_an_earlier_version_would_pass_over) {
   EXPECT_EQ(needed_vocabulary(entry), 5U);
   restore.mutable_restore()->mutable_rows()->mutable_rows()->set_table(address_table::name);
   EXPECT_EQ(needed_vocabulary(restore), 6U);
+  restore.mutable_restore()->mutable_rows()->mutable_rows()->set_table(node_trust_table::name);
+  EXPECT_EQ(needed_vocabulary(restore), 7U);
+  m::Command trust;
+  trust.mutable_node_trust()->set_revoke("n2");
+  EXPECT_EQ(needed_vocabulary(trust), 7U);
 }
 
 // A server finds out from the version which of them knows all that stands in the log.
 TEST(log_command, a_new_kind_or_verb_comes_with_a_new_version) {
-  EXPECT_EQ(m::troupe_version, "0.10.0");
-  EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 20);
+  EXPECT_EQ(m::troupe_version, "0.11.0");
+  EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 21);
   EXPECT_EQ(m::AclWrite::descriptor()->FindOneofByName("kind")->field_count(), 14);
   EXPECT_EQ(m::KvWrite::Verb_descriptor()->value_count(), 7);
 }

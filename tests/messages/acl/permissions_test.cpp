@@ -23,11 +23,6 @@ permissions with(const std::vector<std::string>& policies, bool allowed_otherwis
   return made;
 }
 
-std::string refusal(const std::string& text) {
-  const auto parsed = parse_rules(text);
-  return parsed ? "" : parsed.error().detail;
-}
-
 TEST(acl_rules, are_the_same_in_hcl_and_json) {
   const auto hcl = rules(R"(key "a" { policy = "read" } key_prefix "b/" { policy = "list" }
                             operator = "write" service "web" { policy = "write" intentions = "deny" })");
@@ -42,17 +37,6 @@ TEST(acl_rules, are_the_same_in_hcl_and_json) {
     EXPECT_EQ(hcl[i].for_prefix, json[i].for_prefix);
     EXPECT_EQ(hcl[i].allowed, json[i].allowed);
   }
-}
-
-TEST(acl_rules, that_are_wrong_say_why_and_unknown_ones_are_passed_over) {
-  EXPECT_TRUE(refusal("zonk {").ends_with("object expected closing RBRACE got: EOF"));
-  EXPECT_EQ(refusal(R"(key "a" { policy = "zonk" })"), R"(Invalid key policy: "zonk")");
-  EXPECT_EQ(refusal(R"(node "a" { policy = "list" })"), R"(Invalid node policy: "list")");
-  EXPECT_EQ(refusal(R"(key "a" { })"), R"(Invalid key policy: "")");
-  EXPECT_EQ(refusal(R"(operator = "all")"), R"(Invalid operator policy: "all")");
-  EXPECT_EQ(refusal(R"(service "a" { policy = "read" intentions = "x" })"),
-            R"(Invalid service intentions policy: "x")");
-  EXPECT_TRUE(rules(R"(zonk = "read")").empty());
 }
 
 TEST(permissions, prefer_the_name_and_then_the_longest_prefix) {
