@@ -12,6 +12,7 @@
 #include <type_traits>
 
 #include "actors/runtime/authorize.hpp"
+#include "actors/runtime/authorize_writes.hpp"
 #include "messages/acl.pb.h"
 #include "messages/agent.pb.h"
 #include "messages/autopilot.pb.h"
@@ -90,6 +91,12 @@ struct shows_what_may_be_seen {
 struct lists_keys {
   template <class Request>
   static m::result<void> permit(const Request& request, const asking& who) {
+    // A replicator would take filtered keys for deleted ones, and delete its replicas.
+    if (request.context().has_other_node()) {
+      if (who.by.may.allow_under(resource::key, request.prefix(), access::read))
+        return {};
+      return denied(who.by, resource::key, request.prefix(), access::read);
+    }
     if (!who.facts.lists_need_permission())
       return {};
     return authorize(who.by, resource::key, request.prefix(), access::list);
@@ -168,12 +175,13 @@ template <>
 struct rule<m::CoordinatesQuery> : answered<m::Coordinates, answerer::catalog>,
                                    shows_what_may_be_seen {};
 template <>
-struct rule<m::NodeCoordinatesQuery> : answered<m::Coordinates, answerer::catalog>,
-                                       shows_what_may_be_seen {};
+struct rule<m::NodeCoordinatesQuery>
+    : answered<m::Coordinates, answerer::catalog>,
+      needs<resource::node, access::read, &m::NodeCoordinatesQuery::node> {};
 template <>
 struct rule<m::UpdateCoordinate> : answered<m::Done, answerer::coordinates> {
   static m::result<void> permit(const m::UpdateCoordinate& request, const asking& who) {
-    return authorize(who.by, resource::node, request.entry().node(), access::write);
+    return authorize_name_write(who.by, resource::node, request.entry().node());
   }
 };
 // Public: every client needs them to trust anybody.
@@ -187,8 +195,11 @@ struct rule<m::CaConfigure>
     : answered<m::CaConfigured, answerer::catalog, repeat::only_if_not_sent>,
       needs<resource::operator_, access::write> {};
 template <>
-struct rule<m::CaSign> : answered<m::CaSigned, answerer::catalog>,
-                         needs<resource::service, access::write, &m::CaSign::service> {};
+struct rule<m::CaSign> : answered<m::CaSigned, answerer::catalog> {
+  static m::result<void> permit(const m::CaSign& request, const asking& who) {
+    return authorize_name_write(who.by, resource::service, request.service());
+  }
+};
 template <>
 struct rule<m::CaSignAuthority> : answered<m::CaSignedAuthority, answerer::catalog>,
                                   needs<resource::operator_, access::write> {};
@@ -288,10 +299,17 @@ struct rule<m::AclLogin> : answered<m::AclLoggedIn, answerer::catalog, repeat::o
 template <>
 struct rule<m::AclRightsQuery> : answered<m::AclRights, answerer::catalog>, for_everybody {};
 
-// Secrets, too: another datacenter lets the same tokens in.
+// Replicating tokens discloses their secrets.
 template <>
-struct rule<m::AclCopyQuery> : answered<m::AclCopy, answerer::catalog>,
-                               needs<resource::acl, access::write> {};
+struct rule<m::AclCopyQuery> : answered<m::AclCopy, answerer::catalog> {
+  static m::result<void> permit(const m::AclCopyQuery& request, const asking& who) {
+    return authorize(who.by, resource::acl, {},
+                     request.without_tokens() ? access::read : access::write);
+  }
+};
+template <>
+struct rule<m::AclNodeTrustQuery> : answered<m::AclNodeTrust, answerer::catalog>,
+                                    needs<resource::acl, access::read> {};
 template <>
 struct rule<m::AclReplicationQuery> : answered<m::AclReplication, answerer::router>, for_everybody {
   static bool is_for_the_leader(const m::AclReplicationQuery&) { return true; }
@@ -403,19 +421,19 @@ struct requests_for<answerer::kv_shard>
                   m::KvNewsQuery> {};
 template <>
 struct requests_for<answerer::catalog>
-    : answered_by<answerer::catalog, m::NodesQuery, m::ServicesQuery, m::ServiceNodesQuery,
-                  m::NodeServicesQuery, m::NodeChecksQuery, m::ServiceChecksQuery,
-                  m::ChecksInStateQuery, m::ServiceHealthQuery, m::ServicesOverviewQuery,
-                  m::NodesOverviewQuery, m::NodeSummariesQuery, m::CatalogOverviewQuery,
-                  m::UsageQuery, m::CoordinatesQuery, m::NodeCoordinatesQuery, m::CaRootsQuery,
-                  m::SessionInfo, m::NodeSessions, m::SessionList, m::TxnRead,
-                  m::PreparedQueriesQuery, m::PreparedQueryGet, m::PreparedQueryExecute,
-                  m::PreparedQueryExplain, m::AutopilotConfigurationQuery, m::AclTokensQuery,
-                  m::AclTokenGet, m::AclPoliciesQuery, m::AclPolicyGet, m::AclRolesQuery,
-                  m::AclRoleGet, m::AclRightsQuery, m::AclAuthMethodsQuery, m::AclBindingRulesQuery,
-                  m::AclLogin, m::AclCopyQuery, m::CaConfigurationQuery, m::CaConfigure, m::CaSign,
-                  m::CaSignAuthority, m::EnrollRequest, m::JoinTokenRequest, m::TimelineQuery,
-                  m::ConfigEntriesQuery, m::DiscoveryChainQuery, m::ExportedServicesQuery> {};
+    : answered_by<
+          answerer::catalog, m::NodesQuery, m::ServicesQuery, m::ServiceNodesQuery,
+          m::NodeServicesQuery, m::NodeChecksQuery, m::ServiceChecksQuery, m::ChecksInStateQuery,
+          m::ServiceHealthQuery, m::ServicesOverviewQuery, m::NodesOverviewQuery,
+          m::NodeSummariesQuery, m::CatalogOverviewQuery, m::UsageQuery, m::CoordinatesQuery,
+          m::NodeCoordinatesQuery, m::CaRootsQuery, m::SessionInfo, m::NodeSessions, m::SessionList,
+          m::TxnRead, m::PreparedQueriesQuery, m::PreparedQueryGet, m::PreparedQueryExecute,
+          m::PreparedQueryExplain, m::AutopilotConfigurationQuery, m::AclTokensQuery,
+          m::AclTokenGet, m::AclPoliciesQuery, m::AclPolicyGet, m::AclRolesQuery, m::AclRoleGet,
+          m::AclRightsQuery, m::AclAuthMethodsQuery, m::AclBindingRulesQuery, m::AclLogin,
+          m::AclCopyQuery, m::CaConfigurationQuery, m::CaConfigure, m::CaSign, m::CaSignAuthority,
+          m::EnrollRequest, m::JoinTokenRequest, m::TimelineQuery, m::ConfigEntriesQuery,
+          m::DiscoveryChainQuery, m::ExportedServicesQuery, m::AclNodeTrustQuery> {};
 template <>
 struct requests_for<answerer::raft_peer> : answered_by<answerer::raft_peer, m::RaftStatusQuery> {};
 template <>

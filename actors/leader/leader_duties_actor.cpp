@@ -10,6 +10,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/leader/acl_review.hpp"
 #include "actors/leader/first_access.hpp"
 #include "actors/leader/member_reconcile.hpp"
 #include "actors/leader/node_names.hpp"
@@ -97,6 +98,7 @@ class leader_duties_state {
     authority_ = {.due = settings_.connect_enabled ? due : time_point::max()};
     access_ = {.due = settings_.access_control ? due : time_point::max()};
     first_access_done_ = 0;
+    node_trust_checked_ = false;
     run_what_is_due();
   }
 
@@ -392,6 +394,8 @@ class leader_duties_state {
   // One after the other what is there from the beginning, then now and then tokens whose time is
   // over: they are good for nothing already.
   void look_after_access() {
+    if (!node_trust_checked_)
+      return check_node_trust();
     const auto first = first_access(settings_.initial_management);
     if (first_access_done_ < first.size())
       return propose_access(first[first_access_done_]);
@@ -410,6 +414,55 @@ class leader_duties_state {
           propose_access(std::move(command));
         },
         [this](const caf::error& why) { failed(access_, "the tokens are not known", why); });
+  }
+
+  // A new datacenter is marked as such before its anonymous token exists: see storage/node_trust.
+  void check_node_trust() {
+    const auto checked = [this] {
+      node_trust_checked_ = true;
+      review_stored_acls();
+      done(access_, now());
+    };
+    const auto retry = [this, checked](const caf::error& why) {
+      if (from_caf(why).code == m::errc::unknown_request)
+        return checked();  // beside a server of 0.10.0 it is an upgraded datacenter
+      failed(access_, "failed to set up ACLs", why);
+    };
+    ask<m::AclNodeTrust>(
+        needs_.router, m::AclNodeTrustQuery{},
+        [this, checked, retry](const m::AclNodeTrust& trust) {
+          warn_of(acl_warnings(trust));
+          if (trust.has_settings())
+            return checked();
+          m::Command command;
+          command.mutable_node_trust()->set_initialize(true);
+          propose(
+              std::move(command), [checked](const m::CommandResult&) { checked(); }, retry);
+        },
+        retry);
+  }
+
+  void review_stored_acls() {
+    const auto skipped = [](const caf::error& why) {
+      log::warn("acl: failed to check stored definitions: {}", text_of(why));
+    };
+    ask<m::AclPolicies>(
+        needs_.router, m::AclPoliciesQuery{},
+        [](const m::AclPolicies& all) { warn_of(acl_warnings(all)); }, skipped);
+    ask<m::AclAuthMethods>(
+        needs_.router, m::AclAuthMethodsQuery{},
+        [this, skipped](const m::AclAuthMethods& methods) {
+          ask<m::AclBindingRules>(
+              needs_.router, m::AclBindingRulesQuery{},
+              [methods](const m::AclBindingRules& rules) { warn_of(acl_warnings(methods, rules)); },
+              skipped);
+        },
+        skipped);
+  }
+
+  static void warn_of(const std::vector<std::string>& warnings) {
+    for (const auto& warning : warnings)
+      log::warn("acl: {}", warning);
   }
 
   // A refusal says that it was done before.
@@ -480,6 +533,7 @@ class leader_duties_state {
   duty tombstones_;
   duty access_;
   std::size_t first_access_done_ = 0;
+  bool node_trust_checked_ = false;
   round round_;
   std::map<std::string, time_point> removed_;  // who left, and when that was written
   std::optional<heard_members> heard_;

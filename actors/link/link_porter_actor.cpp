@@ -59,9 +59,8 @@ void link_porter::open(inbound_number number, std::unique_ptr<net::byte_stream> 
   const auto keep = caf::strong_actor_ptr(ctrl());
   auto& made = connections_[number];
   made.since = now();
-  made.peer.node.set_name(peer.node());
-  made.peer.node.set_server(peer.server());
-  made.peer.node.set_datacenter(peer.datacenter());
+  made.peer.node = identity_of(peer, stream->peer().names, needs_.options.certificates);
+  made.peer.is_remote = peer.datacenter() != needs_.datacenter;
   made.peer.proven_names = stream->peer().names;
   made.peer.only_enrolls = peer.enrolls();
   made.may_reach_raft = peer.server() && !peer.enrolls() && peer.datacenter() == needs_.datacenter;
@@ -109,6 +108,14 @@ void link_porter::sweep() {
     end(number);
 }
 
+bool link_porter::is_revoked(connection& from) const {
+  if (!needs_.options.is_revoked || from.peer.only_enrolls)
+    return false;
+  const auto generation = needs_.options.acl_generation();
+  return std::exchange(from.checked_in, generation) != generation &&
+         needs_.options.is_revoked(from.peer.node);
+}
+
 void link_porter::sweep_later() {
   home().post_after(sweep_interval, [this, keep = caf::strong_actor_ptr(ctrl())] {
     sweep();
@@ -122,6 +129,8 @@ void link_porter::sweep_later() {
 
 void link_porter::on_frame(inbound_number number, const m::LinkFrame& frame) {
   auto& from = connections_.at(number);
+  if (is_revoked(from))  // pings pass here too, so blocking queries end as well
+    return end(number);
   from.heard = now();
   for (const auto& request : frame.requests()) {
     if (from.under_way >= messages::limits::link_served_requests_max)

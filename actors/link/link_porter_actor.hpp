@@ -69,6 +69,7 @@ class link_porter : public io_actor<untyped_actor> {
     std::unique_ptr<frame_channel> channel{};
     link_peer peer{};
     bool may_reach_raft = false;
+    std::optional<std::uint64_t> checked_in{};  // the ACL generation of the last revocation check
     time_point since{};
     std::optional<time_point> heard{};
     std::size_t under_way = 0;
@@ -97,6 +98,7 @@ class link_porter : public io_actor<untyped_actor> {
   void dispatch(connection& to);
   void end(inbound_number number);
   void cancel(std::uint64_t query);
+  bool is_revoked(connection& from) const;
   void sweep();
   void sweep_later();
   time_point now() const;

@@ -42,12 +42,16 @@ std::uint64_t query_ticket(const void* at) {
     return 0;
 }
 
-// Who asks is said by the connection, but for what a server passes on.
-void name_caller(m::RequestContext& context, const m::OtherNode& peer) {
+// The connection identifies the caller, unless a server forwards another agent's request. A server
+// can vouch only for agents of its own datacenter.
+void name_caller(m::RequestContext& context, const link_peer& peer) {
   context.clear_question();
-  const bool is_own_work = context.this_node() || (context.has_other_node() && !peer.server());
-  if (is_own_work)
-    *context.mutable_other_node() = peer;
+  if (context.this_node() || (context.has_other_node() && !peer.node.server())) {
+    *context.mutable_other_node() = peer.node;
+  } else if (context.has_other_node() && peer.is_remote) {
+    context.mutable_other_node()->set_datacenter(peer.node.datacenter());
+    context.mutable_other_node()->clear_certificate();
+  }
 }
 
 template <class T>
@@ -67,9 +71,12 @@ caf::message asked_by(const std::string& bytes, const link_peer& peer) {
   if (!message.ParseFromString(bytes))
     return {};
   if constexpr (says_who_asks<T>)
-    name_caller(*message.mutable_context(), peer.node);
-  if constexpr (std::is_same_v<T, m::EnrollRequest>)
+    name_caller(*message.mutable_context(), peer);
+  if constexpr (std::is_same_v<T, m::EnrollRequest>) {
+    // Forwarded, it would carry the names of this server's certificate.
+    message.mutable_context()->clear_datacenter();
     *message.mutable_proven_names() = {peer.proven_names.begin(), peer.proven_names.end()};
+  }
   return caf::make_message(std::move(message));
 }
 
@@ -140,6 +147,17 @@ const message_kind* find_kind(const std::string& name) {
   }();
   const auto found = by_name.find(name);
   return found == by_name.end() ? nullptr : found->second;
+}
+
+m::OtherNode identity_of(const m::LinkGreeting& greeting, const std::vector<std::string>& names,
+                         const certificate_scope& scope) {
+  m::OtherNode peer;
+  peer.set_name(greeting.node());
+  peer.set_server(greeting.server() && !greeting.enrolls());
+  peer.set_datacenter(greeting.datacenter());
+  if (auto certificate = node_certificate_of(names, scope))
+    *peer.mutable_certificate() = *std::move(certificate);
+  return peer;
 }
 
 }  // namespace troupe::actors::link

@@ -14,7 +14,9 @@
 #include <google/protobuf/message_lite.h>
 
 #include "actors/link/link_core.hpp"
+#include "actors/runtime/node_certificate.hpp"
 #include "messages/common.pb.h"
+#include "messages/link.pb.h"
 
 namespace troupe::actors::link {
 
@@ -26,7 +28,13 @@ struct link_peer {
   messages::OtherNode node = {};
   std::vector<std::string> proven_names = {};  // of its certificate
   bool only_enrolls = false;                   // it has none
+  bool is_remote = false;                      // of another datacenter
 };
+
+// What a peer claims in its handshake, and what the names in its certificate prove.
+messages::OtherNode identity_of(const messages::LinkGreeting& greeting,
+                                const std::vector<std::string>& names,
+                                const certificate_scope& scope);
 
 struct message_kind {
   std::string name;

@@ -22,6 +22,7 @@
 #include "actors/link/one_way_queue.hpp"
 #include "actors/link/request_window.hpp"
 #include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/node_certificate.hpp"
 #include "messages/link.pb.h"
 
 namespace troupe::actors::link {
@@ -53,6 +54,10 @@ struct link_options {
   // Of others: whoever has no certificate is refused, but for who asks for one where that is given.
   bool wants_certificate = false;
   bool enrolls_others = false;
+  certificate_scope certificates = {};
+  // Both are unset without ACLs. Open connections are checked again when the generation changes.
+  std::function<bool(const m::OtherNode& peer)> is_revoked = nullptr;
+  std::function<std::uint64_t()> acl_generation = nullptr;
 };
 
 struct peer_link_needs {

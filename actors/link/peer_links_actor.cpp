@@ -25,6 +25,13 @@ bool is_service(const net::peer_identity& peer) {
   });
 }
 
+// Even without verify_server_hostname, such a certificate never makes a server.
+bool is_enrolled_client(const net::peer_identity& peer) {
+  return std::ranges::any_of(peer.names, [](const std::string& name) {
+    return name.starts_with("spiffe://") && name.find("/agent/client/") != std::string::npos;
+  });
+}
+
 }  // namespace
 
 peer_links::peer_links(caf::actor_config& config, io_thread& home, peer_links_needs needs)
@@ -205,8 +212,13 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
     verdict.set_reason("it shows no certificate, and verify_incoming is set");
   else if (!greeting.enrolls() && needs_.options.wants_certificate && is_service(peer))
     verdict.set_reason("its certificate is that of a service, which is no node");
-  else if (greeting.server() && !greeting.enrolls() && needs_.options.proves_server &&
-           !needs_.options.proves_server(greeting, peer)) {
+  else if (!greeting.enrolls() && needs_.options.is_revoked &&
+           needs_.options.is_revoked(
+               identity_of(greeting, peer.names, needs_.options.certificates)))
+    verdict.set_reason("this node has been revoked; see `troupe acl node list-revoked`");
+  else if (greeting.server() && !greeting.enrolls() &&
+           (is_enrolled_client(peer) ||
+            (needs_.options.proves_server && !needs_.options.proves_server(greeting, peer)))) {
     verdict.set_reason("its certificate is not that of a server of " + greeting.datacenter());
     if (false_servers_told_.may_tell())
       log::warn("links: {} says it is the server {}: refused, for {}", peer.text(),

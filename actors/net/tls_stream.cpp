@@ -231,10 +231,13 @@ class tls_stream final : public byte_stream {
         X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
     for (int i = 0; i < sk_GENERAL_NAME_num(names); ++i) {
       const auto* name = sk_GENERAL_NAME_value(names, i);
-      if (name->type == GEN_DNS || name->type == GEN_URI)  // both are kept alike
-        socket_.peer.names.emplace_back(
-            reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.ia5)),
-            static_cast<std::size_t>(ASN1_STRING_length(name->d.ia5)));
+      if (name->type != GEN_DNS && name->type != GEN_URI)
+        continue;
+      std::string text(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.ia5)),
+                       static_cast<std::size_t>(ASN1_STRING_length(name->d.ia5)));
+      // Both kinds share one list, so neither may pose as the other.
+      if ((name->type == GEN_URI) == (text.find(':') != std::string::npos))
+        socket_.peer.names.push_back(std::move(text));
     }
     GENERAL_NAMES_free(names);
   }

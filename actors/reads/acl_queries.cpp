@@ -2,8 +2,10 @@
 
 #include "actors/reads/login.hpp"
 #include "messages/acl/built_in.hpp"
+#include "messages/acl/replicated.hpp"
 #include "storage/acl_copy.hpp"
 #include "storage/change_set.hpp"
+#include "storage/node_trust.hpp"
 #include "storage/read_acl.hpp"
 #include "storage/tables.hpp"
 
@@ -105,7 +107,17 @@ std::uint64_t query<m::AclBindingRulesQuery>::run(const read_transaction& txn,
 std::uint64_t query<m::AclCopyQuery>::run(const read_transaction& txn,
                                           const m::AclCopyQuery& request, const expression&,
                                           m::AclCopy& out) {
-  return storage::read_acl_copy(txn, request.after(), out);
+  const auto index = storage::read_acl_copy(txn, request.after(), out);
+  if (request.without_tokens())
+    m::acl::remove_secret_tokens(out);
+  return index;
+}
+
+std::uint64_t query<m::AclNodeTrustQuery>::run(const read_transaction& txn,
+                                               const m::AclNodeTrustQuery& request,
+                                               const expression&, m::AclNodeTrust& out) {
+  storage::read_node_trust(txn, request.configured(), out);
+  return storage::acl_index(txn);
 }
 
 std::uint64_t query<m::AclLogin>::run(const read_transaction& txn, const m::AclLogin& request,

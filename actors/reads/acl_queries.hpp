@@ -127,4 +127,15 @@ struct query<messages::AclLogin> : acl_query {
   }
 };
 
+template <>
+struct query<messages::AclNodeTrustQuery> : acl_query {
+  static std::uint64_t run(const storage::read_transaction& txn,
+                           const messages::AclNodeTrustQuery& request,
+                           const messages::filter::expression&, messages::AclNodeTrust& out);
+  static watch_interest interest(const storage::read_transaction&,
+                                 const messages::AclNodeTrustQuery&) {
+    return in_all();
+  }
+};
+
 }  // namespace troupe::actors::reads

@@ -5,11 +5,13 @@
 #include <string_view>
 
 #include "actors/reads/identity.hpp"
-#include "actors/reads/jwt.hpp"
+#include "actors/runtime/node_certificate.hpp"
 #include "messages/ascii.hpp"
+#include "messages/auth/selectors.hpp"
 #include "messages/certificates/join_token.hpp"
 #include "messages/certificates/parts.hpp"
-#include "messages/filter/expression.hpp"
+#include "messages/go_quote.hpp"
+#include "messages/jwt/jwt.hpp"
 
 namespace troupe::actors::reads {
 
@@ -34,7 +36,61 @@ bool has_proven(const m::EnrollRequest& asked, std::string_view role) {
   return std::find(names.begin(), names.end(), proof_of(asked, role)) != names.end();
 }
 
-result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_token& shown) {
+failure node_revoked(const m::EnrollRequest& request) {
+  return refused("node " + m::go_quote(request.node()) +
+                 " has been revoked: it needs a new join token, or `troupe acl node reinstate`");
+}
+
+admission new_identity(const m::EnrollRequest& request, bool verified) {
+  admission admitted;
+  admitted.identity.set_node(request.node());
+  admitted.identity.set_verified(verified);
+  admitted.identity.set_enrolled_at_ns(request.now_ns());
+  return admitted;
+}
+
+// Only a join token or JWT yields the shared configuration, which holds the gossip key.
+admission introduced(const m::EnrollRequest& request,
+                     const std::optional<std::vector<std::string>>& services) {
+  auto admitted = new_identity(request, true);
+  admitted.knows_the_datacenter = true;
+  admitted.identity.set_any_service(!services);
+  admitted.identity.set_limited(services.has_value());
+  if (services)
+    *admitted.identity.mutable_services() = {services->begin(), services->end()};
+  return admitted;
+}
+
+// A renewal, which keeps the identity, or auto_encrypt.
+result<admission> admit_without_token(const m::EnrollRequest& request,
+                                      std::optional<std::int64_t> revoked_at_ns) {
+  const auto& terms = request.terms();
+  if (request.context().this_node() || has_proven(request, "server"))
+    return new_identity(request, false);
+  if (request.server() || !(terms.anybody() || has_proven(request, "client")))
+    return refused(
+        "it shows neither a certificate nor a token, and auto_encrypt.allow_tls is not set here");
+  const auto presented =
+      node_certificate_of({request.proven_names().begin(), request.proven_names().end()},
+                          {terms.datacenter(), terms.domain(), terms.anybody()});
+  const bool is_same_node = presented && m::folded(presented->node()) == m::folded(request.node());
+  if (revoked_at_ns && (!is_same_node || presented->enrolled_at_ns() <= *revoked_at_ns))
+    return node_revoked(request);
+  if (is_same_node && presented->verified())
+    return admission{.use = {}, .to_ask = {}, .identity = *presented};
+  if (presented && !is_same_node && !terms.anybody())
+    return refused("the certificate of node " + m::go_quote(presented->node()) +
+                   " cannot be renewed for " + m::go_quote(request.node()) +
+                   ": enroll with a new join token");
+  if (!terms.acl_denial().empty())
+    return refused("auto_encrypt needs acl.tokens.agent with node:write: " + terms.acl_denial());
+  return new_identity(request, terms.acl_verified());
+}
+
+result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_token& shown,
+                                      std::optional<std::int64_t> revoked_at_ns) {
+  if (revoked_at_ns && shown.issued_unix_ms <= *revoked_at_ns / 1'000'000)
+    return node_revoked(asked);
   if (shown.datacenter != asked.terms().datacenter())
     return refused("the token is for the datacenter " + shown.datacenter);
   if (shown.ends_unix_s * m::certificates::ns_a_second < asked.now_ns())
@@ -46,21 +102,9 @@ result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_
   use.set_uses_max(shown.uses);
   use.set_ends_ns(shown.ends_unix_s * m::certificates::ns_a_second);
   use.set_now_ns(asked.now_ns());
-  return admission{.knows_the_datacenter = true, .use = std::move(use), .to_ask = {}};
-}
-
-// "${node}" in an assertion is the name that the node gives.
-std::string with_node(std::string text, const std::string& node) {
-  constexpr std::string_view mark = "${node}";
-  std::string quoted;
-  for (const char c : node) {
-    if (c == '"' || c == '\\')
-      quoted += '\\';
-    quoted += c;
-  }
-  for (auto at = text.find(mark); at != std::string::npos; at = text.find(mark, at + quoted.size()))
-    text.replace(at, mark.size(), quoted);
-  return text;
+  auto admitted = introduced(asked, shown.services);
+  admitted.use = std::move(use);
+  return admitted;
 }
 
 // auto_config.authorization: somebody else signs who a node is.
@@ -79,11 +123,9 @@ result<admission> admit_by_others_token(const m::EnrollRequest& asked) {
     return refused(found.error().detail);
   if (found->to_ask)
     return admission{.use = {}, .to_ask = std::move(found->to_ask)};
-  const auto wanted = with_node(asked.terms().claim_assertions(), asked.node());
-  const auto holds = m::filter::expression::compile(wanted, *m::AclIdentity::descriptor());
-  if (!holds || !holds->matches(found->who))
+  if (!m::auth::assertion_holds(asked.terms().claim_assertions(), asked.node(), found->who))
     return refused("the token does not say what auto_config.authorization wants");
-  return admission{.knows_the_datacenter = true, .use = {}, .to_ask = {}};
+  return introduced(asked, std::nullopt);
 }
 
 // Letters, digits and hyphens between dots: what else a node may be called is no name of DNS.
@@ -104,27 +146,20 @@ bool is_of_domain(std::string name, const std::string& domain) {
 
 }  // namespace
 
-result<admission> admit(const m::EnrollRequest& asked,
-                        const std::vector<std::string>& authorities) {
-  const bool is_known = asked.context().this_node() || has_proven(asked, "server") ||
-                        (!asked.server() && has_proven(asked, "client"));
-  if (is_known)
-    return admission{.knows_the_datacenter = true, .use = {}, .to_ask = {}};
-  if (asked.intro_token().empty()) {
-    if (asked.terms().anybody() && !asked.server())
-      return admission{};
-    return refused(
-        "it shows neither a certificate nor a token, and auto_encrypt.allow_tls is not "
-        "set here");
-  }
-  const auto claims =
-      verified_claims(asked.intro_token(), authorities, {"ES256", "ES384", "ES512", "RS256"});
+result<admission> admit(const m::EnrollRequest& asked, const std::vector<std::string>& authorities,
+                        std::optional<std::int64_t> revoked_at_ns) {
+  if (asked.node().empty())
+    return refused("the request names no node");
+  if (asked.intro_token().empty())
+    return admit_without_token(asked, revoked_at_ns);
+  const auto claims = m::jwt::verified_claims(asked.intro_token(), authorities);
   if (claims) {
     const auto shown = m::certificates::join_token_of(*claims);
-    return shown ? admit_by_join_token(asked, *shown) : result<admission>(shown.error());
+    return shown ? admit_by_join_token(asked, *shown, revoked_at_ns)
+                 : result<admission>(shown.error());
   }
   if (asked.terms().has_authorization())
-    return admit_by_others_token(asked);
+    return revoked_at_ns ? result<admission>(node_revoked(asked)) : admit_by_others_token(asked);
   return refused("the token was not signed by this datacenter's authority");
 }
 
@@ -134,7 +169,8 @@ result<std::vector<std::string>> names_of(const m::EnrollRequest& asked) {
   if (is_dns_name(asked.node()))
     names.push_back(asked.node() + "." + proof);
   for (const auto& name : asked.names()) {
-    if (name.empty() || is_of_domain(name, asked.terms().domain()))
+    if (name.empty() || name.find(':') != std::string::npos ||
+        is_of_domain(name, asked.terms().domain()))
       return failure{errc::bad_request, "a certificate for the name \"" + name +
                                             "\" is not given out: the datacenter's own names say "
                                             "who somebody is"};

@@ -2,6 +2,7 @@
 // names. Pure.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,12 +16,15 @@ struct admission {
   bool knows_the_datacenter = false;  // it is told what agents share
   std::optional<messages::JoinTokenUse> use;
   std::optional<messages::AclOutsideRequest> to_ask;  // then it is not known yet
+  messages::NodeCertificate identity = {};            // of a client agent's new certificate
 };
 
 // `authorities`: the public keys (PEM) of the datacenter's roots, which sign its tokens for
-// joining. Fails with errc::forbidden.
+// joining. `revoked_at_ns`: when an operator revoked the requested name. Fails with
+// errc::forbidden.
 messages::result<admission> admit(const messages::EnrollRequest& asked,
-                                  const std::vector<std::string>& authorities);
+                                  const std::vector<std::string>& authorities,
+                                  std::optional<std::int64_t> revoked_at_ns = {});
 
 // "server.dc1.consul", which proves what a node is; the node's own; and those that it asked for.
 // Fails with errc::bad_request for one that would say it is somebody else.

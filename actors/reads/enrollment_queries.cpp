@@ -2,10 +2,14 @@
 
 #include "actors/reads/enrollment.hpp"
 #include "actors/reads/refusal.hpp"
+#include "actors/runtime/digest.hpp"
 #include "actors/runtime/http_text.hpp"
+#include "actors/runtime/node_certificate.hpp"
 #include "messages/certificates/join_token.hpp"
 #include "messages/certificates/leaf.hpp"
 #include "messages/certificates/parts.hpp"
+#include "messages/limits.hpp"
+#include "storage/node_trust.hpp"
 #include "storage/read_authority.hpp"
 
 namespace troupe::actors::reads {
@@ -40,12 +44,15 @@ std::string uri_of(const m::EnrollRequest& request, const std::string& cluster_i
              : begin + "client" + datacenter + "/id/" + percent_encoded(request.node());
 }
 
-m::result<m::LeafCertificate> sign(const m::CaRootSet& root, const m::EnrollRequest& request) {
+m::result<m::LeafCertificate> sign(const m::CaRootSet& root, const m::EnrollRequest& request,
+                                   const m::NodeCertificate& identity) {
   auto names = names_of(request);
   if (!names)
     return names.error();
   certificates::leaf_terms terms;
   terms.uri = uri_of(request, root.cluster_id());
+  if (!request.server())
+    terms.more_uris = identity_urns(identity);
   terms.names = *std::move(names);
   terms.addresses = {"127.0.0.1", "::1"};
   terms.addresses.insert(terms.addresses.end(), request.addresses().begin(),
@@ -54,6 +61,29 @@ m::result<m::LeafCertificate> sign(const m::CaRootSet& root, const m::EnrollRequ
   terms.valid_s = node_ttl_s;
   terms.clock_slack_s = certificates::clock_slack_of_nodes_s;
   return certificates::sign_leaf(root.root(), request.request(), terms);
+}
+
+m::result<void> limit_services(const m::JoinTokenRequest& request,
+                               certificates::join_token& token) {
+  if (request.services().empty() && !request.no_services())
+    return {};
+  if (request.server())
+    return m::failure{m::errc::bad_request, "a join token for servers cannot limit services"};
+  if (request.no_services() && !request.services().empty())
+    return m::failure{m::errc::bad_request, "Services and NoServices exclude each other"};
+  std::size_t bytes = 0;
+  for (const auto& name : request.services()) {
+    if (name.empty() || name.find_first_of("*,") != std::string::npos)
+      return m::failure{m::errc::bad_request,
+                        "each service must be one whole name, without wildcards or commas"};
+    bytes += name.size() + 1;
+  }
+  if (bytes > m::limits::join_token_services_bytes_max)
+    return m::failure{m::errc::bad_request,
+                      "the service names exceed " +
+                          std::to_string(m::limits::join_token_services_bytes_max) + " bytes"};
+  token.services.emplace(request.services().begin(), request.services().end());
+  return {};
 }
 
 }  // namespace
@@ -68,7 +98,7 @@ std::uint64_t query<m::EnrollRequest>::run(const read_transaction& txn,
     refuse(no_root, out);
     return index;
   }
-  auto admitted = admit(request, keys_of(roots));
+  auto admitted = admit(request, keys_of(roots), storage::revoke_time_of(txn, request.node()));
   if (!admitted) {
     refuse(admitted.error(), out);
     return index;
@@ -77,7 +107,7 @@ std::uint64_t query<m::EnrollRequest>::run(const read_transaction& txn,
     *out.mutable_to_ask() = *std::move(admitted->to_ask);
     return index;
   }
-  auto leaf = sign(*root, request);
+  auto leaf = sign(*root, request, admitted->identity);
   if (!leaf) {
     refuse(leaf.error(), out);
     return index;
@@ -92,7 +122,9 @@ std::uint64_t query<m::EnrollRequest>::run(const read_transaction& txn,
   if (admitted->knows_the_datacenter)
     out.set_configuration(request.terms().configuration());
   if (admitted->use) {
-    admitted->use->set_by(certificates::key_of_request(request.request()));
+    // With the name: a retry is free, a second identity for the same key is not.
+    admitted->use->set_by(
+        sha256_digest_of(certificates::key_of_request(request.request()) + request.node()));
     *out.mutable_use() = *std::move(admitted->use);
   }
   return index;
@@ -116,6 +148,11 @@ std::uint64_t query<m::JoinTokenRequest>::run(const read_transaction& txn,
     return index;
   }
   certificates::join_token said;
+  if (auto limited = limit_services(request, said); !limited) {
+    refuse(limited.error(), out);
+    return index;
+  }
+  said.issued_unix_ms = request.now_ns() / 1'000'000;
   said.id = certificates::random_id();
   said.datacenter = request.terms().datacenter();
   said.domain = request.terms().domain();

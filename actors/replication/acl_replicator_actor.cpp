@@ -8,6 +8,7 @@
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/log.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "messages/acl/replicated.hpp"
 
 namespace troupe::actors::replication {
 
@@ -32,17 +33,35 @@ class acl_replicator_state : public replicator<acl_replicator_state, acl_replica
   void forget() {
     seen_ = 0;  // another leader may not have come as far
     ids_seen_ = 0;
+    with_tokens_.reset();
     report([this](m::AclReplication& now) {
       now.Clear();
       now.set_enabled(true);
       now.set_running(leads());
       now.set_source_datacenter(needs_.primary);
-      now.set_replication_type("tokens");
+      now.set_replication_type(needs_.token_replication.value_or(false) ? "tokens" : "policies");
+    });
+  }
+
+  // Waits for the leader to set up ACLs: an anonymous token replicated before that would make a new
+  // datacenter look like an upgraded one.
+  void choose_type() {
+    ask(as_this_node<m::AclNodeTrustQuery>(), [this](const m::AclNodeTrust& trust) {
+      if (!trust.has_settings())
+        return wait_for(follow_pause);
+      with_tokens_ = needs_.token_replication.value_or(trust.settings().upgraded());
+      report([this](m::AclReplication& now) {
+        now.set_replication_type(*with_tokens_ ? "tokens" : "policies");
+      });
+      next();
     });
   }
 
   void next() {
+    if (!with_tokens_)
+      return choose_type();
     m::AclCopyQuery query;
+    query.set_without_tokens(!*with_tokens_);
     query.mutable_context()->set_datacenter(needs_.primary);
     query.mutable_context()->set_token(needs_.token());
     query.set_after(seen_);
@@ -58,6 +77,8 @@ class acl_replicator_state : public replicator<acl_replicator_state, acl_replica
       is_whole_ = false;
       return next();
     }
+    if (!*with_tokens_)  // a primary of 0.10.0 sends them regardless
+      m::acl::remove_secret_tokens(copy);
     const bool is_whole = !copy.more();
     const auto up_to = is_whole ? std::max(copy.up_to(), copy.meta().index()) : copy.up_to();
     const auto ids = digest_of(copy);
@@ -79,13 +100,13 @@ class acl_replicator_state : public replicator<acl_replicator_state, acl_replica
     seen_ = up_to;
     is_whole_ = is_whole;
     if (succeed())
-      log::info("acl: policies and tokens are copied from {} again", needs_.primary);
+      log::info("acl: replication from {} has resumed", needs_.primary);
     if (!is_whole)
       return next();
     report([this](m::AclReplication& now) {
       now.set_replicated_index(seen_);
       now.set_replicated_role_index(seen_);
-      now.set_replicated_token_index(seen_);
+      now.set_replicated_token_index(*with_tokens_ ? seen_ : 0);
       now.set_last_success(needs_.unix_now_ns());
     });
     wait_for(follow_pause);
@@ -109,9 +130,9 @@ class acl_replicator_state : public replicator<acl_replicator_state, acl_replica
     });
     if (failures() == 0)
       log::warn(
-          "acl: policies and tokens are not copied from {} for now: {}; the agent's token "
-          "\"replication\" has to be one that may write them there",
-          needs_.primary, why);
+          "acl: replication from {} failed: {}; the agent's token \"replication\" needs acl:{} "
+          "there",
+          needs_.primary, why, with_tokens_.value_or(false) ? "write" : "read");
     wait_for(pause_after_failure());
   }
 
@@ -127,6 +148,7 @@ class acl_replicator_state : public replicator<acl_replicator_state, acl_replica
   std::uint64_t restored_ = 0;  // as that state says of itself
   bool is_whole_ = false;       // nothing was left for another message
   std::size_t ids_seen_ = 0;
+  std::optional<bool> with_tokens_;  // unset: not chosen under this leadership yet
 };
 
 }  // namespace

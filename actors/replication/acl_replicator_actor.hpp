@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <caf/fwd.hpp>
@@ -25,12 +26,14 @@ using acl_replicator_actor = caf::typed_actor<
 
 struct acl_replicator_needs {
   std::string primary;                 // the datacenter
-  std::function<std::string()> token;  // that may write there
+  std::function<std::string()> token;  // with acl:read there, or acl:write to replicate tokens
   std::function<std::int64_t()> unix_now_ns;
   std::shared_ptr<latest<m::AclReplication>> report;  // how far it is, for whoever is asked
   router_actor router;
   raft_peer_actor raft_peer;
   state_machine_actor state_machine = {};
+  // Unset: only in a datacenter of 0.10.0 or earlier, which always replicated tokens.
+  std::optional<bool> token_replication = {};
 };
 
 acl_replicator_actor spawn_acl_replicator(caf::actor_system& system, acl_replicator_needs needs);

@@ -63,6 +63,7 @@ class kv_replicator_state : public replicator<kv_replicator_state, kv_replicator
   Request request_to(const std::string& datacenter) const {
     auto request = as_this_node<Request>();
     request.mutable_context()->set_datacenter(datacenter);
+    request.mutable_context()->set_agent_token(needs_.token());
     return request;
   }
 

@@ -2,6 +2,9 @@
 // each block of the configuration on every server; the leader's is at work.
 #pragma once
 
+#include <functional>
+#include <string>
+
 #include <caf/fwd.hpp>
 
 #include "actors/interfaces.hpp"
@@ -20,6 +23,7 @@ using kv_replicator_actor = caf::typed_actor<
 
 struct kv_replicator_needs {
   copy_way way;
+  std::function<std::string()> token;  // presented to the other datacenter
   router_actor router;
   raft_peer_actor raft_peer;
   state_machine_actor state_machine = {};

@@ -91,8 +91,8 @@ class replicator {
   int failures() const { return failures_; }
   std::chrono::nanoseconds pause_after_failure() {
     constexpr std::chrono::seconds shortest{1};
-    constexpr std::chrono::seconds longest{30};
-    constexpr int doublings = 5;
+    constexpr std::chrono::seconds longest{8};
+    constexpr int doublings = 3;
     return std::min(shortest * (1 << std::min(failures_++, doublings)), longest);
   }
   // Whether something had failed before.

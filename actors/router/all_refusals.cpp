@@ -16,13 +16,15 @@ namespace troupe::actors::router {
 namespace {
 
 struct gathering {
-  std::map<std::tuple<std::string, std::string, std::string, std::string>, m::AclRefusal> all;
+  std::map<std::tuple<std::string, std::string, std::string, std::string, std::string>,
+           m::AclRefusal>
+      all;
   std::size_t missing = 0;
   caf::typed_response_promise<m::AclRefusals> answer;
 
   void add(const m::AclRefusals& some) {
     for (const auto& one : some.refusals()) {
-      auto& known = all[{one.accessor_id(), one.resource(), one.name(), one.access()}];
+      auto& known = all[{one.agent(), one.accessor_id(), one.resource(), one.name(), one.access()}];
       const auto count = known.count() + one.count();
       const auto last = std::max(known.last(), one.last());
       known = one;

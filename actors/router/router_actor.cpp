@@ -9,6 +9,7 @@
 #include "actors/router/all_keyrings.hpp"
 #include "actors/router/all_refusals.hpp"
 #include "actors/router/authority_configuration.hpp"
+#include "actors/router/binding_rule_validation.hpp"
 #include "actors/router/enrollment.hpp"
 #include "actors/router/login.hpp"
 #include "actors/router/primary_writes.hpp"
@@ -72,17 +73,20 @@ router_actor::behavior_type router_state::behavior_for(request_list<Requests...>
 
 // A permission that was just given may not have come here yet. So nobody is refused by a state that
 // may be old: it is judged once more when that is as new as the request.
-void router_state::look_again(caf::message content) {
-  auto answer = make_response_promise();
+void router_state::look_again(caf::response_promise answer, caf::message content) {
   request(needs_.raft_peer, caf::infinite, m::ReadIndexQuery{})
       .then(
           [this, answer, content = std::move(content)](const m::ReadIndexReply&) mutable {
             certain_.emplace(answer.source().get(), answer.id().integer_value());
-            enqueue(caf::make_mailbox_element(answer.source(), answer.id(), answer.stages(),
-                                              std::move(content)),
-                    context());
+            handle_again(answer, std::move(content));
           },
           [answer](const caf::error& why) mutable { answer.deliver(why); });
+}
+
+void router_state::handle_again(caf::response_promise& response, caf::message content) {
+  enqueue(caf::make_mailbox_element(response.source(), response.id(), response.stages(),
+                                    std::move(content)),
+          context());
 }
 
 bool router_state::was_looked_at_again() {
@@ -93,6 +97,12 @@ bool router_state::was_looked_at_again() {
 }
 
 caf::result<m::CommandResult> router_state::hand_on(m::Propose& request) {
+  if (const auto& write = request.command().acl(); write.has_binding_rule_set() && needs_.access) {
+    if (auto valid = validate_binding_rule(write.binding_rule_set().rule(), *needs_.access); !valid)
+      return to_caf(valid.error());
+  }
+  if (needs_.access && request.command().has_txn())
+    return apply_filtered(request);
   if (is_for_the_keeper(request.command()))
     return delegate(needs_.session_keeper, std::move(request));
   return delegate(needs_.raft_peer, std::move(request));
@@ -167,6 +177,7 @@ caf::result<m::CaConfigured> router_state::hand_on(m::CaConfigure& request) {
 }
 
 caf::result<m::Enrolled> router_state::hand_on(m::EnrollRequest& request) {
+  authorize_enrollment(request);
   auto promise = make_response_promise<m::Enrolled>();
   request.clear_heard();  // only what this server hears itself counts
   std::make_shared<enrollment>(*this, caf::strong_actor_ptr(ctrl()), std::move(request), promise)
@@ -179,7 +190,11 @@ void router_state::direct(m::Propose& request) const {
   if (is_client() || needs_.primary_datacenter.empty() || is_elsewhere(request.context()) ||
       request.context().this_node() || request.context().has_other_node())
     return;
-  if (is_for_all_datacenters(request.command(), needs_.access.get()))
+  // Only the leader is certain to know a local token that a login has just created.
+  const auto& acl = request.command().acl();
+  const bool ends_global_token = acl.has_logout() && needs_.resolution.tokens &&
+                                 needs_.leads->leads() && !is_local_secret(acl.logout());
+  if (ends_global_token || is_for_all_datacenters(request.command(), needs_.access.get()))
     request.mutable_context()->set_datacenter(needs_.primary_datacenter);
 }
 
@@ -196,6 +211,8 @@ std::vector<std::string> router_state::other_datacenters() const {
 void router_state::forward(travelling_request request) {
   metrics_.sent.add();
   request.context().clear_question();
+  if (needs_.agent_token && request.context().this_node() && !request.context().token_only())
+    request.context().set_agent_token(needs_.agent_token());
   const auto ticket = request.context().ticket();
   if (ticket != 0)
     request.context().set_ticket(ticket ^ ticket_mask_);
@@ -263,6 +280,7 @@ void router_state::post_after(nanoseconds pause, std::function<void()> work) {
 }
 
 void router_state::on_exit() {
+  has_exited_ = true;
   elsewhere_.clear();
   unanswered_.clear();
   servers_.clear();

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -18,6 +19,7 @@
 #include "actors/router/other_servers.hpp"
 #include "actors/router/router_metrics.hpp"
 #include "actors/router/settling.hpp"
+#include "actors/router/token_resolution.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "actors/runtime/rate_limit.hpp"
@@ -55,6 +57,10 @@ struct router_needs {
   // Asks whom an auth method trusts; `done` is called on the router's io_thread.
   std::function<void(m::AclOutsideRequest request, std::function<void(m::AclOutsideAnswer)> done)>
       ask_outside = {};
+  std::function<std::string()> agent_token = {};  // sent with a client agent's own requests
+  token_resolution_options resolution = {};
+  std::optional<bool> token_replication = {};  // as configured, like the next
+  bool allow_tokenless_agents = false;
 };
 
 class router_state : public io_actor<router_actor> {
@@ -85,6 +91,7 @@ class router_state : public io_actor<router_actor> {
   // Up to twice as long, so that many that failed together do not come together.
   nanoseconds drawn(nanoseconds pause);
   void post_after(nanoseconds pause, std::function<void()> work);
+  bool has_exited() const { return has_exited_; }
 
  private:
   bool is_client() const { return !needs_.raft_peer; }
@@ -98,7 +105,8 @@ class router_state : public io_actor<router_actor> {
   caf::result<answer_to<Request>> handle(Request& request);
   template <class Request>
   settled<Request> refuse_forbidden(const Request& request) const;
-  void look_again(caf::message content);
+  void look_again(caf::response_promise answer, caf::message content);
+  void handle_again(caf::response_promise& response, caf::message content);
   bool was_looked_at_again();
   template <class Request>
   caf::result<answer_to<Request>> forward(Request& request);
@@ -115,6 +123,24 @@ class router_state : public io_actor<router_actor> {
   caf::result<m::AclRefusals> hand_on(m::AclRefusalsQuery& request);
   caf::result<m::CaConfigured> hand_on(m::CaConfigure& request);
   caf::result<m::Enrolled> hand_on(m::EnrollRequest& request);
+
+  // -- router_actor_acl.cpp
+  // The secret that the primary datacenter must resolve before the request is handled; empty: none.
+  template <class Request>
+  std::string unresolved_token(const Request& request) const;
+  std::string unresolved_token(const m::PreparedQueryExecute& request) const;
+  std::string unresolved_token(const std::string& secret) const;
+  void resolve_first(const std::string& secret, caf::message content);
+  template <class Request, class Then, class Otherwise>
+  void ask_primary(Request query, const m::QueryMeta& local, Then then, Otherwise otherwise);
+  bool is_local_secret(const std::string& secret) const;
+  bool replicates_tokens() const;
+  caf::result<m::AclTokens> hand_on(m::AclTokenGet& request);
+  caf::result<m::AclTokens> hand_on(m::AclTokensQuery& request);
+  caf::result<m::AclNodeTrust> hand_on(m::AclNodeTrustQuery& request);
+  caf::result<m::CommandResult> apply_filtered(m::Propose& transaction);
+  void authorize_enrollment(m::EnrollRequest& request) const;
+
   template <class Request>
   void direct(Request&) const {}
   void direct(m::Propose& request) const;
@@ -144,6 +170,7 @@ class router_state : public io_actor<router_actor> {
   std::unordered_map<caf::message_id, std::shared_ptr<forwarded_request>> unanswered_;
   // Requests on their way to be judged for good, by who sent them and as which.
   std::set<std::pair<const void*, std::uint64_t>> certain_;
+  bool has_exited_ = false;
 };
 
 router_actor spawn_router(caf::actor_system& system, io_thread& home, router_needs needs);

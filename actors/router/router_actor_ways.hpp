@@ -7,6 +7,7 @@
 
 #include <caf/result.hpp>
 
+#include "actors/router/agent_requests.hpp"
 #include "actors/router/router_actor.hpp"
 #include "actors/runtime/errors.hpp"
 
@@ -18,19 +19,41 @@ caf::result<answer_to<Request>> router_state::handle(Request& request) {
   if (is_for_another(request))
     return forward(request);
   const bool is_certain = was_looked_at_again();
-  auto outcome = settle(request, settling_);
-  if (!outcome) {
-    outcome = refuse_forbidden(request);
-    if (outcome && !is_certain) {
-      look_again(caf::make_message(std::move(request)));
+  if (needs_.access)
+    narrow_agent_identity(request, needs_.datacenter);
+  if (needs_.resolution.tokens && !is_certain) {
+    if (const auto secret = unresolved_token(request); !secret.empty()) {
+      resolve_first(secret, caf::make_message(std::move(request)));
       return caf::delegated<answer_to<Request>>();
     }
+  }
+  auto outcome = settle(request, settling_);
+  // A malformed request is refused as such, but how nodes enroll is not for every caller to learn.
+  if (!outcome || std::is_same_v<Request, m::JoinTokenRequest>) {
+    auto denial = refuse_forbidden(request);
+    if (denial && !is_certain) {
+      look_again(make_response_promise(), caf::make_message(std::move(request)));
+      return caf::delegated<answer_to<Request>>();
+    }
+    if (denial)
+      outcome = std::move(denial);
   }
   if (!outcome)
     return hand_on(request);
   if (!*outcome)
     return to_caf(outcome->error());
   return std::move(**outcome);
+}
+
+template <class Request>
+std::string router_state::unresolved_token(const Request& request) const {
+  constexpr bool is_about_the_token = std::is_same_v<Request, m::AclRightsQuery> ||
+                                      std::is_same_v<Request, m::AclTokenGet> ||
+                                      std::is_same_v<Request, m::EnrollRequest>;
+  if ((is_for_everybody(request) && !is_about_the_token) ||
+      own_work(request.context(), needs_.datacenter))
+    return {};
+  return unresolved_token(presented_token(request.context()));
 }
 
 template <class Request>
@@ -87,7 +110,12 @@ caf::result<answer_to<Request>> router_state::hand_on(Request& request) {
 
 template <class Request>
 caf::result<answer_to<Request>> router_state::forward(Request& request) {
-  if (is_client() && needs_.calls && !needs_.calls->take(now())) {
+  // Every client agent follows the servers' ACL settings; that is no API caller's request.
+  bool is_limited = is_client() && needs_.calls;
+  if constexpr (std::is_same_v<Request, m::AclRightsQuery>)
+    is_limited =
+        is_limited && !(request.options().cache().use() && request.context().token().empty());
+  if (is_limited && !needs_.calls->take(now())) {
     metrics_.exceeded.add();
     return to_caf({messages::errc::too_many_requests, "RPC rate limit exceeded"});
   }

@@ -26,11 +26,11 @@ add_library(troupe_log STATIC log.cpp elapsed_clock.cpp)
 target_include_directories(troupe_log PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(troupe_log PUBLIC fmt::fmt PRIVATE spdlog::spdlog troupe_warnings)
 
-add_library(troupe_authorize STATIC authorize.cpp)
-target_link_libraries(troupe_authorize PUBLIC troupe_acl PRIVATE troupe_warnings)
+add_library(troupe_authorize STATIC authorize.cpp change_listeners.cpp node_certificate.cpp)
+target_link_libraries(troupe_authorize PUBLIC troupe_acl PRIVATE troupe_url troupe_warnings)
 
 troupe_library(troupe_runtime EXCLUDE
-  "/(allocator|authorize|elapsed_clock|exit_descriptor|go_words|http_text|log|metrics|name_lookup|nameless_file|open_files|outside|process_memory|target_url|text_file)[.]cpp$")
+  "/(allocator|authorize|change_listeners|elapsed_clock|exit_descriptor|go_words|http_text|log|metrics|name_lookup|nameless_file|node_certificate|open_files|outside|process_memory|target_url|text_file)[.]cpp$")
 target_link_libraries(troupe_runtime
   PUBLIC troupe_messages troupe_authorize troupe_log troupe_metrics troupe_outside CAF::core spdlog::spdlog
   PRIVATE ZLIB::ZLIB)

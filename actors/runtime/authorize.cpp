@@ -15,34 +15,6 @@ using messages::errc;
 using messages::failure;
 namespace acl = messages::acl;
 
-namespace {
-
-caller_ptr made(acl::permissions may) {
-  return std::make_shared<const caller>(caller{{}, std::move(may), 0});
-}
-
-// A client agent looks after itself: its node and the services on it.
-caller_ptr of_node(const std::string& name) {
-  acl::permissions may;
-  may.add({"a node's own work",
-           {{resource::node, name, false, access::write},
-            {resource::node, {}, true, access::read},
-            {resource::service, {}, true, access::write}}});
-  return made(std::move(may));
-}
-
-// Another datacenter's servers copy keys.
-caller_ptr of_distant_server() {
-  acl::permissions may;
-  may.add({"another datacenter's own work",
-           {{resource::key, {}, true, access::write},
-            {resource::node, {}, true, access::read},
-            {resource::service, {}, true, access::read}}});
-  return made(std::move(may));
-}
-
-}  // namespace
-
 bool is_named(const caller& who) {
   return !who.accessor.empty() && who.accessor != acl::anonymous_accessor;
 }
@@ -88,16 +60,11 @@ bool audience::still_has(const access_rules& rules, const messages::RequestConte
 }
 
 caller_ptr own_work(const messages::RequestContext& asked, std::string_view datacenter) {
-  static const auto everything = made(acl::permissions::all());
-  static const auto distant = of_distant_server();
-  if (asked.this_node())
-    return everything;
-  if (!asked.has_other_node())
-    return nullptr;
+  static const auto everything =
+      std::make_shared<const caller>(caller{{}, acl::permissions::all(), 0});
   const auto& node = asked.other_node();
-  if (!node.server())
-    return of_node(node.name());
-  return node.datacenter() == datacenter ? everything : distant;
+  const bool is_trusted = asked.this_node() || (node.server() && node.datacenter() == datacenter);
+  return is_trusted && !asked.token_only() ? everything : nullptr;
 }
 
 caller_ptr caller_with(const messages::AclRights& rights, bool allowed_otherwise) {
@@ -106,9 +73,7 @@ caller_ptr caller_with(const messages::AclRights& rights, bool allowed_otherwise
   std::string all_rules = {is_named(known) ? 'n' : '-', allowed_otherwise ? 'a' : '-'};
   for (const auto& source : rights.sources()) {
     all_rules += std::to_string(source.rules().size()) + ":" + source.rules();
-    // Whoever wrote the policy was told what is wrong with it.
-    if (auto rules = acl::parse_rules(source.rules()))
-      known.may.add({source.policy(), *std::move(rules)});
+    known.may.add({source.policy(), acl::parse_stored_rules(source.rules()).rules});
   }
   known.rights = sha256_digest_of(all_rules);
   return std::make_shared<const caller>(std::move(known));

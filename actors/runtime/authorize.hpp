@@ -8,10 +8,15 @@
 #include <string>
 #include <string_view>
 
+#include "actors/runtime/change_listeners.hpp"
 #include "messages/acl.pb.h"
 #include "messages/acl/permissions.hpp"
 #include "messages/common.pb.h"
 #include "messages/result.hpp"
+
+namespace troupe::storage {
+class environment;
+}
 
 namespace troupe::actors {
 
@@ -24,26 +29,31 @@ struct caller {
   std::int64_t expires_at_ns = 0;  // since 1970; 0: never
   // Equal for all who are shown the same, whatever their tokens; empty: like nobody else.
   std::string rights = {};
+  // The node whose certificate made this request: it sees all of its own services and checks.
+  std::string reads_node = {};
 };
 using caller_ptr = std::shared_ptr<const caller>;
 
-// Any thread may ask it.
-class access_control {
+// Thread-safe. Subscribers are notified after some caller's permissions may have changed, but not
+// when a token expires.
+class access_control : public change_listeners {
  public:
   virtual ~access_control() = default;
 
   // Fails with errc::forbidden for a token that is unknown here.
   virtual messages::result<caller_ptr> find(const messages::RequestContext& asked) = 0;
+  // False on a client agent as long as neither it nor its servers have ACLs enabled.
+  virtual bool enabled() const { return true; }
+  // A server's state, for permissions that depend on stored rows. Null on a client agent.
+  virtual const storage::environment* state() const { return nullptr; }
+  // Whether find() cannot know the token until the router has asked the primary datacenter.
+  virtual bool needs_resolution(const std::string& /*secret*/) { return false; }
+  // Adds what the state does not hold: the settings, and a token resolved at the primary.
+  virtual void complete(const messages::RequestContext& /*context*/,
+                        messages::AclRights& /*rights*/) {}
 
   // Whether whoever lists keys needs a permission of its own; else they see what they may read.
   virtual bool lists_need_permission() const { return false; }
-  // What a permission depends on and a request does not say; empty: there is no such thing.
-  virtual std::string node_of_session(const std::string& /*session*/) { return {}; }
-  virtual std::string name_of_query(const std::string& /*id*/) { return {}; }
-  virtual std::string name_of_service(const std::string& /*node*/, const std::string& /*id*/) {
-    return {};
-  }
-
   // Whether a token is of this datacenter alone.
   virtual bool is_local_token(const std::string& /*accessor*/) { return false; }
   // While nobody is refused: who would have been.
@@ -52,8 +62,8 @@ class access_control {
   // A client agent knows only what it was told of a token; whoever brings in a request from outside
   // asks a server first.
   virtual bool wants_to_be_told() const { return false; }
-  virtual void tell(const std::string& /*secret*/, const messages::AclRights& /*rights*/) {}
-  virtual void no_server_tells(const std::string& /*secret*/) {}
+  // A client agent's effective default policy.
+  virtual bool default_allow() const { return true; }
 };
 using access_rules = std::shared_ptr<access_control>;
 
@@ -102,8 +112,13 @@ class audience {
   caller_ptr who_;
 };
 
-// What a node does of its own accord; null: somebody else asks. `datacenter`: this node's.
+// The unrestricted caller for internal requests of this agent and of the servers of `datacenter`,
+// which is this node's. Null for every other request.
 caller_ptr own_work(const messages::RequestContext& asked, std::string_view datacenter);
+// The secret that an API caller or an agent presents; empty: anonymous.
+inline const std::string& presented_token(const messages::RequestContext& context) {
+  return context.this_node() || context.has_other_node() ? context.agent_token() : context.token();
+}
 
 caller_ptr caller_with(const messages::AclRights& rights, bool allowed_otherwise);
 // Of a token that nobody knows.

@@ -7,31 +7,44 @@ namespace troupe::actors {
 
 void noted_refusals::note(const std::string& accessor, std::string_view resource,
                           std::string_view name, std::string_view wanted, std::int64_t now_ns) {
-  const std::lock_guard lock(guard_);
-  const kind what{accessor, std::string(resource), std::string(name), std::string(wanted)};
-  const auto known = noted_.find(what);
-  if (known == noted_.end() && noted_.size() >= kinds_max)
-    return;
-  auto& seen = known == noted_.end() ? noted_[what] : known->second;
-  seen.last_ns = now_ns;
-  if (++seen.count == 1)
+  messages::AclRefusal refusal;
+  refusal.set_accessor_id(accessor);
+  refusal.set_resource(std::string(resource));
+  refusal.set_name(std::string(name));
+  refusal.set_access(std::string(wanted));
+  refusal.set_last(now_ns);
+  if (count(refusal))
     log::warn("acl: not enforced: {} would be refused {}:{} on {}",
               accessor.empty() ? "somebody without a known token" : "token " + accessor, resource,
               wanted, messages::go_quote(name));
 }
 
+void noted_refusals::note_agent(const messages::AclRefusal& refusal) {
+  if (count(refusal))
+    log::warn(
+        "acl: agent {} lacks {}:{} on {}; accepted because tokenless agents are allowed. Give it a "
+        "token; see `troupe acl refused`",
+        messages::go_quote(refusal.agent()), refusal.resource(), refusal.access(),
+        messages::go_quote(refusal.name()));
+}
+
+bool noted_refusals::count(const messages::AclRefusal& refusal) {
+  const kind key{refusal.agent(), refusal.accessor_id(), refusal.resource(), refusal.name(),
+                 refusal.access()};
+  const std::lock_guard lock(guard_);
+  if (noted_.size() >= kinds_max && !noted_.contains(key))
+    return false;
+  auto& seen = noted_.try_emplace(key, refusal).first->second;
+  seen.set_last(refusal.last());
+  seen.set_count(seen.count() + 1);
+  return seen.count() == 1;
+}
+
 messages::AclRefusals noted_refusals::all() const {
   const std::lock_guard lock(guard_);
   messages::AclRefusals out;
-  for (const auto& [what, seen] : noted_) {
-    auto& row = *out.add_refusals();
-    row.set_accessor_id(std::get<0>(what));
-    row.set_resource(std::get<1>(what));
-    row.set_name(std::get<2>(what));
-    row.set_access(std::get<3>(what));
-    row.set_count(seen.count);
-    row.set_last(seen.last_ns);
-  }
+  for (const auto& [what, seen] : noted_)
+    *out.add_refusals() = seen;
   return out;
 }
 

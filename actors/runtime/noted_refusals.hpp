@@ -19,19 +19,20 @@ class noted_refusals {
   // The first of its kind goes into the log, too.
   void note(const std::string& accessor, std::string_view resource, std::string_view name,
             std::string_view wanted, std::int64_t now_ns);
+  // The same for an agent's request that passed only because tokenless agents are allowed.
+  void note_agent(const messages::AclRefusal& refusal);
   messages::AclRefusals all() const;
 
  private:
   static constexpr std::size_t kinds_max = 10'000;  // what comes after them is not noted
 
-  struct times {
-    std::uint64_t count = 0;
-    std::int64_t last_ns = 0;
-  };
-  using kind = std::tuple<std::string, std::string, std::string, std::string>;
+  using kind = std::tuple<std::string, std::string, std::string, std::string, std::string>;
+
+  // Whether it is the first of its kind.
+  bool count(const messages::AclRefusal& refusal);
 
   mutable std::mutex guard_;
-  std::map<kind, times> noted_;
+  std::map<kind, messages::AclRefusal> noted_;
 };
 
 }  // namespace troupe::actors

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/runtime/agent_tokens.hpp"
 #include "messages/common.pb.h"
 
 namespace troupe::actors {
@@ -14,12 +15,18 @@ Request as_this_node(Request request = {}) {
   return request;
 }
 
-// With the token that came with what it is about, if one did.
-inline void ask_with(messages::RequestContext& context, const std::string& token) {
-  if (token.empty())
-    context.set_this_node(true);
-  else
-    context.set_token(token);
+// On behalf of a registration: authorized by `token` alone (empty: anonymous). It is still marked
+// as the agent's request, so that a datacenter that allows tokenless agents accepts it.
+inline void sync_with(messages::RequestContext& context, const std::string& token) {
+  context.set_this_node(true);
+  context.set_agent_token(token);
+  context.set_token_only(true);
+}
+
+// The token for an agent's own requests.
+inline std::string own_token(const agent_tokens& tokens) {
+  auto secret = tokens.get(agent_token::agent);
+  return secret.empty() ? tokens.get(agent_token::default_) : secret;
 }
 
 }  // namespace troupe::actors

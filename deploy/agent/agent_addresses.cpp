@@ -129,9 +129,10 @@ result<std::string> detect_advertise(const std::string& bind, const address_sour
   std::vector<std::string> found;
   for (const auto& each : from.network.addresses) {
     const bool fits =
-        wants_v4
-            ? is_in_any("10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10", each.ip.host())
-            : each.ip.family == ip_family::ipv6 && !is_in_any("::1 fe80::/16", each.ip.host());
+        wants_v4 ? address_template::is_in_any(
+                       "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10", each.ip.host())
+                 : each.ip.family == ip_family::ipv6 &&
+                       !address_template::is_in_any("::1 fe80::/16", each.ip.host());
     if (fits && (each.flags & IFF_UP) != 0)
       found.push_back(address_template::address_text(each.ip));
   }

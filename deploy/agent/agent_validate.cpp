@@ -17,7 +17,7 @@ using messages::failure;
 using messages::result;
 namespace limits = messages::limits;
 
-failure wrong(std::string why) {
+failure invalid_setting(std::string why) {
   return {errc::bad_request, std::move(why)};
 }
 
@@ -35,21 +35,23 @@ bool all(std::string_view text, Predicate fits) {
 
 result<void> check_names(const agent_config& config) {
   if (config.node_name.empty())
-    return wrong("node_name cannot be empty");
+    return invalid_setting("node_name cannot be empty");
   if (!config.node_id.empty() && !messages::is_uuid(config.node_id))
-    return wrong("node_id: " + config.node_id + " is not a UUID");
+    return invalid_setting("node_id: " + config.node_id + " is not a UUID");
   if (!config.connect_cluster_id.empty() && !messages::is_uuid(config.connect_cluster_id))
-    return wrong("connect.ca_config.cluster_id: " + config.connect_cluster_id + " is not a UUID");
+    return invalid_setting("connect.ca_config.cluster_id: " + config.connect_cluster_id +
+                           " is not a UUID");
   for (const auto* name : {&config.datacenter, &config.primary_datacenter}) {
     if (name->empty())
-      return wrong("datacenter cannot be empty");
+      return invalid_setting("datacenter cannot be empty");
     if (!all(*name, [](char c) { return is_lower_or_digit(c) || c == '-' || c == '_'; }))
-      return wrong("datacenter can only contain lowercase alphanumeric, - or _ characters.");
+      return invalid_setting(
+          "datacenter can only contain lowercase alphanumeric, - or _ characters.");
   }
   if (config.data_dir.empty() && !config.dev)
-    return wrong("data_dir cannot be empty");
+    return invalid_setting("data_dir cannot be empty");
   if (config.bootstrap && !config.server)
-    return wrong("'bootstrap = true' requires 'server = true'");
+    return invalid_setting("'bootstrap = true' requires 'server = true'");
   return {};
 }
 
@@ -70,12 +72,12 @@ std::string wrong_pair(const std::string& key, const std::string& value) {
 
 result<void> check_meta(const agent_config& config) {
   if (config.node_meta.size() > limits::meta_pairs_max)
-    return wrong("node_meta invalid: Node metadata cannot contain more than " +
-                 std::to_string(limits::meta_pairs_max) + " key/value pairs");
+    return invalid_setting("node_meta invalid: Node metadata cannot contain more than " +
+                           std::to_string(limits::meta_pairs_max) + " key/value pairs");
   for (const auto& [key, value] : config.node_meta) {
     if (const auto why = wrong_pair(key, value); !why.empty())
-      return wrong("node_meta invalid: Couldn't load metadata pair ('" + key + "', '" + value +
-                   "'): " + why);
+      return invalid_setting("node_meta invalid: Couldn't load metadata pair ('" + key + "', '" +
+                             value + "'): " + why);
   }
   return {};
 }
@@ -97,12 +99,12 @@ result<void> check_network(const agent_config& config) {
   };
   for (const auto& [name, port, needed] : all_ports) {
     if (port > 65535 || (needed && port < 1))
-      return wrong("ports." + std::string(name) + ": " + std::to_string(port) +
-                   " is not a valid port");
+      return invalid_setting("ports." + std::string(name) + ": " + std::to_string(port) +
+                             " is not a valid port");
   }
   for (const auto* address : {&config.addresses.advertise, &config.addresses.advertise_wan}) {
     if (is_any_ip(*address))
-      return wrong("Advertise address cannot be 0.0.0.0, :: or [::]");
+      return invalid_setting("Advertise address cannot be 0.0.0.0, :: or [::]");
   }
   return {};
 }
@@ -110,24 +112,25 @@ result<void> check_network(const agent_config& config) {
 result<void> check_values(const agent_config& config) {
   constexpr std::string_view levels[] = {"trace", "debug", "info", "warn", "error"};
   if (std::find(std::begin(levels), std::end(levels), config.log.level) == std::end(levels))
-    return wrong("Invalid log level: " + config.log.level +
-                 ". Valid log levels are: [TRACE DEBUG INFO WARN ERROR]");
+    return invalid_setting("Invalid log level: " + config.log.level +
+                           ". Valid log levels are: [TRACE DEBUG INFO WARN ERROR]");
   if (!syslog_facility(config.log.syslog_facility))
-    return wrong("invalid syslog facility: " + config.log.syslog_facility);
+    return invalid_setting("invalid syslog facility: " + config.log.syslog_facility);
   if (!all(config.ui.content_path,
            [](char c) { return is_letter_or_digit(c) || c == '-' || c == '_' || c == '/'; }))
-    return wrong("ui-content-path can only contain alphanumeric, -, _, or /. received: '" +
-                 config.ui.content_path + "'");
+    return invalid_setting(
+        "ui-content-path can only contain alphanumeric, -, _, or /. received: '" +
+        config.ui.content_path + "'");
   if (config.reconnect_timeout < 8h)
-    return wrong("reconnect_timeout must be at least 8h");
+    return invalid_setting("reconnect_timeout must be at least 8h");
   if (config.default_query_time < 0s || config.max_query_time <= 0s)
-    return wrong("default_query_time and max_query_time cannot be negative");
+    return invalid_setting("default_query_time and max_query_time cannot be negative");
   return {};
 }
 
 result<void> check_gossip(const agent_config& config) {
   if (config.reconnect_timeout_wan < 8h)
-    return wrong("reconnect_timeout_wan must be at least 8h");
+    return invalid_setting("reconnect_timeout_wan must be at least 8h");
   const std::pair<const char*, const gossip_options&> both[] = {{"gossip_lan", config.gossip_lan},
                                                                 {"gossip_wan", config.gossip_wan}};
   for (const auto& [name, gossip] : both) {
@@ -135,18 +138,18 @@ result<void> check_gossip(const agent_config& config) {
                       gossip.probe_interval > 0s && gossip.probe_timeout > 0s &&
                       gossip.retransmit_multiplier > 0 && gossip.suspicion_multiplier > 0;
     if (!fine)
-      return wrong(std::string(name) + ": every value must be greater than zero");
+      return invalid_setting(std::string(name) + ": every value must be greater than zero");
   }
   for (const auto* join : {&config.retry_join, &config.retry_join_wan}) {
     if (join->interval <= 0s || join->attempts_max < 0)
-      return wrong("retry_interval must be greater than zero and retry_max not negative");
+      return invalid_setting("retry_interval must be greater than zero and retry_max not negative");
   }
   if (const auto& key = config.encryption.key; !key.empty()) {
     const auto raw = actors::gossip::parse_key(key);
     const auto ring =
         raw ? actors::gossip::keyring::make({*raw}) : result<actors::gossip::keyring>(raw.error());
     if (!ring)
-      return wrong("encrypt has invalid key: " + ring.error().detail);
+      return invalid_setting("encrypt has invalid key: " + ring.error().detail);
   }
   return {};
 }

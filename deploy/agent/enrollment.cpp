@@ -11,12 +11,16 @@
 #include "actors/link/enrolling.hpp"
 #include "actors/net/tls_stream.hpp"
 #include "actors/runtime/log.hpp"
+#include "actors/runtime/node_certificate.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/runtime/own_request.hpp"
 #include "actors/runtime/target_url.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "deploy/agent/agent_addresses.hpp"
+#include "deploy/agent/configured_tokens.hpp"
 #include "deploy/agent/credential_files.hpp"
 #include "deploy/agent/node_identity.hpp"
+#include "messages/ascii.hpp"
 #include "messages/certificates/join_token.hpp"
 #include "messages/certificates/leaf.hpp"
 #include "messages/certificates/parts.hpp"
@@ -42,6 +46,15 @@ bool has_ended(const fs::path& certificate) {
   const auto pem = actors::read_text_file(certificate);
   const auto ends = pem ? certificates::end_of(*pem) : result<std::int64_t>(pem.error());
   return !ends || *ends * certificates::ns_a_second < actors::unix_now_ns();
+}
+
+// After a rename or a change of role, or with another node's credentials.
+bool is_of_another_agent(const fs::path& certificate, const agent_config& config) {
+  const auto pem = actors::read_text_file(certificate);
+  const auto identity = actors::node_certificate_of(certificates::uris_of(pem ? *pem : ""),
+                                                    {config.datacenter, config.domain});
+  return identity && (config.server ||
+                      messages::folded(identity->node()) != messages::folded(config.node_name));
 }
 
 // The same key for every try, also after a restart: a token counts whom it was good for.
@@ -162,7 +175,8 @@ bool has_to_enroll(const agent_config& config) {
     return false;  // a server has the authority itself
   const credential_files own(config.data_dir);
   std::error_code ignored;
-  return (given.by_token && !fs::exists(own.configuration, ignored)) || has_ended(own.certificate);
+  return (given.by_token && !fs::exists(own.configuration, ignored)) ||
+         has_ended(own.certificate) || is_of_another_agent(own.certificate, config);
 }
 
 messages::EnrollRequest enrollment_request(const agent_config& config) {
@@ -208,6 +222,10 @@ result<void> enroll(const agent_config& config,
   auto request = enrollment_request(config);
   request.set_request(own->request);
   request.set_intro_token(by->token);
+  actors::agent_tokens tokens;
+  if (auto loaded = load_tokens(tokens, config); !loaded)
+    return loaded;
+  request.mutable_context()->set_token(own_token(tokens));
   actors::link::dial_plan plan;
   plan.own.set_node_id(*id);
   plan.own.set_node(config.node_name);

@@ -6,11 +6,11 @@
 #include <system_error>
 #include <utility>
 
-#include "actors/access/kept_tokens.hpp"
 #include "actors/access/told_access.hpp"
 #include "actors/health/probes/ask_outside.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/text_file.hpp"
+#include "deploy/agent/client_access.hpp"
 #include "deploy/agent/node_parts.hpp"
 #include "messages/ascii.hpp"
 
@@ -38,23 +38,10 @@ std::uint64_t take_bootstrap_reset(const std::filesystem::path& file) {
 
 messages::result<void> node::parts::start_access() {
   const auto& given = config.acl;
-  if (!given.enabled)
+  if (auto loaded = load_tokens(*tokens, config); !loaded)
+    return loaded;
+  if (config.server && !given.enabled)
     return {};
-  using actors::agent_token;
-  for (const auto& [which, secret] :
-       {std::pair(agent_token::default_, given.default_token),
-        std::pair(agent_token::agent, given.agent_token),
-        std::pair(agent_token::agent_recovery, given.recovery_token),
-        std::pair(agent_token::dns, given.dns_token),
-        std::pair(agent_token::replication, given.replication_token)}) {
-    if (auto set = tokens->set(which, secret); !set)
-      return set;
-  }
-  if (given.keeps_tokens && !config.data_dir.empty()) {
-    const auto file = std::filesystem::path(config.data_dir) / "acl-tokens.json";
-    if (auto kept = actors::tokens::keep_tokens(*tokens, file); !kept)
-      return kept;
-  }
   actors::tokens::local_rules rules{
       .datacenter = config.datacenter,
       .node = config.node_name,
@@ -64,6 +51,8 @@ messages::result<void> node::parts::start_access() {
       .unix_now_ns = actors::unix_now_ns,
       .noted = given.enforces ? nullptr : std::make_shared<actors::noted_refusals>()};
   if (config.server) {
+    if (!is_primary())
+      primary_tokens = std::make_shared<actors::primary_tokens>();
     std::function<bool()> allows_when_cut_off;
     if (given.down_policy == "allow" && !is_primary())
       allows_when_cut_off = [known = datacenters, primary = config.primary_datacenter] {
@@ -72,11 +61,16 @@ messages::result<void> node::parts::start_access() {
         return found == nullptr || found->ids.empty();
       };
     state_access = std::make_shared<actors::tokens::state_access>(
-        &storage.machine->state(), std::move(rules), std::move(allows_when_cut_off));
+        &storage.machine->state(), std::move(rules),
+        actors::tokens::server_acl_options{given.allow_tokenless_agents, primary_tokens,
+                                           std::move(allows_when_cut_off)});
     access = state_access;
   } else {
-    access = std::make_shared<actors::tokens::told_access>(std::move(rules),
-                                                           given.down_policy == "allow");
+    auto made = make_client_access(config, std::move(rules));
+    if (!made)
+      return made.error();
+    access = *made;
+    registry_access = (*made)->for_registry();
   }
   return {};
 }
@@ -84,17 +78,19 @@ messages::result<void> node::parts::start_access() {
 // Where policies, roles and tokens are written in another datacenter.
 void node::parts::give_access(actors::router::router_needs& needs, actors::io_thread& home) {
   needs.access = access;
+  needs.allow_tokenless_agents = config.acl.allow_tokenless_agents;
   needs.unix_now_ns = actors::unix_now_ns;
-  needs.ask_outside = [&home](actors::m::AclOutsideRequest request,
-                              std::function<void(actors::m::AclOutsideAnswer)> done) {
-    actors::ask_outside(home.context(), std::move(request), std::move(done));
-  };
+  needs.ask_outside = actors::make_outside_client(home.context(), auth_documents);
   if (!config.data_dir.empty())
     needs.bootstrap_reset = [file = std::filesystem::path(config.data_dir) /
                                     "acl-bootstrap-reset"] { return take_bootstrap_reset(file); };
   if (is_primary())
     return;
   needs.primary_datacenter = config.primary_datacenter;
+  needs.token_replication = config.acl.token_replication;
+  needs.resolution.tokens = primary_tokens;
+  if (config.acl.down_policy == "deny")
+    needs.resolution.outage_ttl = config.acl.token_ttl;
   if (config.acl.enabled)
     needs.acl_replication = [report = acl_replication] { return *report->load(); };
 }

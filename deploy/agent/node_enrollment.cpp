@@ -79,4 +79,14 @@ m::EnrollmentTerms node::parts::enrollment_terms() const {
   return terms;
 }
 
+void node::parts::identify_peers(actors::link::link_options& options) const {
+  options.certificates = {config.datacenter, without_dot(config.domain), config.enrollment.anybody};
+  if (!state_access)
+    return;
+  options.is_revoked = [acl = state_access](const m::OtherNode& peer) {
+    return acl->is_revoked(peer);
+  };
+  options.acl_generation = [acl = state_access] { return acl->generation(); };
+}
+
 }  // namespace troupe::agent

@@ -21,6 +21,7 @@
 #include "actors/replication/kv_replicator_actor.hpp"
 #include "actors/router/router_actor.hpp"
 #include "actors/runtime/bell.hpp"
+#include "actors/runtime/document_cache.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "actors/self/agent_self_actor.hpp"
@@ -64,8 +65,12 @@ struct node::parts {
       std::make_shared<actors::latest<actors::wan::federation>>(
           std::make_shared<const actors::wan::federation>());
   std::shared_ptr<actors::agent_tokens> tokens = std::make_shared<actors::agent_tokens>();
-  actors::access_rules access;                                 // null: everybody may do everything
+  actors::access_rules access;  // null: everybody may do everything
+  std::shared_ptr<actors::document_cache> auth_documents =
+      std::make_shared<actors::document_cache>();
   std::shared_ptr<actors::tokens::state_access> state_access;  // the same, of a server
+  actors::access_rules registry_access;  // a client agent's; see told_access::for_registry
+  std::shared_ptr<actors::primary_tokens> primary_tokens;  // of a secondary's server
   caf::actor_system_config settings;
   std::unique_ptr<caf::actor_system> system;
   std::vector<std::unique_ptr<actors::io_thread>> threads;
@@ -141,6 +146,7 @@ struct node::parts {
   messages::result<void> load_tls(const agent_config& from) const;
   void keep(const actors::m::OwnCredentials& credentials, const agent_config& current) const;
   actors::m::EnrollmentTerms enrollment_terms() const;
+  void identify_peers(actors::link::link_options& options) const;
   void seal_links(actors::link::link_options& options) const;
   // Whether policies, roles and tokens for all datacenters are written in this one.
   bool is_primary() const { return config.primary_datacenter == config.datacenter; }

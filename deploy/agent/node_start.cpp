@@ -31,6 +31,7 @@
 #include "actors/snapshots/archive_keeper_actor.hpp"
 #include "actors/snapshots/snapshot_schedule_actor.hpp"
 #include "actors/snapshots/state_restorer_actor.hpp"
+#include "deploy/agent/configured_tokens.hpp"
 #include "deploy/agent/enrollment.hpp"
 #include "deploy/agent/node_identity.hpp"
 #include "deploy/agent/node_parts.hpp"
@@ -318,6 +319,8 @@ void node::parts::start_routers() {
       if (config.enrollment.gives_certificates())
         needs.enrollment = [this] { return enrollment_terms(); };
       give_access(needs, *threads[i]);
+    } else {
+      needs.agent_token = [own = tokens] { return own_token(*own); };
     }
     routers.push_back(actors::router::spawn_router(*system, *threads[i], needs));
     needs.others.ever_knew_any = {};
@@ -350,6 +353,7 @@ result<void> node::parts::start_links() {
     needs.options.inbound_per_address_max = needs.options.inbound_max;
   needs.random_seed = actors::random_seed();
   seal_links(needs.options);
+  identify_peers(needs.options);
   auto opened = actors::link::spawn_peer_links(*system, *threads.back(), std::move(needs));
   if (!opened)
     return opened.error();
@@ -382,15 +386,16 @@ void node::parts::start_federator() {
 }
 
 void node::parts::start_replicators() {
+  const auto token = [own = tokens] { return own->get(actors::agent_token::replication); };
   for (const auto& block : config.replicate)
     replicators.push_back(actors::replication::spawn_kv_replicator(
         *system, {.way = {.from = block.from, .to = block.to, .prefix = block.prefix},
+                  .token = token,
                   .router = own_routers.front(),
                   .raft_peer = raft.peer,
                   .state_machine = raft.state_machine}));
   if (is_primary())
     return;
-  const auto token = [own = tokens] { return own->get(actors::agent_token::replication); };
   entry_replicator =
       actors::replication::spawn_entry_replicator(*system, {.primary = config.primary_datacenter,
                                                             .token = token,
@@ -406,14 +411,15 @@ void node::parts::start_replicators() {
                   .raft_peer = raft.peer,
                   .state_machine = raft.state_machine});
   if (config.acl.enabled)
-    acl_replicator =
-        actors::replication::spawn_acl_replicator(*system, {.primary = config.primary_datacenter,
-                                                            .token = token,
-                                                            .unix_now_ns = actors::unix_now_ns,
-                                                            .report = acl_replication,
-                                                            .router = own_routers.front(),
-                                                            .raft_peer = raft.peer,
-                                                            .state_machine = raft.state_machine});
+    acl_replicator = actors::replication::spawn_acl_replicator(
+        *system, {.primary = config.primary_datacenter,
+                  .token = token,
+                  .unix_now_ns = actors::unix_now_ns,
+                  .report = acl_replication,
+                  .router = own_routers.front(),
+                  .raft_peer = raft.peer,
+                  .state_machine = raft.state_machine,
+                  .token_replication = config.acl.token_replication});
 }
 
 void node::parts::start_cache() {
@@ -441,7 +447,8 @@ result<void> node::parts::start_registry() {
   needs.start_prober = [this](const actors::prober_order& order) { return probers->start(order); };
   needs.unix_now_ns = actors::unix_now_ns;
   needs.cluster_nodes = [pools_of_it = gossip.get()] { return pools_of_it->lan_members(); };
-  needs.access = access;
+  needs.access = registry_access ? registry_access : access;
+  needs.tokens = tokens;
   registry = actors::spawn_local_registry(*system, std::move(settings_of_it), std::move(needs));
   return {};
 }
@@ -536,6 +543,7 @@ void node::parts::apply(const agent_config& wanted) const {
   limits->set(given.mode, given.read_rate, given.write_rate);
   calls->set(given.calls_rate, static_cast<double>(given.calls_burst));
   connections_per_client_max.set(static_cast<int>(given.connections_per_client_max));
+  reload_tokens(*tokens, wanted);
   watches->replace(wanted.watches);
   if (auto loaded = load_tls(wanted); !loaded)
     actors::log::error("agent: the certificates stay as they are: {}", loaded.error().detail);

@@ -202,10 +202,16 @@ int make_token(const command& self, const texts& args, const terminal& with) {
   bool for_servers = false;
   std::int64_t uses = 1;
   std::string ttl = "1h";
+  texts services;
+  bool no_services = false;
   gateway::cli::api_client client;
   messages::go_flags flags;
   flags.add("server", &for_servers, "For servers, too.")
       .add("uses", &uses, "How many nodes may join by it.")
+      .add("service", &services,
+           "Limits the services that the node may register without an ACL token. Repeatable. "
+           "Default: any.")
+      .add("no-services", &no_services, "The node may register no service without an ACL token.")
       .add("ttl", &ttl, "How long it is good for: 30m, 24h.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
@@ -214,12 +220,19 @@ int make_token(const command& self, const texts& args, const terminal& with) {
     return wrong_words(self, flags, "-ttl: \"" + ttl + "\" is no time", with);
   if (uses < 1)
     return wrong_words(self, flags, "-uses has to be 1 or more", with);
-  const boost::json::object wanted{{"Server", for_servers}, {"Uses", uses}, {"TTL", ttl}};
+  boost::json::object wanted{{"Server", for_servers}, {"Uses", uses}, {"TTL", ttl}};
+  if (!services.empty())
+    wanted["Services"] = boost::json::array(services.begin(), services.end());
+  if (no_services)
+    wanted["NoServices"] = true;
   const auto answer =
       client.expect("PUT", "/v1/operator/join-token", {}, boost::json::serialize(wanted));
   if (!answer)
     return failed(with, "Error making a token: " + answer.error().detail);
   const auto made = gateway::cli::object_of(answer->body);
+  const auto issued = certificates::read_join_token(gateway::cli::text_at(made, "Token"));
+  if ((no_services || !services.empty()) && !(issued && issued->services))
+    return failed(with, "Error making a token: limiting services needs 0.11.0 on all servers");
   with.out(fmt::format("{} secure join {}{}\n", with.program, for_servers ? "-server " : "",
                        gateway::cli::text_at(made, "Token")));
   return 0;

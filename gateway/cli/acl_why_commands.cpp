@@ -1,4 +1,4 @@
-// acl why, acl refused, acl templated-policy: what may be done, and what it takes.
+// acl why, acl refused: what may be done, and what it takes.
 #include <optional>
 #include <string>
 #include <utility>
@@ -50,9 +50,12 @@ int why(const command& self, const texts& args, const terminal& with) {
 
 std::string show_refusal(const json::object& row) {
   const auto token = text_at(row, "AccessorID");
-  return fmt::format("{:<36}  {:<20}  {:<6}  {}\n", token.empty() ? "(no known token)" : token,
-                     text_at(row, "Resource") + ":" + text_at(row, "Access"),
-                     number_at(row, "Count"), text_at(row, "Name"));
+  const auto agent = text_at(row, "Agent");
+  return fmt::format(
+      "{:<36}  {:<20}  {:<6}  {}{}\n", token.empty() ? "(no known token)" : token,
+      text_at(row, "Resource") + ":" + text_at(row, "Access"), number_at(row, "Count"),
+      text_at(row, "Name"),
+      agent.empty() ? "" : "  (tokenless agent " + agent + "), last " + text_at(row, "Last"));
 }
 
 int refused(const command& self, const texts& args, const terminal& with) {
@@ -79,59 +82,6 @@ int refused(const command& self, const texts& args, const terminal& with) {
   return 0;
 }
 
-std::string show_template(const json::object& row) {
-  return fmt::format("Name:           {}\nDescription:    {}\nRaw Template:\n{}\n",
-                     text_at(row, "TemplateName"), text_at(row, "Description"),
-                     text_at(row, "Template"));
-}
-
-std::string show_names(const json::object& all) {
-  std::string out;
-  for (const auto& [name, what] : all)
-    out += fmt::format("{}\n", std::string_view(name));
-  return out;
-}
-
-int list_templates(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  if (const auto done = request.read(args))
-    return *done;
-  return request.send("GET", "/v1/acl/templated-policies", {},
-                      "Failed to list the templated policies", show_names);
-}
-
-int read_template(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  std::string name;
-  request.flags.add("name", &name, "Which one, as builtin/service.");
-  if (const auto done = request.read(args))
-    return *done;
-  if (name.empty())
-    return request.misused("Must specify the -name parameter");
-  return request.send("GET", "/v1/acl/templated-policy/name/" + escape(name, true), {},
-                      "Error reading templated policy", show_template);
-}
-
-int preview_template(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
-  std::string name;
-  texts variables;
-  request.flags.add("name", &name, "Which one, as builtin/service.")
-      .add("var", &variables, "What it is filled in with, as name:web.");
-  if (const auto done = request.read(args))
-    return *done;
-  if (name.empty())
-    return request.misused("Cannot preview a templated policy without specifying -name");
-  json::object body;
-  for (const auto& each : variables) {
-    if (each.starts_with("name:"))
-      body["Name"] = each.substr(each.find(':') + 1);
-  }
-  return request.send("POST", "/v1/acl/templated-policy/preview/" + escape(name, true),
-                      json::serialize(body), "Failed to generate the templated policy preview",
-                      show_policy);
-}
-
 }  // namespace
 
 std::vector<command> acl_why_commands() {
@@ -140,16 +90,10 @@ std::vector<command> acl_why_commands() {
        "For the token that is shown: the rule that decides, whose it is, and what would\n"
        "have to be added. Exits with 1 if it may not.",
        "$0 acl why -token=SECRET key:write app/db", why},
-      {"acl refused", "Lists who would be refused what", "[options]",
-       "While acl.enforce is false: what servers and this agent let pass.", "$0 acl refused",
-       refused},
-      {"acl templated-policy list", "Lists the policies that are filled in with a name",
-       "[options]", "Their names alone.", "$0 acl templated-policy list", list_templates},
-      {"acl templated-policy read", "Shows a templated policy", "[options]", "As it is written.",
-       "$0 acl templated-policy read -name=builtin/service", read_template},
-      {"acl templated-policy preview", "Shows what a templated policy allows", "[options]",
-       "Filled in with a name.",
-       "$0 acl templated-policy preview -name=builtin/service -var=name:web", preview_template},
+      {"acl refused", "Lists requests that were accepted without permission", "[options]",
+       "Shows what was accepted only because acl.enforce is false or tokenless agents are\n"
+       "allowed. Each server counts since its start.",
+       "$0 acl refused", refused},
   };
 }
 

@@ -1,5 +1,7 @@
 """Policies, roles and tokens of the primary datacenter, in another one."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
 from support.access import ROOT, ask, made, token_for
@@ -17,8 +19,9 @@ def two(agents):
     """The primary datacenter's server and the other one's, which has what the first has."""
     first, second = site(agents, "dc1"), site(agents, "dc2")
     there = first.server(config=locked(True))
-    here = second.server(f"-retry-join-wan={wan_address(there)}", config=locked(False))
+    here = second.server(f"-retry-join-wan={wan_address(there)}", config=locked(False, enable_token_replication=True))
     wait_for(lambda: ask(here, "GET", "/v1/acl/token/self", ROOT).status == 200, seconds=30, what="the first token in the other datacenter")
+    wait_for(lambda: here.get("/v1/acl/replication").json()["ReplicatedIndex"], seconds=30, what="replication")
     return there, here
 
 
@@ -77,6 +80,75 @@ def test_without_a_token_that_may_nothing_is_copied_and_the_agent_says_so(agents
     del config["acl"]["tokens"]
     here = second.server(f"-retry-join-wan={wan_address(there)}", config=config)
     wait_for(lambda: "lacks permission" in here.get("/v1/acl/replication").json()["LastErrorMessage"], seconds=30, what="the reason")
-    assert ask(here, "GET", "/v1/kv/a", ROOT).status == 403
     assert 'token "replication"' in here.log_text()
-    assert ask(here, "PUT", "/v1/agent/token/replication", ROOT, {"Token": ROOT}).status == 403
+    # The federation runbook: the management token works before anything is replicated.
+    assert ask(here, "PUT", "/v1/agent/token/replication", ROOT, {"Token": ROOT}).status == 200
+    assert ask(here, "PUT", "/v1/kv/a", ROOT, "1").status == 200
+    wait_for(lambda: here.get("/v1/acl/replication").json()["ReplicatedIndex"], seconds=30, what="replication")
+
+
+def federation(agents, replication_rules, primary=None, secondary=None, **config):
+    """The primary's server, and the secondary datacenter."""
+    there = site(agents, "dc1").server(config=locked(True, **(primary or {})))
+    wait_for(lambda: ask(there, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
+    tokens = {"replication": token_for(there, replication_rules)["SecretID"]}
+    second = site(agents, "dc2")
+    here = second.server(f"-retry-join-wan={wan_address(there)}", config={**locked(False, tokens=tokens, **(secondary or {})), **config})
+    wait_for(lambda: here.get("/v1/acl/replication").json()["ReplicatedIndex"], seconds=30, what="replication")
+    return there, second
+
+
+def test_policy_only_replication_resolves_tokens_at_the_primary(agents):
+    there, second = federation(agents, 'acl = "read"')
+    here, client = second.servers[0], second.client()
+    assert here.get("/v1/acl/replication").json()["ReplicationType"] == "policies"
+    for agent in (here, client):
+        for path, status in (("/v1/kv/a", 404), ("/v1/agent/self", 200), ("/v1/acl/token/self", 200)):
+            token = token_for(there, 'key "a" { policy = "read" }\nagent_prefix "" { policy = "read" }')
+            assert ask(agent, "GET", path, token["SecretID"]).status == status, path
+            assert ask(agent, "GET", "/v1/kv/b", token["SecretID"]).status == 403
+    assert token["SecretID"].encode() not in (here.data_dir / "state" / "data.mdb").read_bytes()
+
+    admin = {"Local": True, "Policies": [{"Name": "global-management"}]}
+    theirs, ours = made(there, "token", **admin), made(here, "token", **admin)
+    assert ask(here, "GET", "/v1/kv/a", theirs["SecretID"]).text == "ACL not found"
+    listed = {row["AccessorID"] for row in ask(client, "GET", "/v1/acl/tokens", ROOT).json()}
+    assert {token["AccessorID"], ours["AccessorID"]} <= listed and theirs["AccessorID"] not in listed
+    assert ask(client, "GET", f"/v1/acl/token/{token['AccessorID']}", ROOT).json() == token
+
+    scoped = made(there, "policy", Name="dc1-only", Rules='key "a" { policy = "read" }', Datacenters=["dc1"])
+    assert ask(here, "GET", "/v1/kv/a", made(there, "token", Policies=[{"ID": scoped["ID"]}])["SecretID"]).status == 403
+    stored = made(there, "token", Policies=admin["Policies"])["SecretID"]
+    assert ask(here, "POST", "/v1/query", ROOT, {"Name": "q", "Token": stored, "Service": {"Service": "consul"}}).status == 200
+    assert len(client.get("/v1/query/q/execute").json()["Nodes"]) == 1
+
+    with ThreadPoolExecutor() as pool:
+        blocked = pool.submit(ask, client, "GET", "/v1/kv/a?index=999999&wait=20s", token["SecretID"])
+        assert ask(here, "DELETE", f"/v1/acl/token/{token['AccessorID']}", ROOT).text == "true"
+        assert blocked.result(10).status == 403
+    wait_for(lambda: ask(client, "GET", "/v1/agent/self", token["SecretID"]).status == 403, what="revocation at the client")
+
+
+def test_down_policy_deny_drops_resolved_tokens_without_the_primary(agents):
+    there, second = federation(agents, 'acl = "read"', secondary={"down_policy": "deny", "token_ttl": "1s"})
+    here = second.servers[0]
+    assert ask(here, "GET", "/v1/kv/a", ROOT).status == 404
+    there.kill()
+    wait_for(lambda: ask(here, "GET", "/v1/kv/a", ROOT).status == 403, seconds=20, what="the denial")
+
+
+def test_kv_replication_needs_its_token_and_a_denial_keeps_the_replica(agents):
+    replicate = [{"datacenter": "dc1", "prefix": "secret/"}]
+    there, second = federation(agents, 'acl = "read"', primary={"allow_tokenless_agents": True}, replicate=replicate)
+    here = second.servers[0]
+    assert ask(there, "PUT", "/v1/kv/secret/a", ROOT, "1").status == 200
+    wait_for(lambda: ask(here, "GET", "/v1/kv/secret/a", ROOT).status == 200, what="tokenless replication")
+    assert ("dc2-s1.dc2", "key") in {(row["Agent"], row["Resource"]) for row in ask(there, "GET", "/v1/acl/refusals", ROOT).json()}
+
+    assert ask(there, "PUT", "/v1/acl/tokenless-agents", ROOT, {"Allowed": False}).status == 200
+    assert ask(there, "PUT", "/v1/kv/secret/b", ROOT, "2").status == 200
+    wait_for(lambda: "lacks permission 'key:read' on \"secret/\"" in here.log_text(), what="the denial")
+    assert ask(here, "GET", "/v1/kv/secret/?keys", ROOT).json() == ["secret/a"]
+    token = token_for(there, 'acl = "read"\nkey_prefix "secret/" { policy = "read" }')["SecretID"]
+    assert ask(here, "PUT", "/v1/agent/token/replication", ROOT, {"Token": token}).status == 200
+    wait_for(lambda: ask(here, "GET", "/v1/kv/secret/b", ROOT).status == 200, seconds=30, what="replication with the token")

@@ -6,6 +6,8 @@ import time
 
 import pytest
 
+from support.access import DENY, ROOT, ask
+from support.agent import wait_for
 from support.command import looked_up
 from support.ports import ports_of_its_own
 
@@ -23,12 +25,12 @@ def renew_checks(data):
 def server_on(agents, tmp_path):
     """A server on the data that the archive holds."""
 
-    def start(archive, *flags):
+    def start(archive, *flags, **config):
         with tarfile.open(RELEASES / f"{archive}.tar.gz") as stored:
             stored.extractall(tmp_path / "data")
         renew_checks(tmp_path / "data")
         ports = ports_of_its_own()
-        return agents(*flags, data_dir=tmp_path / "data", config={"ports": ports}, port=ports["http"])
+        return agents(*flags, data_dir=tmp_path / "data", config={"ports": ports, **config}, port=ports["http"])
 
     return start
 
@@ -87,3 +89,36 @@ def test_a_server_that_its_log_had_ended_starts_again(server_on):
 def test_a_server_that_its_own_name_had_ended_starts_again(server_on):
     server = server_on("format_1_stopped_by_name")
     assert server.put("/v1/kv/new", "1").text == "true"
+
+
+def expect_the_acls_of_0_10_0(server):
+    """A policy with a dropped deny rule and a misspelt one, its token, and an auth method with an unknown key."""
+    token = "22222222-2222-3333-4444-555555555555"
+    assert ask(server, "GET", "/v1/kv/open?raw", token).text == "1"
+    assert ask(server, "GET", "/v1/kv/secret/a", token).status == 403
+    assert ask(server, "GET", "/v1/acl/auth-method/misspelt", ROOT).json()["Config"]["BoundAudience"] == "consul"
+    assert ask(server, "GET", "/v1/acl/tokenless-agents", ROOT).json() == {"Allowed": True}
+    for warning in ("tokenless agents are allowed", "key_prefx", "BoundAudience"):
+        wait_for(lambda warning=warning: warning in server.log_text(), what=f"the warning about {warning}")
+
+
+def test_an_upgraded_datacenter_keeps_its_acls_and_its_tokenless_agents(server_on, agents):
+    server = server_on("acls_0_10_0", **DENY)
+    expect_the_acls_of_0_10_0(server)
+    server.kill()  # the state is rebuilt from the old log entries
+    server.start()
+    expect_the_acls_of_0_10_0(server)
+    assert ask(server, "PUT", "/v1/agent/check/fail/service:web", ROOT).status == 200
+    wait_for(lambda: ask(server, "GET", "/v1/health/state/critical", ROOT).json(), what="the stored check's update")
+    client = agents("-node=c1", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False)
+    assert client.put("/v1/agent/service/register", {"Name": "api"}).status == 200
+    wait_for(lambda: ask(server, "GET", "/v1/catalog/service/api", ROOT).json(), what="the tokenless registration")
+    assert ask(server, "PUT", "/v1/acl/tokenless-agents", ROOT, {"Allowed": False}).status == 200
+    wait_for(lambda: client.put("/v1/agent/service/register", {"Name": "api"}).status == 403, what="the denial")
+
+
+def test_a_snapshot_of_0_10_0_brings_its_acls_and_its_tokenless_agents(agents):
+    server = agents(config=DENY)
+    wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
+    assert ask(server, "PUT", "/v1/snapshot", ROOT, (RELEASES / "acls_0_10_0.snap").read_bytes()).status == 200
+    expect_the_acls_of_0_10_0(server)

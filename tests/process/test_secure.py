@@ -212,7 +212,9 @@ def test_the_keys_of_such_a_token_are_fetched(agents, own, tmp_path):
 
     assert client(wait=True).put("/v1/kv/a", "1").text.strip() == "true"
     other.close()
-    says(client(wait=False), "the server of keys: ")
+    server.stop()  # it has cached the keys
+    server.start()
+    says(client(wait=False), "the JWKS server: ")
 
 
 def test_a_services_certificate_is_no_nodes(sealed, agents):

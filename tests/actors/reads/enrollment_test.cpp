@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/runtime/node_certificate.hpp"
 #include "messages/certificates/authority.hpp"
 #include "messages/certificates/join_token.hpp"
 #include "messages/certificates/parts.hpp"
@@ -38,6 +39,12 @@ class enrollment_test : public ::testing::Test {
   std::string refusal() const {
     const auto got = outcome();
     return got ? "none" : got.error().detail;
+  }
+
+  void present(const std::string& node, const std::vector<std::string>& urns) {
+    *asked.mutable_proven_names() = {urns.begin(), urns.end()};
+    asked.add_proven_names("spiffe://t.consul/agent/client/dc/dc1/id/" + node);
+    asked.add_proven_names("client.dc1.consul");
   }
 
   const m::CaRootSet root = *certificates::make_root(certificates::random_root_options(now_s));
@@ -79,13 +86,59 @@ TEST_F(enrollment_test, a_token_is_for_one_datacenter_and_time_and_for_servers_i
   EXPECT_NE(refusal().find("the token has ended"), std::string::npos);
 }
 
+TEST_F(enrollment_test, renewal_keeps_the_identity_and_sends_no_configuration) {
+  m::NodeCertificate identity;
+  identity.set_node("n1");
+  identity.set_verified(true);
+  identity.set_limited(true);
+  identity.set_enrolled_at_ns(7);
+  for (const auto* service : {"*", "a,b", "web"})
+    identity.add_services(service);
+  present("n1", identity_urns(identity));
+  ASSERT_TRUE(outcome());
+  EXPECT_EQ(outcome()->identity.DebugString(), identity.DebugString());
+  EXPECT_FALSE(outcome()->knows_the_datacenter);
+  EXPECT_TRUE(admit(asked, {}, 6));
+  EXPECT_FALSE(admit(asked, {}, 7)) << "revoked since it enrolled";
+  asked.set_node("dbhost");
+  EXPECT_NE(refusal().find("cannot be renewed for"), std::string::npos);
+}
+
+TEST_F(enrollment_test, a_certificate_is_no_substitute_for_a_valid_intro_token) {
+  present("n1", {});
+  asked.set_intro_token("x");
+  EXPECT_FALSE(outcome());
+}
+
+TEST_F(enrollment_test, a_certificate_of_0_10_counts_unless_auto_encrypt_may_have_issued_it) {
+  present("n1", {});
+  EXPECT_TRUE(outcome()->identity.any_service());
+  asked.mutable_terms()->set_anybody(true);
+  EXPECT_FALSE(outcome()->identity.verified());
+  asked.mutable_terms()->set_acl_verified(true);
+  EXPECT_TRUE(outcome()->identity.verified());
+  EXPECT_FALSE(outcome()->identity.any_service());
+  asked.mutable_terms()->set_acl_denial("Permission denied");
+  EXPECT_FALSE(outcome());
+}
+
+TEST(node_certificate, is_not_taken_from_other_kinds_of_names) {
+  const certificate_scope scope{"dc1", "consul"};
+  for (const auto* name : {"client.dc1.consul", "*.client.dc1.consul", "n1.client.dc2.consul",
+                           "spiffe://t.consul/agent/client/dc/dc2/id/n1",
+                           "spiffe://t.consul/ns/default/dc/dc1/svc/x/agent/client/dc/dc1/id/n1"})
+    EXPECT_FALSE(node_certificate_of({name}, scope)) << name;
+  EXPECT_EQ(node_certificate_of({"n1.client.DC1.consul"}, scope).value().node(), "n1");
+}
+
 TEST_F(enrollment_test, nobody_gets_a_name_by_which_somebody_else_is_known) {
   const auto own = names_of(asked);
   ASSERT_TRUE(own);
   for (const auto* name : {"client.dc1.consul", "localhost", "n1.client.dc1.consul"})
     EXPECT_NE(std::find(own->begin(), own->end(), name), own->end()) << name;
   for (const auto* name :
-       {"server.dc1.consul", "*.dc1.consul", "Server.DC1.consul..", "consul", ""}) {
+       {"server.dc1.consul", "*.dc1.consul", "Server.DC1.consul..", "consul", "",
+        "urn:troupe:services:*", "spiffe://t.consul/agent/client/dc/dc1/id/db"}) {
     asked.clear_names();
     asked.add_names(name);
     EXPECT_FALSE(names_of(asked)) << name;

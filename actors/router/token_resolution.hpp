@@ -1,0 +1,28 @@
+// Resolves a token of a secondary datacenter at the primary, and then follows it there with a
+// blocking query until it is deleted or evicted. Lives on its router's io_thread.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "actors/runtime/primary_tokens.hpp"
+
+namespace troupe::actors::router {
+
+class router_state;
+
+struct token_resolution_options {
+  std::shared_ptr<primary_tokens> tokens = {};  // null: this is the primary, or ACLs are off
+  // How long a token stays valid once the primary is unreachable. Unset: until it is back.
+  std::optional<std::chrono::nanoseconds> outage_ttl = {};
+};
+
+// `done` is told whether the token is in `options.tokens` now.
+void resolve_token(router_state& router, const token_resolution_options& options,
+                   const std::string& primary, const std::string& secret,
+                   std::function<void(bool)> done);
+
+}  // namespace troupe::actors::router

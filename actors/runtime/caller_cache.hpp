@@ -1,0 +1,64 @@
+// Compiled callers on a server. An ACL write only marks the entries as stale: one whose sources
+// turn out to be unchanged keeps its object, so that no policy is parsed again. Thread-safe and
+// bounded.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <mutex>
+#include <shared_mutex>
+#include <string>
+#include <unordered_map>
+#include <utility>
+
+#include "actors/runtime/authorize.hpp"
+#include "messages/limits.hpp"
+
+namespace troupe::actors {
+
+class caller_cache {
+ public:
+  // Null: absent or stale.
+  caller_ptr find(const std::string& key) const {
+    const std::shared_lock lock(mutex_);
+    const auto found = entries_.find(key);
+    return found != entries_.end() && found->second.generation == generation_ ? found->second.who
+                                                                              : nullptr;
+  }
+
+  // Take it before reading the sources of a caller.
+  std::uint64_t generation() const { return generation_; }
+  void invalidate() { ++generation_; }
+
+  // `fingerprint` covers everything that `compile` uses.
+  template <class Compile>
+  caller_ptr refresh(const std::string& key, std::uint64_t read_in, std::string fingerprint,
+                     Compile compile) {
+    std::unique_lock lock(mutex_);
+    if (const auto found = entries_.find(key);
+        found != entries_.end() && found->second.fingerprint == fingerprint) {
+      found->second.generation = read_in;
+      return found->second.who;
+    }
+    lock.unlock();
+    caller_ptr who = compile();
+    lock.lock();
+    if (entries_.size() >= messages::limits::acl_cached_callers_max)
+      entries_.clear();
+    entries_[key] = {who, std::move(fingerprint), read_in};
+    return who;
+  }
+
+ private:
+  struct entry {
+    caller_ptr who;
+    std::string fingerprint;
+    std::uint64_t generation = 0;
+  };
+
+  mutable std::shared_mutex mutex_;
+  std::unordered_map<std::string, entry> entries_;
+  std::atomic<std::uint64_t> generation_{0};
+};
+
+}  // namespace troupe::actors
