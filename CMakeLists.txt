@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(troupe VERSION 0.10.0 LANGUAGES CXX)
+project(troupe VERSION 0.11.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -30,6 +30,7 @@ find_package(benchmark REQUIRED)
 find_package(CAF 0.17 REQUIRED COMPONENTS core)
 find_package(LMDB REQUIRED)
 find_package(nghttp2 REQUIRED)
+find_package(jose REQUIRED)
 
 add_library(troupe_asio STATIC deploy/cmake/asio.cpp)
 target_link_libraries(troupe_asio PUBLIC Boost::headers OpenSSL::SSL)

@@ -1,16 +1,15 @@
 #include "actors/reads/identity.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "actors/reads/jwt.hpp"
-#include "messages/go_duration.hpp"
-#include "messages/hcl/hcl.hpp"
+#include "messages/auth/claims.hpp"
 #include "messages/json_writer.hpp"
+#include "messages/jwt/json.hpp"
+#include "messages/jwt/jwt.hpp"
 
 namespace troupe::actors::reads {
 
@@ -21,110 +20,8 @@ using m::result;
 
 namespace {
 
-using settings = google::protobuf::Map<std::string, google::protobuf::Value>;
-
-// Clocks differ.
-constexpr double leeway_default_s = 150;
-constexpr double leeway_of_skew_s = 60;
-
-std::vector<std::string> texts(const settings& config, const std::string& key) {
-  std::vector<std::string> all;
-  if (const auto found = config.find(key); found != config.end()) {
-    for (const auto& each : found->second.list_value().values())
-      all.push_back(each.string_value());
-  }
-  return all;
-}
-
-std::string text(const settings& config, const std::string& key) {
-  const auto found = config.find(key);
-  return found == config.end() ? std::string() : found->second.string_value();
-}
-
-// A Go duration or a number of nanoseconds.
-double seconds(const settings& config, const std::string& key, double otherwise) {
-  const auto found = config.find(key);
-  if (found == config.end())
-    return otherwise;
-  constexpr double ns_per_s = 1e9;
-  if (found->second.has_number_value())
-    return found->second.number_value() / ns_per_s;
-  const auto parsed = m::parse_go_duration(found->second.string_value());
-  return parsed ? static_cast<double>(parsed->count()) / ns_per_s : otherwise;
-}
-
-const m::hcl::value* claim(const m::hcl::value& claims, std::string_view name) {
-  for (const auto& each : claims.members) {
-    if (each.name == name)
-      return &each.what;
-  }
-  return nullptr;
-}
-
-std::string text_of(const m::hcl::value& value) {
-  switch (value.is) {
-    case m::hcl::kind::boolean:
-      return value.boolean ? "true" : "false";
-    case m::hcl::kind::integer:
-      return std::to_string(value.integer);
-    case m::hcl::kind::number: {
-      std::string number;
-      m::json_writer(number, false).number(value.number);
-      return number;
-    }
-    default:
-      return value.text;
-  }
-}
-
-failure bad_claims(const std::string& why) {
-  return {errc::failed, "error validating claims: " + why};
-}
-
-result<void> check_times(const m::hcl::value& claims, const settings& config, double now_s) {
-  const auto at = [&](std::string_view name) -> std::optional<double> {
-    const auto* found = claim(claims, name);
-    if (found == nullptr)
-      return std::nullopt;
-    return found->is == m::hcl::kind::integer ? static_cast<double>(found->integer) : found->number;
-  };
-  const auto issued = at("iat");
-  const auto begins = at("nbf");
-  const auto ends = at("exp");
-  if (!issued && !begins && !ends)
-    return bad_claims(
-        "no issue time (iat), not before (nbf), or expiration time (exp) claims in "
-        "token");
-  const double skew = seconds(config, "ClockSkewLeeway", leeway_of_skew_s);
-  if (now_s > ends.value_or(issued.value_or(begins.value_or(0)) +
-                            seconds(config, "ExpirationLeeway", leeway_default_s)) +
-                  skew)
-    return bad_claims("validation failed, token is expired (exp)");
-  if (begins && now_s < *begins - skew)
-    return bad_claims("validation failed, token not valid yet (nbf)");
-  if (issued && now_s < *issued - skew)
-    return bad_claims("validation failed, token issued in the future (iat)");
-  return {};
-}
-
-result<void> check_audience(const m::hcl::value& claims, const settings& config) {
-  const auto bound = texts(config, "BoundAudiences");
-  if (bound.empty())
-    return {};
-  std::vector<std::string> own;
-  if (const auto* found = claim(claims, "aud"); found != nullptr) {
-    if (found->is == m::hcl::kind::text)
-      own.push_back(found->text);
-    for (const auto& each : found->items)
-      own.push_back(each.text);
-  }
-  const bool matches = std::any_of(own.begin(), own.end(), [&](const std::string& each) {
-    return std::find(bound.begin(), bound.end(), each) != bound.end();
-  });
-  return matches ? result<void>() : bad_claims("aud claim does not match any bound audience");
-}
-
-// -- what others say --------------------------------------------------------------------
+using m::auth::key_source;
+using m::jwt::text_at;
 
 identified ask(std::string method, std::string url, std::string ca_cert) {
   identified next;
@@ -141,120 +38,104 @@ std::string without_end(std::string url) {
   return url;
 }
 
-// The JSON that one of them answered with.
-result<m::hcl::value> said(const m::AclOutsideAnswer& answer, const std::string& who) {
-  constexpr std::uint32_t ok_min = 200;
-  constexpr std::uint32_t ok_max = 299;
-  if (!answer.error().empty())
-    return failure{errc::failed, who + ": " + answer.error()};
-  if (answer.status() < ok_min || answer.status() > ok_max)
-    return failure{errc::failed, who + " answered with status " + std::to_string(answer.status())};
-  auto read = m::hcl::parse_json(answer.body());
-  if (!read)
-    return failure{errc::failed, who + " answered with what is no JSON"};
-  return read;
-}
-
-const m::hcl::value* inside(const m::hcl::value& of, std::initializer_list<std::string_view> path) {
-  const auto* at = &of;
-  for (const auto name : path) {
-    at = claim(*at, name);
-    if (at == nullptr)
-      return nullptr;
+result<m::hcl::value> json_of(const m::AclOutsideAnswer& response, const std::string& server) {
+  constexpr std::size_t message_bytes_max = 1024;
+  if (!response.error().empty())
+    return failure{errc::failed, server + ": " + response.error()};
+  auto body = m::jwt::parse_object(response.body());
+  if (response.status() / 100 == 2)
+    return body;
+  auto why = server + " answered with status " + std::to_string(response.status());
+  // A Kubernetes Status names the permission that the reviewer lacks.
+  if (body && text_at(*body, "kind") == "Status") {
+    if (const auto message = text_at(*body, "message"); message.size() <= message_bytes_max)
+      why += ": " + message;
   }
-  return at;
-}
-
-std::string text_inside(const m::hcl::value& of, std::initializer_list<std::string_view> path) {
-  const auto* found = inside(of, path);
-  return found == nullptr ? std::string() : found->text;
+  return failure{errc::failed, std::move(why)};
 }
 
 // -- JSON Web Tokens ---------------------------------------------------------------------
 
-struct trusted_keys {
-  std::vector<std::string> pem;
-  std::string issuer;  // empty: any
-  std::optional<identified> to_ask;
-};
-
-result<trusted_keys> keys_of(const settings& config, const m::AclLogin& login) {
-  trusted_keys known;
-  known.pem = texts(config, "JWTValidationPubKeys");
-  if (!known.pem.empty())
-    return known;
-  auto url = text(config, "JWKSURL");
-  auto ca_cert = text(config, "JWKSCACert");
-  int heard = 0;
-  if (url.empty()) {
-    known.issuer = text(config, "OIDCDiscoveryURL");
-    ca_cert = text(config, "OIDCDiscoveryCACert");
-    if (login.heard().empty()) {
-      known.to_ask = ask("GET", without_end(known.issuer) + "/.well-known/openid-configuration",
-                         std::move(ca_cert));
-      return known;
-    }
-    const auto provider = said(login.heard(heard++), "the OIDC provider");
-    if (!provider)
-      return provider.error();
-    if (without_end(text_inside(*provider, {"issuer"})) != without_end(known.issuer))
-      return failure{errc::failed,
-                     "the OIDC provider names another issuer than \"" + known.issuer + "\""};
-    known.issuer = text_inside(*provider, {"issuer"});
-    url = text_inside(*provider, {"jwks_uri"});
-  }
-  if (heard >= login.heard_size()) {
-    known.to_ask = ask("GET", std::move(url), std::move(ca_cert));
-    return known;
-  }
-  const auto keys = said(login.heard(heard), "the server of keys");
-  if (!keys)
-    return keys.error();
-  known.pem = keys_of_set(*keys);
-  return known;
+failure unknown_signer() {
+  return {
+      errc::failed,
+      "error verifying token signature: no known key successfully validated the token signature"};
 }
 
-result<identified> identify_by_jwt(const settings& config, const m::AclLogin& login) {
-  auto keys = keys_of(config, login);
-  if (!keys)
-    return keys.error();
-  if (keys->to_ask)
-    return *std::move(keys->to_ask);
-  const auto claims =
-      verified_claims(login.bearer_token(), keys->pem, texts(config, "JWTSupportedAlgs"));
-  if (!claims)
-    return claims.error();
-  constexpr double ns_per_s = 1e9;
-  if (auto timely = check_times(*claims, config, static_cast<double>(login.now_ns()) / ns_per_s);
-      !timely)
-    return timely.error();
-  const auto* issued_by = claim(*claims, "iss");
-  for (const auto& issuer : {text(config, "BoundIssuer"), keys->issuer}) {
-    if (!issuer.empty() && (issued_by == nullptr || issued_by->text != issuer))
-      return bad_claims("validation failed, invalid issuer claim (iss)");
-  }
-  if (auto meant = check_audience(*claims, config); !meant)
-    return meant.error();
+result<identified> identify_by_claims(const m::jwt::token& token, const m::auth::jwt_config& config,
+                                      const std::string& issuer, const m::AclLogin& login) {
+  auto identity = m::auth::identity_from_claims(token.claims, config, issuer, login.now_ns());
+  if (!identity)
+    return identity.error();
   identified found;
-  if (const auto mapped = config.find("ClaimMappings"); mapped != config.end()) {
-    for (const auto& [from, to] : mapped->second.struct_value().fields()) {
-      if (const auto* value = claim(*claims, from); value != nullptr)
-        (*found.who.mutable_value())[to.string_value()] = text_of(*value);
-    }
-  }
+  found.who = *std::move(identity);
   return found;
+}
+
+// The responses come in this order: discovery (if configured), the key set, the refreshed key set.
+result<identified> identify_by_remote_keys(const m::jwt::token& token,
+                                           const m::auth::jwt_config& config,
+                                           const m::AclLogin& login) {
+  const auto fetch = [&](const std::string& document, bool refresh) {
+    auto next = ask("GET", document, config.ca_cert);
+    next.to_ask->set_cacheable(true);
+    next.to_ask->set_refresh(refresh);
+    return next;
+  };
+  auto url = config.url;
+  std::string issuer;
+  int key_sets = login.heard_size();
+  if (config.source == key_source::discovery) {
+    if (login.heard().empty())
+      return fetch(without_end(url) + "/.well-known/openid-configuration", false);
+    const auto provider = json_of(login.heard(0), "the OIDC provider");
+    if (!provider)
+      return provider.error();
+    issuer = text_at(*provider, "issuer");
+    if (without_end(issuer) != without_end(url))
+      return failure{errc::failed, "the OIDC provider's issuer differs from OIDCDiscoveryURL"};
+    url = text_at(*provider, "jwks_uri");
+    --key_sets;
+  }
+  if (key_sets == 0)
+    return fetch(url, false);
+  const auto set = json_of(*login.heard().rbegin(), "the JWKS server");
+  if (!set)
+    return set.error();
+  const auto keys = m::jwt::parse_key_set(*set);
+  if (keys && m::jwt::is_signed_by(token, *keys))
+    return identify_by_claims(token, config, issuer, login);
+  // Not only for an unknown kid: some providers send none, or reuse it for a new key.
+  if (key_sets == 1)
+    return fetch(url, true);
+  return keys ? unknown_signer() : keys.error();
+}
+
+result<identified> identify_with(const m::auth::jwt_config& config, const m::AclLogin& login) {
+  const auto token = m::jwt::parse(login.bearer_token());
+  if (!token)
+    return failure{errc::failed, "error parsing token: go-jose/go-jose: " + token.error().detail};
+  const auto& allowed = config.algorithms;
+  if (!m::jwt::is_supported_algorithm(token->algorithm) ||
+      (!allowed.empty() &&
+       std::find(allowed.begin(), allowed.end(), token->algorithm) == allowed.end()))
+    return failure{errc::failed,
+                   "error verifying token signature: token signed with unexpected algorithm"};
+  if (config.source != key_source::static_keys)
+    return identify_by_remote_keys(*token, config, login);
+  if (!m::jwt::is_signed_by(*token, config.keys))
+    return unknown_signer();
+  return identify_by_claims(*token, config, "", login);
 }
 
 // -- Kubernetes --------------------------------------------------------------------------
 
 // The API server judges the token, and then says what the service is called.
-result<identified> identify_by_kubernetes(const settings& config, const m::AclLogin& login) {
-  auto host = without_end(text(config, "Host"));
-  if (host.find("://") == std::string::npos)
-    host.insert(0, "https://");
+result<identified> identify_with(const m::auth::kubernetes_config& config,
+                                 const m::AclLogin& login) {
   const auto ask_server = [&](std::string method, const std::string& path) {
-    auto next = ask(std::move(method), host + path, text(config, "CACert"));
-    next.to_ask->set_authorization("Bearer " + text(config, "ServiceAccountJWT"));
+    auto next = ask(std::move(method), without_end(config.url) + path, config.ca_cert);
+    next.to_ask->set_authorization("Bearer " + config.reviewer_token);
     return next;
   };
   const std::string who = "lookup failed: the Kubernetes API server";
@@ -266,16 +147,16 @@ result<identified> identify_by_kubernetes(const settings& config, const m::AclLo
     out.key("token").text(login.bearer_token()).end_object().end_object();
     return review;
   }
-  const auto review = said(login.heard(0), who);
+  const auto review = json_of(login.heard(0), who);
   if (!review)
     return review.error();
-  if (const auto error = text_inside(*review, {"status", "error"}); !error.empty())
+  if (const auto error = text_at(*review, "/status/error"); !error.empty())
     return failure{errc::forbidden, "lookup failed: " + error};
-  const auto* is_theirs = inside(*review, {"status", "authenticated"});
+  const auto* is_theirs = m::jwt::find(*review, "/status/authenticated");
   if (is_theirs == nullptr || !is_theirs->boolean)
     return failure{errc::forbidden, "lookup failed: service account jwt not valid"};
   constexpr std::string_view before = "system:serviceaccount:";
-  const auto user = text_inside(*review, {"status", "user", "username"});
+  const auto user = text_at(*review, "/status/user/username");
   const auto split = user.find(':', before.size());
   if (!user.starts_with(before) || split == std::string::npos)
     return failure{errc::forbidden, "lookup failed: unexpected username format"};
@@ -283,15 +164,15 @@ result<identified> identify_by_kubernetes(const settings& config, const m::AclLo
   auto& account = *identity.who.mutable_serviceaccount();
   account.set_namespace_(user.substr(before.size(), split - before.size()));
   account.set_name(user.substr(split + 1));
-  account.set_uid(text_inside(*review, {"status", "user", "uid"}));
+  account.set_uid(text_at(*review, "/status/user/uid"));
   if (login.heard_size() < 2)
     return ask_server(
         "GET", "/api/v1/namespaces/" + account.namespace_() + "/serviceaccounts/" + account.name());
-  const auto described = said(login.heard(1), who);
+  const auto described = json_of(login.heard(1), who);
   if (!described)
     return described.error();
   const auto service =
-      text_inside(*described, {"metadata", "annotations", "consul.hashicorp.com/service-name"});
+      text_at(*described, "/metadata/annotations/consul.hashicorp.com~1service-name");
   if (!service.empty())
     account.set_name(service);
   return identity;
@@ -300,9 +181,17 @@ result<identified> identify_by_kubernetes(const settings& config, const m::AclLo
 }  // namespace
 
 result<identified> identify(const m::AclAuthMethod& method, const m::AclLogin& login) {
-  const auto& config = method.config().fields();
-  return method.type() == "kubernetes" ? identify_by_kubernetes(config, login)
-                                       : identify_by_jwt(config, login);
+  auto config = m::auth::decode_stored_config(method.type(), method.config());
+  if (!config)
+    return failure{errc::failed,
+                   "the auth method's Config must be updated: " + config.error().detail};
+  auto found = std::visit([&](const auto& typed) { return identify_with(typed, login); }, *config);
+  if (!found)
+    return found;
+  if (found->to_ask)
+    found->to_ask->set_cache_version(method.modify_index());
+  found->config = *std::move(config);
+  return found;
 }
 
 }  // namespace troupe::actors::reads

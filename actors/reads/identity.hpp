@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "messages/acl.pb.h"
+#include "messages/auth/method_config.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::reads {
@@ -12,6 +13,7 @@ namespace troupe::actors::reads {
 struct identified {
   messages::AclIdentity who;
   std::optional<messages::AclOutsideRequest> to_ask;  // then it is not known yet
+  messages::auth::method_config config;               // decoded, for the binding rules
 };
 
 // Fails with Consul's status and text.

@@ -6,6 +6,7 @@
 
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/rules.hpp"
+#include "messages/auth/method_config.hpp"
 #include "messages/filter/expression.hpp"
 #include "messages/go_duration.hpp"
 #include "messages/uuid.hpp"
@@ -157,32 +158,6 @@ result<void> settle_role(messages::AclRoleSet& set, const std::function<std::str
   return check_identities(role, "role");
 }
 
-// Who says who it is that logs in.
-result<void> check_source(const messages::AclAuthMethod& method, const std::string& wrong) {
-  const auto& config = method.config().fields();
-  const auto is_given = [&](const char* key) {
-    const auto found = config.find(key);
-    return found != config.end() &&
-           (!found->second.string_value().empty() || !found->second.list_value().values().empty());
-  };
-  if (method.type() == "kubernetes") {
-    for (const auto* key : {"Host", "CACert", "ServiceAccountJWT"}) {
-      if (!is_given(key))
-        return acl_refusal(wrong + "Config." + key + " is required");
-    }
-    return {};
-  }
-  if (config.contains("ListClaimMappings"))
-    return acl_refusal(wrong + "ListClaimMappings is not available in this version");
-  const int sources =
-      is_given("JWTValidationPubKeys") + is_given("JWKSURL") + is_given("OIDCDiscoveryURL");
-  if (sources != 1)
-    return acl_refusal(wrong +
-                       "exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' "
-                       "must be set for type \"jwt\"");
-  return {};
-}
-
 result<void> settle_auth_method(messages::AclAuthMethod& method) {
   const std::string wrong = "Invalid Auth Method: ";
   if (method.name().empty())
@@ -191,8 +166,12 @@ result<void> settle_auth_method(messages::AclAuthMethod& method) {
     return acl_refusal(wrong + "Type \"aws-iam\" is not available in this version");
   if (method.type() != "jwt" && method.type() != "kubernetes")
     return acl_refusal(wrong + "Type should be one of: [aws-iam jwt kubernetes]");
-  if (auto known = check_source(method, wrong); !known)
-    return known;
+  if (const auto config = messages::auth::decode_new_config(method.type(), method.config());
+      !config)
+    return acl_refusal(wrong + config.error().detail);
+  const auto& locality = method.token_locality();
+  if (!locality.empty() && locality != "local" && locality != "global")
+    return acl_refusal(wrong + "TokenLocality should be one of 'local' or 'global'");
   if (method.token_name_format().empty())
     method.set_token_name_format("${auth_method_type}-${auth_method_name}");
   const nanoseconds ttl(method.max_token_ttl());

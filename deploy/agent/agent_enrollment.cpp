@@ -6,8 +6,13 @@
 #include <string_view>
 #include <utility>
 
+#include <re2/re2.h>
+
 #include "actors/runtime/text_file.hpp"
 #include "deploy/agent/credential_files.hpp"
+#include "messages/ascii.hpp"
+#include "messages/auth/selectors.hpp"
+#include "messages/go_quote.hpp"
 #include "messages/hcl/config_text.hpp"
 
 namespace troupe::agent {
@@ -21,7 +26,7 @@ namespace {
 using fields = google::protobuf::Map<std::string, google::protobuf::Value>;
 
 // What an auth method calls the same.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 13> names_of_auth_methods = {
+constexpr std::array<std::pair<std::string_view, std::string_view>, 14> names_of_auth_methods = {
     {{"jwt_validation_pub_keys", "JWTValidationPubKeys"},
      {"jwks_url", "JWKSURL"},
      {"jwks_ca_cert", "JWKSCACert"},
@@ -31,6 +36,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 13> names_of
      {"bound_issuer", "BoundIssuer"},
      {"bound_audiences", "BoundAudiences"},
      {"claim_mappings", "ClaimMappings"},
+     {"list_claim_mappings", "ListClaimMappings"},
      {"clock_skew_leeway", "ClockSkewLeeway"},
      {"expiration_leeway", "ExpirationLeeway"},
      {"not_before_leeway", "NotBeforeLeeway"},
@@ -40,58 +46,84 @@ failure wrong(const std::string& why) {
   return {errc::bad_request, "auto_config." + why};
 }
 
-// HCL makes a list of each block.
-const fields* block(const fields& of, const std::string& name) {
-  const auto found = of.find(name);
-  if (found == of.end())
-    return nullptr;
-  const auto* value = &found->second;
-  if (value->has_list_value() && value->list_value().values_size() == 1)
-    value = &value->list_value().values(0);
-  return value->has_struct_value() ? &value->struct_value().fields() : nullptr;
-}
-
-std::string all_of(const google::protobuf::ListValue& assertions) {
-  std::string filter;
-  for (const auto& each : assertions.values())
-    filter += (filter.empty() ? "(" : " and (") + each.string_value() + ")";
-  return filter;
-}
-
-// A block inside is an object, not a list of one.
-google::protobuf::Value unwrapped(const google::protobuf::Value& from) {
-  const bool is_block =
-      from.list_value().values_size() == 1 && from.list_value().values(0).has_struct_value();
-  return is_block ? from.list_value().values(0) : from;
-}
-
-result<void> take_authorization(const fields& from, enrollment_options& to) {
-  const auto enabled = from.find("enabled");
-  if (enabled == from.end() || !enabled->second.bool_value())
-    return {};
-  const auto* rules = block(from, "static");
-  if (rules == nullptr)
-    return wrong("authorization.static has to be set where authorization.enabled is");
-  for (const auto& [key, value] : *rules) {
-    if (key == "claim_assertions") {
-      to.claim_assertions = all_of(value.list_value());
-      continue;
-    }
-    const auto* known = std::find_if(names_of_auth_methods.begin(), names_of_auth_methods.end(),
-                                     [&](const auto& each) { return each.first == key; });
-    if (known == names_of_auth_methods.end())
-      return wrong("authorization.static." + key + " is not known");
-    if (!known->second.empty())
-      (*to.authorization.mutable_fields())[std::string(known->second)] = unwrapped(value);
+result<fields> with_lowercase_keys(const fields& from, const std::string& path) {
+  fields lowered;
+  for (const auto& [key, value] : from) {
+    if (!lowered.insert({messages::folded(key), value}).second)
+      return wrong(path + "." + messages::folded(key) + " is set more than once");
   }
-  const auto& given = to.authorization.fields();
-  if (given.contains("JWTValidationPubKeys") + given.contains("JWKSURL") +
-          given.contains("OIDCDiscoveryURL") !=
-      1)
-    return wrong(
-        "authorization.static: exactly one of jwt_validation_pub_keys, jwks_url and "
-        "oidc_discovery_url has to be set");
+  return lowered;
+}
+
+// One expression that holds if all assertions do.
+result<std::string> joined_assertions(const google::protobuf::Value& given,
+                                      const messages::auth::method_config& config) {
+  const std::string path = "authorization.static.claim_assertions";
+  if (!given.has_list_value() && !given.has_null_value())
+    return wrong(path + " must be a list of strings");
+  std::string all;
+  for (const auto& each : given.list_value().values()) {
+    if (!each.has_string_value())
+      return wrong(path + " must be a list of strings");
+    if (const auto valid = messages::auth::check_assertion(each.string_value(), config); !valid)
+      return wrong(path + ": " + messages::go_quote(each.string_value()) +
+                   " is invalid: " + valid.error().detail);
+    all += (all.empty() ? "(" : " and (") + each.string_value() + ")";
+  }
+  return all;
+}
+
+// The decoder's errors name an auth method's keys.
+std::string with_setting_names(std::string error) {
+  for (const auto& [setting, key] : names_of_auth_methods) {
+    if (!key.empty())
+      RE2::GlobalReplace(&error, "\\b" + std::string(key) + "\\b", std::string(setting));
+  }
+  return error;
+}
+
+result<void> take_static_authorizer(const fields& rules, enrollment_options& to) {
+  for (const auto& rule : rules) {
+    if (rule.first == "claim_assertions")
+      continue;
+    const auto* known = std::find_if(names_of_auth_methods.begin(), names_of_auth_methods.end(),
+                                     [&](const auto& each) { return each.first == rule.first; });
+    if (known == names_of_auth_methods.end())
+      return wrong("authorization.static." + rule.first + " is not known");
+    if (!known->second.empty())
+      (*to.authorization.mutable_fields())[std::string(known->second)] = rule.second;
+  }
+  const auto config = messages::auth::decode_new_config("jwt", to.authorization);
+  if (!config)
+    return wrong("authorization.static: " + with_setting_names(config.error().detail));
+  if (const auto given = rules.find("claim_assertions"); given != rules.end()) {
+    auto assertions = joined_assertions(given->second, *config);
+    if (!assertions)
+      return assertions.error();
+    to.claim_assertions = *std::move(assertions);
+  }
   return {};
+}
+
+result<void> take_authorization(const fields& given, enrollment_options& to) {
+  auto from = with_lowercase_keys(given, "authorization");
+  if (!from)
+    return from.error();
+  for (const auto& [key, value] : *from) {
+    if (key != "enabled" && key != "static")
+      return wrong("authorization." + key + " is not known");
+    if (key == "enabled" && !value.has_bool_value() && !value.has_null_value())
+      return wrong("authorization.enabled must be true or false");
+  }
+  if (!(*from)["enabled"].bool_value())
+    return {};
+  const auto* block = &(*from)["static"];
+  if (block->list_value().values_size() == 1)  // HCL makes a list of each block
+    block = &block->list_value().values(0);
+  if (!block->has_struct_value())
+    return wrong("authorization.static has to be set where authorization.enabled is");
+  const auto rules = with_lowercase_keys(block->struct_value().fields(), "authorization.static");
+  return rules ? take_static_authorizer(*rules, to) : rules.error();
 }
 
 }  // namespace

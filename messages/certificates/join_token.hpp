@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,9 @@ struct join_token {
   std::int64_t ends_unix_s = 0;
   std::string authority;             // SHA-256 of the root's certificate, hex digits
   std::vector<std::string> servers;  // host:port
+  // The services that an enrolled node may register without an ACL token. Unset: any.
+  std::optional<std::vector<std::string>> services = {};
+  std::int64_t issued_unix_ms = 0;  // 0: not recorded, as in tokens up to 0.10.0
 };
 
 // Its authority is filled in. Fails for a key by which no token can be signed.

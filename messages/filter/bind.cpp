@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
 
+#include "messages/acl.pb.h"
 #include "messages/catalog.pb.h"
 #include "messages/filter/go_regexp.hpp"
 #include "messages/filter/go_text.hpp"
@@ -101,6 +102,11 @@ result<target> resolve(const std::vector<std::string>& selector, const Descripto
                        "Selector " + go_quote(joined(selector, i + 2)) + " is not valid"};
       added.key.emplace().SetStringValue(selector[++i]);
       out.leaf = value;
+      // A Protobuf map cannot hold lists directly; selectors skip the wrapper.
+      if (value->message_type() == AclClaimList::descriptor()) {
+        out.leaf = value->message_type()->field(0);
+        out.path.emplace_back().field = out.leaf;
+      }
     }
     type = out.leaf->is_map() ? nullptr : below(*out.leaf);
   }

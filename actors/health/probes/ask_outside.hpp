@@ -1,8 +1,8 @@
-// One HTTP request and its whole answer, for who is no check: whom an auth method trusts is asked
-// so.
+// The HTTP client of auth methods. It follows redirects, honours Retry-After and caches key sets.
 #pragma once
 
 #include <functional>
+#include <memory>
 
 #include <boost/asio/io_context.hpp>
 
@@ -10,8 +10,12 @@
 
 namespace troupe::actors {
 
-// `done` is called once, later, in the io_context, after ten seconds at most.
-void ask_outside(boost::asio::io_context& io, messages::AclOutsideRequest request,
-                 std::function<void(messages::AclOutsideAnswer)> done);
+class document_cache;
+
+// Called once, later, in the io_context. A fetch takes ten seconds at most.
+using outside_callback = std::function<void(messages::AclOutsideAnswer)>;
+
+std::function<void(messages::AclOutsideRequest, outside_callback)> make_outside_client(
+    boost::asio::io_context& io, std::shared_ptr<document_cache> documents);
 
 }  // namespace troupe::actors

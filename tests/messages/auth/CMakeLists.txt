@@ -1,0 +1,1 @@
+troupe_test(auth_test LINK troupe_auth)
