@@ -35,6 +35,8 @@ std::string_view name_of(resource of);
 std::string_view name_of(access level);
 std::optional<resource> find_resource(std::string_view name);
 std::optional<access> find_access(std::string_view name);
+// False for resources that are a single thing, such as `operator`.
+bool has_names(resource of);
 
 struct rule {
   resource of = resource::acl;
@@ -43,8 +45,21 @@ struct rule {
   access allowed = access::deny;
 };
 
-// HCL or JSON. Keys that are none of the language are passed over, as in Consul 1.22.7. Fails with
-// errc::failed and "At 1:8: why" or "Invalid key policy: ...".
+// The rule in HCL, on one line.
+std::string to_text(const rule& one);
+
+// For a policy that is being written. HCL or JSON; keywords and access levels in any case. Anything
+// that is not understood fails with errc::failed, naming the cause and its position.
 result<std::vector<rule>> parse_rules(std::string_view text);
+
+struct stored_rules {
+  std::vector<rule> rules;
+  std::vector<std::string> warnings;  // bounded in number and length
+};
+
+// For a policy that is already stored, possibly by a release that validated less. Returns the same
+// rules as parse_rules() wherever that succeeds. Otherwise it keeps every rule that it understands
+// and warns about the rest.
+stored_rules parse_stored_rules(std::string_view text);
 
 }  // namespace troupe::messages::acl

@@ -214,6 +214,12 @@ class filler {
     if (from.is != kind::object && from.is != kind::list)
       return wrong(path, "expected type 'map[string]string', got unconvertible type '" +
                              std::string(go_kind(from)) + "'");
+    // Each labelled block is one entry.
+    if (from.is == kind::list && known.message_type()->map_value()->message_type() != nullptr) {
+      for (const auto& item : from.items)
+        map(item, into, known, path);
+      return;
+    }
     const auto* whole = one_object(from, path);
     if (whole == nullptr)
       return;

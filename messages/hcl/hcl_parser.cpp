@@ -5,14 +5,16 @@
 
 #include "messages/hcl/hcl.hpp"
 #include "messages/hcl/hcl_scanner.hpp"
+#include "messages/hcl/parse_options.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::messages::hcl {
 
 namespace {
 
-value list_of_blocks() {
+value list_of_blocks(place where) {
   value out;
+  out.where = where;
   out.is = kind::list;
   out.blocks = true;
   return out;
@@ -61,7 +63,8 @@ std::string with_unix_line_ends(std::string_view text) {
 
 class hcl_parser {
  public:
-  explicit hcl_parser(std::string_view text) : in_(text), next_(in_.next()) {}
+  hcl_parser(std::string_view text, parse_options options)
+      : options_(options), in_(text, options.allow_cr_in_comments), next_(in_.next()) {}
 
   bool finds_json() const { return next_.is == token_kind::open_brace; }
 
@@ -93,9 +96,9 @@ class hcl_parser {
 
   // key = value, or key "label"... { block }
   bool parse_member(value& object, std::size_t depth) {
-    std::vector<std::string> keys;
+    std::vector<token> keys;
     while (next_.is == token_kind::identifier || next_.is == token_kind::text)
-      keys.push_back(take().text);
+      keys.push_back(take());
     if (keys.empty())
       return unexpected("expected: IDENT | STRING | ASSIGN | LBRACE");
     if (keys.size() > limits::json_depth_max)
@@ -128,26 +131,30 @@ class hcl_parser {
   }
 
   // Objects of one name gather in a list; of anything else the last one counts.
-  static void assign(value& object, std::string name, value what) {
+  void assign(value& object, token key, value what) const {
+    what.where = key.where;
     member* known = nullptr;
-    for (auto& each : object.members) {
-      if (each.name == name)
-        known = &each;
+    if (!options_.keep_repeats) {
+      for (auto& each : object.members) {
+        if (each.name == key.text)
+          known = &each;
+      }
     }
     if (known == nullptr) {
       known = &object.members.emplace_back();
-      known->name = std::move(name);
+      known->name = std::move(key.text);
     }
     if (what.is != kind::object) {
       known->what = std::move(what);
       return;
     }
     if (!known->what.blocks)
-      known->what = list_of_blocks();
+      known->what = list_of_blocks(what.where);
     known->what.items.push_back(std::move(what));
   }
 
   bool parse_value(value& out, std::size_t depth) {
+    out.where = next_.where;
     switch (next_.is) {
       case token_kind::identifier:
         out.is = kind::boolean;
@@ -232,6 +239,7 @@ class hcl_parser {
     return false;
   }
 
+  parse_options options_;
   hcl_scanner in_;
   token next_;
   std::string why_;
@@ -240,12 +248,16 @@ class hcl_parser {
 }  // namespace
 
 result<value> parse_hcl(std::string_view text) {
+  return parse_hcl(text, {});
+}
+
+result<value> parse_hcl(std::string_view text, parse_options options) {
   constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
   if (text.starts_with(byte_order_mark))
     text.remove_prefix(byte_order_mark.size());
   const auto lines = with_unix_line_ends(text);
-  hcl_parser parser(lines);
-  return parser.finds_json() ? parse_json(text) : parser.parse_all();
+  hcl_parser parser(lines, options);
+  return parser.finds_json() ? parse_json(text, options) : parser.parse_all();
 }
 
 }  // namespace troupe::messages::hcl

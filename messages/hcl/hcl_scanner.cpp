@@ -32,6 +32,11 @@ std::string joined(const std::vector<std::string_view>& lines, std::size_t skipp
 
 }  // namespace
 
+bool comment_hides_text(std::string_view text) {
+  const auto line = text.substr(0, text.find('\n'));
+  return line.find_first_not_of(" \t\r", line.find('\r')) != std::string_view::npos;
+}
+
 void hcl_scanner::advance() {
   if (text_[at_] == '\n') {
     ++here_.line;
@@ -80,6 +85,10 @@ bool hcl_scanner::skip_comment(std::string& why) {
     return false;
   }
   if (!block) {
+    if (!allow_cr_in_comments_ && comment_hides_text(text_.substr(at_))) {
+      why = bare_cr_error;
+      return false;
+    }
     while (!at_end() && peek() != '\n')
       advance();
     return true;

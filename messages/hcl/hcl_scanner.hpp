@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "messages/hcl/value.hpp"
+
 namespace troupe::messages::hcl {
 
 enum class token_kind {
@@ -22,20 +24,23 @@ enum class token_kind {
   illegal,  // `text` says why
 };
 
-struct place {
-  std::size_t line = 1;
-  std::size_t column = 1;  // in bytes
-};
-
 struct token {
   token_kind is = token_kind::end;
   std::string text;
   place where;
 };
 
+// Whether the line comment at the start of `text` continues past a bare CR. Editors show the rest
+// as separate lines, so ignoring it would silently drop settings.
+bool comment_hides_text(std::string_view text);
+inline constexpr std::string_view bare_cr_error =
+    "a comment ends in a bare carriage return (CR), which hides the text after it; use LF or CRLF "
+    "line endings";
+
 class hcl_scanner {
  public:
-  explicit hcl_scanner(std::string_view text) : text_(text) {}
+  explicit hcl_scanner(std::string_view text, bool allow_cr_in_comments = false)
+      : text_(text), allow_cr_in_comments_(allow_cr_in_comments) {}
 
   // After the end or an illegal token, the same again.
   token next();
@@ -58,6 +63,7 @@ class hcl_scanner {
   void advance();
 
   std::string_view text_;
+  bool allow_cr_in_comments_;
   std::size_t at_ = 0;
   place here_;
 };

@@ -7,6 +7,8 @@
 #include "messages/ascii.hpp"
 #include "messages/go_quote.hpp"
 #include "messages/hcl/hcl.hpp"
+#include "messages/hcl/hcl_scanner.hpp"
+#include "messages/hcl/parse_options.hpp"
 #include "messages/limits.hpp"
 #include "messages/utf8.hpp"
 
@@ -16,7 +18,7 @@ namespace {
 
 class json_parser {
  public:
-  explicit json_parser(std::string_view text) : text_(text) {}
+  json_parser(std::string_view text, parse_options options) : text_(text), options_(options) {}
 
   result<value> parse_all() {
     value out;
@@ -39,6 +41,7 @@ class json_parser {
       return fail("exceeded max depth");
     if (at_ == text_.size())
       return fail("unexpected end of JSON input");
+    out.where = position();
     switch (text_[at_]) {
       case '{':
         return parse_object(out, depth);
@@ -70,6 +73,7 @@ class json_parser {
         return true;
       if (!at('"'))
         return unexpected("looking for beginning of object key string");
+      const auto key_position = position();
       member added;
       if (!parse_text(added.name))
         return false;
@@ -78,7 +82,11 @@ class json_parser {
         return unexpected("after object key");
       if (!parse_value(added.what, depth + 1))
         return false;
-      put(out, std::move(added));
+      added.what.where = key_position;
+      if (options_.keep_repeats)
+        out.members.push_back(std::move(added));
+      else
+        put(out, std::move(added));
       blanks();
       if (taken('}'))
         return true;
@@ -242,7 +250,7 @@ class json_parser {
       if (at(' ') || at('\t') || at('\r') || at('\n'))
         ++at_;
       else if (at('#') || rest.starts_with("//"))
-        at_ += std::min(rest.find('\n'), rest.size());
+        skip_line_comment(rest);
       else if (rest.starts_with("/*") && rest.find("*/", 2) != std::string_view::npos)
         at_ += rest.find("*/", 2) + 2;
       else
@@ -250,12 +258,28 @@ class json_parser {
     }
   }
 
+  void skip_line_comment(std::string_view rest) {
+    if (!options_.allow_cr_in_comments && comment_hides_text(rest))
+      fail(std::string(bare_cr_error) + " (line " + std::to_string(position().line) + ")");
+    at_ += std::min(rest.find('\n'), rest.size());
+  }
+
+  // Counts on from the previous call, so that parsing stays linear.
+  place position() {
+    for (; counted_ < at_; ++counted_) {
+      if (text_[counted_] == '\n')
+        position_ = {position_.line + 1, 1};
+      else
+        ++position_.column;
+    }
+    return position_;
+  }
+
   bool unexpected(const std::string& where) {
     if (at_ == text_.size())
       return fail("unexpected end of JSON input");
-    const auto line = 1 + std::count(text_.begin(), text_.begin() + at_, '\n');
     return fail("invalid character " + go_quote_byte(text_[at_]) + " " + where + " (line " +
-                std::to_string(line) + ")");
+                std::to_string(position().line) + ")");
   }
 
   bool fail(std::string why) {
@@ -265,18 +289,25 @@ class json_parser {
   }
 
   std::string_view text_;
+  parse_options options_;
   std::size_t at_ = 0;
+  std::size_t counted_ = 0;
+  place position_;  // of counted_
   std::string why_;
 };
 
 }  // namespace
 
 result<value> parse_json(std::string_view text) {
+  return parse_json(text, {});
+}
+
+result<value> parse_json(std::string_view text, parse_options options) {
   value empty;
   empty.is = kind::object;
   if (text.empty())
     return empty;
-  auto parsed = json_parser(text).parse_all();
+  auto parsed = json_parser(text, options).parse_all();
   if (!parsed || parsed->is == kind::object)
     return parsed;
   if (parsed->is == kind::null)

@@ -27,6 +27,14 @@ TEST(acl_explanation, names_the_rule_that_decides_and_the_one_that_would_allow_i
             R"(node "a" { policy = "read" })");
 }
 
+TEST(acl_explanation, names_the_operator_rule_that_mesh_and_peering_fall_back_to) {
+  const auto may = of(R"(operator = "read" peering = "deny")");
+  const auto mesh = explain(may, resource::mesh, "", access::write);
+  EXPECT_EQ(mesh.rule, R"(operator = "read")");
+  EXPECT_EQ(mesh.to_add, R"(mesh = "write")");
+  EXPECT_EQ(explain(may, resource::peering, "", access::read).rule, R"(peering = "deny")");
+}
+
 // But for a rule that denies the very same thing, which goes before.
 TEST(acl_explanation, what_is_to_be_added_allows_it) {
   const std::string rules = R"(key_prefix "app/" { policy = "read" })";

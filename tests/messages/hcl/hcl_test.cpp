@@ -74,6 +74,12 @@ TEST(hcl, takes_json) {
   EXPECT_EQ(read("{\n\"a\": x}"), "invalid character 'x' looking for beginning of value (line 2)");
 }
 
+TEST(hcl, refuses_text_that_a_bare_cr_hides_in_a_comment) {
+  for (const auto* text : {"# x\ra = 1\r", "a = 1 // x\rb = 2\n", "{\"a\": 1 # x\r, \"b\": 2\n}"})
+    EXPECT_NE(read(text).find("bare carriage return"), std::string::npos) << text;
+  EXPECT_EQ(read("a = 1\r/* x\ry */ b = 2 # x\r\r\nc = 3 # x\r"), "{a:1 b:2 c:3}");
+}
+
 TEST(hcl, gathers_blocks_in_lists) {
   EXPECT_EQ(read("a { b = 1 }"), "{a:*[{b:1}]}");
   EXPECT_EQ(read("a { b = 1 }\na { b = 2 }"), "{a:*[{b:1} {b:2}]}");
