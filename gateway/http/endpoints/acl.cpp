@@ -1,9 +1,11 @@
 // The first token, tokens, policies and roles.
 #include "gateway/http/endpoints/acl.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "gateway/http/endpoints/acl_rows.hpp"
+#include "messages/acl/rules.hpp"
 #include "messages/acl_body.pb.h"
 
 namespace troupe::gateway {
@@ -36,6 +38,16 @@ m::AclRole* new_role(m::AclWrite& write) {
 }
 m::AclRole* known_role(m::AclWrite& write) {
   return write.mutable_role_set()->mutable_role();
+}
+
+void write_rule_warnings(m::json_writer& out, const m::AclPolicy& policy) {
+  const auto stored = m::acl::parse_stored_rules(policy.rules());
+  if (stored.warnings.empty())
+    return;
+  out.key("Warnings").begin_array();
+  for (const auto& warning : stored.warnings)
+    out.text(warning);
+  out.end_array();
 }
 
 }  // namespace
@@ -85,7 +97,9 @@ result<m::Propose> acl_token_update::parse(api_request& http) {
   auto propose = row_write(http, &known_token, "Token decoding failed");
   if (!propose)
     return propose;
-  auto& token = *propose->mutable_command()->mutable_acl()->mutable_token_set()->mutable_token();
+  auto& set = *propose->mutable_command()->mutable_acl()->mutable_token_set();
+  auto& token = *set.mutable_token();
+  set.set_rename(!token.name().empty());
   if (!token.accessor_id().empty() && token.accessor_id() != *accessor)
     return failure{errc::bad_request, "Token Accessor ID in URL and payload do not match"};
   token.set_accessor_id(*std::move(accessor));
@@ -147,7 +161,12 @@ result<m::AclTokensQuery> acl_token_list::parse(api_request& http) {
 }
 
 api_response acl_token_list::render(m::AclTokens& answer, const api_request& http) {
-  return list_response(answer.meta(), answer.tokens(), http, acl_style);
+  auto& tokens = *answer.mutable_tokens();
+  const auto expired = [](const m::AclToken& each) {
+    return token_has_expired(each.expiration_time());
+  };
+  tokens.erase(std::remove_if(tokens.begin(), tokens.end(), expired), tokens.end());
+  return list_response(answer.meta(), tokens, http, acl_style);
 }
 
 result<m::AclTokenGet> acl_token_read::parse(api_request& http) {
@@ -166,7 +185,7 @@ result<m::AclTokenGet> acl_token_self::parse(api_request& http) {
 }
 
 api_response acl_token_self::render(m::AclTokens& answer, const api_request& http) {
-  if (answer.tokens().empty())
+  if (answer.tokens().empty() || token_has_expired(answer.tokens(0).expiration_time()))
     return failed_read(403, "token does not exist: ACL not found");
   const auto& token = answer.tokens(0);
   if (!http.has("expanded"))
@@ -259,7 +278,9 @@ api_response acl_policy_list::render(m::AclPolicies& answer, const api_request& 
       out.end_array();
     }
     out.key("Hash").base64(policy.hash()).key("CreateIndex").number(policy.create_index());
-    out.key("ModifyIndex").number(policy.modify_index()).end_object();
+    out.key("ModifyIndex").number(policy.modify_index());
+    write_rule_warnings(out, policy);
+    out.end_object();
   }
   out.end_array();
   add_query_meta(response, answer.meta(), acl_style);

@@ -1,13 +1,15 @@
 // What a token may do and why, who would be refused, how far a datacenter is with the primary one's
 // policies, and the policies that are filled in with a name.
+#include "gateway/http/endpoints/acl_questions.hpp"
+
 #include <utility>
 
 #include "actors/runtime/authorize.hpp"
-#include "gateway/http/endpoints/acl.hpp"
 #include "gateway/http/endpoints/acl_rows.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/explanation.hpp"
 #include "messages/acl_body.pb.h"
+#include "messages/ascii.hpp"
 #include "messages/go_quote.hpp"
 #include "messages/json_scanner.hpp"
 
@@ -55,9 +57,23 @@ result<m::AclQuestions> parse_questions(const api_request& http) {
   return questions;
 }
 
-// By this agent's default where no rule speaks.
+// Servers of 0.10.0 and earlier do not send their default policy.
 acl::permissions permissions_of(const m::AclRights& rights, const api_request& http) {
-  return actors::caller_with(rights, http.acl_default_policy == "allow")->may;
+  const bool default_allow = rights.has_settings() ? rights.settings().default_allow()
+                                                   : http.acl_default_policy == "allow";
+  return actors::caller_with(rights, default_allow)->may;
+}
+
+// The anonymous token is valid even before the leader has stored it.
+bool is_valid_token(const m::AclRights& rights, const api_request& http) {
+  return rights.known() ? !token_has_expired(rights.expiration_time())
+                        : context_of(http).token().empty();
+}
+
+// "deny" is a level in rules, but not an access that can be requested.
+std::optional<acl::access> requested_access(std::string_view text) {
+  const auto level = acl::find_access(m::folded(text));
+  return level == acl::access::deny ? std::nullopt : level;
 }
 
 }  // namespace
@@ -69,11 +85,16 @@ result<m::AclRightsQuery> acl_authorize::parse(api_request& http) {
 }
 
 api_response acl_authorize::render(m::AclRights& answer, const api_request& http) {
-  const auto may = permissions_of(answer, http);
+  if (!is_valid_token(answer, http))
+    return failed_read(403, "ACL not found");
+  return acl_authorize_response(permissions_of(answer, http), http);
+}
+
+api_response acl_authorize_response(const acl::permissions& may, const api_request& http) {
   auto questions = *parse_questions(http);
   for (auto& each : *questions.mutable_all()) {
     const auto of = acl::find_resource(each.resource());
-    const auto wanted = acl::find_access(each.access());
+    const auto wanted = requested_access(each.access());
     each.set_allow(of && wanted && may.allow(*of, each.segment(), *wanted));
   }
   return array_response(questions.all(), http);
@@ -85,17 +106,20 @@ result<m::AclRightsQuery> acl_why::parse(api_request& http) {
   };
   if (!acl::find_resource(http.value("resource")))
     return refuse("resource", http.value("resource"));
-  if (!acl::find_access(http.value("access")))
+  if (!requested_access(http.value("access")))
     return refuse("access", http.value("access"));
   return read_query<m::AclRightsQuery>(http);
 }
 
 api_response acl_why::render(m::AclRights& answer, const api_request& http) {
-  if (!answer.known() && !http.token.empty())
+  if (!is_valid_token(answer, http))
     return failed_read(403, "ACL not found");
-  const auto why =
-      acl::explain(permissions_of(answer, http), *acl::find_resource(http.value("resource")),
-                   http.value("name"), *acl::find_access(http.value("access")));
+  return acl_why_response(permissions_of(answer, http), http);
+}
+
+api_response acl_why_response(const acl::permissions& may, const api_request& http) {
+  const auto why = acl::explain(may, *acl::find_resource(http.value("resource")),
+                                http.value("name"), *requested_access(http.value("access")));
   api_response response;
   response.content_type = json_type;
   m::json_writer out(response.body, http.pretty);

@@ -1,10 +1,12 @@
 // What the endpoints of access control share: rows that are read, written and deleted alike.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "actors/runtime/outside.hpp"
 #include "gateway/http/endpoints/endpoint.hpp"
 #include "messages/command.pb.h"
 #include "messages/uuid.hpp"
@@ -24,6 +26,11 @@ inline api_response failed_read(unsigned status, std::string text) {
   auto response = text_response(status, std::move(text));
   add_query_meta(response, {}, acl_style);
   return response;
+}
+
+// An expired token stays in the state until the leader's next sweep.
+inline bool token_has_expired(std::int64_t expiration_time_ns) {
+  return expiration_time_ns != 0 && expiration_time_ns <= actors::unix_now_ns();
 }
 
 // What a path names by its id, and no id it is.
