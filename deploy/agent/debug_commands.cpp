@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <future>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -19,6 +20,7 @@
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/attention.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "gateway/cli/user_program.hpp"
 #include "messages/go_duration.hpp"
 
 namespace troupe::agent {
@@ -40,6 +42,7 @@ using messages::to_go_duration;
 
 constexpr std::chrono::nanoseconds duration_min = 10s;
 constexpr std::chrono::nanoseconds interval_min = 5s;
+constexpr int journal_lines_max = 100'000;
 
 // As Consul names them.
 constexpr std::array targets{"metrics", "logs", "pprof", "host", "agent", "members"};
@@ -69,6 +72,7 @@ struct capture_wishes {
   std::vector<std::string> captured;
   std::chrono::nanoseconds duration = 5min;
   std::chrono::nanoseconds interval = 30s;
+  std::optional<std::chrono::nanoseconds> since;
   std::string output = default_output();
   bool is_packed = true;
 
@@ -79,6 +83,9 @@ struct capture_wishes {
                          fmt::join(targets, ", ")))
         .add("duration", &duration, "How long the log and the metrics are followed.")
         .add("interval", &interval, "The time from one look at the metrics to the next.")
+        .add("since", &since,
+             "Also saves this much of the past log from this host's systemd journal, as 1h. The "
+             "default duration is then one interval.")
         .add("output", &output,
              "The folder that is written, and the archive's name before .tar.gz.")
         .add("archive", &is_packed, "Pack the folder into an archive, and remove it.");
@@ -99,6 +106,8 @@ struct capture_wishes {
 
   result<void> check() const {
     const auto wrong = [](const std::string& why) { return failure{errc::bad_request, why}; };
+    if (since && *since < 1s)
+      return wrong("since must be at least 1s");
     if (duration < duration_min)
       return wrong("duration must be longer than " + to_go_duration(duration_min));
     if (interval < interval_min)
@@ -133,6 +142,8 @@ class capture {
       if (wanted_->has(each.target))
         keep_answer(each);
     }
+    if (const auto since = wanted_->since)
+      save_journal(*since);
     if (wanted_->has("metrics") || wanted_->has("logs") || wanted_->has("pprof"))
       follow();
     boost::json::object index{{"Version", 1},
@@ -161,6 +172,19 @@ class capture {
       return warn(which.target, answer.error().detail);
     write(fmt::format("{}.json", which.target), answer->body);
     captured_.emplace(which.target);
+  }
+
+  // An agent keeps no past log. A migrated host may still run it under Consul's unit name.
+  void save_journal(std::chrono::nanoseconds since) {
+    const auto script = fmt::format(
+        R"(exec journalctl --no-pager --unit=troupe --unit=consul --since=-{}s --lines={} >"$1")",
+        std::chrono::ceil<std::chrono::seconds>(since).count(), journal_lines_max);
+    const auto reader = gateway::cli::user_program::start(
+        {"/bin/sh", "-c", script, "sh", (folder_ / "journal.log").string()}, false, {});
+    const auto error = reader ? (*reader)->wait() : reader.error().detail;
+    if (!error.empty())
+      return warn("journal", "journalctl: " + error);
+    captured_.emplace("journal");
   }
 
   // The log as it occurs, and meanwhile the metrics of each interval; until the time is over or the
@@ -257,6 +281,8 @@ int debug(const command& self, const std::vector<std::string>& args, const termi
   };
   if (!flags.rest().empty())
     return refuse("debug: Too many arguments provided, expected 0");
+  if (wanted.since && !flags.given("duration"))
+    wanted.duration = std::max(duration_min, wanted.interval);
   if (const auto valid = wanted.check(); !valid)
     return refuse("Capture validation failed: " + valid.error().detail);
   const auto agent = client.expect("GET", "/v1/agent/self");

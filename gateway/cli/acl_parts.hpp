@@ -1,5 +1,4 @@
-// What the commands of access control share: how rows are shown, the flags of what a token or role
-// stands for, and a request from its flags to what is shown.
+// What the ACL commands share: common flags, ID lookup, and a request with its output.
 #pragma once
 
 #include <optional>
@@ -10,6 +9,7 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include "gateway/cli/acl_format.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
 #include "gateway/cli/json_text.hpp"
@@ -18,24 +18,16 @@ namespace troupe::gateway::cli {
 
 using texts = std::vector<std::string>;
 
-using show_row = std::string (*)(const boost::json::object& row);
-std::string show_token(const boost::json::object& token);
-std::string show_policy(const boost::json::object& policy);
-std::string show_role(const boost::json::object& role);
-std::string show_plain(const boost::json::object& row);
-
-// What policies, roles, services, nodes and templates a token or role stands for.
-struct links_given {
-  texts policy_ids, policy_names, role_ids, role_names, services, nodes, templates, variables;
-
-  // `before`: of flags that add to what is there.
-  void add_flags(messages::go_flags& flags, bool with_roles, const std::string& before = {});
-  bool any() const {
-    return !(policy_ids.empty() && policy_names.empty() && role_ids.empty() && role_names.empty() &&
-             services.empty() && nodes.empty() && templates.empty());
-  }
-  void apply_to(boost::json::object& body) const;
+// A kind of ACL object that is addressed by a UUID.
+struct acl_kind {
+  const char* name;  // as in /v1/acl/NAME/ID
+  const char* list_path;
+  const char* id_field;
 };
+inline constexpr acl_kind token_kind{"token", "/v1/acl/tokens", "AccessorID"};
+inline constexpr acl_kind policy_kind{"policy", "/v1/acl/policies", "ID"};
+inline constexpr acl_kind role_kind{"role", "/v1/acl/roles", "ID"};
+inline constexpr acl_kind binding_rule_kind{"binding-rule", "/v1/acl/binding-rules", "ID"};
 
 // A command's request, from its flags to what is shown.
 class acl_request {
@@ -48,10 +40,7 @@ class acl_request {
   void add_meta() {
     flags.add("meta", &with_meta, "Also shows its hash and the indexes it was written at.");
   }
-  std::optional<int> read(const texts& args) {
-    client.add_flags(flags);
-    return read_flags(self_, flags, args, with_);
-  }
+  std::optional<int> read(const texts& args);
   int misused(const std::string& why) const {
     with_.err(why + "\n");
     return 1;
@@ -65,16 +54,10 @@ class acl_request {
   int show(const std::string& body, show_row how) const;
   // A row as it is, without what servers write into it.
   messages::result<boost::json::object> present(const std::string& path) const;
-  // The id behind a name, which only the API's path for names takes.
-  messages::result<std::string> id_of(const std::string& kind, const std::string& id,
-                                      const std::string& name) const {
-    if (!id.empty())
-      return id;
-    const auto found = client.expect("GET", "/v1/acl/" + kind + "/name/" + escape(name, true));
-    if (!found)
-      return found.error();
-    return text_at(object_of(found->body), "ID");
-  }
+  // The full ID for `id`, which may be a unique prefix or a built-in name. If `id` is empty, the
+  // policy or role is looked up by `name`.
+  messages::result<std::string> id_of(const acl_kind& kind, const std::string& id,
+                                      const std::string& name = {}) const;
 
   api_client client;
   messages::go_flags flags;

@@ -50,8 +50,11 @@ std::vector<command> exec_commands();
 std::vector<command> timeline_commands();
 std::vector<command> operator_commands();
 std::vector<command> usage_commands();  // operator usage
-std::vector<command> acl_commands();    // tokens, policies, roles
+std::vector<command> acl_commands();    // policies, roles
 std::vector<command> login_commands();  // auth methods, binding rules, login, logout
+std::vector<command> acl_token_commands();
+std::vector<command> acl_template_commands();
+std::vector<command> acl_node_commands();
 std::vector<command> acl_why_commands();
 std::vector<command> authority_commands();  // connect ca
 std::vector<command> tls_commands();

@@ -41,6 +41,35 @@ json::object object_at(const json::object& object, std::string_view name) {
   return found == nullptr || !found->is_object() ? json::object{} : found->as_object();
 }
 
+bool bool_at(const json::object& object, std::string_view name) {
+  const json::value* found = object.if_contains({name.data(), name.size()});
+  return found != nullptr && found->is_bool() && found->as_bool();
+}
+
+std::vector<json::object> objects_in(const json::object& object, std::string_view name) {
+  std::vector<json::object> all;
+  const json::value* found = object.if_contains({name.data(), name.size()});
+  if (found == nullptr || !found->is_array())
+    return all;
+  for (const auto& each : found->as_array()) {
+    if (each.is_object())
+      all.push_back(each.as_object());
+  }
+  return all;
+}
+
+std::vector<std::string> strings_in(const json::object& object, std::string_view name) {
+  std::vector<std::string> all;
+  const json::value* found = object.if_contains({name.data(), name.size()});
+  if (found == nullptr || !found->is_array())
+    return all;
+  for (const auto& each : found->as_array()) {
+    if (each.is_string())
+      all.emplace_back(each.as_string());
+  }
+  return all;
+}
+
 std::string pairs_of(const json::object& object) {
   std::map<std::string, std::string> sorted;
   for (const auto& pair : object)
@@ -99,6 +128,14 @@ messages::result<std::string> data_argument(const std::string& argument, const t
   if (!bytes)
     return messages::failure{bytes.error().code, "Failed to read file: " + bytes.error().detail};
   return bytes;
+}
+
+messages::result<std::string> text_argument(const std::string& argument, const terminal& with) {
+  auto bytes = data_argument(argument, with);
+  if (!bytes)
+    return bytes;
+  return actors::decode_text(argument.starts_with('@') ? argument.substr(1) : "input",
+                             *std::move(bytes));
 }
 
 int failed_request(const terminal& with, std::string_view doing, const messages::failure& why) {

@@ -1,4 +1,5 @@
 // acl auth-method, acl binding-rule, login and logout: tokens by somebody else's word.
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -8,6 +9,7 @@
 
 #include "gateway/cli/acl_parts.hpp"
 #include "gateway/cli/owner_file.hpp"
+#include "messages/ascii.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -16,7 +18,6 @@ namespace json = boost::json;
 namespace {
 
 constexpr const char* all_auth_methods = "/v1/acl/auth-methods";
-constexpr const char* all_binding_rules = "/v1/acl/binding-rules";
 
 struct auth_method_given {
   std::string name;
@@ -47,10 +48,15 @@ struct auth_method_given {
         body[key] = **value;
     }
     if (config) {
-      const auto text = data_argument(*config, with);
+      const auto text = text_argument(*config, with);
       if (!text)
         return text.error();
-      body["Config"] = object_of(*text);
+      json::error_code malformed;
+      body["Config"] = json::parse(*text, malformed);
+      if (!body["Config"].is_object())
+        return messages::failure{
+            messages::errc::bad_request,
+            "-config is not a JSON object" + (malformed ? ": " + malformed.message() : "")};
     }
     for (const auto& [key, value] : {std::pair("Host", &host), std::pair("CACert", &ca_cert),
                                      std::pair("ServiceAccountJWT", &account)}) {
@@ -70,6 +76,7 @@ struct auth_method_given {
 
 int create_auth_method(const command& self, const texts& args, const terminal& with) {
   acl_request request(self, with);
+  request.add_meta();
   auth_method_given given;
   given.add_flags(request.flags, true);
   if (const auto done = request.read(args))
@@ -85,6 +92,7 @@ int create_auth_method(const command& self, const texts& args, const terminal& w
 
 int update_auth_method(const command& self, const texts& args, const terminal& with) {
   acl_request request(self, with);
+  request.add_meta();
   auth_method_given given;
   bool no_merge = false;
   given.add_flags(request.flags, false);
@@ -111,7 +119,7 @@ struct binding_rule_given {
   std::map<std::string, std::string> variables;
 
   void add_flags(messages::go_flags& flags, bool is_new) {
-    flags.add("bind-type", &kind, "service, node, role, policy or templated-policy.")
+    flags.add("bind-type", &kind, "service (the default), node, role, policy or templated-policy.")
         .add("bind-name", &name, "Its name; ${value.NAME} stands for what the login says.")
         .add("bind-vars", &variables, "What a template is filled in with, as name=web.")
         .add("selector", &selector, "Which logins, as value.team==ops; else all.")
@@ -126,13 +134,18 @@ struct binding_rule_given {
       if (*value)
         body[key] = **value;
     }
-    if (const auto found = variables.find("name"); found != variables.end())
-      body["BindVars"] = json::object{{"Name", found->second}};
+    for (const auto& [key, value] : variables) {
+      if (messages::folded(key) == "name")
+        body["BindVars"] = json::object{{"Name", value}};
+    }
+    if (!body.contains("BindType"))
+      body["BindType"] = "service";
   }
 };
 
 int create_binding_rule(const command& self, const texts& args, const terminal& with) {
   acl_request request(self, with);
+  request.add_meta();
   binding_rule_given given;
   given.add_flags(request.flags, true);
   if (const auto done = request.read(args))
@@ -145,6 +158,7 @@ int create_binding_rule(const command& self, const texts& args, const terminal& 
 
 int update_binding_rule(const command& self, const texts& args, const terminal& with) {
   acl_request request(self, with);
+  request.add_meta();
   binding_rule_given given;
   std::string id;
   bool no_merge = false;
@@ -155,15 +169,34 @@ int update_binding_rule(const command& self, const texts& args, const terminal& 
     return *done;
   if (id.empty())
     return request.misused("Must specify the -id parameter");
-  const auto path = "/v1/acl/binding-rule/" + escape(id, false);
+  const auto full_id = request.id_of(binding_rule_kind, id);
+  if (!full_id)
+    return failed_request(with, "Error determining binding rule ID", full_id.error());
+  const auto path = "/v1/acl/binding-rule/" + escape(*full_id, false);
   auto body = request.present(path);
   if (!body)
     return failed_request(with, "Error when retrieving current binding rule", body.error());
   if (no_merge)
-    *body = json::object{{"ID", id}, {"AuthMethod", text_at(*body, "AuthMethod")}};
+    *body = json::object{{"ID", *full_id}, {"AuthMethod", text_at(*body, "AuthMethod")}};
   given.apply_to(*body);
   return request.send("PUT", path, json::serialize(*body), "Error updating binding rule",
                       show_plain);
+}
+
+int list_binding_rules(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  std::string method;
+  request.flags.add("method", &method, "Only the rules of this auth method.");
+  if (const auto done = request.read(args))
+    return *done;
+  api_client::parameters query;
+  if (!method.empty())
+    query.emplace_back("authmethod", method);
+  const auto response = request.client.expect("GET", binding_rule_kind.list_path, std::move(query));
+  if (!response)
+    return failed_request(with, "Failed to retrieve the list", response.error());
+  return request.show(response->body, show_plain);
 }
 
 // Of auth methods by their name, of binding rules by their ID.
@@ -176,6 +209,13 @@ struct kind_of_row {
 constexpr kind_of_row auth_methods{"/v1/acl/auth-method/", "name", "auth method", "Auth method"};
 constexpr kind_of_row binding_rules{"/v1/acl/binding-rule/", "id", "binding rule", "Binding rule"};
 
+messages::result<std::string> row_key(const acl_request& request, const kind_of_row& kind,
+                                      const std::string& given) {
+  if (&kind == &binding_rules)
+    return request.id_of(binding_rule_kind, given);
+  return given;
+}
+
 template <const kind_of_row* kind>
 int read_one(const command& self, const texts& args, const terminal& with) {
   acl_request request(self, with);
@@ -186,7 +226,10 @@ int read_one(const command& self, const texts& args, const terminal& with) {
     return *done;
   if (which.empty())
     return request.misused(fmt::format("Must specify the -{} parameter", kind->flag));
-  return request.send("GET", kind->path + escape(which, false), {},
+  const auto key = row_key(request, *kind, which);
+  if (!key)
+    return failed_request(with, fmt::format("Error determining {} ID", kind->what), key.error());
+  return request.send("GET", kind->path + escape(*key, false), {},
                       fmt::format("Error reading {}", kind->what), show_plain);
 }
 
@@ -199,31 +242,65 @@ int delete_one(const command& self, const texts& args, const terminal& with) {
     return *done;
   if (which.empty())
     return request.misused(fmt::format("Must specify the -{} parameter", kind->flag));
-  const auto gone = request.client.expect("DELETE", kind->path + escape(which, false));
+  const auto key = row_key(request, *kind, which);
+  if (!key)
+    return failed_request(with, fmt::format("Error determining {} ID", kind->what), key.error());
+  const auto gone = request.client.expect("DELETE", kind->path + escape(*key, false));
   if (!gone)
-    return failed_request(with, fmt::format("Error deleting {} \"{}\"", kind->what, which),
+    return failed_request(with, fmt::format("Error deleting {} \"{}\"", kind->what, *key),
                           gone.error());
-  with.out(fmt::format("{} \"{}\" deleted successfully\n", kind->title, which));
+  with.out(fmt::format("{} \"{}\" deleted successfully\n", kind->title, *key));
   return 0;
 }
+
+// Declared so that a script which uses them gets an explanation instead of "flag not defined".
+struct aws_login_flags {
+  std::map<std::string, bool> switches;
+  std::map<std::string, std::string> values;
+
+  void add_flags(messages::go_flags& flags) {
+    const std::string unsupported = "Not supported: there is no aws-iam auth method.";
+    for (const auto* name : {"aws-auto-bearer-token", "aws-include-entity"})
+      flags.add(name, &switches[name], unsupported);
+    for (const auto* name :
+         {"aws-access-key-id", "aws-iam-endpoint", "aws-region", "aws-secret-access-key",
+          "aws-server-id-header-value", "aws-session-token", "aws-sts-endpoint"})
+      flags.add(name, &values[name], unsupported);
+  }
+  bool any() const {
+    return std::ranges::any_of(switches, [](const auto& each) { return each.second; }) ||
+           std::ranges::any_of(values, [](const auto& each) { return !each.second.empty(); });
+  }
+};
 
 int log_in(const command& self, const texts& args, const terminal& with) {
   acl_request request(self, with);
   std::string method;
   std::string bearer;
   std::string sink;
+  std::string type;
+  aws_login_flags aws;
+  aws.add_flags(request.flags);
   std::map<std::string, std::string> meta;
   request.flags.add("method", &method, "The auth method to log in by.")
+      .add("type", &type, "The auth method's type: jwt or kubernetes. Optional.")
       .add("bearer-token-file", &bearer, "The file with what shows who you are.")
       .add("token-sink-file", &sink, "Where the new token's secret is to be kept.")
       .add("meta", &meta, "What the token is to say of itself, as KEY=VALUE.");
   if (const auto done = request.read(args))
     return *done;
+  if (aws.any())
+    type = "aws-iam";
+  if (!type.empty() && type != "jwt" && type != "kubernetes")
+    return request.misused(
+        fmt::format("Login of type \"{}\" is not supported; use a jwt or kubernetes auth method "
+                    "with -bearer-token-file",
+                    type));
   if (method.empty() || bearer.empty() || sink.empty())
     return request.misused(
         "Missing required '-method', '-bearer-token-file' or '-token-sink-file' "
         "flag");
-  auto shown = data_argument("@" + bearer, with);
+  auto shown = text_argument("@" + bearer, with);
   if (!shown)
     return request.misused("Error reading bearer token: " + shown.error().detail);
   while (!shown->empty() && (shown->back() == '\n' || shown->back() == '\r'))
@@ -279,8 +356,9 @@ std::vector<command> login_commands() {
       {"acl binding-rule delete", "Deletes a binding rule", "[options]",
        "Tokens that were got by it stay as they are.", "$0 acl binding-rule delete -id=ID",
        delete_one<&binding_rules>},
-      {"acl binding-rule list", "Lists all binding rules", "[options]", "Of every auth method.",
-       "$0 acl binding-rule list", list_all<&all_binding_rules, show_plain>},
+      {"acl binding-rule list", "Lists all binding rules", "[options]",
+       "Of every auth method, or of the one given by -method.", "$0 acl binding-rule list",
+       list_binding_rules},
       {"login", "Gets a token by an auth method", "[options]",
        "Keeps the token's secret in a file that only you can read.",
        "$0 login -method=ci -bearer-token-file=job.jwt -token-sink-file=token", log_in},

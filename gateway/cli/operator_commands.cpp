@@ -20,11 +20,6 @@ namespace {
 
 constexpr auto configuration_path = "/v1/operator/autopilot/configuration";
 
-bool bool_at(const json::object& object, std::string_view name) {
-  const auto* found = object.if_contains({name.data(), name.size()});
-  return found != nullptr && found->is_bool() && found->as_bool();
-}
-
 std::uint64_t count_at(const json::object& object, std::string_view name) {
   const auto* found = object.if_contains({name.data(), name.size()});
   boost::system::error_code not_one;

@@ -99,3 +99,16 @@ def test_what_cannot_be_gathered_is_said(debug, tmp_path, closed_port):
     assert refusal(debug("x")) == "==> debug: Too many arguments provided, expected 0"
     assert refusal(debug(f"-http-addr=127.0.0.1:{closed_port}")).startswith("error querying target agent: Get ")
     assert [file.name for file in tmp_path.iterdir()] == ["old"]
+
+
+@pytest.mark.parametrize("status", [0, 1])
+def test_since_saves_the_journal(debug, tmp_path, monkeypatch, status):
+    journalctl = tmp_path / "journalctl"
+    journalctl.write_text(f'#!/bin/sh\necho "$@"\nexit {status}\n')
+    journalctl.chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+    assert refusal(debug("-since=-1h")) == "since must be at least 1s"
+    _, err = debug("-since=1h", "-capture=agent", "-archive=false", "-output=a b").communicate(timeout=30)
+    assert "--unit=troupe --unit=consul --since=-3600s" in (tmp_path / "a b" / "journal.log").read_text()
+    index = json.loads((tmp_path / "a b" / "index.json").read_text())
+    assert (index["Duration"], "journal" in index["Targets"], "journalctl: exit status 1" in err) == ("30s", status == 0, status == 1)
