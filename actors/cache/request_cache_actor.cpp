@@ -25,6 +25,7 @@ constexpr seconds tick_interval_max{1};
 
 // The gateways' tickets begin with their lane's number, which is less than this one.
 constexpr std::uint64_t ticket_space = std::uint64_t{255} << 56;
+constexpr std::uint64_t resolver_tickets = ticket_space | (std::uint64_t{1} << 55);
 
 std::uint64_t ticket_of(fetch_id id) {
   return ticket_space | id.value;
@@ -52,15 +53,29 @@ duration bounded(std::int64_t count) {
 template <class Request>
 constexpr bool refreshes = !std::is_same_v<Request, m::DatacentersQuery>;
 
-// What depends on the token itself is not for everybody.
 template <class Request>
-constexpr bool is_shared = !std::is_same_v<Request, m::AclRightsQuery>;
+constexpr bool needs_no_permission = requires {
+  rule<Request>::is_for_everybody;
+};
+
+// The agent's own requests are authorized by the servers alone.
+template <class Request>
+bool is_authorized_here(const Request& query) {
+  return !needs_no_permission<Request> && !query.context().this_node();
+}
+
+std::size_t content_hash_of(const google::protobuf::Message& reply, m::QueryMeta& its_meta) {
+  auto meta = std::exchange(its_meta, {});
+  const auto hash = std::hash<std::string>()(request_key(reply));
+  its_meta = std::move(meta);
+  return hash;
+}
 
 template <class Request>
-cache_request to_core(const Request& query, const std::string& datacenter, bool is_judged_here) {
+cache_request to_core(const Request& query, const std::string& datacenter) {
   auto asked = std::make_shared<Request>(query);
-  if (is_judged_here && is_shared<Request>)
-    asked->mutable_context()->set_this_node(true);
+  if constexpr (needs_no_permission<Request> && !std::is_same_v<Request, m::AclRightsQuery>)
+    asked->mutable_context()->clear_token();
   keep_what_is_asked(*asked->mutable_context(), *asked->mutable_options(), datacenter);
   const auto& options = query.options();
   cache_request request;
@@ -99,7 +114,13 @@ class request_cache_state::typed_waiting_request : public waiting_request {
     *asked_.mutable_context() = query.context();
   }
   void deliver(const cached_answer& found) override {
-    auto reply = shown_answer(cache_.shown_, cache_.needs_.access, asked_, found.answer);
+    // The servers have filtered it, but perhaps before a revocation, and without this agent's own
+    // default policy. Another datacenter's permissions are not known here.
+    const auto& datacenter = asked_.context().datacenter();
+    const bool is_local = datacenter.empty() || datacenter == cache_.needs_.datacenter;
+    const bool filters = is_local && cache_.has_acls() && is_authorized_here(asked_);
+    auto reply =
+        shown_answer(cache_.shown_, filters ? cache_.needs_.access : nullptr, asked_, found.answer);
     if (!reply)
       return refuse(reply.error());
     mark(*reply->mutable_meta(), found, asked_for_);
@@ -114,25 +135,6 @@ class request_cache_state::typed_waiting_request : public waiting_request {
   promise_for<Request> promise_;
 };
 
-class request_cache_state::waiting_for_rights : public waiting_request {
- public:
-  waiting_for_rights(access_rules access, std::string secret, std::function<void()> then)
-      : access_(std::move(access)), secret_(std::move(secret)), then_(std::move(then)) {}
-  void deliver(const cached_answer& found) override {
-    access_->tell(secret_, static_cast<const m::AclRights&>(*found.answer));
-    then_();
-  }
-  void refuse(const messages::failure& /*why*/) override {
-    access_->no_server_tells(secret_);
-    then_();
-  }
-
- private:
-  access_rules access_;
-  std::string secret_;
-  std::function<void()> then_;
-};
-
 request_cache_state::request_cache_state(caf::actor_config& config, io_thread& home,
                                          request_cache_needs needs)
     : io_actor(config, home),
@@ -140,6 +142,18 @@ request_cache_state::request_cache_state(caf::actor_config& config, io_thread& h
       core_(needs_.options, std::minstd_rand(static_cast<std::uint32_t>(needs_.random_seed))) {}
 
 request_cache_state::behavior_type request_cache_state::make_behavior() {
+  if (auto client = std::dynamic_pointer_cast<tokens::told_access>(needs_.access)) {
+    resolver_ = std::make_unique<tokens::token_resolver>(
+        std::move(client), resolver_tickets,
+        std::minstd_rand(static_cast<std::uint32_t>(needs_.random_seed)));
+    tick_later();
+  }
+  if (needs_.access)
+    access_changes_ =
+        needs_.access->subscribe([this, self = caf::actor_cast<request_cache_actor>(this)] {
+          if (!access_changed_.exchange(true))
+            caf::anon_send(self, m::CacheTick{});
+        });
   return behavior_for(cached_requests{});
 }
 
@@ -155,6 +169,8 @@ request_cache_state::behavior_type request_cache_state::behavior_for(request_lis
 }
 
 void request_cache_state::on_exit() {
+  access_changes_.reset();
+  resolver_.reset();
   waiting_.clear();
   needs_.router = nullptr;
 }
@@ -162,32 +178,76 @@ void request_cache_state::on_exit() {
 template <class Request>
 caf::result<answer_to<Request>> request_cache_state::on_query(Request& query) {
   auto promise = make_response_promise<answer_to<Request>>();
-  const auto secret = query.context().token();
-  if (is_shared<Request> && needs_.access && needs_.access->wants_to_be_told())
-    when_known(secret,
-               [this, promise, query = std::move(query)]() mutable { answer(query, promise); });
-  else
+  const auto& secret = query.context().token();
+  // This is how the gateway has a token resolved; it reads the outcome from access_control.
+  const bool only_resolves =
+      std::is_same_v<Request, m::AclRightsQuery> && query.options().cache().must_revalidate();
+  if (resolver_ && only_resolves) {
+    resolver_->resolve(
+        secret, [promise]() mutable { promise.deliver(answer_to<Request>()); }, now());
+    run_resolver();
+  } else if (resolver_ && is_authorized_here(query) && needs_.access->needs_resolution(secret)) {
+    resolver_->resolve(
+        secret, [this, promise, query]() mutable { answer(query, promise); }, now());
+    run_resolver();
+  } else {
     answer(query, promise);
+  }
   return promise;
 }
 
-void request_cache_state::when_known(const std::string& secret, std::function<void()> then) {
-  m::AclRightsQuery rights;
-  rights.mutable_context()->set_token(secret);
-  waiting_for_rights waiting(needs_.access, secret, std::move(then));
-  auto admitted = core_.ask(to_core(rights, needs_.datacenter, true), now());
-  if (const auto* found = std::get_if<cached_answer>(&admitted); found != nullptr)
-    return waiting.deliver(*found);
-  if (std::holds_alternative<no_room>(admitted))
-    return waiting.refuse({});
-  waiting_.emplace(std::get<waiter_id>(admitted).value,
-                   std::make_unique<waiting_for_rights>(std::move(waiting)));
-  carry_out(core_.take_output());
+void request_cache_state::run_resolver() {
+  auto output = resolver_->take_output();
+  for (auto& query : output.queries) {
+    query.mutable_context()->set_datacenter(needs_.datacenter);
+    const auto ticket = query.context().ticket();
+    request(needs_.router, caf::infinite, std::move(query))
+        .then(
+            [this, ticket](const m::AclRights& rights) {
+              resolver_->on_response(ticket, rights, now());
+              run_resolver();
+            },
+            [this, ticket](const caf::error& why) {
+              resolver_->on_failure(ticket, from_caf(why), now());
+              run_resolver();
+            });
+  }
+  for (const auto ticket : output.cancelled) {
+    m::CancelQuery cancel;
+    cancel.set_ticket(ticket);
+    send(needs_.router, std::move(cancel));
+  }
+  for (const auto& then : output.ready)
+    then();
+}
+
+messages::result<std::string> request_cache_state::rights_of(const std::string& token) const {
+  if (!has_acls())
+    return std::string();
+  m::RequestContext context;
+  context.set_token(token);
+  const auto who = needs_.access->find(context);
+  if (!who)
+    return who.error();
+  return (*who)->rights;
 }
 
 template <class Request>
-void request_cache_state::answer(Request& query, const promise_for<Request>& promise) {
-  auto admitted = core_.ask(to_core(query, needs_.datacenter, needs_.access != nullptr), now());
+void request_cache_state::answer(Request& query, promise_for<Request> promise) {
+  auto wanted = to_core(query, needs_.datacenter);
+  if (needs_.access && is_authorized_here(query)) {
+    const auto& token = query.context().token();
+    auto rights = rights_of(token);
+    // A server's router may still learn of the token, from the leader or the primary datacenter.
+    if (!resolver_ && (!rights || needs_.access->needs_resolution(token)))
+      return ask_uncached(query, promise);
+    if (!rights) {
+      promise.deliver(to_caf(rights.error()));
+      return;
+    }
+    wanted.access = {token, *std::move(rights)};
+  }
+  auto admitted = core_.ask(wanted, now());
   if (std::holds_alternative<no_room>(admitted))
     return ask_uncached(query, promise);
   typed_waiting_request<Request> waiting(*this, query, promise);
@@ -221,7 +281,17 @@ void request_cache_state::on_cancel(const m::CancelQuery& cancel) {
 }
 
 void request_cache_state::on_tick() {
-  armed_for_.reset();
+  if (armed_for_ && *armed_for_ <= now())
+    armed_for_.reset();
+  const bool sweeps = next_sweep_ <= now();
+  if (sweeps)
+    next_sweep_ = now() + tick_interval_max;
+  if (sweeps && resolver_) {
+    resolver_->tick(now());
+    run_resolver();
+  }
+  if (access_changed_.exchange(false) || (sweeps && has_acls()))
+    core_.reauthorize([this](const std::string& token) { return rights_of(token); }, now());
   core_.tick(now());
   shown_.sweep(now());
   carry_out(core_.take_output());
@@ -269,6 +339,8 @@ void request_cache_state::fetch(const fetch_order& order) {
           [this, id = order.id](answer_to<Request>& reply) {
             fetched_answer found;
             found.modify_index = reply.meta().index();
+            if (has_acls())
+              found.content_hash = content_hash_of(reply, *reply.mutable_meta());
             found.bytes = reply.ByteSizeLong() * memory_factor;
             found.answer = std::make_shared<const answer_to<Request>>(std::move(reply));
             core_.fetched(id, std::move(found), now());
@@ -281,7 +353,9 @@ void request_cache_state::fetch(const fetch_order& order) {
 }
 
 void request_cache_state::tick_later() {
-  const auto next = core_.next_deadline();
+  auto next = core_.next_deadline();
+  if (resolver_)
+    next = std::min(next.value_or(next_sweep_), next_sweep_);
   if (!next)
     return;
   const auto at = std::min(*next, now() + tick_interval_max);

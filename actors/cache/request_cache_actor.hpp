@@ -1,8 +1,9 @@
 // The actor `request_cache`: answers of ?cached reads. One a node, on an io_thread. It owns the
-// entries and who waits for them. With access control it fetches as the node itself, so that an
-// answer is everybody's, and shows each what they may see.
+// entries and who waits for them. It fetches with the caller's token. On a client agent it also
+// sends the queries of the token_resolver.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -18,6 +19,7 @@
 #pragma GCC diagnostic ignored "-Wshadow"
 #include "actors/runtime/io_actor.hpp"
 #pragma GCC diagnostic pop
+#include "actors/access/token_resolver.hpp"
 #include "actors/cache/request_cache_core.hpp"
 #include "actors/runtime/shared_answers.hpp"
 
@@ -42,7 +44,6 @@ class request_cache_state : public io_actor<request_cache_actor> {
   class waiting_request;
   template <class Request>
   class typed_waiting_request;
-  class waiting_for_rights;
   using waiting_ptr = std::unique_ptr<waiting_request>;
   template <class Request>
   using promise_for = caf::typed_response_promise<answer_to<Request>>;
@@ -52,11 +53,12 @@ class request_cache_state : public io_actor<request_cache_actor> {
   template <class Request>
   caf::result<answer_to<Request>> on_query(Request& query);
   template <class Request>
-  void answer(Request& query, const promise_for<Request>& promise);
+  void answer(Request& query, promise_for<Request> promise);
   template <class Request>
   void ask_uncached(Request& query, promise_for<Request> promise);
-  // Calls `then` once this node knows what whoever shows that may do.
-  void when_known(const std::string& secret, std::function<void()> then);
+  void run_resolver();
+  bool has_acls() const { return needs_.access && needs_.access->enabled(); }
+  messages::result<std::string> rights_of(const std::string& token) const;
   template <class... Requests>
   void start(const fetch_order& order, request_list<Requests...>);
   template <class Request>
@@ -74,6 +76,10 @@ class request_cache_state : public io_actor<request_cache_actor> {
   shared_answers shown_;  // what of its answers each audience sees
   std::unordered_map<std::uint64_t, waiting_ptr> waiting_;  // by waiter_id
   std::optional<time_point> armed_for_;
+  std::unique_ptr<tokens::token_resolver> resolver_;  // on a client agent
+  time_point next_sweep_;                             // of the resolver, and for expired tokens
+  std::atomic<bool> access_changed_{false};
+  access_control::subscription access_changes_;
 };
 
 request_cache_actor spawn_request_cache(caf::actor_system& system, io_thread& home,

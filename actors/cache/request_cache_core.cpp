@@ -17,9 +17,12 @@ request_cache_core::request_cache_core(request_cache_options options, std::minst
 // -- inputs ------------------------------------------------------------------
 
 admission request_cache_core::ask(const cache_request& request, time_point now) {
+  auto min_index = request.min_index;
   const auto known = by_key_.find(request.key);
   if (known != by_key_.end()) {
     auto& kept = entries_.at(known->second);
+    if (kept.access && request.access && refetch_if_changed(kept, request.access->rights, now))
+      min_index = 0;
     if (is_good(kept, request, now)) {
       use(kept, now);
       return cached_answer{kept.answer, true, age_of(kept, now)};
@@ -33,7 +36,7 @@ admission request_cache_core::ask(const cache_request& request, time_point now) 
 
   const waiter_id id{++last_id_};
   waiter waits{.of = kept->id,
-               .min_index = request.min_index,
+               .min_index = min_index,
                .deadline = now + wait_of(request),
                .ticket = request.ticket};
   if (request.stale_if_error.count() > 0)
@@ -58,6 +61,10 @@ void request_cache_core::fetched(fetch_id id, fetched_answer found, time_point n
   if (kept == nullptr)
     return;
   const auto last = *std::exchange(kept->in_flight, std::nullopt);
+  // An older index is a lagging server's answer, which is no news.
+  const bool is_changed =
+      kept->modify_index == found.modify_index && kept->content_hash != found.content_hash;
+  kept->content_hash = found.content_hash;
   bytes_ -= kept->bytes;
   kept->bytes = kept->key.size() + found.bytes;
   bytes_ += kept->bytes;
@@ -67,7 +74,7 @@ void request_cache_core::fetched(fetch_id id, fetched_answer found, time_point n
   kept->fetched_at = now;
   kept->contact_lost_at.reset();
   kept->failures = 0;
-  serve_waiters(*kept);
+  serve_waiters(*kept, is_changed);
   const auto kept_id = kept->id;
   shrink();
   if (const auto still = entries_.find(kept_id); still != entries_.end())
@@ -79,6 +86,8 @@ void request_cache_core::fetch_failed(fetch_id id, const failure& why, time_poin
   if (kept == nullptr)
     return;
   kept->in_flight.reset();
+  if (why.code == errc::forbidden)
+    kept->answer.reset();
   refuse_waiters(*kept, why, now);
   if (!kept->answer)
     return drop(*kept);
@@ -108,6 +117,21 @@ void request_cache_core::tick(time_point now) {
   shrink();
 }
 
+void request_cache_core::reauthorize(const rights_lookup& rights_of, time_point now) {
+  for (auto next = entries_.begin(); next != entries_.end();) {
+    auto& kept = (next++)->second;
+    if (!kept.access || kept.waiters.empty())
+      continue;
+    if (const auto rights = rights_of(kept.access->token)) {
+      refetch_if_changed(kept, *rights, now);
+    } else {
+      kept.answer.reset();
+      refuse_waiters(kept, rights.error(), now);
+      drop(kept);
+    }
+  }
+}
+
 std::optional<time_point> request_cache_core::next_deadline() const {
   std::optional<time_point> next;
   const auto consider = [&next](time_point at) { next = next ? std::min(*next, at) : at; };
@@ -133,6 +157,7 @@ request_cache_core::entry* request_cache_core::find_or_make(const cache_request&
   made.id = id;
   made.key = request.key;
   made.asked = request.asked;
+  made.access = request.access;
   made.refreshes = request.refreshes;
   made.last_used = now;
   made.bytes = made.key.size();
@@ -215,6 +240,22 @@ void request_cache_core::start_fetch(entry& kept, time_point now) {
   output_.fetches.push_back(std::move(order));
 }
 
+bool request_cache_core::refetch_if_changed(entry& kept, const std::string& rights,
+                                            time_point now) {
+  if (rights.empty() || kept.access->rights == rights)
+    return false;
+  kept.access->rights = rights;
+  kept.answer.reset();
+  if (kept.in_flight) {
+    output_.cancelled.push_back(kept.in_flight->id);
+    fetches_.erase(kept.in_flight->id);
+  }
+  for (const auto id : kept.waiters)
+    waiters_.at(id).min_index = 0;
+  start_fetch(kept, now);
+  return true;
+}
+
 void request_cache_core::set_due(entry& kept) {
   if (kept.due)
     due_.erase({*kept.due, kept.id});
@@ -277,10 +318,10 @@ duration request_cache_core::wait_of(const cache_request& request) {
   return std::min(with_jitter(wait, random_), options_.max_query_time);
 }
 
-void request_cache_core::serve_waiters(entry& kept) {
+void request_cache_core::serve_waiters(entry& kept, bool is_changed) {
   const auto all = kept.waiters;
   for (const auto id : all) {
-    if (kept.refreshes && waiters_.at(id).min_index >= kept.modify_index)
+    if (kept.refreshes && !is_changed && waiters_.at(id).min_index >= kept.modify_index)
       continue;
     output_.answers.emplace_back(id, cached_answer{kept.answer});
     remove_waiter(id);

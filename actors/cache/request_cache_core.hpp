@@ -12,6 +12,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -57,12 +58,19 @@ struct request_cache_options {
   duration answer_time_max = messages::limits::rpc_hold_timeout + std::chrono::seconds(5);
 };
 
+// The token that an entry is fetched with, and a digest of its permissions at that time.
+struct entry_access {
+  std::string token;
+  std::string rights;  // empty: unknown, as during an outage; the entry stays as it is
+};
+
 // A request, as far as the cache has to know it.
 struct cache_request {
   std::string key;        // equal keys share an entry
   message_ptr asked;      // what is fetched for the key
   bool refreshes = true;  // by blocking queries in the background; else only when asked for
   bool in_touch = false;  // an answer that could not be refreshed will not do
+  std::optional<entry_access> access{};  // unset: the answer is not authorized on this agent
 
   std::uint64_t min_index = 0;  // the answer must be above it; 0: any will do
   duration wait{};              // with min_index: how long at most; 0: the default
@@ -88,7 +96,8 @@ using admission = std::variant<cached_answer, waiter_id, no_room>;
 struct fetched_answer {
   message_ptr answer;
   std::uint64_t modify_index = 0;
-  std::size_t bytes = 0;  // roughly what keeping it costs
+  std::size_t bytes = 0;         // roughly what keeping it costs
+  std::size_t content_hash = 0;  // permissions change content without changing the index
 };
 
 struct fetch_order {
@@ -118,6 +127,10 @@ class request_cache_core {
   // Who waited with this ticket, and does no more.
   std::optional<waiter_id> cancel(query_ticket ticket);
   void tick(time_point now);
+  // Of entries with waiters: drops those whose token is refused, and fetches anew those whose
+  // permissions changed. Idle entries are checked by the next ask().
+  using rights_lookup = std::function<messages::result<std::string>(const std::string& token)>;
+  void reauthorize(const rights_lookup& rights_of, time_point now);
 
   // -- outputs -----------------------------------------------------------------
 
@@ -142,6 +155,8 @@ class request_cache_core {
     bool refreshes = true;
     message_ptr answer;  // none: the first fetch is under way
     std::uint64_t modify_index = 0;
+    std::size_t content_hash = 0;
+    std::optional<entry_access> access;
     std::size_t bytes = 0;  // of key and answer
     time_point fetched_at;  // with an answer
     time_point last_used;
@@ -172,7 +187,8 @@ class request_cache_core {
   void start_fetch(entry& kept, time_point now);
   void set_due(entry& kept);
   entry* end_fetch(fetch_id id);
-  void serve_waiters(entry& kept);
+  bool refetch_if_changed(entry& kept, const std::string& rights, time_point now);
+  void serve_waiters(entry& kept, bool is_changed);
   void refuse_waiters(entry& kept, const messages::failure& why, time_point now);
   void refresh_next(entry& kept, const fetch& last, time_point now);
   void remove_waiter(waiter_id id);

@@ -30,7 +30,7 @@ m::result<answer_to<Request>> visible_copy(const access_rules& access, const Req
     const auto left_out = reads::show_what_may_be_seen(access, asked, reply);
     if (!left_out)
       return left_out.error();
-    reply.mutable_meta()->set_filtered(*left_out);
+    reply.mutable_meta()->set_filtered(reply.meta().filtered() || *left_out);
   }
   return reply;
 }

@@ -6,6 +6,7 @@
 #include <map>
 #include <random>
 #include <utility>
+#include <vector>
 
 #include <caf/actor_clock.hpp>
 #include <caf/stateful_actor.hpp>
@@ -14,6 +15,7 @@
 #include "actors/events/event_rules.hpp"
 #include "actors/events/kept_events.hpp"
 #include "actors/gossip/wire/consul_event.hpp"
+#include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
@@ -50,6 +52,7 @@ class event_state {
     jitter_.seed(static_cast<std::minstd_rand::result_type>(needs_.random_seed));
     if (needs_.pool)
       self_->send(needs_.pool, m::SubscribeToUserEvents{});
+    access_changes_ = send_on_change<m::EventTick>(needs_.access, self_);
     return {
         // From the gateway.
         [this](m::FireEvent& fire) { return on_fire(fire); },
@@ -57,7 +60,7 @@ class event_state {
         [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
         // From the gossip_member.
         [this](const m::UserEvent& event) { on_event(event); },
-        // From its own timer.
+        // From its own timer, and when permissions change.
         [this](const m::EventTick&) { on_tick(); },
     };
   }
@@ -160,26 +163,29 @@ class event_state {
   struct waiter {
     caf::typed_response_promise<m::AgentEvents> promise;
     m::RequestContext asked;
+    caller_ptr who;  // when the wait began
   };
 
   // -- listed ----------------------------------------------------------------------------
 
   caf::result<m::AgentEvents> on_list(const m::EventsQuery& query) {
-    if (auto known = identify(needs_.access, query.context()); !known)
-      return to_caf(known.error());
+    const auto who = find_caller(query.context());
+    if (!who)
+      return to_caf(who.error());
     auto listed = kept_.list(query.name());
     const auto& options = query.options();
     if (options.min_index() == 0 || listed.meta().index() != options.min_index())
-      return visible(std::move(listed), query.context());
-    const auto id =
-        kept_.wait({.name = query.name(),
-                    .index = options.min_index(),
-                    .ticket = query.context().ticket(),
-                    .deadline = now() + with_jitter(query_time(options.wait_ms()), jitter_)});
+      return visible(std::move(listed), *who);
+    const auto id = kept_.wait(
+        {.name = query.name(),
+         .index = options.min_index(),
+         .ticket = query.context().ticket(),
+         .deadline = now() + until_expiry(needs_.access, query.context(),
+                                          with_jitter(query_time(options.wait_ms()), jitter_))});
     if (!id)
       return to_caf(id.error());
     auto promise = self_->make_response_promise<m::AgentEvents>();
-    promises_.emplace(id->value, waiter{promise, query.context()});
+    promises_.emplace(id->value, waiter{promise, query.context(), *who});
     schedule_tick();
     return promise;
   }
@@ -187,17 +193,43 @@ class event_state {
   void answer(wait_id id) {
     auto listed = kept_.list(kept_.waits(id).name);
     kept_.remove(id);
-    if (auto waiting = promises_.extract(id.value))
-      waiting.mapped().promise.deliver(visible(std::move(listed), waiting.mapped().asked));
+    auto waiting = promises_.extract(id.value);
+    if (!waiting)
+      return;
+    if (const auto who = find_caller(waiting.mapped().asked))
+      waiting.mapped().promise.deliver(visible(std::move(listed), *who));
+    else
+      waiting.mapped().promise.deliver(to_caf(who.error()));
   }
 
-  m::AgentEvents visible(m::AgentEvents listed, const m::RequestContext& asked) const {
+  // Null without ACLs.
+  m::result<caller_ptr> find_caller(const m::RequestContext& asked) const {
+    return needs_.access ? needs_.access->find(asked) : m::result<caller_ptr>(nullptr);
+  }
+
+  static m::AgentEvents visible(m::AgentEvents listed, const caller_ptr& who) {
+    if (!who)
+      return listed;
     auto& events = *listed.mutable_events();
     const auto rest = std::remove_if(events.begin(), events.end(), [&](const auto& event) {
-      return !authorize(needs_.access, asked, resource::event, event.name(), access::read);
+      return !who->may.allow(resource::event, event.name(), access::read);
     });
+    listed.mutable_meta()->set_filtered(rest != events.end() && is_named(*who));
     events.erase(rest, events.end());
     return listed;
+  }
+
+  void answer_changed_callers() {
+    if (!needs_.access)
+      return;
+    std::vector<wait_id> changed;
+    for (const auto& [id, waiting] : promises_) {
+      const auto who = find_caller(waiting.asked);
+      if (!who || (*who)->rights != waiting.who->rights)
+        changed.push_back({id});
+    }
+    for (const auto id : changed)
+      answer(id);
   }
 
   void on_cancel(std::uint64_t ticket) {
@@ -214,6 +246,7 @@ class event_state {
 
   void on_tick() {
     tick_.came(now());
+    answer_changed_callers();
     for (const auto id : kept_.due(now()))
       answer(id);
     schedule_tick();
@@ -232,6 +265,7 @@ class event_state {
   bool judging_ = false;
   std::minstd_rand jitter_;
   next_tick<m::EventTick> tick_;
+  access_control::subscription access_changes_;
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "messages/agent.pb.h"
 #include "messages/event.pb.h"
+#include "messages/event_names.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::events {
@@ -12,7 +13,7 @@ namespace troupe::actors::events {
 // The version of events written here; a newer one is passed over.
 inline constexpr int event_version = 1;
 // Before the event's name in the pool.
-inline constexpr std::string_view pool_prefix = "consul:event:";
+inline constexpr std::string_view pool_prefix = messages::event_pool_prefix;
 
 // Fails with errc::failed and Consul's text.
 messages::result<void> validate_event(const messages::AgentEvent& event);

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <chrono>
+#include <compare>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <random>
@@ -33,10 +35,13 @@ struct answer {
   messages::result<messages::LeafCertificate> leaf;
 };
 
-// A certificate is to be made.
+// Identifies a certificate. Tokens never share one, so a private key goes only to the token that
+// the servers signed it for.
 struct order {
   std::string service;
   std::string token;
+
+  auto operator<=>(const order&) const = default;
 };
 
 class leaf_core {
@@ -50,10 +55,12 @@ class leaf_core {
   std::optional<std::uint64_t> cancel(std::uint64_t ticket);
 
   // What became of an order. `valid`: from now on; a certificate's own times begin in the past.
-  void on_signed(const std::string& service, messages::LeafCertificate leaf, std::string root_id,
+  void on_signed(const order& which, messages::LeafCertificate leaf, std::string root_id,
                  nanoseconds valid, time_point now);
-  void on_refused(const std::string& service, const messages::failure& why, time_point now);
+  void on_refused(const order& which, const messages::failure& why, time_point now);
   void on_roots(const messages::CaRoots& all);
+  // Drops each certificate that `check` refuses, and fails the requests that wait for it.
+  void reauthorize(const std::function<messages::result<void>(const order&)>& check);
 
   void on_time(time_point now);
   time_point next_deadline() const;
@@ -66,7 +73,6 @@ class leaf_core {
   struct kept {
     messages::LeafCertificate leaf;  // its modify_index is 0 as long as there is none
     std::string root_id;
-    std::string token;
     time_point renewed_at = time_point::max();
     time_point ends = time_point::min();
     nanoseconds pause{0};  // after the last failure
@@ -74,11 +80,11 @@ class leaf_core {
     bool is_asked_for = false;  // since it was made
   };
 
-  void order_now(const std::string& service, kept& one);
-  void answer_all(const std::string& service, const kept& one);
-  bool somebody_waits(const std::string& service) const;
+  void order_now(const order& which, kept& one);
+  void answer_all(const order& which, const messages::result<messages::LeafCertificate>& outcome);
+  bool somebody_waits(const order& which) const;
 
-  std::map<std::string, kept> kept_;
+  std::map<order, kept> kept_;
   std::map<std::uint64_t, question> waiting_;  // by id
   std::set<std::string> former_roots_;         // ids
   std::vector<order> orders_;

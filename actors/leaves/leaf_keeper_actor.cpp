@@ -11,6 +11,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/leaves/leaf_core.hpp"
+#include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
@@ -60,11 +61,12 @@ class leaf_keeper_state {
     if (needs_.own)
       own_due_ = now();
     go_on();
+    access_changes_ = send_on_change<m::LeafTick>(needs_.access, self_);
     return {
         // From the gateway.
         [this](const m::LeafQuery& query) { return on_query(query); },
         [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
-        // From its own timer.
+        // From its own timer, and when permissions change.
         [this](const m::LeafTick&) { on_tick(); },
     };
   }
@@ -82,13 +84,15 @@ class leaf_keeper_state {
     auto answer = self_->make_response_promise<m::LeafCertificate>();
     promises_.emplace(id, answer);
     const auto& options = query.options();
-    core_.ask({.id = id,
-               .service = query.service(),
-               .token = context.token(),
-               .min_index = options.min_index(),
-               .ticket = context.ticket(),
-               .deadline = now() + with_jitter(query_time(options.wait_ms()), jitter_)},
-              now());
+    core_.ask(
+        {.id = id,
+         .service = query.service(),
+         .token = needs_.access ? context.token() : std::string(),
+         .min_index = options.min_index(),
+         .ticket = context.ticket(),
+         .deadline = now() + until_expiry(needs_.access, context,
+                                          with_jitter(query_time(options.wait_ms()), jitter_))},
+        now());
     go_on();
     return answer;
   }
@@ -100,8 +104,17 @@ class leaf_keeper_state {
 
   void on_tick() {
     tick_.came(now());
+    core_.reauthorize([this](const order& which) { return still_allowed(which); });
     core_.on_time(now());
     go_on();
+  }
+
+  messages::result<void> still_allowed(const order& which) const {
+    if (which.service == this_node)
+      return {};
+    m::RequestContext context;
+    context.set_token(which.token);
+    return authorize(needs_.access, context, resource::service, which.service, access::write);
   }
 
   // What the core wants done.
@@ -110,8 +123,8 @@ class leaf_keeper_state {
       ask_for_own(0);
     for (auto& [id, leaf] : core_.take_answers())
       deliver(id, std::move(leaf));
-    for (auto& wanted : core_.take_orders())
-      have_signed(std::move(wanted));
+    for (const auto& wanted : core_.take_orders())
+      have_signed(wanted);
     auto next = std::min(core_.next_deadline(), own_due_);
     if ((needs_.keep || !core_.is_empty()) && !asks_for_roots_) {
       if (roots_due_ <= now())
@@ -145,10 +158,10 @@ class leaf_keeper_state {
       waiting.mapped().deliver(to_caf(leaf.error()));
   }
 
-  void have_signed(order wanted) {
+  void have_signed(const order& wanted) {
     auto made = messages::certificates::make_leaf_request();
     if (!made)
-      return refused(wanted.service, made.error());
+      return refused(wanted, made.error());
     if (wanted.service == this_node)
       return enroll(*std::move(made));
     m::CaSign sign;
@@ -157,20 +170,20 @@ class leaf_keeper_state {
     sign.set_request(std::move(made->request));
     self_->request(needs_.router, sign_timeout, std::move(sign))
         .then(
-            [this, service = wanted.service, key = std::move(made->key)](m::CaSigned& done) {
+            [this, wanted, key = std::move(made->key)](m::CaSigned& done) {
               if (done.refused_with() != 0)
-                return refused(service,
+                return refused(wanted,
                                {static_cast<messages::errc>(done.refused_with()), done.why()});
+              if (auto allowed = still_allowed(wanted); !allowed)
+                return refused(wanted, allowed.error());
               auto& leaf = *done.mutable_leaf();
               leaf.set_private_key_pem(key);
               leaf.set_modify_index(done.meta().index());
               const auto valid = valid_for(leaf);
-              core_.on_signed(service, std::move(leaf), done.root_id(), valid, now());
+              core_.on_signed(wanted, std::move(leaf), done.root_id(), valid, now());
               go_on();
             },
-            [this, service = wanted.service](const caf::error& why) {
-              refused(service, from_caf(why));
-            });
+            [this, wanted](const caf::error& why) { refused(wanted, from_caf(why)); });
   }
 
   void enroll(messages::certificates::leaf_request own) {
@@ -188,17 +201,19 @@ class leaf_keeper_state {
               credentials.mutable_authorities()->Swap(made.mutable_authorities());
               needs_.keep(std::move(credentials));
               const auto valid = valid_for(leaf);
-              core_.on_signed(this_node, std::move(leaf), made.root_id(), valid, now());
+              core_.on_signed({this_node, {}}, std::move(leaf), made.root_id(), valid, now());
               go_on();
             },
-            [this](const caf::error& why) { refused(this_node, from_caf(why)); });
+            [this](const caf::error& why) {
+              refused({this_node, {}}, from_caf(why));
+            });
   }
 
-  void refused(const std::string& service, const messages::failure& why) {
+  void refused(const order& wanted, const messages::failure& why) {
     log::warn("certificates: none for {}: {}",
-              service == this_node ? "this node" : "the service " + service,
+              wanted.service == this_node ? "this node" : "the service " + wanted.service,
               messages::text_of(why));
-    core_.on_refused(service, why, now());
+    core_.on_refused(wanted, why, now());
     go_on();
   }
 
@@ -237,6 +252,7 @@ class leaf_keeper_state {
   nanoseconds own_pause_{0};
   std::minstd_rand jitter_;
   next_tick<m::LeafTick> tick_;
+  access_control::subscription access_changes_;
 };
 
 }  // namespace

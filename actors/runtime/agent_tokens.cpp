@@ -38,4 +38,53 @@ std::string_view name_of(agent_token which) {
   return names[static_cast<std::size_t>(which)].name;
 }
 
+std::string agent_tokens::get(agent_token which) const {
+  const auto slot = static_cast<std::size_t>(which);
+  if (!is_set_[slot])
+    return {};
+  const std::lock_guard lock(guard_);
+  return secrets_[slot];
+}
+
+messages::result<void> agent_tokens::set(agent_token which, std::string secret) {
+  const auto slot = static_cast<std::size_t>(which);
+  const std::lock_guard lock(guard_);
+  auto next = from_api_;
+  next[slot] = secret;
+  if (auto kept = keep_ ? keep_(next) : messages::result<void>(); !kept)
+    return kept;
+  from_api_ = std::move(next);
+  use(slot, std::move(secret));
+  return {};
+}
+
+messages::result<std::vector<agent_token>> agent_tokens::configure(const all_secrets& configured) {
+  const std::lock_guard lock(guard_);
+  const auto persisted = from_api_;
+  std::vector<agent_token> overridden;
+  for (std::size_t slot = 0; slot < agent_token_count; ++slot) {
+    const auto before = std::exchange(configured_[slot], configured[slot]);
+    if (before == configured[slot])
+      continue;
+    // Releases up to 0.10.0 persisted configured tokens too; such a copy overrides nothing.
+    if (keep_ && !persisted[slot].empty() && persisted[slot] != before) {
+      overridden.push_back(static_cast<agent_token>(slot));
+      continue;
+    }
+    from_api_[slot].clear();
+    use(slot, configured[slot]);
+  }
+  if (keep_ && from_api_ != persisted) {
+    if (auto kept = keep_(from_api_); !kept)
+      return kept.error();
+  }
+  return overridden;
+}
+
+void agent_tokens::use(std::size_t slot, std::string secret) {
+  is_set_[slot] = !secret.empty();
+  secrets_[slot] = std::move(secret);
+  notify_changed();
+}
+
 }  // namespace troupe::actors

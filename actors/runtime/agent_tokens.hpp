@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <mutex>
@@ -10,7 +11,9 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "actors/runtime/change_listeners.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors {
@@ -30,33 +33,32 @@ std::optional<agent_token> find_agent_token(std::string_view name);
 
 std::string_view name_of(agent_token which);
 
-class agent_tokens {
+// Subscribers are notified of each change, under the lock that get() takes.
+class agent_tokens : public change_listeners {
  public:
   using all_secrets = std::array<std::string, agent_token_count>;
 
-  std::string get(agent_token which) const {
-    const std::lock_guard lock(guard_);
-    return secrets_[static_cast<std::size_t>(which)];
-  }
-  // Fails as `keep` does; then nothing has changed.
-  messages::result<void> set(agent_token which, std::string secret) {
-    const std::lock_guard lock(guard_);
-    auto next = secrets_;
-    next[static_cast<std::size_t>(which)] = std::move(secret);
-    if (auto kept = keep_ ? keep_(next) : messages::result<void>(); !kept)
-      return kept;
-    secrets_ = std::move(next);
-    return {};
-  }
+  std::string get(agent_token which) const;
+  // From the API. Fails as `keep` does; then nothing has changed.
+  messages::result<void> set(agent_token which, std::string secret);
+  // From the configuration, at the start and on a reload: applies those that changed since the last
+  // call. Returns the ones that a persisted token overrides. They apply even if `keep` fails.
+  messages::result<std::vector<agent_token>> configure(const all_secrets& configured);
 
-  // Called with all of them before a change counts.
+  // Called with all tokens that were set by the API before a change counts.
   void keep_by(std::function<messages::result<void>(const all_secrets&)> keep) {
     keep_ = std::move(keep);
   }
 
  private:
+  void use(std::size_t slot, std::string secret);
+
   mutable std::mutex guard_;
   all_secrets secrets_;
+  all_secrets configured_;
+  all_secrets from_api_;
+  // Every request reads tokens that are usually unset; this spares it the lock.
+  std::array<std::atomic<bool>, agent_token_count> is_set_{};
   std::function<messages::result<void>(const all_secrets&)> keep_;
 };
 

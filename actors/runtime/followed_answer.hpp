@@ -56,7 +56,11 @@ class followed_answer {
   void take(answer found) {
     // At least 1, so that the next query waits whatever was answered.
     const auto index = std::max<std::uint64_t>(found.meta().index(), 1);
-    const bool is_news = !latest_ || failures_ > 0 || index != index_;
+    // A change of permissions alters the rows and leaves the index.
+    if (latest_)
+      *latest_->mutable_meta() = found.meta();
+    const bool is_news = !latest_ || failures_ > 0 || index != index_ ||
+                         latest_->SerializeAsString() != found.SerializeAsString();
     index_ = index;
     failures_ = 0;
     latest_ = std::move(found);

@@ -177,20 +177,23 @@ class agent_self_state {
   }
 
   caf::result<m::Members> on_members(const m::MembersQuery& query) {
-    if (auto known = identify(needs_.access, query.context()); !known)
-      return to_caf(known.error());
+    const auto found =
+        needs_.access ? needs_.access->find(query.context()) : m::result<caller_ptr>(nullptr);
+    if (!found)
+      return to_caf(found.error());
     auto filter = m::filter::expression::compile(query.filter(), *m::Member::descriptor());
     if (!filter)
       return to_caf(filter.error());
     auto promise = self_->make_response_promise<m::Members>();
-    const auto show = [this, asked = query.context(), filter = std::move(*filter),
+    const auto show = [who = *found, filter = std::move(*filter),
                        promise](const m::Members& all) mutable {
       m::Members answer;
-      for (const auto& each : all.members())
-        if (authorize(needs_.access, asked, resource::node, each.name(), access::read)
-                .has_value() &&
-            filter.matches(each))
+      for (const auto& each : all.members()) {
+        if (who && !who->may.allow(resource::node, each.name(), access::read))
+          answer.set_filtered(is_named(*who));
+        else if (filter.matches(each))
           *answer.add_members() = each;
+      }
       promise.deliver(std::move(answer));
     };
     const auto& pool = query.wan() ? needs_.wan : needs_.lan;

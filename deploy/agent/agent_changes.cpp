@@ -17,7 +17,18 @@ using google::protobuf::Message;
 using google::protobuf::util::MessageDifferencer;
 
 // What a reload applies.
-constexpr std::array<std::string_view, 14> reloadable{"log_level",
+constexpr std::array<std::string_view, 24> reloadable{"log_level",
+                                                      "acl.tokens.default",
+                                                      "acl.tokens.agent",
+                                                      "acl.tokens.agent_recovery",
+
+                                                      "acl.tokens.replication",
+                                                      "acl.tokens.dns",
+                                                      "acl.tokens.config_file_service_registration",
+                                                      "acl_token",
+                                                      "acl_agent_token",
+                                                      "acl_agent_master_token",
+                                                      "acl_replication_token",
                                                       "service",
                                                       "services",
                                                       "check",

@@ -88,7 +88,7 @@ result<std::unique_ptr<dns_front>> dns_front::open(caf::actor_system& system,
   auto settings = settings_of(config);
   if (!settings)
     return settings.error();
-  if (config.acl.enabled)
+  if (config.acl.enabled || !config.server)
     settings->tokens = needs.tokens;
   std::vector<dns::dns_server_lane> lanes;
   auto& actors = front->parts_->actors;

@@ -1,9 +1,10 @@
 // What is asked of the node as a whole: to leave, and to read its configuration again. It owns the
 // configuration as it is in force; it never starts or ends another actor.
 //
-// A reload applies services, checks, watches, limits, when snapshots are taken and the log's level
-// (agent_changes.cpp names each key). A configuration that is not valid, or a definition that the
-// registry refuses, leaves all as it was; what needs a restart is named in one line of the log.
+// A reload applies services, checks, watches, tokens, limits, when snapshots are taken and the
+// log's level (agent_changes.cpp names each key). A configuration that is not valid, or a
+// definition that the registry refuses, leaves all as it was; what needs a restart is named in one
+// line of the log.
 #pragma once
 
 #include <functional>

@@ -6,6 +6,7 @@
 #include <caf/send.hpp>
 
 #include "gateway/http/askers.hpp"
+#include "gateway/http/audit/record.hpp"
 #include "gateway/http/endpoints/overview.hpp"
 #include "gateway/http/front_door.hpp"
 #include "gateway/http/gzip.hpp"
@@ -26,6 +27,22 @@ constexpr int place_bits = 24;
 constexpr int generation_bits = 32;
 constexpr std::uint64_t place_mask = (1U << place_bits) - 1;
 
+std::string api_lines_for(const std::string& default_policy, const gateway_options& options) {
+  return "Vary: Accept-Encoding\r\nX-Consul-Default-Acl-Policy: " + default_policy + "\r\n" +
+         (options.uses_wan_addresses ? "X-Consul-Translate-Addresses: true\r\n" : "");
+}
+
+// A sidecar may be registered with a token of its own. Empty: there is none.
+std::string sidecar_token_of(const google::protobuf::Message& message) {
+  if (message.GetDescriptor() != m::RegisterService::descriptor())
+    return {};
+  return static_cast<const m::RegisterService&>(message)
+      .service()
+      .connect()
+      .sidecar_service()
+      .token();
+}
+
 }  // namespace
 
 gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_options options,
@@ -38,8 +55,7 @@ gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_opt
           caf::actor_cast<caf::actor>(needs_.self),   caf::actor_cast<caf::actor>(needs_.node),
           caf::actor_cast<caf::actor>(needs_.pools),  caf::actor_cast<caf::actor>(needs_.events),
           caf::actor_cast<caf::actor>(needs_.leaves), caf::actor_cast<caf::actor>(needs_.cache)},
-      api_lines_("Vary: Accept-Encoding\r\nX-Consul-Default-Acl-Policy: " +
-                 options_.acl_default_policy + "\r\n"),
+      api_lines_{api_lines_for("deny", options_), api_lines_for("allow", options_)},
       lane_(lane),
       times_(actors::process_metrics()) {
   if (!needs_.shared)
@@ -48,8 +64,6 @@ gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_opt
   for (const auto& [name, value] : options_.response_headers)
     configured.header(name, value);
   common_lines_ = configured.header_lines();
-  if (options_.uses_wan_addresses)
-    api_lines_ += "X-Consul-Translate-Addresses: true\r\n";
 }
 
 gateway::behavior_type gateway::make_behavior() {
@@ -64,7 +78,10 @@ gateway::behavior_type gateway::make_behavior() {
 
 beginning gateway::begin(exchange& what) {
   auto& request = what.request;
+  if (needs_.access && needs_.access->wants_to_be_told())
+    options_.acl_enabled = needs_.access->enabled();
   auto admitted = admit(request, options_);
+  request.acl_default_policy = default_allow() ? "allow" : "deny";
   what.run = admitted.run;
   what.found = admitted.found;
   beginning result{.body_bytes_max = body_bytes_max(request), .early = {}};
@@ -120,15 +137,23 @@ void gateway::abandon(exchange& what) {
 
 void gateway::finish(api_response& response, const api_request& request) const {
   if (response.of_the_api)
-    response.lines(api_lines_);
+    response.lines(api_lines_[default_allow() ? 1 : 0]);
   response.lines(common_lines_);
   pack(response, request);
 }
 
 // -- for serve<Endpoint> ---------------------------------------------------------
 
+bool gateway::default_allow() const {
+  if (needs_.access && needs_.access->wants_to_be_told())
+    return needs_.access->default_allow();
+  return options_.acl_default_policy == "allow";
+}
+
 bool gateway::knows(const messages::RequestContext& asked) const {
-  return !needs_.access || (!needs_.access->wants_to_be_told() && needs_.access->find(asked));
+  const auto& rules = needs_.access;
+  return !rules || (!rules->needs_resolution(asked.token()) &&
+                    (rules->wants_to_be_told() || rules->find(asked)));
 }
 
 void gateway::when_known(const messages::RequestContext& asked, std::function<void()> then) {
@@ -136,24 +161,26 @@ void gateway::when_known(const messages::RequestContext& asked, std::function<vo
     return then();
   messages::AclRightsQuery query;
   query.mutable_context()->set_token(asked.token());
-  if (!needs_.access->wants_to_be_told()) {
-    // This server may not have heard of it yet. Once this is answered it has, if there is one.
-    request(needs_.router, caf::infinite, std::move(query))
-        .then([then](const messages::AclRights&) { then(); },
-              [then](const caf::error&) { then(); });
+  // A server catches up with the leader or the primary datacenter on the way to the response.
+  const bool is_client = needs_.access->wants_to_be_told();
+  if (is_client)
+    query.mutable_options()->mutable_cache()->set_must_revalidate(true);
+  request(actor_for(is_client ? target::cache : target::router), caf::infinite, std::move(query))
+      .then([then](const messages::AclRights&) { then(); }, [then](const caf::error&) { then(); });
+}
+
+// A client stops following tokens that nobody looks up, and a secondary datacenter's server only
+// learns of a change by asking the primary again.
+void gateway::resolve_open_requests() {
+  if (!needs_.access || !needs_.access->enabled())
     return;
+  for (const auto& waits : waiters_) {
+    if (waits.what == nullptr || !waits.what->may_block || waits.what->asked == target::router)
+      continue;
+    const auto asked = caller_of(waits.what->request);
+    if (needs_.access->needs_resolution(asked.token()) && resolving_.insert(asked.token()).second)
+      when_known(asked, [this, secret = asked.token()] { resolving_.erase(secret); });
   }
-  query.mutable_options()->mutable_cache()->set_use(true);
-  request(needs_.cache, caf::infinite, std::move(query))
-      .then(
-          [this, secret = asked.token(), then](const messages::AclRights& rights) {
-            needs_.access->tell(secret, rights);
-            then();
-          },
-          [this, secret = asked.token(), then](const caf::error&) {
-            needs_.access->no_server_tells(secret);
-            then();
-          });
 }
 
 void gateway::when_allowed(exchange& what, actors::resource of, const std::string& name,
@@ -236,6 +263,8 @@ void gateway::on_answer(std::uint64_t ticket, google::protobuf::Message& reply, 
   if (waits == nullptr)
     return;
   const auto& request = waits->what->request;
+  if (waits->what->audit)
+    waits->what->audit->note_reply(reply);
   auto response = is_large ? api_response() : how.answer(reply, request);
   if (how.shared == sharing::when_worth_it &&
       (is_large || response.body.size() >= messages::limits::gzip_bytes_min))
@@ -309,6 +338,7 @@ void gateway::tick_later() {
 // The targets keep time limits of their own; this is for one that broke its promise.
 void gateway::on_tick() {
   ++tick_;
+  resolve_open_requests();
   needs_.shared->sweep(system().clock().now());
   // By place: an answer may let a connection's next request in, which grows the list.
   // NOLINTNEXTLINE(modernize-loop-convert)
@@ -343,6 +373,8 @@ void respond(gateway& self, exchange& what, api_response response) {
 
 std::uint64_t wait_for_answer(gateway& self, exchange& what, target whom,
                               const google::protobuf::Message& message, nanoseconds limit) {
+  if (what.audit)
+    what.audit->note_request(message);
   if (whom == target::router) {
     if (auto admitted = self.admit_one(message.GetDescriptor()->name()); !admitted) {
       self.respond(what, render_failure(admitted.error()));
@@ -362,22 +394,39 @@ void ask(gateway& self, std::uint64_t ticket, target whom, google::protobuf::Mes
   }();
   const auto ask_now = askers.at(message.GetDescriptor());
   const bool is_judged_here = whom != target::router && whom != target::cache;
-  const auto* context = message.GetDescriptor()->FindFieldByName("context");
-  if (!is_judged_here || context == nullptr ||
-      self.knows(static_cast<const messages::RequestContext&>(
-          message.GetReflection()->GetMessage(message, context))))
+  const auto* field =
+      is_judged_here ? message.GetDescriptor()->FindFieldByName("context") : nullptr;
+  if (field == nullptr)
     return ask_now(self, self.actor_for(whom), message, ticket, how);
+  const auto& context =
+      static_cast<const m::RequestContext&>(message.GetReflection()->GetMessage(message, field));
+  const auto sidecar_token = sidecar_token_of(message);
+  if (sidecar_token.empty() && self.knows(context))
+    return ask_now(self, self.actor_for(whom), message, ticket, how);
+  std::vector<m::RequestContext> callers{context};
+  if (!sidecar_token.empty())
+    callers.emplace_back().set_token(sidecar_token);
   const std::shared_ptr<google::protobuf::Message> kept(message.New());
   kept->GetReflection()->Swap(kept.get(), &message);
-  const auto& asked = static_cast<const messages::RequestContext&>(
-      kept->GetReflection()->GetMessage(*kept, context));
-  self.when_known(asked, [&self, ask_now, kept, whom, ticket, &how] {
-    ask_now(self, self.actor_for(whom), *kept, ticket, how);
-  });
+  const auto unresolved = std::make_shared<std::size_t>(callers.size());
+  for (const auto& each : callers)
+    self.when_known(each, [&self, ask_now, kept, whom, ticket, &how, unresolved] {
+      if (--*unresolved == 0)
+        ask_now(self, self.actor_for(whom), *kept, ticket, how);
+    });
 }
 
 void refuse_acl(gateway& self, exchange& what) {
   self.respond(what, text_response(401, "ACL support disabled"));
+}
+
+void answer_acl_reader(gateway& self, exchange& what, plain_answer made_by) {
+  if (!self.options().acl_enabled)
+    return refuse_acl(self, what);
+  self.when_allowed(what, actors::resource::acl, {}, actors::access::read,
+                    [&self, made_by](exchange& allowed) {
+                      self.respond(allowed, made_by(allowed.request, self.options()));
+                    });
 }
 
 void refuse_all_but_get(gateway& self, exchange& what) {

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -70,6 +71,8 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   const gateway_needs& needs() const { return needs_; }
   const caf::actor& actor_for(target whom) const;
 
+  // A client agent takes it from its servers.
+  bool default_allow() const;
   bool knows(const messages::RequestContext& asked) const;
   // Calls `then` once this agent knows what whoever asks may do, so nearly always at once on a
   // server.
@@ -121,21 +124,23 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   void forget(exchange& what);
   void note_finished(const exchange& what);
   std::size_t body_bytes_max(const api_request& request) const;
+  void resolve_open_requests();
   void tick_later();
   void on_tick();
 
   gateway_options options_;
   gateway_needs needs_;
-  std::array<caf::actor, 8> targets_;  // by target
-  std::string api_lines_;              // headers of every /v1 answer
-  std::string common_lines_;           // headers of every answer
+  std::array<caf::actor, 8> targets_;     // by target
+  std::array<std::string, 2> api_lines_;  // headers of every /v1 answer, by default_allow()
+  std::string common_lines_;              // headers of every answer
   std::uint64_t lane_;
   request_times times_;
   std::vector<waiter> waiters_;
   std::vector<std::uint32_t> free_;
   // Under way, by question and digest.
   std::map<std::pair<std::uint64_t, std::string>, std::shared_ptr<decoding>> decodings_;
-  std::uint64_t tick_ = 0;  // seconds since the start
+  std::set<std::string> resolving_;  // tokens of open requests
+  std::uint64_t tick_ = 0;           // seconds since the start
 };
 
 struct spawned_gateway {

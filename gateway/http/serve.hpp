@@ -237,12 +237,11 @@ void serve_acl(gateway& self, exchange& what) {
     refuse_acl(self, what);
 }
 
+// Answers without asking any actor, to callers with acl:read.
+void answer_acl_reader(gateway& self, exchange& what, plain_answer made_by);
 template <plain_answer made_by>
 void answer_acl(gateway& self, exchange& what) {
-  if (options_of(self).acl_enabled)
-    answer<made_by>(self, what);
-  else
-    refuse_acl(self, what);
+  answer_acl_reader(self, what, made_by);
 }
 
 }  // namespace troupe::gateway

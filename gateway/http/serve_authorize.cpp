@@ -7,6 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/runtime/errors.hpp"
+#include "gateway/http/audit/record.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/serve.hpp"
 #include "messages/connect.pb.h"
@@ -62,25 +64,52 @@ m::result<m::ConnectAuthorization> read_question(const api_request& request) {
   return asked;
 }
 
+constexpr std::string_view connect_disabled =
+    "Connect must be enabled in order to use this endpoint";
+
+void respond_with_decision(gateway& self, exchange& what, bool connect_enabled) {
+  if (!connect_enabled)
+    return self.respond(what, text_response(500, std::string(connect_disabled)));
+  const auto& policy = self.options().default_intention_policy;
+  api_response response;
+  response.content_type = json_type;
+  m::json_writer(response.body, what.request.pretty)
+      .begin_object()
+      .key("Authorized")
+      .boolean(policy.empty() ? self.default_allow() : policy == "allow")
+      .key("Reason")
+      .text("Default behavior configured by ACLs")
+      .end_object();
+  self.respond(what, std::move(response));
+}
+
+// connect.enabled is a setting of the servers. A client learns it from the cached CA roots.
+void decide_connection(gateway& self, exchange& what) {
+  const auto& needs = self.needs();
+  if (!needs.cache || !needs.access || !needs.access->wants_to_be_told())
+    return respond_with_decision(self, what, self.options().connect_enabled);
+  const auto ticket = self.wait(what, self.options().rpc_hold_timeout + answer_margin);
+  const auto finish = [&self, ticket](bool connect_enabled) {
+    if (auto* waiting = self.take(ticket))
+      respond_with_decision(self, *waiting, connect_enabled);
+  };
+  self.request(needs.cache, caf::infinite, m::CaRootsQuery())
+      .then([finish](const m::CaRoots&) { finish(true); },
+            [finish](const caf::error& why) {
+              finish(!actors::from_caf(why).detail.ends_with(connect_disabled));
+            });
+}
+
 }  // namespace
 
 void serve_authorize(gateway& self, exchange& what) {
   const auto asked = read_question(what.request);
   if (!asked)
     return self.respond(what, render_failure(asked.error()));
+  if (what.audit)
+    what.audit->note_request(*asked);
   self.when_allowed(what, actors::resource::service, asked->target(), actors::access::write,
-                    [&self](exchange& allowed) {
-                      api_response response;
-                      response.content_type = json_type;
-                      m::json_writer(response.body, allowed.request.pretty)
-                          .begin_object()
-                          .key("Authorized")
-                          .boolean(self.options().default_intention_policy == "allow")
-                          .key("Reason")
-                          .text("Default behavior configured by ACLs")
-                          .end_object();
-                      self.respond(allowed, std::move(response));
-                    });
+                    [&self](exchange& allowed) { decide_connection(self, allowed); });
 }
 
 }  // namespace troupe::gateway

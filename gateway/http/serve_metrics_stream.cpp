@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/runtime/own_request.hpp"
+#include "gateway/http/authorized_stream.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/serve.hpp"
 #include "messages/json_codec.hpp"
@@ -67,13 +68,15 @@ class metrics_stream final : public body_stream {
 }  // namespace
 
 void serve_metrics_stream(gateway& self, exchange& what) {
-  self.when_allowed(what, actors::resource::agent, self.options().node_name, actors::access::read,
-                    [&self](exchange& allowed) {
-                      api_response head;
-                      head.content_type = json_type;
-                      self.respond_with(allowed, std::move(head),
-                                        std::make_unique<metrics_stream>(self));
-                    });
+  self.when_allowed(
+      what, actors::resource::agent, self.options().node_name, actors::access::read,
+      [&self](exchange& allowed) {
+        api_response head;
+        head.content_type = json_type;
+        self.respond_with(
+            allowed, std::move(head),
+            while_agent_readable(self, allowed.request, std::make_unique<metrics_stream>(self)));
+      });
 }
 
 }  // namespace troupe::gateway

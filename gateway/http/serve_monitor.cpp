@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "actors/runtime/log_watch.hpp"
+#include "gateway/http/authorized_stream.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/serve.hpp"
 
@@ -53,7 +54,8 @@ void show_log(gateway& self, exchange& what) {
     return self.respond(what, render_failure(lines.error()));
   api_response head;
   head.content_type = text_type;
-  self.respond_with(what, std::move(head), std::move(*lines));
+  self.respond_with(what, std::move(head),
+                    while_agent_readable(self, what.request, std::move(*lines)));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-"""Access control: what is denied by default works by itself all the same, and everybody else gets what their token allows."""
+"""Access control: a cluster forms without tokens, and every caller gets what their token allows."""
 
 import json
 import re
@@ -27,12 +27,14 @@ def server(agents):
 
 @pytest.fixture
 def client(agents, server):
-    agent = agents("-node=n2", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False, config=DENY)
+    token = made(server, "token", NodeIdentities=[{"NodeName": "n2", "Datacenter": "dc1"}])["SecretID"]
+    config = {"acl": {**DENY["acl"], "tokens": {"agent": token}}}
+    agent = agents("-node=n2", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False, config=config)
     wait_for(lambda: ask(agent, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the client's server")
     return agent
 
 
-def test_a_datacenter_forms_and_serves_without_one_token(agents):
+def test_a_datacenter_forms_and_lists_its_members_without_tokens(agents):
     locked = {"acl": {"enabled": True, "default_policy": "deny"}, "services": [{"name": "web", "port": 80}]}
     servers = [agents("-node=s1", "-server", "-bootstrap-expect=3", server=False, wait=False, config=locked)]
     join = [f"-retry-join=127.0.0.1:{servers[0].ports['serf_lan']}", "-retry-interval=1s"]
@@ -44,6 +46,8 @@ def test_a_datacenter_forms_and_serves_without_one_token(agents):
     root = client.put("/v1/acl/bootstrap").json()["SecretID"]
     again = client.put("/v1/acl/bootstrap")
     assert (again.status, "ACL bootstrap no longer allowed (reset index: " in again.text) == (403, True)
+    wait_for(lambda: len(ask(client, "GET", "/v1/catalog/nodes", root).json()) == 4, seconds=20, what="every member")
+    assert ask(client, "PUT", "/v1/agent/token/config_file_service_registration", root, {"Token": root}).status == 200
     for each in (*servers, client):
         wait_for(
             lambda each=each: len(ask(each, "GET", "/v1/health/service/web?passing", root).json()) == 4,
@@ -114,7 +118,7 @@ def test_what_is_changed_or_taken_away_counts_everywhere_at_once(server, client)
     assert waiting.communicate(timeout=10)[0] == "ACL not found", "whoever waited hears nothing more"
 
 
-def test_a_cached_answer_is_everybodys_and_shows_each_what_they_may_see(server, client):
+def test_a_cached_answer_is_fetched_with_the_callers_token(server, client):
     for name in ("web", "db"):
         ask(server, "PUT", "/v1/agent/service/register", ROOT, {"Name": name, "Port": 80})
     wait_for(lambda: len(ask(server, "GET", "/v1/catalog/services", ROOT).json()) == 3, what="both services")
@@ -122,6 +126,7 @@ def test_a_cached_answer_is_everybodys_and_shows_each_what_they_may_see(server, 
     tokens = {name: token_for(server, f'service "{name}" {{ policy = "read" }} {node}')["SecretID"] for name in ("web", "db")}
     wait_for(lambda: len(ask(client, "GET", "/v1/health/service/web?cached", ROOT).json()) == 1, what="the answer")
     for name, secret in tokens.items():
+        assert ask(client, "GET", "/v1/health/service/web?cached", secret).headers["x-cache"] == "MISS"
         answer = ask(client, "GET", "/v1/health/service/web?cached", secret)
         assert (answer.headers["x-cache"], len(answer.json())) == ("HIT", int(name == "web"))
         assert answer.headers.get("x-consul-results-filtered-by-acls") == (None if name == "web" else "true")

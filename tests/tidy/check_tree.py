@@ -72,7 +72,7 @@ def include_faults(name, text):
 
 # Pure functions of one concern that another uses, each for a reason its README gives.
 AGREED = {("registry", "health"), ("events", "gossip"), ("watches", "health"), ("cache", "reads"), ("remote_exec", "health"), ("cli", "watches"),
-          ("cli", "health"), ("http", "profiles")}
+          ("cli", "health"), ("http", "profiles"), ("cache", "access")}
 
 
 def faults():

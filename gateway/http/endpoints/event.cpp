@@ -44,6 +44,8 @@ result<m::EventsQuery> event_list::parse(api_request& http) {
 api_response event_list::render(m::AgentEvents& answer, const api_request& http) {
   auto response = array_response(answer.events(), http);
   response.header("X-Consul-Index", answer.meta().index());
+  if (answer.meta().filtered())
+    response.header("X-Consul-Results-Filtered-By-Acls", "true");
   return response;
 }
 

@@ -530,6 +530,57 @@ std::string key_of(messages::ServiceHealthQuery query) {
   return request_key(query);
 }
 
+cache_request with_rights(const std::string& rights, std::uint64_t min_index = 0) {
+  auto request = request_for("a", min_index);
+  request.access = {"token", rights};
+  return request;
+}
+
+TEST_F(request_cache, changed_permissions_discard_the_entry_and_its_running_fetch) {
+  ask(with_rights("broad"));
+  answer(next_fetch(), "all", 5);
+  const auto running = next_fetch();
+  EXPECT_EQ(ask(with_rights("")), "all hit 0s") << "unknown during an outage";
+  EXPECT_EQ(ask(with_rights("narrow", 5)), "waits");
+  answer(running, "all", 6);
+  EXPECT_EQ(outcome(), "waits");
+  answer(next_fetch(), "some", 5);
+  EXPECT_EQ(outcome(), "some miss");
+}
+
+TEST_F(request_cache, waiters_are_reauthorized) {
+  using rights = messages::result<std::string>;
+  ask(with_rights("narrow", 5));
+  answer(next_fetch(), "some", 5);
+  next_fetch();
+  core_->reauthorize([](const auto&) { return rights(std::string("broad")); }, now_);
+  collect();
+  answer(next_fetch(), "all", 5);
+  EXPECT_EQ(outcome(), "all miss");
+  ask(with_rights("broad", 5));
+  core_->reauthorize(
+      [](const auto&) {
+        return rights(messages::failure{errc::forbidden, "gone"});
+      },
+      now_);
+  collect();
+  EXPECT_EQ(outcome(), "refused: gone");
+  EXPECT_EQ(core_->entries(), 0U);
+}
+
+TEST_F(request_cache, a_denied_refresh_drops_the_entry) {
+  core_->fetch_failed(filled("a", "one", 5).id, {errc::forbidden, "gone"}, now_);
+  EXPECT_EQ(ask(request_for("a")), "waits");
+}
+
+TEST_F(request_cache, changed_content_under_the_same_index_wakes_waiters) {
+  const auto running = filled("a", "one", 5);
+  ask(request_for("a", 5));
+  core_->fetched(running.id, {answer_of("two"), 5, 10, 1}, now_);
+  collect();
+  EXPECT_EQ(outcome(), "two miss");
+}
+
 TEST(request_key, is_the_same_whatever_is_said_of_index_wait_freshness_and_ticket) {
   messages::ServiceHealthQuery plain;
   plain.mutable_selection()->set_service("web");

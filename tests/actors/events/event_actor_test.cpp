@@ -7,6 +7,7 @@
 
 #include "actors/events/kept_events.hpp"
 #include "actors/gossip/wire/consul_event.hpp"
+#include "actors/runtime/outside.hpp"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/virtual_system.hpp"
 
@@ -95,6 +96,29 @@ class event_actor_test : public testing::Test {
   gossip_member_actor pool_;
   event_actor events_;
 };
+
+TEST_F(event_actor_test, a_blocking_list_fails_when_its_token_expires) {
+  struct expiring final : access_control {
+    messages::result<caller_ptr> find(const m::RequestContext&) override {
+      if (is_expired)
+        return unknown_token(true);
+      return std::make_shared<const caller>(
+          caller{"a", messages::acl::permissions(true),
+                 unix_now_ns() + std::chrono::nanoseconds(10s).count()});
+    }
+    bool is_expired = false;
+  };
+  const auto rules = std::make_shared<expiring>();
+  event_needs needs;
+  needs.access = rules;
+  caf::anon_send_exit(events_, caf::exit_reason::user_shutdown);
+  events_ = spawn_events(world_.system, needs);
+  const auto waiting = list((*list())->meta().index(), 60'000);
+  rules->is_expired = true;
+  world_.advance(11s);
+  ASSERT_FALSE(*waiting);
+  EXPECT_EQ(waiting->error().detail, "ACL not found");
+}
 
 TEST_F(event_actor_test, fires_into_the_pool_what_consul_would) {
   EXPECT_EQ(subscribed_, 1);

@@ -16,7 +16,7 @@ class leaf_core_test : public testing::Test {
                     nanoseconds wait = 5min) {
     core.ask({.id = ++last_id,
               .service = service,
-              .token = "t",
+              .token = token,
               .min_index = min_index,
               .ticket = last_id + 1000,
               .deadline = now + wait},
@@ -28,7 +28,8 @@ class leaf_core_test : public testing::Test {
     leaf.set_cert_pem(service + " " + std::to_string(++made));
     leaf.set_valid_before(nanoseconds(valid).count());
     leaf.set_modify_index(7);
-    core.on_signed(service, leaf, root, nanoseconds{leaf.valid_before() - leaf.valid_after()}, now);
+    core.on_signed({service, token}, leaf, root,
+                   nanoseconds{leaf.valid_before() - leaf.valid_after()}, now);
   }
   // "id: certificate", or why there is none.
   std::vector<std::string> told() {
@@ -60,6 +61,7 @@ class leaf_core_test : public testing::Test {
   time_point now{1h};
   std::uint64_t last_id = 0;
   int made = 0;
+  std::string token = "t";
 };
 
 TEST_F(leaf_core_test, many_who_ask_at_once_get_the_one_that_is_made) {
@@ -122,13 +124,39 @@ TEST_F(leaf_core_test, one_that_is_good_goes_on_while_no_server_signs) {
     EXPECT_EQ(told(), texts{std::to_string(last_id) + ": web 1"});
     pass(1min);
     if (!ordered().empty())
-      core.on_refused("web", {m::errc::no_leader, "No cluster leader"}, now);
+      core.on_refused({"web", token}, {m::errc::no_leader, "No cluster leader"}, now);
   }
   pass(valid);
   ask("web");
   EXPECT_EQ(told(), texts{});
-  core.on_refused("web", {m::errc::no_leader, "No cluster leader"}, now);
+  core.on_refused({"web", token}, {m::errc::no_leader, "No cluster leader"}, now);
   EXPECT_EQ(told(), texts{std::to_string(last_id) + ": No cluster leader"});
+  EXPECT_TRUE(core.is_empty());
+}
+
+TEST_F(leaf_core_test, tokens_do_not_share_a_certificate) {
+  ask("web");
+  token = "other";
+  ask("web");
+  EXPECT_EQ(ordered(), (texts{"web", "web"}));
+  sign("web");
+  EXPECT_EQ(told(), texts{"2: web 1"});
+}
+
+TEST_F(leaf_core_test, a_denied_renewal_or_a_revocation_drops_the_certificate) {
+  for (const auto* service : {"web", "db"}) {
+    ask(service);
+    sign(service);
+    ask(service, 7);
+  }
+  told();
+  const m::failure denied{m::errc::forbidden, "denied"};
+  core.reauthorize([&](const order& which) {
+    return which.service == "web" ? m::result<void>(denied) : m::result<void>();
+  });
+  EXPECT_EQ(told(), texts{"2: denied"});
+  core.on_refused({"db", token}, denied, now);
+  EXPECT_EQ(told(), texts{"4: denied"});
   EXPECT_TRUE(core.is_empty());
 }
 
