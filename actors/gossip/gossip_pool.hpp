@@ -30,6 +30,7 @@
 #include "actors/gossip/wire/packet_writer.hpp"
 #include "actors/gossip/wire/push_pull.hpp"
 #include "actors/gossip/wire/stream_frame.hpp"
+#include "messages/allowed_networks.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::gossip {
@@ -44,6 +45,8 @@ struct pool_settings {
   swim::version_range delegate{2, 5, 4};  // Consul's; serf agent's is 2, 5, 5
   std::chrono::nanoseconds stream_timeout = std::chrono::seconds{10};
   std::shared_ptr<pool_directory> directory;  // null: one of its own
+  // Where members may advertise themselves, and alive messages may come from.
+  messages::allowed_networks allowed_cidrs{};
 };
 
 // errc::bad_request and one line for people.
@@ -87,7 +90,7 @@ struct pool_counters {
   std::uint64_t handoffs_shed = 0;
   std::uint64_t requests = 0;  // streams
   std::uint64_t refused_requests = 0;
-  std::uint64_t refused_members = 0;  // by the filter
+  std::uint64_t refused_members = 0;  // by the filter or allowed_cidrs
 };
 
 class gossip_pool {

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "actors/gossip/gossip_pool.hpp"
+#include "messages/go_quote.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip {
@@ -49,6 +50,9 @@ void gossip_pool::take(const wire::packet_message& message, const endpoint& from
     take_ack(*ack, now);
   else if (const auto* nack = std::get_if<wire::nack>(&message))
     swim_.on_nack({nack->sequence_number});
+  else if (std::holds_alternative<wire::alive>(message) &&
+           !settings_.allowed_cidrs.allows_bytes(from.address.bytes()))
+    ++counters_.refused_members;
   else
     hand_off(message);
 }
@@ -180,6 +184,10 @@ endpoint gossip_pool::with_own_port(endpoint where) const {
 
 bool gossip_pool::is_welcome(swim::member_number member, swim::identity_number identity) {
   auto why = filter_.refuse({directory_.name(member), directory_.identity(identity).meta, false});
+  if (const auto address = directory_.where(identity).address;
+      !settings_.allowed_cidrs.allows_bytes(address.bytes()))
+    why = "Rejected node " + messages::go_quote(directory_.name(member)) + ": " + address.text() +
+          " is outside the allowed CIDRs";
   if (!why)
     return true;
   ++counters_.refused_members;

@@ -117,48 +117,6 @@ result<void> take_watches(const Config& from, agent_config& to) {
   return {};
 }
 
-result<void> take_acl(const Config& config, agent_config& out) {
-  const auto& from = config.acl();
-  auto& to = out.acl;
-  const auto& tokens = from.tokens();
-  // What stood at the top before there was a block counts where the block says nothing.
-  to.enabled = config.has_acl_datacenter();
-  take(config.has_acl_default_policy(), messages::folded(config.acl_default_policy()),
-       to.default_policy);
-  take(config.has_acl_down_policy(), messages::folded(config.acl_down_policy()), to.down_policy);
-  to.lists_need_permission = config.acl_enable_key_list_policy();
-  to.initial_management = config.acl_master_token();
-  to.default_token = config.acl_token();
-  to.agent_token = config.acl_agent_token();
-  to.recovery_token = config.acl_agent_master_token();
-  to.replication_token = config.acl_replication_token();
-  take(from.has_enabled(), from.enabled(), to.enabled);
-  take(from.has_default_policy(), messages::folded(from.default_policy()), to.default_policy);
-  take(from.has_down_policy(), messages::folded(from.down_policy()), to.down_policy);
-  take(from.has_enable_key_list_policy(), from.enable_key_list_policy(), to.lists_need_permission);
-  take(from.has_enforce(), from.enforce(), to.enforces);
-  to.keeps_tokens = from.enable_token_persistence();
-  take(tokens.has_initial_management(), tokens.initial_management(), to.initial_management);
-  take(tokens.has_default_(), tokens.default_(), to.default_token);
-  take(tokens.has_agent(), tokens.agent(), to.agent_token);
-  take(tokens.has_agent_recovery(), tokens.agent_recovery(), to.recovery_token);
-  take(tokens.has_replication(), tokens.replication(), to.replication_token);
-  to.dns_token = tokens.dns();
-  out.default_intention_policy = messages::folded(config.default_intention_policy());
-  if (const auto& given = out.default_intention_policy;
-      !given.empty() && given != "allow" && given != "deny")
-    return failure{errc::bad_request,
-                   "default_intention_policy: \"" + given + "\" is neither allow nor deny"};
-  if (to.default_policy != "allow" && to.default_policy != "deny")
-    return failure{errc::bad_request,
-                   "acl.default_policy: \"" + to.default_policy + "\" is neither allow nor deny"};
-  constexpr std::array<std::string_view, 4> down = {"allow", "deny", "extend-cache", "async-cache"};
-  if (std::find(down.begin(), down.end(), to.down_policy) == down.end())
-    return failure{errc::bad_request, "acl.down_policy: \"" + to.down_policy +
-                                          "\" is none of allow, deny, extend-cache, async-cache"};
-  return {};
-}
-
 result<void> take_ui(const Config& config, agent_config& out) {
   const auto& from = config.ui_config();
   auto& to = out.ui;
@@ -300,9 +258,9 @@ result<agent_config> make_agent_config(Config given, bool dev) {
   if (out.ports.dns_tls > 0 && out.tls.dns.cert_file.empty() && !gets_certificate)
     out.warnings.emplace_back(
         "ports.dns_tls: nobody is served there without cert_file and key_file");
-  for (const auto step :
-       {take_bootstrap, take_raft, take_autopilot, take_limits, take_dns, take_ui, take_checks,
-        take_watches, take_replicates, take_acl, take_saved_snapshots}) {
+  for (const auto step : {take_bootstrap, take_raft, take_autopilot, take_limits, take_dns, take_ui,
+                          take_checks, take_watches, take_replicates, take_acl, take_audit,
+                          take_allowed_networks, take_saved_snapshots}) {
     if (const auto done = step(all, out); !done)
       return done.error();
   }

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "deploy/agent/agent_snapshots.hpp"
 #include "deploy/agent/agent_tls.hpp"
 #include "messages/agent.pb.h"
+#include "messages/allowed_networks.hpp"
 #include "messages/config.pb.h"
 #include "messages/limits.hpp"
 #include "messages/result.hpp"
@@ -75,6 +77,7 @@ struct gossip_options {
   duration probe_timeout = 500ms;
   int retransmit_multiplier = 4;
   int suspicion_multiplier = 4;
+  messages::allowed_networks allowed_cidrs{};
 };
 
 struct gossip_encryption {
@@ -92,6 +95,7 @@ struct ui_options {
 
 struct http_options {
   std::vector<std::string> block_endpoints;  // prefixes of paths
+  messages::allowed_networks allow_write_from;
   std::map<std::string, std::string> response_headers;
   bool use_cache = true;  // else ?cached is answered like any other read
   std::uint64_t header_bytes_max = messages::limits::request_header_bytes_max;
@@ -163,11 +167,15 @@ struct acl_options {
   bool keeps_tokens = false;       // those set while it runs, on disk
   std::string initial_management;  // the first token's secret; empty: somebody asks for one
   std::string default_token;       // for who shows none
-  std::string agent_token;         // for jobs of `exec`
+  std::string agent_token;         // for the agent's own requests
+  std::string config_file_token;   // for services and checks in configuration files
   std::string recovery_token;
   std::string dns_token;
   std::string replication_token;  // of the primary datacenter
   bool enforces = true;           // else it is only written down who would be refused
+  duration token_ttl = 30s;       // how long a resolved token is trusted before down_policy applies
+  std::optional<bool> token_replication;  // unset: not configured
+  bool allow_tokenless_agents = false;
 };
 
 struct check_options {
@@ -184,6 +192,7 @@ struct log_file_options {
   duration rotate_duration = 24h;
   std::uint64_t rotate_bytes = 0;  // 0: however large
   int rotate_files_max = 0;        // that are kept beside the present one; 0: all, below 0: none
+  std::optional<unsigned> mode{};  // permission bits; unset: 0640 less the umask
 };
 
 struct log_options {
@@ -269,6 +278,7 @@ struct agent_config {
   check_options checks;
   dns_options dns;
   log_options log;
+  std::map<std::string, log_file_options> audit_sinks;  // by name; empty: no audit log
   autopilot_options autopilot;
   acl_options acl;
   std::string default_intention_policy;  // empty: as acl.default_policy

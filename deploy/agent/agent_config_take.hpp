@@ -26,6 +26,11 @@ void take_http(const messages::Config& config, agent_config& out);
 messages::result<void> take_limits(const messages::Config& config, agent_config& out);
 messages::result<void> take_dns(const messages::Config& config, agent_config& out);
 
+// -- agent_config_security.cpp
+messages::result<void> take_acl(const messages::Config& config, agent_config& out);
+messages::result<void> take_audit(const messages::Config& config, agent_config& out);
+messages::result<void> take_allowed_networks(const messages::Config& config, agent_config& out);
+
 // -- agent_config_servers.cpp
 messages::result<void> take_bootstrap(const messages::Config& from, agent_config& to);
 messages::result<void> take_autopilot(const messages::Config& config, agent_config& out);

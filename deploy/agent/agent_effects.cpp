@@ -1,9 +1,12 @@
 #include "deploy/agent/agent_effects.hpp"
 
-#include <optional>
+#include <array>
+#include <string_view>
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
+
+#include "messages/ascii.hpp"
 
 namespace troupe::agent {
 
@@ -52,7 +55,6 @@ class walk {
   }
 
   std::vector<std::string> warnings;
-  std::optional<std::string> refusal;
 
  private:
   // A block of this file, whose keys have effects of their own.
@@ -67,18 +69,58 @@ class walk {
       return;
     if (effect == messages::NO_EFFECT)
       warnings.push_back(key + ": has no effect in this version");
-    if (effect == messages::REFUSED && !refusal)
-      refusal = key + ": restriction by network is not available in this version";
   }
 };
+
+// A config entry that restricts access: every entry of the kind, or those that set the key.
+struct protective_entry {
+  std::string_view kind;
+  std::string_view key;  // lowercase, without underscores
+};
+
+constexpr auto protective_entries = std::to_array<protective_entry>({
+    {"service-intentions", ""},
+    {"jwt-provider", ""},
+    {"control-plane-request-limit", ""},
+    {"mesh", "tls"},
+    {"mesh", "transparentproxy"},
+    {"service-defaults", "ratelimits"},
+});
+
+bool is_entry_of(const google::protobuf::Struct& entry, const protective_entry& wanted) {
+  bool has_kind = false;
+  bool has_key = wanted.key.empty();
+  for (const auto& [name, value] : entry.fields()) {
+    auto key = messages::folded(name);
+    std::erase(key, '_');
+    has_kind = has_kind || (key == "kind" && messages::folded(value.string_value()) == wanted.kind);
+    has_key = has_key || key == wanted.key;
+  }
+  return has_kind && has_key;
+}
+
+// Starting with only a warning would allow what the operator has denied.
+messages::result<void> refuse_protective_entries(const messages::ConfigEntriesConfig& entries) {
+  for (int i = 0; i < entries.bootstrap_size(); ++i) {
+    for (const auto& each : protective_entries) {
+      if (is_entry_of(entries.bootstrap(i), each))
+        return messages::failure{messages::errc::bad_request,
+                                 "config_entries.bootstrap[" + std::to_string(i) +
+                                     "]: this version cannot enforce this " +
+                                     std::string(each.kind) +
+                                     " entry. Remove it to run without its restrictions"};
+    }
+  }
+  return {};
+}
 
 }  // namespace
 
 messages::result<std::vector<std::string>> effects_of(const messages::Config& given) {
+  if (const auto safe = refuse_protective_entries(given.config_entries()); !safe)
+    return safe.error();
   walk done;
   done.through(given, "", messages::USED);
-  if (done.refusal)
-    return messages::failure{messages::errc::bad_request, *done.refusal};
   return std::move(done.warnings);
 }
 

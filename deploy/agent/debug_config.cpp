@@ -104,12 +104,15 @@ void show_network(const agent_config& config, shown_object& to) {
   const auto& addresses = config.addresses;
   to.set("AdvertiseAddrLAN", addresses.advertise);
   to.set("AdvertiseAddrWAN", addresses.advertise_wan);
+  to.set("AllowWriteHTTPFrom", config.http.allow_write_from.cidrs());
   to.set("BindAddr", addresses.bind);
   to.set("ClientAddrs", addresses.client);
   to.set("DNSPort", config.ports.dns);
   to.set("HTTPPort", config.ports.http);
   to.set("SerfAdvertiseAddrLAN", tcp_address(addresses.advertise, config.ports.serf_lan));
   to.set("SerfAdvertiseAddrWAN", tcp_address(addresses.advertise_wan, config.ports.serf_wan));
+  to.set("SerfAllowedCIDRsLAN", config.gossip_lan.allowed_cidrs.cidrs());
+  to.set("SerfAllowedCIDRsWAN", config.gossip_wan.allowed_cidrs.cidrs());
   to.set("SerfPortLAN", config.ports.serf_lan);
   to.set("SerfPortWAN", config.ports.serf_wan);
   to.set("ServerPort", config.ports.server);

@@ -118,6 +118,7 @@ void take_options(const gossip_options& from, actors::gossip_member_settings& to
   swim.retransmit_multiplier = from.retransmit_multiplier;
   swim.suspicion_multiplier = from.suspicion_multiplier;
   swim.frees_names_of_the_dead = true;
+  to.pool.allowed_cidrs = from.allowed_cidrs;
   to.pool.serf.gossip_interval = from.gossip_interval;
   to.pool.serf.retransmit_multiplier = from.retransmit_multiplier;
 }
@@ -133,6 +134,11 @@ result<actors::gossip_member_settings> settings_of(const agent_config& config,
   auto advertise = endpoint_of(plan.advertise, plan.port);
   if (!bind || !advertise)
     return bind ? advertise.error() : bind.error();
+  if (!plan.options.allowed_cidrs.allows(plan.advertise))
+    return failure{
+        errc::bad_request,
+        fmt::format("serf_{}_allowed_cidrs must include this agent's advertise address, {}",
+                    made.network, plan.advertise)};
   made.bind = *bind;
   made.pool.advertise = *advertise;
   made.pool.swim = plan.swim;

@@ -8,6 +8,8 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
+#include "deploy/agent/audit_sinks.hpp"
+#include "gateway/http/audit/auditor.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/own_request.hpp"
 #include "gateway/http/server.hpp"
@@ -26,6 +28,7 @@ gateway::gateway_options gateway_options_of(const agent_config& config) {
   options.response_headers.assign(config.http.response_headers.begin(),
                                   config.http.response_headers.end());
   options.block_endpoints = config.http.block_endpoints;
+  options.allow_write_from = config.http.allow_write_from;
   options.use_cache = config.http.use_cache;
   options.uses_wan_addresses = config.translate_wan_addrs;
   options.profiles_enabled = config.enable_debug;
@@ -36,9 +39,8 @@ gateway::gateway_options gateway_options_of(const agent_config& config) {
   options.ui_dir = config.ui.directory;
   options.acl_enabled = config.acl.enabled;
   options.acl_default_policy = config.acl.enabled ? config.acl.default_policy : "allow";
-  options.default_intention_policy = config.default_intention_policy.empty()
-                                         ? options.acl_default_policy
-                                         : config.default_intention_policy;
+  options.default_intention_policy = config.default_intention_policy;
+  options.connect_enabled = config.connect_enabled;
   options.acl_down_policy = config.acl.down_policy;
   options.validates_keys = !config.disable_kv_key_validation;
   options.filters_unprintable_paths = !config.disable_http_unprintable_char_filter;
@@ -63,9 +65,26 @@ gateway::connection_options connection_options_of(const agent_config& config) {
   return options;
 }
 
+gateway::accessor_lookup accessor_lookup_of(const gateway::spawned_gateway& spawned) {
+  // The lane keeps the gateway alive.
+  return [&resolver = dynamic_cast<gateway::gateway&>(*spawned.entry)](
+             const std::string& secret, std::function<void(std::string)> done) {
+    const auto& rules = resolver.needs().access;
+    if (!rules)
+      return done({});
+    messages::RequestContext asked;
+    asked.set_token(secret);
+    resolver.when_known(asked, [&rules, asked, done = std::move(done)] {
+      const auto caller = rules->find(asked);
+      done(caller ? (*caller)->accessor : std::string());
+    });
+  };
+}
+
 }  // namespace
 
 struct http_front::parts {
+  audit_sinks audit;  // outlives the server's connections
   std::vector<gateway::spawned_gateway> gateways;
   std::unique_ptr<gateway::http_server> server;
 
@@ -107,13 +126,16 @@ messages::result<std::unique_ptr<http_front>> http_front::open(caf::actor_system
                                                                const agent_config& config,
                                                                http_front_needs needs) {
   auto made = std::make_unique<parts>();
+  for (const auto& [name, file] : config.audit_sinks) {
+    if (const auto opened = made->audit.open(name, file); !opened)
+      return opened.error();
+  }
   std::vector<gateway::server_lane> lanes;
   for (std::size_t i = 0; i < needs.threads->size(); ++i) {
     auto& thread = *(*needs.threads)[i];
     auto settings = gateway_options_of(config);
     settings.data_dir = needs.data_dir;
-    if (config.acl.enabled)
-      settings.tokens = needs.tokens;
+    settings.tokens = needs.tokens;
     made->gateways.push_back(
         spawn_gateway(system, thread, std::move(settings),
                       {needs.routers[i], needs.registry, needs.self, needs.node, needs.cache,
@@ -121,6 +143,10 @@ messages::result<std::unique_ptr<http_front>> http_front::open(caf::actor_system
                        needs.shared.empty() ? nullptr : needs.shared[i], needs.restorer},
                       static_cast<std::uint8_t>(i)));
     lanes.push_back({&thread, made->gateways.back().entry});
+    if (!config.audit_sinks.empty())
+      lanes.back().audit = std::make_shared<gateway::auditor>(
+          config.node_name, accessor_lookup_of(made->gateways.back()),
+          [&sinks = made->audit](const std::string& line) { sinks.write(line); });
   }
   auto options = connection_options_of(config);
   options.connections_per_client_max = needs.connections_per_client_max;

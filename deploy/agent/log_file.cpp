@@ -37,11 +37,13 @@ log_file::log_file(log_file&& other) noexcept
     : options_(std::move(other.options_)),
       path_(std::move(other.path_)),
       descriptor_(std::exchange(other.descriptor_, -1)),
+      rotates_(other.rotates_),
+      ends_mid_line_(other.ends_mid_line_),
       since_(other.since_),
       bytes_(other.bytes_) {}
 
 bool log_file::reopen() {
-  constexpr int mode = 0640;
+  const auto mode = options_.mode.value_or(0640);
   const int opened = ::open(path_.c_str(), O_CREAT | O_APPEND | O_WRONLY | O_CLOEXEC, mode);
   if (opened < 0)
     return false;
@@ -52,22 +54,39 @@ bool log_file::reopen() {
   struct stat file {};
   if (::fstat(opened, &file) == 0)
     since_ = time_point(std::chrono::seconds(file.st_mtim.tv_sec));
-  return true;
+  rotates_ = S_ISREG(file.st_mode) && path_.parent_path() != "/dev";
+  // open() applies the umask, and leaves the mode of an existing file as it is.
+  return !rotates_ || !options_.mode || (file.st_mode & 0777U) == mode ||
+         ::fchmod(opened, mode) == 0;
 }
 
-void log_file::write(std::string_view line, time_point now) {
+std::error_code log_file::reopen_if_moved() {
+  struct stat named {};
+  struct stat held {};
+  const bool is_in_place = ::stat(path_.c_str(), &named) == 0 && ::fstat(descriptor_, &held) == 0 &&
+                           named.st_dev == held.st_dev && named.st_ino == held.st_ino;
+  if (!rotates_ || is_in_place || reopen())
+    return {};
+  return {errno, std::generic_category()};
+}
+
+std::error_code log_file::write(std::string_view line, time_point now) {
   const bool is_full = options_.rotate_bytes > 0 && bytes_ >= options_.rotate_bytes;
-  if (is_full || now - since_ >= options_.rotate_duration)
+  if (rotates_ && (is_full || now - since_ >= options_.rotate_duration))
     rotate(now);
-  bytes_ += line.size();
+  if (ends_mid_line_ && ::write(descriptor_, "\n", 1) == 1)
+    ends_mid_line_ = false;
   while (!line.empty()) {
     const auto written = ::write(descriptor_, line.data(), line.size());
     if (written < 0 && errno == EINTR)
       continue;
     if (written <= 0)
-      return;
+      return {written < 0 ? errno : EIO, std::generic_category()};
+    bytes_ += static_cast<std::uint64_t>(written);
     line.remove_prefix(static_cast<std::size_t>(written));
+    ends_mid_line_ = !line.empty();
   }
+  return {};
 }
 
 // Where that fails, the log goes on in the file that there is.

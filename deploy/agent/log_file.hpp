@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
 #include "deploy/agent/agent_config.hpp"
@@ -26,7 +27,9 @@ class log_file {
   log_file& operator=(log_file&&) = delete;
 
   // A line with its end. What the disk does not take is lost: the agent goes on without.
-  void write(std::string_view line, time_point now);
+  std::error_code write(std::string_view line, time_point now);
+  // Starts a new file if another program has renamed or deleted this one.
+  std::error_code reopen_if_moved();
 
  private:
   log_file(log_file_options options, std::filesystem::path path)
@@ -40,8 +43,10 @@ class log_file {
   log_file_options options_;
   std::filesystem::path path_;
   int descriptor_ = -1;
-  time_point since_;         // the last change before it was opened, or its beginning
-  std::uint64_t bytes_ = 0;  // written since
+  bool rotates_ = true;         // false for devices and pipes, such as /dev/stdout
+  bool ends_mid_line_ = false;  // after a failed write
+  time_point since_;            // the last change before it was opened, or its beginning
+  std::uint64_t bytes_ = 0;     // written since
 };
 
 }  // namespace troupe::agent

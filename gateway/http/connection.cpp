@@ -222,6 +222,8 @@ void connection::on_header() {
   const auto told = parser_->content_length();
   request.body_bytes_told = told ? static_cast<std::size_t>(*told) : 0;
   auto start = home_->entry().begin(*this);
+  if (auto* log = home_->audit())
+    log->begin(*this);
   const bool has_body = !parser_->is_done();
   if (start.early && has_body &&
       (parser_->expects_continue() || start.early->close ||
@@ -267,8 +269,11 @@ void connection::on_request() {
   due_tick_ = UINT64_MAX;  // the gateway watches it now
   if (!parser_->keep_alive())
     close_after_ = true;
+  may_block = false;
   if (early_)
     respond(std::move(*early_));
+  else if (audit)
+    home_->audit()->when_ready(*this, [this] { home_->entry().handle(*this); });
   else
     home_->entry().handle(*this);
 }
@@ -309,6 +314,8 @@ void connection::respond(api_response response) {
   };
   if (size() > joined_body_bytes_max && home_->unfetched().are_too_many())
     response = text_response(503, std::string(crowded));
+  if (audit)
+    home_->audit()->finish(*this, &response);
   home_->entry().finish(response, request);
   put_head(response);
   out_.append("Content-Length: ").append(std::to_string(size())).append("\r\n");
@@ -341,6 +348,8 @@ void connection::respond(api_response response) {
 void connection::respond_with(api_response head, std::unique_ptr<body_stream> body) {
   if (phase_ == phase::closed)
     return;
+  if (audit)
+    home_->audit()->finish(*this, &head);
   home_->entry().finish(head, request);
   put_head(head);
   // Who speaks HTTP/1.0 knows no chunks: his body ends with the connection.
@@ -461,6 +470,8 @@ void connection::close() {
     return;
   if (phase_ == phase::answering)
     home_->entry().abandon(*this);
+  if (audit)
+    home_->audit()->finish(*this, nullptr);
   phase_ = phase::closed;
   stream_.reset();
   client_.close();

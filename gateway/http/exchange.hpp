@@ -18,6 +18,8 @@
 
 namespace troupe::gateway {
 
+class audit_record;
+
 // A connection's present request. A connection has one at a time.
 class exchange {
  public:
@@ -29,6 +31,7 @@ class exchange {
   bool may_block = false;  // a blocking query: its answer is of no use to a client that is gone
   target asked = target::router;           // who has the query then
   std::shared_ptr<body_file> stored_body;  // of a request too large for memory; else none
+  std::shared_ptr<audit_record> audit;     // null: the request is not audited
 
   // Called exactly once for each handle(), perhaps before handle() returns.
   virtual void respond(api_response response) = 0;

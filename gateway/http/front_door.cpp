@@ -153,7 +153,14 @@ void show_stray_bytes(api_request& request) {
   }
 }
 
-admission admit_route(const api_request& request, const route& found) {
+// The agent's own requests have no source address. Nor has a Unix socket, which is in no network.
+bool is_restricted_write(const api_request& request, const gateway_options& options) {
+  return request.method != http_method::get && request.method != http_method::head &&
+         request.own_asker.empty() && !options.allow_write_from.allows(request.peer.address);
+}
+
+admission admit_route(const api_request& request, const route& found,
+                      const gateway_options& options) {
   admission admitted;
   if (request.method == http_method::options) {
     admitted.refused = empty_response();
@@ -168,6 +175,8 @@ admission admit_route(const api_request& request, const route& found) {
     if (found.is_query)
       allowed.erase(0, allowed.find(',') + 1);
     admitted.refused->header("Allow", allowed);
+  } else if (is_restricted_write(request, options)) {
+    admitted.refused = text_response(403, "Access is restricted");
   } else if (request.query_is_broken) {
     admitted.refused = text_response(500, "");
   } else {
@@ -191,11 +200,14 @@ admission admit(api_request& request, const gateway_options& options) {
   const auto raw = target.substr(0, split);
   const auto query =
       split == std::string_view::npos ? std::string_view{} : target.substr(split + 1);
+  // First, so that the audit log can name the caller of a refused request.
+  request.query_is_broken = !parse_query(query, request.query);
+  if (options.tokens)
+    request.default_token = options.tokens->get(actors::agent_token::default_);
   if (auto refused = take_path(request, raw, query, options.filters_unprintable_paths))
     return {.refused = std::move(refused)};
   if (is_blocked(request.path, options))
     return {.refused = text_response(403, "Endpoint is blocked by agent configuration")};
-  request.query_is_broken = !parse_query(query, request.query);
   request.pretty = options.pretty || request.has("pretty");
   request.node_name = options.node_name;
   request.datacenter = options.datacenter;
@@ -204,12 +216,10 @@ admission admit(api_request& request, const gateway_options& options) {
   request.uses_wan_addresses = options.uses_wan_addresses;
   request.acl_default_policy = options.acl_default_policy;
   request.acl_down_policy = options.acl_down_policy;
-  if (options.tokens)
-    request.default_token = options.tokens->get(actors::agent_token::default_);
   if (const auto* found = find_route(request.path)) {
     request.tail_at = std::min(found->pattern.size(), request.path.size());
     show_stray_bytes(request);
-    return admit_route(request, *found);
+    return admit_route(request, *found, options);
   }
   if (lacks_slash(request.path))
     return {.refused = redirect(request, 307, with_query(std::string(raw) + "/", query))};

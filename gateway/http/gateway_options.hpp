@@ -11,6 +11,7 @@
 
 #include "actors/runtime/agent_tokens.hpp"
 #include "actors/runtime/shared_number.hpp"
+#include "messages/allowed_networks.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::gateway {
@@ -25,6 +26,7 @@ struct gateway_options {
   bool pretty = false;  // -dev: JSON is indented without being asked
   std::vector<std::pair<std::string, std::string>> response_headers;
   std::vector<std::string> block_endpoints;  // path prefixes
+  messages::allowed_networks allow_write_from{};
 
   bool ui_enabled = false;
   std::string ui_content_path = "/ui/";  // begins and ends with a slash
@@ -37,7 +39,8 @@ struct gateway_options {
 
   bool acl_enabled = false;  // else /v1/acl says that there is none
   std::string acl_default_policy = "allow";
-  std::string default_intention_policy = "allow";  // whether services may connect to each other
+  bool connect_enabled = true;
+  std::string default_intention_policy;  // empty: the ACL default policy
   std::string acl_down_policy = "extend-cache";
   std::shared_ptr<actors::agent_tokens> tokens = {};  // this agent's own; null: none
 

@@ -31,11 +31,12 @@ std::string http_date() {
 }  // namespace
 
 lane::lane(boost::asio::io_context& io, std::shared_ptr<http_gateway> entry,
-           connection_options options, unfetched_answers& unfetched)
+           connection_options options, unfetched_answers& unfetched, std::shared_ptr<auditor> audit)
     : io_(io),
       entry_(std::move(entry)),
       options_(options),
       unfetched_(unfetched),
+      audit_(std::move(audit)),
       timer_(io),
       date_(http_date()) {}
 
@@ -60,6 +61,8 @@ void lane::wait_for_tick() {
 void lane::sweep() {
   ++tick_;
   date_ = http_date();
+  if (audit_)
+    audit_->tick();
   // Backwards: a connection that ends puts the last one in its place.
   for (auto i = connections_.size(); i > 0; --i)
     connections_[i - 1]->sweep();
@@ -114,6 +117,8 @@ void lane::end_all(void (connection::*end)()) {
 void lane::tell_if_empty() {
   if (!is_shut_ || !connections_.empty())
     return;
+  if (audit_)
+    audit_->flush();
   if (timer_runs_)
     timer_.cancel();
   else if (when_empty_)

@@ -10,6 +10,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include "gateway/http/audit/auditor.hpp"
 #include "gateway/http/connection.hpp"
 
 namespace troupe::gateway {
@@ -17,12 +18,13 @@ namespace troupe::gateway {
 class lane {
  public:
   lane(boost::asio::io_context& io, std::shared_ptr<http_gateway> entry, connection_options options,
-       unfetched_answers& unfetched);
+       unfetched_answers& unfetched, std::shared_ptr<auditor> audit);
 
   boost::asio::io_context& io() { return io_; }
   http_gateway& entry() { return *entry_; }
   const connection_options& options() const { return options_; }
   unfetched_answers& unfetched() { return unfetched_; }  // of all lanes
+  auditor* audit() { return audit_.get(); }              // null: no audit log
 
   // The rest only on the io_thread.
   void start();
@@ -48,6 +50,7 @@ class lane {
   std::shared_ptr<http_gateway> entry_;
   connection_options options_;
   unfetched_answers& unfetched_;
+  std::shared_ptr<auditor> audit_;
   boost::asio::steady_timer timer_;
   std::vector<std::unique_ptr<connection>> connections_;
   std::uint64_t tick_ = 0;

@@ -79,8 +79,8 @@ struct http_server::parts : std::enable_shared_from_this<parts> {
 http_server::http_server(const std::vector<server_lane>& lanes, connection_options options)
     : parts_(std::make_shared<parts>(lanes.front().thread->context(), options)) {
   for (const auto& each : lanes) {
-    parts_->lanes.push_back(
-        std::make_unique<lane>(each.thread->context(), each.entry, options, parts_->unfetched));
+    parts_->lanes.push_back(std::make_unique<lane>(each.thread->context(), each.entry, options,
+                                                   parts_->unfetched, each.audit));
     asio::post(each.thread->context(), [made = parts_->lanes.back().get()] { made->start(); });
   }
 }

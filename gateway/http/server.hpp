@@ -16,9 +16,12 @@
 
 namespace troupe::gateway {
 
+class auditor;
+
 struct server_lane {
   actors::io_thread* thread = nullptr;
   std::shared_ptr<http_gateway> entry;  // the gateway of that thread
+  std::shared_ptr<auditor> audit{};     // null: no audit log
 };
 
 class http_server {

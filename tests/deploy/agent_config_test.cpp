@@ -160,10 +160,84 @@ TEST_F(agent_config_test, never_ignores_what_protects) {
             "acl.down_policy: \"x\" is none of allow, deny, extend-cache, async-cache");
   EXPECT_EQ(error({"-encrypt", "x"}),
             "encrypt has invalid key: illegal base64 data at input byte 0");
-  EXPECT_EQ(error({"-allow-write-http-from=10.0.0.0/8"}),
-            "http_config.allow_write_http_from: restriction by network is not available in this "
-            "version");
+  EXPECT_FALSE(
+      good({"-allow-write-http-from=10.0.0.0/8"}).http.allow_write_from.allows("11.0.0.1"));
   EXPECT_EQ(error({"-hcl", "acl { enabled = false }\nverify_incoming = false"}), "no error");
+}
+
+TEST_F(agent_config_test, reads_acl_settings_in_both_spellings_without_acl_enabled) {
+  const auto acl = [](const std::string& hcl) { return good({"-hcl", hcl}).acl; };
+  EXPECT_EQ(good({}).acl.token_ttl, 30s);
+  EXPECT_FALSE(good({}).acl.token_replication.has_value());
+  EXPECT_FALSE(good({}).acl.allow_tokenless_agents);
+  EXPECT_TRUE(acl("acl { allow_tokenless_agents = true }").allow_tokenless_agents);
+  EXPECT_EQ(acl(R"(acl { tokens { config_file_service_registration = "s" } })").config_file_token,
+            "s");
+  EXPECT_EQ(acl(R"(acl_ttl = "5s")").token_ttl, 5s);
+  EXPECT_EQ(acl(R"(acl_ttl = "5s" acl { token_ttl = "1m" })").token_ttl, 1min);
+  EXPECT_EQ(acl(R"(acl { policy_ttl = "2s" role_ttl = "1h" })").token_ttl, 2s);
+  EXPECT_EQ(acl(R"(acl { role_ttl = "3s" })").token_ttl, 3s);
+  EXPECT_EQ(acl("enable_acl_replication = true").token_replication, true);
+  EXPECT_EQ(acl(R"(acl_replication_token = "s")").token_replication, true);
+  EXPECT_EQ(acl("enable_acl_replication = true acl { enable_token_replication = false }")
+                .token_replication,
+            false);
+  EXPECT_EQ(error({"-hcl", R"(acl { token_ttl = "-1s" })"}), "acl.token_ttl cannot be negative");
+}
+
+TEST_F(agent_config_test, allows_only_addresses_in_the_given_cidrs) {
+  const auto allowed =
+      good({"-hcl",
+            R"(serf_lan_allowed_cidrs = [" 10.1.2.3/23 ", "fe80::/10", "::ffff:192.0.2.0/120"])"})
+          .gossip_lan.allowed_cidrs;
+  EXPECT_THAT(allowed.cidrs(), ElementsAre("10.1.2.0/23", "fe80::/10", "192.0.2.0/24"));
+  for (const auto* inside :
+       {"10.1.2.0", "10.1.3.255", "::ffff:10.1.2.9", "fe80::1%lo", "192.0.2.7"})
+    EXPECT_TRUE(allowed.allows(inside)) << inside;
+  for (const auto* outside : {"10.1.1.255", "10.1.4.0", "::10.1.2.9", "fec0::1", "", "host"})
+    EXPECT_FALSE(allowed.allows(outside)) << outside;
+  for (const std::string wrong :
+       {"10.0.0.1", "10.0.0.0/33", "10.0.0.0/", "10.0.0.0/-0", "::/129", "host/8", ""})
+    EXPECT_THAT(error({"-serf-wan-allowed-cidrs=" + wrong}),
+                HasSubstr("serf_wan_allowed_cidrs: invalid cidr"));
+}
+
+TEST_F(agent_config_test, validates_audit_sinks) {
+  const auto block = [](const std::string& keys) {
+    return R"(audit { enabled = true sink "a" { path = "/a" )" + keys + " } }";
+  };
+  const auto sinks =
+      good({"-hcl", block(R"(} sink "b" { path = "/b" mode = "640" rotate_duration = "1h")")})
+          .audit_sinks;
+  ASSERT_EQ(sinks.size(), 2U);
+  EXPECT_EQ(sinks.at("a").mode, 0600U);
+  EXPECT_EQ(sinks.at("a").rotate_duration, 24h);
+  EXPECT_EQ(sinks.at("b").mode, 0640U);
+  EXPECT_EQ(sinks.at("b").rotate_duration, 1h);
+  for (const auto& [keys, why] : std::map<std::string, std::string>{
+           {R"(type = "syslog")", R"(audit.sink["a"]: type must be "file", not "syslog")"},
+           {R"(format = "csv")", "format must be"},
+           {R"(delivery_guarantee = "enforced")", "delivery_guarantee must be"},
+           {R"(mode = "0680")", "mode must be"},
+           {R"(mode = "0400")", "mode must be"},
+           {R"(path = "/a/")", "path must name a file"},
+           {"rotate_bytes = -1", "rotate_bytes cannot be negative"},
+           {"rotate_size = 1", "invalid config key"},
+           {R"(} sink "b" { path = "/./a")", "path is also used"}})
+    EXPECT_THAT(error({"-hcl", block(keys)}), HasSubstr(why));
+  EXPECT_THAT(error({"-hcl", "audit { enabled = true }"}), HasSubstr("requires a sink"));
+  EXPECT_TRUE(good({"-hcl", block(""), "-hcl", "audit { enabled = false }"}).audit_sinks.empty());
+}
+
+TEST_F(agent_config_test, refuses_bootstrap_entries_that_it_cannot_enforce) {
+  for (const std::string entry :
+       {R"(kind = "service-intentions")", R"(Kind = "jwt-provider")",
+        R"(KIND = "mesh" transparent_proxy { mesh_destinations_only = true })"})
+    EXPECT_THAT(error({"-hcl", "config_entries { bootstrap { " + entry + " } }"}),
+                HasSubstr("config_entries.bootstrap[0]: this version cannot enforce"));
+  EXPECT_THAT(
+      good({"-hcl", R"(config_entries { bootstrap = [{ kind = "service-defaults" }] })"}).warnings,
+      Contains("config_entries.bootstrap: has no effect in this version"));
 }
 
 TEST_F(agent_config_test, uses_the_request_cache_unless_told_not_to) {

@@ -53,6 +53,41 @@ TEST(gossip_pool, of_five_sees_all_with_their_tags_plain_and_encrypted) {
   }
 }
 
+TEST(gossip_pool, rejects_a_member_outside_its_cidrs_that_another_member_relays) {
+  pool_world world(1);
+  auto& guarded = world.start("a", {}, [](gossip::pool_settings& settings) {
+    ASSERT_TRUE(settings.allowed_cidrs.add("10.0.0.0/30"));
+  });
+  auto& relay = world.start("b");
+  ASSERT_TRUE(world.join(relay, guarded));
+  ASSERT_TRUE(world.join(world.start("inside"), relay));
+  ASSERT_TRUE(world.join(world.start("outside"), relay));
+  world.run_for(120s);
+  EXPECT_TRUE(relay.pool->serf().find("outside"));
+  EXPECT_TRUE(guarded.pool->serf().find("inside"));
+  EXPECT_FALSE(guarded.pool->serf().find("outside"));
+}
+
+TEST(gossip_pool, drops_alive_messages_sent_from_outside_its_cidrs) {
+  pool_world world(1);
+  auto& guarded = world.start("a", {}, [](gossip::pool_settings& settings) {
+    ASSERT_TRUE(settings.allowed_cidrs.add("10.0.0.0/30"));
+  });
+  const auto at = [](const char* address) {
+    return gossip::endpoint{*gossip::ip_address::parse(address), 7946};
+  };
+  std::string datagram;
+  gossip::wire::encode(gossip::wire::alive{1, "b", at("10.0.0.2"), {}, {}}, datagram);
+  const auto is_admitted_from = [&](const char* source) {
+    guarded.pool->on_datagram(datagram, at(source), world.now());
+    guarded.pool->handle_waiting(world.now());
+    world.carry_out(guarded);
+    return static_cast<bool>(guarded.pool->serf().find("b"));
+  };
+  EXPECT_FALSE(is_admitted_from("10.0.0.4"));
+  EXPECT_TRUE(is_admitted_from("10.0.0.3"));
+}
+
 TEST(gossip_pool, runs_the_same_from_the_same_seed) {
   const auto run = [](std::uint64_t seed) {
     pool_world world(seed);

@@ -1,4 +1,4 @@
-#include "deploy/agent/address_template/ip_network.hpp"
+#include "messages/ip_network.hpp"
 
 #include <array>
 #include <charconv>
@@ -6,7 +6,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
-namespace troupe::agent::address_template {
+namespace troupe::messages {
 
 namespace {
 
@@ -81,4 +81,4 @@ std::string network_text(const ip_network& ip) {
   return address_text(ip) + (ip.prefix == ip.width() ? "" : "/" + std::to_string(ip.prefix));
 }
 
-}  // namespace troupe::agent::address_template
+}  // namespace troupe::messages

@@ -1,0 +1,114 @@
+#include "gateway/http/audit/objects.hpp"
+
+#include <array>
+#include <utility>
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
+
+namespace troupe::gateway {
+
+namespace {
+
+struct audited_fields {
+  std::string_view message;
+  std::string_view type;
+  const char* name;
+  const char* id;
+};
+
+constexpr auto audited_messages = std::to_array<audited_fields>({
+    {"RegisterRequest", "node", "node", ""},
+    {"DeregisterRequest", "node", "node", ""},
+    {"DeregisterRequest", "service", "", "service_id"},
+    {"DeregisterRequest", "check", "", "check_id"},
+    {"Node", "node", "node", ""},
+    {"NodeService", "service", "service", "id"},
+    {"HealthCheck", "check", "name", "check_id"},
+    {"ServiceDefinition", "service", "name", "id"},
+    {"ServiceProxy", "proxy-destination", "destination_service_name", ""},
+    {"CheckDefinition", "check", "name", "id"},
+    {"CheckDefinition", "service", "", "service_id"},
+    {"TxnKvOp", "key", "key", ""},
+    {"TxnServiceOp", "node", "node", ""},
+    {"HealthCheck", "node", "node", ""},
+    {"CoordinateEntry", "node", "node", ""},
+    {"Session", "session", "name", ""},
+    {"Session", "node", "node", ""},
+    {"PreparedQuery", "query", "name", ""},
+    {"QueryService", "service", "service", ""},
+    {"AclToken", "token", "", "accessor_id"},
+    {"AclPolicy", "policy", "name", "id"},
+    {"AclRole", "role", "name", "id"},
+    {"AclServiceIdentity", "service-identity", "service_name", ""},
+    {"AclNodeIdentity", "node-identity", "node_name", ""},
+    {"AclTemplatedPolicy", "templated-policy", "template_name", ""},
+    {"AclTemplateVariables", "template-variable", "name", ""},
+    {"AclAuthMethod", "auth-method", "name", ""},
+    {"AclBindingRule", "binding-rule", "bind_name", "id"},
+    {"AclBindingRule", "auth-method", "auth_method", ""},
+    {"AclLogin", "auth-method", "auth_method", ""},
+    {"NodeTrustUpdate", "node", "revoke", ""},
+    {"NodeTrustUpdate", "node", "reinstate", ""},
+    {"ServiceResolver", "service-resolver", "name", ""},
+    {"ExportedServices", "exported-services", "name", ""},
+    {"AssignVirtualIps", "service", "service", ""},
+    {"ConnectAuthorization", "service", "target", ""},
+});
+
+class object_collector {
+ public:
+  using message_type = google::protobuf::Message;
+  using field_type = google::protobuf::FieldDescriptor;
+
+  void visit(const message_type& message, std::string_view field_name, std::string verb) {
+    const auto& type = message.GetDescriptor()->name();
+    if (type.starts_with("Txn"))
+      verb = string_field(message, "verb");
+    if (type == "AclLink")
+      add(message, {type, field_name == "roles" ? "role" : "policy", "name", "id"}, verb);
+    for (const auto& each : audited_messages) {
+      // The verb of a service or check operation does not apply to its node.
+      if (each.message == type)
+        add(message, each, each.type == "node" && type != "Node" ? std::string() : verb);
+    }
+    const auto& reflection = *message.GetReflection();
+    std::vector<const field_type*> fields;
+    reflection.ListFields(message, &fields);
+    for (const auto* field : fields) {
+      if (field->message_type() == nullptr || field->is_map() ||
+          field->message_type()->name() == "Struct")
+        continue;
+      if (!field->is_repeated())
+        visit(reflection.GetMessage(message, field), field->name(), verb);
+      for (int i = 0; field->is_repeated() && i < reflection.FieldSize(message, field); ++i)
+        visit(reflection.GetRepeatedMessage(message, field, i), field->name(), verb);
+    }
+  }
+
+  std::vector<audit_object> objects;
+
+ private:
+  static std::string string_field(const message_type& message, const char* name) {
+    const auto* field = message.GetDescriptor()->FindFieldByName(name);
+    return field == nullptr ? std::string() : message.GetReflection()->GetString(message, field);
+  }
+
+  void add(const message_type& message, const audited_fields& fields, const std::string& verb) {
+    audit_object object{fields.type, string_field(message, fields.name),
+                        string_field(message, fields.id), verb};
+    // A delete-tree of the empty prefix deletes every key.
+    if (!object.name.empty() || !object.id.empty() || fields.type == "key")
+      objects.push_back(std::move(object));
+  }
+};
+
+}  // namespace
+
+std::vector<audit_object> objects_in(const google::protobuf::Message& message) {
+  object_collector collector;
+  collector.visit(message, {}, {});
+  return std::move(collector.objects);
+}
+
+}  // namespace troupe::gateway
