@@ -51,11 +51,12 @@ std::set<std::string> tags_of(const ServiceSelection& selection) {
   return tags;
 }
 
-bool has_tags(const NodeService& service, const std::set<std::string>& folded_tags) {
+bool has_tags(const google::protobuf::RepeatedPtrField<std::string>& tags,
+              const std::set<std::string>& folded_tags) {
   if (folded_tags.empty())
     return true;
   std::set<std::string> own;
-  for (const auto& tag : service.tags())
+  for (const auto& tag : tags)
     own.insert(folded(tag));
   return std::includes(own.begin(), own.end(), folded_tags.begin(), folded_tags.end());
 }
@@ -67,7 +68,7 @@ std::vector<instance> instances_under(const read_transaction& txn, node_reader& 
   std::vector<instance> found;
   for (auto rows = txn.scan<Table>(prefix); rows.next();) {
     auto service = txn.get<service_table>(rows.key().substr(prefix.size()));
-    if (!service || !has_tags(*service, tags))
+    if (!service || !has_tags(service->tags(), tags))
       continue;
     const Node* node = nodes.find(service->node());
     if (node != nullptr)
@@ -353,8 +354,9 @@ std::string read_elsewhere(const read_transaction& txn, std::string_view service
   return txn.get<service_elsewhere_table>(service_elsewhere_table::key(service)).value_or("");
 }
 
-bool has_selected_tags(const NodeService& service, const ServiceSelection& selection) {
-  return has_tags(service, tags_of(selection));
+bool has_selected_tags(const google::protobuf::RepeatedPtrField<std::string>& tags,
+                       const ServiceSelection& selection) {
+  return has_tags(tags, tags_of(selection));
 }
 
 bool has_instances(const read_transaction& txn, const ServiceSelection& selection) {

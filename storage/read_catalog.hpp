@@ -49,7 +49,7 @@ std::uint64_t read_service_health(const read_transaction& txn,
                                   const messages::ServiceSelection& selection,
                                   messages::ServiceHealth& out);
 
-bool has_selected_tags(const messages::NodeService& service,
+bool has_selected_tags(const google::protobuf::RepeatedPtrField<std::string>& tags,
                        const messages::ServiceSelection& selection);
 // Whether there is any, whatever its tags.
 bool has_instances(const read_transaction& txn, const messages::ServiceSelection& selection);

@@ -120,9 +120,14 @@ ended_keys read_ended_keys(const read_transaction& txn, std::int64_t unix_now_ns
 }
 
 std::uint64_t read_kv_tree(const read_transaction& txn, std::string_view prefix,
-                           google::protobuf::RepeatedPtrField<messages::KvEntry>& out) {
+                           google::protobuf::RepeatedPtrField<messages::KvEntry>& out,
+                           const key_filter& keys) {
   std::uint64_t largest = 0;
   for (auto rows = txn.scan<kv_table>(kv_table::key(prefix)); rows.next();) {
+    if (keys.hides(rows.key())) {
+      largest = std::max(largest, modify_index_of(rows.raw()));
+      continue;
+    }
     auto* entry = out.Add();
     if (!decode_value(rows.raw(), *entry)) {
       txn.fail_damaged(kv_table::name, rows.key());
@@ -178,18 +183,22 @@ std::uint64_t read_kv_changes(const read_transaction& txn, std::string_view pref
 
 std::uint64_t read_kv_keys(const read_transaction& txn, std::string_view prefix,
                            std::string_view separator,
-                           google::protobuf::RepeatedPtrField<std::string>& out) {
+                           google::protobuf::RepeatedPtrField<std::string>& out,
+                           const key_filter& keys) {
   const bool is_index_known = prefix.empty() || folder_index(txn, prefix);
   std::uint64_t largest = 0;
   for (auto rows = txn.scan<kv_table>(kv_table::key(prefix)); rows.next();) {
     largest = std::max(largest, modify_index_of(rows.raw()));
+    if (keys.hides(rows.key()))
+      continue;
     const auto folder = folder_of(rows.key(), prefix, separator);
     const auto name = folder.empty() ? rows.key() : folder;
     // Keys with one start stand together, so a repeat is the one before.
     if (!out.empty() && out[out.size() - 1] == name)
       continue;
     out.Add(std::string(name));
-    if (folder.empty() || folder.size() > stored_head_bytes)
+    if (folder.empty() || folder.size() > stored_head_bytes ||
+        (keys.needs_rest && keys.needs_rest(folder)))
       continue;
     // A folder's other keys are looked at only for the index.
     if (const auto index = is_index_known ? largest : folder_index(txn, folder)) {
@@ -229,11 +238,12 @@ bool is_folder(std::string_view name, std::string_view separator) {
 }  // namespace
 
 std::uint64_t read_kv_tree(const read_transaction& txn, std::string_view prefix,
-                           const messages::KvPage& page, messages::KvEntries& out) {
+                           const messages::KvPage& page, messages::KvEntries& out,
+                           const key_filter& keys) {
   auto rows = txn.scan<kv_table>(kv_table::key(prefix));
   rows.skip_to(page.after());
   while (!is_full(out.entries_size(), page) && rows.next()) {
-    if (!page.after().empty() && rows.key() <= page.after())
+    if ((!page.after().empty() && rows.key() <= page.after()) || keys.hides(rows.key()))
       continue;
     if (!decode_value(rows.raw(), *out.add_entries())) {
       txn.fail_damaged(kv_table::name, rows.key());
@@ -248,7 +258,7 @@ std::uint64_t read_kv_tree(const read_transaction& txn, std::string_view prefix,
 // A folder is passed over as a whole once it is named.
 std::uint64_t read_kv_keys(const read_transaction& txn, std::string_view prefix,
                            std::string_view separator, const messages::KvPage& page,
-                           messages::KvKeyNames& out) {
+                           messages::KvKeyNames& out, const key_filter& keys) {
   const auto& after = page.after();
   auto rows = txn.scan<kv_table>(kv_table::key(prefix));
   std::string from;  // behind the last folder that was named
@@ -265,7 +275,7 @@ std::uint64_t read_kv_keys(const read_transaction& txn, std::string_view prefix,
     pass_over(after);
   while (!is_at_end && !is_full(out.keys_size(), page) && rows.next()) {
     const std::string_view key = rows.key();
-    if (key < from || (!after.empty() && key <= after))
+    if (key < from || (!after.empty() && key <= after) || keys.hides(key))
       continue;
     const std::string folder(folder_of(key, prefix, separator));
     out.add_keys(folder.empty() ? std::string(key) : folder);

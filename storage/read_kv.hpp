@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -40,16 +41,27 @@ struct ended_keys {
 ended_keys read_ended_keys(const read_transaction& txn, std::int64_t unix_now_ns,
                            std::size_t keys_max);
 
+// Hides keys before they are folded into folders or counted into a page. The default hides none.
+struct key_filter {
+  std::function<bool(std::string_view key)> is_visible = {};
+  // Whether is_visible must also see the remaining keys of a listed folder. Pages never ask.
+  std::function<bool(std::string_view folder)> needs_rest = {};
+
+  bool hides(std::string_view key) const { return is_visible && !is_visible(key); }
+};
+
 // index: the largest modify index or tombstone under the prefix; no key there: the table's.
 // Both fill `out`, which is the answer's own repeated field, and return the index.
 std::uint64_t read_kv_tree(const read_transaction& txn, std::string_view prefix,
-                           google::protobuf::RepeatedPtrField<messages::KvEntry>& out);
+                           google::protobuf::RepeatedPtrField<messages::KvEntry>& out,
+                           const key_filter& keys = {});
 // A page looks at no more than it shows, so its index is that of all keys.
 std::uint64_t read_kv_tree(const read_transaction& txn, std::string_view prefix,
-                           const messages::KvPage& page, messages::KvEntries& out);
+                           const messages::KvPage& page, messages::KvEntries& out,
+                           const key_filter& keys = {});
 std::uint64_t read_kv_keys(const read_transaction& txn, std::string_view prefix,
                            std::string_view separator, const messages::KvPage& page,
-                           messages::KvKeyNames& out);
+                           messages::KvKeyNames& out, const key_filter& keys = {});
 // Those that a session has locked.
 std::uint64_t read_locked_keys(const read_transaction& txn, std::string_view session,
                                std::string_view prefix, messages::KvKeyNames& out);
@@ -58,6 +70,7 @@ std::uint64_t read_kv_changes(const read_transaction& txn, std::string_view pref
                               std::uint64_t after, messages::KvChanges& out);
 std::uint64_t read_kv_keys(const read_transaction& txn, std::string_view prefix,
                            std::string_view separator,
-                           google::protobuf::RepeatedPtrField<std::string>& out);
+                           google::protobuf::RepeatedPtrField<std::string>& out,
+                           const key_filter& keys = {});
 
 }  // namespace troupe::storage

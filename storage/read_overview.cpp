@@ -59,6 +59,25 @@ std::uint64_t read_node_summaries(const read_transaction& txn, messages::NodeSum
   return overview_index(txn);
 }
 
+void recount_node_summaries(const read_transaction& txn,
+                            const std::function<bool(std::string_view service)>& is_visible,
+                            messages::NodeSummaries& out) {
+  for (auto& row : *out.mutable_nodes()) {
+    int instances = 0;
+    for (const auto& service : services_of_node(txn, row.node()))
+      instances += is_visible(service.service()) ? 1 : 0;
+    check_tally tally;
+    for (const auto& check : checks_of_node(txn, row.node())) {
+      if (check.service_name().empty() || is_visible(check.service_name()))
+        tally.add(check.status());
+    }
+    row.set_instance_count(instances);
+    row.set_checks_passing(tally.passing);
+    row.set_checks_warning(tally.warning);
+    row.set_checks_critical(tally.critical);
+  }
+}
+
 std::uint64_t read_catalog_overview(const read_transaction& txn, const service_overviews& services,
                                     messages::CatalogOverview& out) {
   read_health_counts(txn, out);

@@ -107,7 +107,6 @@ class service_counter {
     return all;
   }
 
- private:
   counted_service count(std::string_view name, std::uint64_t index) {
     counted_service counted{std::string(name), index, {}, {}, {}};
     std::map<std::string, row_under_way> rows;
@@ -136,6 +135,7 @@ class service_counter {
     return counted;
   }
 
+ private:
   check_tally tally_of(const std::string& node, const std::string& service_id) const {
     check_tally tally;
     for (const auto& check : checks_of_instance(txn_, node, service_id))
@@ -154,6 +154,39 @@ class service_counter {
   std::string datacenter_;
   std::map<std::string, check_tally> of_nodes_;
 };
+
+struct visible_services {
+  counted_services services;
+  std::uint64_t hidden_index = 0;  // of the last change to a service with a hidden row
+};
+
+// Only partly visible services are counted again.
+visible_services visible_part(const read_transaction& txn, const counted_services& all,
+                              const instance_filter& is_visible) {
+  const instance_choice wanted = [&](const messages::CheckServiceNode& instance) {
+    return is_visible(instance.node().node(), instance.service().service());
+  };
+  service_counter counter(txn, wanted);
+  visible_services part;
+  for (const auto& service : all) {
+    bool shows_any = false;
+    bool hides_any = false;
+    for (const auto& row : service->rows) {
+      const auto shown = std::ranges::count_if(
+          row.nodes(), [&](const auto& node) { return is_visible(node, row.name()); });
+      shows_any = shows_any || shown > 0;
+      hides_any = hides_any || shown < row.nodes_size();
+      if (shown == 0)
+        part.hidden_index = std::max(part.hidden_index, service->index);
+    }
+    if (!hides_any)
+      part.services.push_back(service);
+    else if (shows_any)
+      part.services.push_back(
+          std::make_shared<const counted_service>(counter.count(service->name, service->index)));
+  }
+  return part;
+}
 
 // Whether the rows with a larger index are all that is new since then: no service went, and no
 // earlier state came back.
@@ -221,10 +254,16 @@ bool service_overviews::is_newer_than(const service_overviews& other) const {
 
 std::uint64_t service_overviews::read(const read_transaction& txn,
                                       const messages::ServicesOverviewQuery& query,
-                                      messages::ServicesOverview& out) const {
-  const auto& [restored, index, services] = *counted_;
+                                      messages::ServicesOverview& out,
+                                      const instance_filter& is_visible) const {
+  const auto& [restored, index, all] = *counted_;
+  if (is_visible && !txn.spend(all.size()))
+    return 0;
+  const auto visible = is_visible ? visible_part(txn, all, is_visible) : visible_services();
+  const auto& services = is_visible ? visible.services : all;
   const auto since = query.options().min_index();
-  if (query.only_changed() && tells_all_since(txn, since, index))
+  // A hidden row that changed may have just lost its last visible instance.
+  if (query.only_changed() && visible.hidden_index <= since && tells_all_since(txn, since, index))
     out.set_changed_since(since);
   else if (!txn.spend(services.size() * rows_a_service))
     return 0;

@@ -6,11 +6,15 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string_view>
 
 #include "messages/overview.pb.h"
 #include "storage/transaction.hpp"
 
 namespace troupe::storage {
+
+// Which instances count. Unset: all.
+using instance_filter = std::function<bool(std::string_view node, std::string_view service)>;
 
 // Of all services, at one moment.
 class service_overviews {
@@ -26,7 +30,7 @@ class service_overviews {
   bool is_newer_than(const service_overviews& other) const;
   // In the order of their names. The index of the result; the transaction is the one it is of.
   std::uint64_t read(const read_transaction& txn, const messages::ServicesOverviewQuery& query,
-                     messages::ServicesOverview& out) const;
+                     messages::ServicesOverview& out, const instance_filter& is_visible = {}) const;
 
   // How many instances of each are how, by the worst state of their checks and their node's.
   void read_health(messages::CatalogOverview& out) const;

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/reads/acl_view.hpp"
 #include "actors/reads/keep_if.hpp"
 #include "actors/reads/meta_pairs.hpp"
 #include "actors/reads/nearest_first.hpp"
@@ -80,13 +81,14 @@ bool is_wanted(const m::CheckServiceNode& instance, const m::ServiceHealthQuery&
 // The filter of a list of services speaks of instances: a service stays if one of its instances
 // does, with the tags of those that do.
 void keep_services(const read_transaction& txn, const m::ReadOptions& options,
-                   const expression& filter, m::Services& out) {
+                   const expression& filter, acl_view& view, m::Services& out) {
   m::Services kept;
   for (const auto& [name, unfiltered] : out.services()) {
     m::ServiceSelection selection;
     selection.set_service(name);
     m::ServiceNodes instances;
     storage::read_service_nodes(txn, selection, instances);
+    view.filter(instances);
     std::set<std::string> tags;
     bool any = false;
     for (const auto& row : instances.nodes()) {
@@ -103,15 +105,49 @@ void keep_services(const read_transaction& txn, const m::ReadOptions& options,
   out = std::move(kept);
 }
 
+const auto& tags_in(const m::ServiceNode& row) {
+  return row.service_tags();
+}
+const auto& tags_in(const m::CheckServiceNode& row) {
+  return row.service().tags();
+}
+
+// Reads the visible instances of a selection into `out`, whose list is `rows`.
+template <class Answer, class Rows, class Read>
+std::uint64_t read_visible(const m::ServiceSelection& selection, const Read& read, acl_view& view,
+                           Answer& out, Rows& rows) {
+  const bool by_name = selection.by() == m::ServiceSelection::NAME;
+  const bool tags_last =
+      !selection.tags().empty() && view.reports_filtering() &&
+      !(view.may_read_all(resource::node) && view.may_read_all(resource::service));
+  std::uint64_t found_at = 0;
+  if (tags_last) {  // or the filtered header would reveal the tags of hidden instances
+    auto untagged = selection;
+    untagged.clear_tags();
+    found_at = read(untagged);
+  } else {
+    found_at = read(selection);
+  }
+  // A proxy has its own name, but reveals where its destination runs.
+  if (!by_name && !view.may_read(resource::service, selection.service()))
+    rows.Clear();
+  view.filter(out);
+  if (tags_last)
+    keep_if(rows,
+            [&](const auto& row) { return storage::has_selected_tags(tags_in(row), selection); });
+  return found_at;
+}
+
 }  // namespace
 
 // -- nodes ----------------------------------------------------------------------
 
 std::uint64_t query<m::NodesQuery>::run(const read_transaction& txn, const m::NodesQuery& request,
-                                        const expression& filter, m::Nodes& out) {
+                                        const expression& filter, acl_view& view, m::Nodes& out) {
   const auto found_at = request.at_address().empty()
                             ? storage::read_nodes(txn, out)
                             : storage::read_nodes_at(txn, request.at_address(), out);
+  view.filter(out);
   keep_if(*out.mutable_nodes(), [&](const m::Node& node) {
     return has_pairs(node.meta(), request.options().node_meta()) && filter.matches(node);
   });
@@ -126,8 +162,13 @@ watch_interest query<m::NodesQuery>::interest(const read_transaction&, const m::
 
 std::uint64_t query<m::NodeServicesQuery>::run(const read_transaction& txn,
                                                const m::NodeServicesQuery& request,
-                                               const expression& filter, m::NodeServices& out) {
+                                               const expression& filter, acl_view& view,
+                                               m::NodeServices& out) {
   const auto found_at = storage::read_node_services(txn, request.node(), out);
+  // A name that is not registered may match the ID of another node.
+  if (!view.is_own_node(request.node()) ||
+      storage::folded(out.node().node()) != storage::folded(request.node()))
+    view.filter(out);
   keep_if(*out.mutable_services(),
           [&](const m::NodeService& service) { return filter.matches(service); });
   return found_at;
@@ -145,15 +186,26 @@ watch_interest query<m::NodeServicesQuery>::interest(const read_transaction& txn
 
 std::uint64_t query<m::ServicesQuery>::run(const read_transaction& txn,
                                            const m::ServicesQuery& request,
-                                           const expression& filter, m::Services& out) {
+                                           const expression& filter, acl_view& view,
+                                           m::Services& out) {
   const auto& options = request.options();
-  if (!request.at_address().empty())
-    return storage::read_services_at(txn, request.at_address(), out);
-  if (request.as_text() && options.node_meta().empty() && options.filter().empty())
+  if (!request.at_address().empty()) {
+    const auto found_at = storage::read_services_at(txn, request.at_address(), out);
+    view.filter(out);
+    return found_at;
+  }
+  const bool by_meta = !options.node_meta().empty();
+  const bool reads_services = view.may_read_all(resource::service);
+  if (request.as_text() && reads_services && !by_meta && options.filter().empty())
     return storage::read_services_text(txn, out);
-  const auto found_at = storage::read_services(txn, options.node_meta(), out);
-  if (!options.filter().empty())
-    keep_services(txn, options, filter, out);
+  const bool meta_last = by_meta && !(reads_services && view.may_read_all(resource::node));
+  const auto found_at = meta_last
+                            ? std::max(storage::read_services(txn, {}, out),
+                                       storage::largest_index(txn, {storage::index_names::nodes}))
+                            : storage::read_services(txn, options.node_meta(), out);
+  view.filter(out);
+  if (meta_last || !options.filter().empty())
+    keep_services(txn, options, filter, view, out);
   return found_at;
 }
 
@@ -164,8 +216,12 @@ watch_interest query<m::ServicesQuery>::interest(const read_transaction&,
 
 std::uint64_t query<m::ServiceNodesQuery>::run(const read_transaction& txn,
                                                const m::ServiceNodesQuery& request,
-                                               const expression& filter, m::ServiceNodes& out) {
-  const auto found_at = storage::read_service_nodes(txn, request.selection(), out);
+                                               const expression& filter, acl_view& view,
+                                               m::ServiceNodes& out) {
+  const auto read = [&](const auto& selection) {
+    return storage::read_service_nodes(txn, selection, out);
+  };
+  const auto found_at = read_visible(request.selection(), read, view, out, *out.mutable_nodes());
   keep_if(*out.mutable_nodes(), [&](const m::ServiceNode& row) {
     return has_pairs(row.node_meta(), request.options().node_meta()) && filter.matches(row);
   });
@@ -183,8 +239,13 @@ watch_interest query<m::ServiceNodesQuery>::interest(const read_transaction& txn
 
 std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
                                                 const m::ServiceHealthQuery& request,
-                                                const expression& filter, m::ServiceHealth& out) {
-  const auto found_at = storage::read_service_health(txn, request.selection(), out);
+                                                const expression& filter, acl_view& view,
+                                                m::ServiceHealth& out) {
+  const auto read = [&](const auto& selection) {
+    return storage::read_service_health(txn, selection, out);
+  };
+  const auto found_at =
+      read_visible(request.selection(), read, view, out, *out.mutable_instances());
   keep_if(*out.mutable_instances(), [&](const m::CheckServiceNode& instance) {
     return is_wanted(instance, request, filter);
   });
@@ -202,8 +263,11 @@ watch_interest query<m::ServiceHealthQuery>::interest(const read_transaction& tx
 
 std::uint64_t query<m::NodeChecksQuery>::run(const read_transaction& txn,
                                              const m::NodeChecksQuery& request,
-                                             const expression& filter, m::HealthChecks& out) {
+                                             const expression& filter, acl_view& view,
+                                             m::HealthChecks& out) {
   const auto found_at = storage::read_node_checks(txn, request.node(), out);
+  if (!view.is_own_node(request.node()))
+    view.filter(out);
   keep_if(*out.mutable_checks(), [&](const auto& check) { return filter.matches(check); });
   return found_at;
 }
@@ -215,10 +279,12 @@ watch_interest query<m::NodeChecksQuery>::interest(const read_transaction&,
 
 std::uint64_t query<m::ServiceChecksQuery>::run(const read_transaction& txn,
                                                 const m::ServiceChecksQuery& request,
-                                                const expression& filter, m::HealthChecks& out) {
+                                                const expression& filter, acl_view& view,
+                                                m::HealthChecks& out) {
   const auto found_at = storage::read_service_checks(txn, request.service(), out);
   if (!request.peer().empty())
     out.clear_checks();  // nothing is imported from a peer
+  view.filter(out);
   keep_checks(txn, request.options(), filter, out);
   return found_at;
 }
@@ -231,10 +297,12 @@ watch_interest query<m::ServiceChecksQuery>::interest(const read_transaction& tx
 
 std::uint64_t query<m::ChecksInStateQuery>::run(const read_transaction& txn,
                                                 const m::ChecksInStateQuery& request,
-                                                const expression& filter, m::HealthChecks& out) {
+                                                const expression& filter, acl_view& view,
+                                                m::HealthChecks& out) {
   const auto found_at = request.check_id().empty()
                             ? storage::read_checks_in_state(txn, request.state(), out)
                             : storage::read_checks_with_id(txn, request.check_id(), out);
+  view.filter(out);
   keep_checks(txn, request.options(), filter, out);
   return found_at;
 }
@@ -295,8 +363,11 @@ std::string query<m::ServicesQuery>::followed_topic(const read_transaction&,
 }
 
 void query<m::ServicesQuery>::add_change(const std::string& row, const m::ServicesQuery&,
-                                         const expression&, m::Services& out) {
-  out.add_changes()->ParseFromString(row);
+                                         const expression&, acl_view& view, m::Services& out) {
+  auto& change = *out.add_changes();
+  change.ParseFromString(row);
+  if (!view.shows(resource::service, change.name()))
+    out.mutable_changes()->RemoveLast();
 }
 
 // Whether another datacenter answers depends on the whole list.
@@ -311,11 +382,14 @@ std::string query<m::ServiceHealthQuery>::followed_topic(const read_transaction&
 
 void query<m::ServiceHealthQuery>::add_change(const std::string& row,
                                               const m::ServiceHealthQuery& request,
-                                              const expression& filter, m::ServiceHealth& out) {
+                                              const expression& filter, acl_view& view,
+                                              m::ServiceHealth& out) {
   auto& instance = *out.add_instances();
   instance.ParseFromString(row);
-  if (!storage::has_selected_tags(instance.service(), request.selection()) ||
-      !is_wanted(instance, request, filter))
+  if (!view.shows_instance(instance.node().node(), instance.service().service()))
+    out.mutable_instances()->RemoveLast();
+  else if (!storage::has_selected_tags(tags_in(instance), request.selection()) ||
+           !is_wanted(instance, request, filter))
     instance.set_is_gone(true);
 }
 

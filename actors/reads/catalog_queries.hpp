@@ -18,7 +18,8 @@ template <>
 struct query<messages::NodesQuery> : catalog_query<messages::Node> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::NodesQuery& request,
-                           const messages::filter::expression& filter, messages::Nodes& out);
+                           const messages::filter::expression& filter, acl_view& view,
+                           messages::Nodes& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodesQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -29,7 +30,8 @@ template <>
 struct query<messages::ServicesQuery> : catalog_query<messages::ServiceNode> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ServicesQuery& request,
-                           const messages::filter::expression& filter, messages::Services& out);
+                           const messages::filter::expression& filter, acl_view& view,
+                           messages::Services& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServicesQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -37,14 +39,16 @@ struct query<messages::ServicesQuery> : catalog_query<messages::ServiceNode> {
   static std::string followed_topic(const storage::read_transaction& txn,
                                     const messages::ServicesQuery& request);
   static void add_change(const std::string& row, const messages::ServicesQuery& request,
-                         const messages::filter::expression& filter, messages::Services& out);
+                         const messages::filter::expression& filter, acl_view& view,
+                         messages::Services& out);
 };
 
 template <>
 struct query<messages::ServiceNodesQuery> : catalog_query<messages::ServiceNode> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ServiceNodesQuery& request,
-                           const messages::filter::expression& filter, messages::ServiceNodes& out);
+                           const messages::filter::expression& filter, acl_view& view,
+                           messages::ServiceNodes& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServiceNodesQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -55,7 +59,8 @@ template <>
 struct query<messages::NodeServicesQuery> : catalog_query<messages::NodeService> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::NodeServicesQuery& request,
-                           const messages::filter::expression& filter, messages::NodeServices& out);
+                           const messages::filter::expression& filter, acl_view& view,
+                           messages::NodeServices& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodeServicesQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -66,7 +71,8 @@ template <>
 struct query<messages::NodeChecksQuery> : catalog_query<messages::HealthCheck> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::NodeChecksQuery& request,
-                           const messages::filter::expression& filter, messages::HealthChecks& out);
+                           const messages::filter::expression& filter, acl_view& view,
+                           messages::HealthChecks& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodeChecksQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -77,7 +83,8 @@ template <>
 struct query<messages::ServiceChecksQuery> : catalog_query<messages::HealthCheck> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ServiceChecksQuery& request,
-                           const messages::filter::expression& filter, messages::HealthChecks& out);
+                           const messages::filter::expression& filter, acl_view& view,
+                           messages::HealthChecks& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServiceChecksQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -88,7 +95,8 @@ template <>
 struct query<messages::ChecksInStateQuery> : catalog_query<messages::HealthCheck> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ChecksInStateQuery& request,
-                           const messages::filter::expression& filter, messages::HealthChecks& out);
+                           const messages::filter::expression& filter, acl_view& view,
+                           messages::HealthChecks& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ChecksInStateQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -99,7 +107,7 @@ template <>
 struct query<messages::ServiceHealthQuery> : catalog_query<messages::CheckServiceNode> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ServiceHealthQuery& request,
-                           const messages::filter::expression& filter,
+                           const messages::filter::expression& filter, acl_view& view,
                            messages::ServiceHealth& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServiceHealthQuery& request);
@@ -108,7 +116,8 @@ struct query<messages::ServiceHealthQuery> : catalog_query<messages::CheckServic
   static std::string followed_topic(const storage::read_transaction& txn,
                                     const messages::ServiceHealthQuery& request);
   static void add_change(const std::string& row, const messages::ServiceHealthQuery& request,
-                         const messages::filter::expression& filter, messages::ServiceHealth& out);
+                         const messages::filter::expression& filter, acl_view& view,
+                         messages::ServiceHealth& out);
 };
 
 template <>

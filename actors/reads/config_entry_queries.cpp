@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/reads/acl_view.hpp"
 #include "actors/reads/keep_if.hpp"
 #include "messages/config_entries/definition.hpp"
 #include "messages/config_entries/discovery_chain.hpp"
@@ -24,9 +25,10 @@ namespace config_entries = messages::config_entries;
 // has refused one that is none.
 std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& txn,
                                              const ConfigEntriesQuery& request,
-                                             const messages::filter::expression&,
+                                             const messages::filter::expression&, acl_view& view,
                                              messages::ConfigEntries& out) {
   const auto index = storage::read_config_entries(txn, request.kind(), request.name(), out);
+  view.filter(out);
   if (const auto filter =
           config_entries::entry_filter::compile(request.kind(), request.options().filter()))
     keep_if(*out.mutable_entries(), [&](const auto& entry) { return filter->matches(entry); });

@@ -12,7 +12,8 @@ struct query<messages::ConfigEntriesQuery> {
   static const google::protobuf::Descriptor* filter_root() { return nullptr; }
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ConfigEntriesQuery& request,
-                           const messages::filter::expression&, messages::ConfigEntries& out);
+                           const messages::filter::expression&, acl_view& view,
+                           messages::ConfigEntries& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ConfigEntriesQuery&);
 };

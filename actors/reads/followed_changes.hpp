@@ -2,8 +2,8 @@
 // all.
 #pragma once
 
-#include <functional>
-#include <string_view>
+#include <algorithm>
+#include <optional>
 
 #include "actors/reads/found_answer.hpp"
 #include "storage/meta.hpp"
@@ -25,17 +25,9 @@ concept may_be_followed = requires(const storage::read_transaction& txn, const R
 
 template <class Request>
 bool is_follower(const Request& request) {
-  return follows_keys<Request> || (may_be_followed<Request> && request.options().has_follow());
+  return follows_keys<Request> || (may_be_followed<Request> && request.options().has_follow() &&
+                                   !request.options().follow().whole_only());
 }
-
-// How a query is run this time.
-struct query_run {
-  const storage::read_transaction& txn;
-  const messages::filter::expression& filter;
-  const question_ptr& asked;       // null: it is answered alone
-  recent_changes* recent;          // null: it runs on another thread than the reader's
-  std::uint64_t touched_from = 0;  // as in pending_query
-};
 
 template <follows_keys Request>
 found_answer<answer_to<Request>> find_key_news(const reader_needs& needs, const Request& request,
@@ -44,7 +36,9 @@ found_answer<answer_to<Request>> find_key_news(const reader_needs& needs, const 
   found.restored = storage::restored_index(how.txn);
   found.index = std::max(found.restored, query<Request>::run(how.txn, request, how.recent,
                                                              how.touched_from, found.reply));
-  found.note_shown(show_what_may_be_seen(needs.access, request, found.reply));
+  acl_view view(needs.access.get(), how.by.who.get());
+  view.filter(found.reply);
+  found.note_shown(view);
   return found;
 }
 
@@ -52,8 +46,6 @@ found_answer<answer_to<Request>> find_key_news(const reader_needs& needs, const 
 template <may_be_followed Request>
 found_answer<answer_to<Request>> find_list_news(const reader_needs& needs, const Request& request,
                                                 const query_run& how) {
-  const auto shown_to = audience::of(needs.access, request.context());
-  const auto rights = shown_to ? std::hash<std::string_view>()(shown_to->rights()) : 0;
   const auto& from = request.options().follow();
   const auto applied = storage::shown_index(how.txn);
   const auto topic = query<Request>::followed_topic(how.txn, request);
@@ -61,28 +53,28 @@ found_answer<answer_to<Request>> find_list_news(const reader_needs& needs, const
   if (how.recent != nullptr) {
     how.recent->looked_at(applied);
     if (!topic.empty() && from.reached() != 0 && from.reached() <= applied &&
-        from.rights() == rights)
+        from.rights() == how.by.state.fingerprint)
       known = how.recent->find({topic, false, from.reached(), how.touched_from});
   }
   found_answer<answer_to<Request>> found;
   if (known && std::ranges::none_of(known->rows, [](auto* each) { return each->row().empty(); })) {
+    acl_view view(needs.access.get(), how.by.who.get());
     for (const auto* change : known->rows)
-      query<Request>::add_change(change->row(), request, how.filter, found.reply);
+      query<Request>::add_change(change->row(), request, how.filter, view, found.reply);
     found.index = known->rows.empty() ? request.options().min_index() : known->rows.back()->index();
-    found.note_shown(show_what_may_be_seen(needs.access, request, found.reply));
+    found.note_shown(view);
     found.only_changes = true;
   } else {
-    found = find_answer(needs, how.txn, request, how.filter, how.asked);
+    found = find_answer(needs, request, how);
   }
   if (!topic.empty())
     found.reached = found.only_changes ? known->up_to : applied;
-  found.rights = rights;
   return found;
 }
 
 // Any query, a stream's or not.
 template <class Request>
-found_answer<answer_to<Request>> run_query(const reader_needs& needs, const Request& request,
+found_answer<answer_to<Request>> find_rows(const reader_needs& needs, const Request& request,
                                            const query_run& how) {
   if constexpr (may_be_followed<Request>) {
     if (is_follower(request))
@@ -91,7 +83,7 @@ found_answer<answer_to<Request>> run_query(const reader_needs& needs, const Requ
   if constexpr (follows_keys<Request>)
     return find_key_news(needs, request, how);
   else
-    return find_answer(needs, how.txn, request, how.filter, how.asked);
+    return find_answer(needs, request, how);
 }
 
 }  // namespace troupe::actors::reads

@@ -7,8 +7,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "actors/reads/acl_view.hpp"
 #include "actors/reads/same_question.hpp"
-#include "actors/reads/visible.hpp"
 #include "messages/elsewhere.hpp"
 
 namespace troupe::actors::reads {
@@ -17,24 +17,27 @@ namespace troupe::actors::reads {
 template <class Reply>
 struct found_answer : shared_answers::kept_answer {
   Reply reply{};
-  std::optional<messages::failure> refused = {};  // their token has gone
+  std::optional<messages::failure> refused = {};
   // For who follows: see FollowedPosition.
   std::uint64_t reached = 0;
   std::uint64_t rights = 0;
   bool only_changes = false;
 
-  void note_shown(const messages::result<bool>& left_out) {
-    if (left_out)
-      is_filtered = is_filtered || *left_out;
-    else
-      refused = left_out.error();
+  // The query returns whatever its index: it is refused, or the caller's permissions changed.
+  bool is_urgent = false;
+  std::uint64_t index_min = 0;  // of this caller's response, unlike `index`
+
+  void note_shown(const acl_view& view) {
+    is_filtered = view.is_filtered();
+    refused = view.refusal();
   }
   // The reply with its meta, once it is known how it was served.
   Reply&& finish(messages::QueryMeta meta, const reader_needs& needs,
                  const messages::RequestContext& asked) {
+    meta.set_index(std::max(meta.index(), index_min));
     meta.set_filtered(is_filtered);
     meta.set_restored(restored);
-    if (reached != 0) {
+    if (reached != 0 || rights != 0) {
       meta.mutable_position()->set_reached(reached);
       meta.mutable_position()->set_rights(rights);
       meta.set_only_changes(only_changes);
@@ -51,106 +54,88 @@ struct found_answer : shared_answers::kept_answer {
 // Its rows are kept from one time to the next.
 template <class Request>
 concept uses_overviews = requires(const storage::read_transaction& txn, const Request& request,
-                                  const messages::filter::expression& filter, kept_overviews& kept,
-                                  answer_to<Request>& out) {
-  query<Request>::run(txn, request, filter, kept, out);
+                                  const messages::filter::expression& filter, acl_view& view,
+                                  kept_overviews& kept, answer_to<Request>& out) {
+  query<Request>::run(txn, request, filter, view, kept, out);
 };
 
 template <class Request>
-concept has_pages = requires(const Request& request) {
-  request.page();
+concept filters_by_acl = requires(const storage::read_transaction& txn, const Request& request,
+                                  const messages::filter::expression& filter, acl_view& view,
+                                  answer_to<Request>& out) {
+  query<Request>::run(txn, request, filter, view, out);
 };
 
-inline auto& rows_of(messages::KvEntries& answer) {
-  return *answer.mutable_entries();
-}
-inline auto& rows_of(messages::KvKeyNames& answer) {
-  return *answer.mutable_keys();
-}
-inline auto& rows_of(messages::Timeline& answer) {
-  return *answer.mutable_entries();
-}
-
-// What they may not see leaves no gap in a page, and its end names nothing of it.
-template <has_pages Request>
-void fill_page(const reader_needs& needs, const storage::read_transaction& txn,
-               const Request& request, const messages::filter::expression& filter,
-               found_answer<answer_to<Request>>& found) {
-  auto& rows = rows_of(found.reply);
-  const auto limit = static_cast<int>(request.page().limit());
-  while (!found.refused && !found.reply.last().empty() && rows.size() < limit) {
-    Request rest = request;
-    rest.mutable_page()->set_after(found.reply.last());
-    rest.mutable_page()->set_limit(static_cast<std::uint32_t>(limit - rows.size()));
-    answer_to<Request> more;
-    query<Request>::run(txn, rest, filter, more);
-    if (txn.rows_left() == 0 || txn.failed())
-      return;
-    found.note_shown(show_what_may_be_seen(needs.access, rest, more));
-    found.reply.set_last(more.last());
-    rows.MergeFrom(rows_of(more));
-  }
-}
+// How a query is run this time.
+struct query_run {
+  const storage::read_transaction& txn;
+  const messages::filter::expression& filter;
+  const read_caller& by;
+  const question_ptr& asked;       // null: it is answered alone
+  recent_changes* recent;          // null: it runs on another thread than the reader's
+  std::uint64_t touched_from = 0;  // as in pending_query
+};
 
 // On any thread.
 template <class Request>
-found_answer<answer_to<Request>> read_answer(const reader_needs& needs,
-                                             const storage::read_transaction& txn,
-                                             const Request& request,
-                                             const messages::filter::expression& filter) {
+found_answer<answer_to<Request>> read_answer(const reader_needs& needs, const Request& request,
+                                             const query_run& how) {
+  const auto& txn = how.txn;
   found_answer<answer_to<Request>> found;
+  acl_view view(needs.access.get(), how.by.who.get());
   found.restored = storage::restored_index(txn);
-  if constexpr (uses_overviews<Request>)
-    found.index = query<Request>::run(txn, request, filter, *needs.overviews, found.reply);
-  else
-    found.index = query<Request>::run(txn, request, filter, found.reply);
+  if constexpr (uses_overviews<Request>) {
+    found.index =
+        query<Request>::run(txn, request, how.filter, view, *needs.overviews, found.reply);
+  } else if constexpr (filters_by_acl<Request>) {
+    found.index = query<Request>::run(txn, request, how.filter, view, found.reply);
+  } else {
+    found.index = query<Request>::run(txn, request, how.filter, found.reply);
+    view.filter(found.reply);
+  }
+  if constexpr (std::is_same_v<answer_to<Request>, messages::AclRights>) {
+    if (needs.access)
+      needs.access->complete(request.context(), found.reply);
+    else
+      found.reply.mutable_settings();
+  }
   found.index = std::max(found.restored, found.index);
-  if (txn.rows_left() == 0 || txn.failed())
-    return found;
-  found.note_shown(show_what_may_be_seen(needs.access, request, found.reply));
-  if constexpr (has_pages<Request>)
-    fill_page(needs, txn, request, filter, found);
+  found.note_shown(view);
   return found;
 }
 
 // On any thread: bytes for all in place of the rows, if these are whole.
 template <may_be_shared Request>
-void write_answer(const reader_needs& needs, const same_question& same,
-                  const storage::read_transaction& txn, const Request& request,
-                  found_answer<answer_to<Request>>& found) {
+void write_answer(const same_question& same, const storage::read_transaction& txn,
+                  const Request& request, found_answer<answer_to<Request>>& found) {
   if constexpr (std::is_same_v<Request, messages::ServiceHealthQuery>) {
     if (messages::goes_elsewhere(found.reply))
       return;  // the router has to see that
   }
   found.version = version_of(txn, request);
   found.moment = txn.moment();
-  if (found.refused || txn.rows_left() == 0 || txn.failed() ||
-      !same.shown_to.still_has(needs.access, request.context()))
+  if (found.refused || txn.rows_left() == 0 || txn.failed())
     return;
   found.written = same.question->write(found.reply);
   if (found.written)
     found.reply = {};
 }
 
-// `asked`: of question_of(), on the reader's thread; else null.
 template <class Request>
-found_answer<answer_to<Request>> find_answer(const reader_needs& needs,
-                                             const storage::read_transaction& txn,
-                                             const Request& request,
-                                             const messages::filter::expression& filter,
-                                             const question_ptr& asked) {
+found_answer<answer_to<Request>> find_answer(const reader_needs& needs, const Request& request,
+                                             const query_run& how) {
   if constexpr (may_be_shared<Request>) {
-    if (const auto same = find_same(needs, asked, request); same.question) {
-      if (still_stands(same.question->answer, txn, request))
+    if (const auto same = find_same(needs, how.asked, request, how.by); same.question) {
+      if (still_stands(same.question->answer, how.txn, request))
         return {same.question->answer};
-      auto found = read_answer(needs, txn, request, filter);
-      write_answer(needs, same, txn, request, found);
+      auto found = read_answer(needs, request, how);
+      write_answer(same, how.txn, request, found);
       if (found.written)
         needs.shared->keep(same.question, found);
       return found;
     }
   }
-  return read_answer(needs, txn, request, filter);
+  return read_answer(needs, request, how);
 }
 
 }  // namespace troupe::actors::reads

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "actors/reads/acl_view.hpp"
+#include "actors/reads/keep_if.hpp"
 #include "storage/change_set.hpp"
 #include "storage/meta.hpp"
 #include "storage/read_kv.hpp"
@@ -37,6 +39,18 @@ watch_interest in_folder(const read_transaction& txn, std::string_view prefix) {
   return {.topics = {}, .prefixes = {storage::topics::kv(watched)}};
 }
 
+storage::key_filter readable_keys(acl_view& view, std::string_view prefix) {
+  if (view.may_read_all(resource::key, prefix))
+    return {};
+  return {.is_visible = [&view](std::string_view key) { return view.shows(resource::key, key); },
+          // The rest of a listed folder matters only for the filtered header.
+          .needs_rest =
+              [&view](std::string_view folder) {
+                return view.reports_filtering() && !view.is_filtered() &&
+                       !view.may_read_all(resource::key, folder);
+              }};
+}
+
 }  // namespace
 
 std::uint64_t query<KvGet>::run(const read_transaction& txn, const KvGet& get, const expression&,
@@ -56,10 +70,11 @@ std::uint64_t query<KvGet>::version(const read_transaction& txn, const KvGet& ge
 }
 
 std::uint64_t query<KvList>::run(const read_transaction& txn, const KvList& list, const expression&,
-                                 KvEntries& out) {
+                                 acl_view& view, KvEntries& out) {
+  const auto readable = readable_keys(view, list.prefix());
   if (list.has_page())
-    return storage::read_kv_tree(txn, list.prefix(), list.page(), out);
-  return storage::read_kv_tree(txn, list.prefix(), *out.mutable_entries());
+    return storage::read_kv_tree(txn, list.prefix(), list.page(), out, readable);
+  return storage::read_kv_tree(txn, list.prefix(), *out.mutable_entries(), readable);
 }
 
 watch_interest query<KvList>::interest(const read_transaction& txn, const KvList& list) {
@@ -71,8 +86,16 @@ std::uint64_t query<KvList>::version(const read_transaction& txn, const KvList& 
 }
 
 std::uint64_t query<KvChangesQuery>::run(const read_transaction& txn, const KvChangesQuery& request,
-                                         const expression&, KvChanges& out) {
-  return storage::read_kv_changes(txn, request.prefix(), request.after(), out);
+                                         const expression&, acl_view& view, KvChanges& out) {
+  const auto& prefix = request.prefix();
+  const auto found_at = storage::read_kv_changes(txn, prefix, request.after(), out);
+  keep_if(*out.mutable_entries(),
+          [&](const auto& row) { return view.shows(resource::key, row.key()); });
+  // A tree deleted above the prefix took the prefix with it.
+  keep_if(*out.mutable_deleted(), [&](const std::string& key) {
+    return view.shows(resource::key, prefix.starts_with(key) ? prefix : key);
+  });
+  return found_at;
 }
 
 watch_interest query<KvChangesQuery>::interest(const read_transaction& txn,
@@ -103,12 +126,16 @@ watch_interest query<KvNewsQuery>::interest(const read_transaction&, const KvNew
 }
 
 std::uint64_t query<KvKeys>::run(const read_transaction& txn, const KvKeys& keys, const expression&,
-                                 KvKeyNames& out) {
-  if (!keys.session().empty())
-    return storage::read_locked_keys(txn, keys.session(), keys.prefix(), out);
+                                 acl_view& view, KvKeyNames& out) {
+  if (!keys.session().empty()) {
+    const auto found_at = storage::read_locked_keys(txn, keys.session(), keys.prefix(), out);
+    view.filter(out);
+    return found_at;
+  }
+  const auto readable = readable_keys(view, keys.prefix());
   if (keys.has_page())
-    return storage::read_kv_keys(txn, keys.prefix(), keys.separator(), keys.page(), out);
-  return storage::read_kv_keys(txn, keys.prefix(), keys.separator(), *out.mutable_keys());
+    return storage::read_kv_keys(txn, keys.prefix(), keys.separator(), keys.page(), out, readable);
+  return storage::read_kv_keys(txn, keys.prefix(), keys.separator(), *out.mutable_keys(), readable);
 }
 
 watch_interest query<KvKeys>::interest(const read_transaction& txn, const KvKeys& keys) {

@@ -22,7 +22,8 @@ struct query<messages::KvGet> : kv_query {
 template <>
 struct query<messages::KvList> : kv_query {
   static std::uint64_t run(const storage::read_transaction& txn, const messages::KvList& list,
-                           const messages::filter::expression&, messages::KvEntries& out);
+                           const messages::filter::expression&, acl_view& view,
+                           messages::KvEntries& out);
   static watch_interest interest(const storage::read_transaction&, const messages::KvList& list);
   static std::uint64_t version(const storage::read_transaction& txn, const messages::KvList& list);
 };
@@ -31,7 +32,8 @@ template <>
 struct query<messages::KvChangesQuery> : kv_query {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::KvChangesQuery& request,
-                           const messages::filter::expression&, messages::KvChanges& out);
+                           const messages::filter::expression&, acl_view& view,
+                           messages::KvChanges& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::KvChangesQuery& request);
 };
@@ -51,7 +53,8 @@ struct query<messages::KvNewsQuery> : kv_query {
 template <>
 struct query<messages::KvKeys> : kv_query {
   static std::uint64_t run(const storage::read_transaction& txn, const messages::KvKeys& keys,
-                           const messages::filter::expression&, messages::KvKeyNames& out);
+                           const messages::filter::expression&, acl_view& view,
+                           messages::KvKeyNames& out);
   static watch_interest interest(const storage::read_transaction&, const messages::KvKeys& keys);
   static std::uint64_t version(const storage::read_transaction& txn, const messages::KvKeys& keys);
 };

@@ -1,5 +1,6 @@
 #include "actors/reads/overview_queries.hpp"
 
+#include "actors/reads/acl_view.hpp"
 #include "actors/reads/keep_if.hpp"
 #include "storage/change_set.hpp"
 #include "storage/read_overview.hpp"
@@ -24,14 +25,23 @@ const google::protobuf::Descriptor* query<m::ServicesOverviewQuery>::filter_root
 }
 std::uint64_t query<m::ServicesOverviewQuery>::run(const read_transaction& txn,
                                                    const m::ServicesOverviewQuery& request,
-                                                   const expression& filter, kept_overviews& kept,
-                                                   m::ServicesOverview& out) {
+                                                   const expression& filter, acl_view& view,
+                                                   kept_overviews& kept, m::ServicesOverview& out) {
   if (!request.options().filter().empty())
     return storage::read_chosen_services(
-        txn, request, [&](const m::CheckServiceNode& instance) { return filter.matches(instance); },
+        txn, request,
+        [&](const m::CheckServiceNode& instance) {
+          return view.shows_instance(instance.node().node(), instance.service().service()) &&
+                 filter.matches(instance);
+        },
         out);
   const auto services = kept.as_of(txn);
-  return services ? services->read(txn, request, out) : 0;
+  storage::instance_filter is_visible;
+  if (!view.may_read_all(resource::node) || !view.may_read_all(resource::service))
+    is_visible = [&view](std::string_view node, std::string_view service) {
+      return view.shows_instance(node, service);
+    };
+  return services ? services->read(txn, request, out, is_visible) : 0;
 }
 watch_interest query<m::ServicesOverviewQuery>::interest(const read_transaction&,
                                                          const m::ServicesOverviewQuery&) {
@@ -47,8 +57,10 @@ const google::protobuf::Descriptor* query<m::NodesOverviewQuery>::filter_root() 
 }
 std::uint64_t query<m::NodesOverviewQuery>::run(const read_transaction& txn,
                                                 const m::NodesOverviewQuery& request,
-                                                const expression& filter, m::NodesOverview& out) {
+                                                const expression& filter, acl_view& view,
+                                                m::NodesOverview& out) {
   const auto found_at = storage::read_nodes_overview(txn, request.node(), out);
+  view.filter(out);
   keep_if(*out.mutable_nodes(), [&](const auto& node) { return filter.matches(node); });
   return found_at;
 }
@@ -69,8 +81,14 @@ const google::protobuf::Descriptor* query<m::NodeSummariesQuery>::filter_root() 
 }
 std::uint64_t query<m::NodeSummariesQuery>::run(const read_transaction& txn,
                                                 const m::NodeSummariesQuery&,
-                                                const expression& filter, m::NodeSummaries& out) {
+                                                const expression& filter, acl_view& view,
+                                                m::NodeSummaries& out) {
   const auto found_at = storage::read_node_summaries(txn, out);
+  view.filter(out);
+  if (!view.may_read_all(resource::service))
+    storage::recount_node_summaries(
+        txn, [&view](std::string_view service) { return view.shows(resource::service, service); },
+        out);
   keep_if(*out.mutable_nodes(), [&](const auto& node) { return filter.matches(node); });
   return found_at;
 }
@@ -85,7 +103,8 @@ std::uint64_t query<m::NodeSummariesQuery>::version(const read_transaction& txn,
 
 std::uint64_t query<m::CatalogOverviewQuery>::run(const read_transaction& txn,
                                                   const m::CatalogOverviewQuery&, const expression&,
-                                                  kept_overviews& kept, m::CatalogOverview& out) {
+                                                  acl_view&, kept_overviews& kept,
+                                                  m::CatalogOverview& out) {
   const auto services = kept.as_of(txn);
   return services ? storage::read_catalog_overview(txn, *services, out) : 0;
 }

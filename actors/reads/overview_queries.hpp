@@ -13,8 +13,8 @@ struct query<messages::ServicesOverviewQuery> {
   static const google::protobuf::Descriptor* filter_root();
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ServicesOverviewQuery& request,
-                           const messages::filter::expression& filter, kept_overviews& kept,
-                           messages::ServicesOverview& out);
+                           const messages::filter::expression& filter, acl_view& view,
+                           kept_overviews& kept, messages::ServicesOverview& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServicesOverviewQuery&);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -29,7 +29,7 @@ struct query<messages::NodesOverviewQuery> {
   static const google::protobuf::Descriptor* filter_root();
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::NodesOverviewQuery& request,
-                           const messages::filter::expression& filter,
+                           const messages::filter::expression& filter, acl_view& view,
                            messages::NodesOverview& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodesOverviewQuery& request);
@@ -42,7 +42,7 @@ struct query<messages::NodeSummariesQuery> {
   static const google::protobuf::Descriptor* filter_root();
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::NodeSummariesQuery& request,
-                           const messages::filter::expression& filter,
+                           const messages::filter::expression& filter, acl_view& view,
                            messages::NodeSummaries& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodeSummariesQuery&);
@@ -55,8 +55,8 @@ struct query<messages::CatalogOverviewQuery> {
   static const google::protobuf::Descriptor* filter_root() { return nullptr; }
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::CatalogOverviewQuery&,
-                           const messages::filter::expression&, kept_overviews& kept,
-                           messages::CatalogOverview& out);
+                           const messages::filter::expression&, acl_view& view,
+                           kept_overviews& kept, messages::CatalogOverview& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::CatalogOverviewQuery&);
   static std::uint64_t version(const storage::read_transaction& txn,

@@ -1,5 +1,6 @@
 #include "actors/reads/prepared_queries.hpp"
 
+#include "actors/reads/acl_view.hpp"
 #include "actors/reads/query_execution.hpp"
 #include "storage/change_set.hpp"
 #include "storage/read_query.hpp"
@@ -13,6 +14,9 @@ using storage::read_transaction;
 namespace {
 
 constexpr std::uint64_t index_of_none = 1;
+
+// It names no rule, because that would reveal the name of the query.
+const m::failure query_denied{m::errc::forbidden, "Permission denied"};
 
 watch_interest in_all() {
   return {.topics = {storage::topics::prepared_queries}, .prefixes = {}};
@@ -33,8 +37,16 @@ watch_interest query<m::PreparedQueriesQuery>::interest(const read_transaction&,
 
 std::uint64_t query<m::PreparedQueryGet>::run(const read_transaction& txn,
                                               const m::PreparedQueryGet& request, const expression&,
-                                              m::PreparedQueries& out) {
-  return storage::read_prepared_query(txn, request.id(), out);
+                                              acl_view& view, m::PreparedQueries& out) {
+  const auto found_at = storage::read_prepared_query(txn, request.id(), out);
+  if (out.queries().empty() || view.manages_acls())
+    return found_at;
+  auto& found = *out.mutable_queries(0);
+  if (has_acl_name(found) && !view.may_read(resource::query, found.name()))
+    view.refuse(query_denied);
+  if (!found.token().empty())
+    found.set_token(hidden_secret);
+  return found_at;
 }
 
 watch_interest query<m::PreparedQueryGet>::interest(const read_transaction&,
@@ -44,11 +56,11 @@ watch_interest query<m::PreparedQueryGet>::interest(const read_transaction&,
 
 std::uint64_t query<m::PreparedQueryExecute>::run(const read_transaction& txn,
                                                   const m::PreparedQueryExecute& request,
-                                                  const expression&, m::PreparedQueryResult& out) {
+                                                  const expression&, acl_view& view,
+                                                  m::PreparedQueryResult& out) {
   if (request.has_definition()) {
     out.set_known(true);
-    out.set_token(request.definition().token());
-    execute_query(txn, request.definition(), request, out);
+    execute_query(txn, request.definition(), request, view, out);
     return index_of_none;
   }
   const auto found = resolve_query(txn, request.id_or_name());
@@ -56,8 +68,7 @@ std::uint64_t query<m::PreparedQueryExecute>::run(const read_transaction& txn,
     out.set_refused(found.error().detail);
   } else if (found->known) {
     out.set_known(true);
-    out.set_token(found->query.token());
-    execute_query(txn, found->query, request, out);
+    execute_query(txn, found->query, request, view, out);
     if (out.instances().empty() && found->query.service().has_failover())
       *out.mutable_definition() = found->query;
   }
@@ -71,7 +82,7 @@ watch_interest query<m::PreparedQueryExecute>::interest(const read_transaction&,
 
 std::uint64_t query<m::PreparedQueryExplain>::run(const read_transaction& txn,
                                                   const m::PreparedQueryExplain& request,
-                                                  const expression&,
+                                                  const expression&, acl_view& view,
                                                   m::PreparedQueryExplained& out) {
   auto found = resolve_query(txn, request.id_or_name());
   if (!found) {
@@ -79,6 +90,9 @@ std::uint64_t query<m::PreparedQueryExplain>::run(const read_transaction& txn,
   } else if (found->known) {
     out.set_known(true);
     *out.mutable_query() = std::move(found->query);
+    view.filter(out);
+    if (!out.known())
+      view.refuse(query_denied);
   }
   return index_of_none;
 }

@@ -24,7 +24,8 @@ template <>
 struct query<messages::PreparedQueryGet> : prepared_query_read {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::PreparedQueryGet& request,
-                           const messages::filter::expression&, messages::PreparedQueries& out);
+                           const messages::filter::expression&, acl_view& view,
+                           messages::PreparedQueries& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::PreparedQueryGet&);
 };
@@ -33,7 +34,8 @@ template <>
 struct query<messages::PreparedQueryExecute> : prepared_query_read {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::PreparedQueryExecute& request,
-                           const messages::filter::expression&, messages::PreparedQueryResult& out);
+                           const messages::filter::expression&, acl_view& view,
+                           messages::PreparedQueryResult& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::PreparedQueryExecute&);
 };
@@ -42,7 +44,7 @@ template <>
 struct query<messages::PreparedQueryExplain> : prepared_query_read {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::PreparedQueryExplain& request,
-                           const messages::filter::expression&,
+                           const messages::filter::expression&, acl_view& view,
                            messages::PreparedQueryExplained& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::PreparedQueryExplain&);

@@ -5,6 +5,9 @@
 //                            answer_to<Request>& out);  // fills it; the index of its result
 //   static watch_interest interest(const read_transaction&, const Request&);  // what may change it
 //
+// The reader filters that result by ACL. A run() that selects, folds, limits or counts rows takes
+// an `acl_view&` after the filter instead, and must apply it itself before anything else.
+//
 // and, where many may ask the same:
 //
 //   // Cheap, and no smaller than the index of the last change to the answer.
@@ -15,7 +18,7 @@
 //
 //   static std::string followed_topic(const read_transaction&, const Request&);  // empty: none
 //   static void add_change(const std::string& row, const Request&, const expression& filter,
-//                          answer_to<Request>& out);  // `row`: of a RowChange
+//                          acl_view&, answer_to<Request>& out);  // `row`: of a RowChange
 //
 // The answer has a field `meta`. Everything else (consistency, waiting, deadlines, cancelling) is
 // reader_actor.hpp's, once for all.
@@ -30,6 +33,8 @@
 #include "storage/transaction.hpp"
 
 namespace troupe::actors::reads {
+
+class acl_view;
 
 template <class Request>
 struct query;

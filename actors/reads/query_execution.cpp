@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/reads/acl_view.hpp"
 #include "actors/reads/meta_pairs.hpp"
 #include "actors/reads/nearest_first.hpp"
 #include "messages/query/query_template.hpp"
@@ -121,7 +122,10 @@ result<resolved_query> resolve_query(const read_transaction& txn, std::string_vi
 }
 
 void execute_query(const read_transaction& txn, const m::PreparedQuery& query,
-                   const m::PreparedQueryExecute& request, m::PreparedQueryResult& out) {
+                   const m::PreparedQueryExecute& request, acl_view& view,
+                   m::PreparedQueryResult& out) {
+  if (!query.token().empty())
+    view.use_token(query.token());
   const auto& wanted = query.service();
   m::ServiceSelection selection;
   selection.set_service(wanted.service());
@@ -130,6 +134,7 @@ void execute_query(const read_transaction& txn, const m::PreparedQuery& query,
     selection.set_by(m::ServiceSelection::CONNECT);
   m::ServiceHealth found;
   storage::read_service_health(txn, selection, found);
+  view.filter(found);
   auto& rows = *found.mutable_instances();
   keep_wanted(wanted, rows);
   shuffle(rows, request.shuffle_seed());

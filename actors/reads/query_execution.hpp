@@ -10,6 +10,8 @@
 
 namespace troupe::actors::reads {
 
+class acl_view;
+
 // By id or name, templates rendered. Unset `query` in the answer: there is none. Fails with
 // errc::failed and Consul's text if there is one that cannot be asked so.
 struct resolved_query {
@@ -20,9 +22,10 @@ messages::result<resolved_query> resolve_query(const storage::read_transaction& 
                                                std::string_view id_or_name);
 
 // The healthy instances that the query means: shuffled, then nearest first if it is to be near to
-// something, at most as many as the request says.
+// something, at most as many as the request says. A token stored in the query replaces the
+// caller's.
 void execute_query(const storage::read_transaction& txn, const messages::PreparedQuery& query,
-                   const messages::PreparedQueryExecute& request,
+                   const messages::PreparedQueryExecute& request, acl_view& view,
                    messages::PreparedQueryResult& out);
 
 }  // namespace troupe::actors::reads

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/runtime/cancelled.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "messages/ensure.hpp"
 
@@ -35,6 +36,7 @@ query_loop::query_loop(duties& host, io_thread& home, const loop_options& given)
       jitter_(static_cast<std::minstd_rand::result_type>(given.jitter_seed)),
       timer_(home, [this] { on_timer(); }),
       watches_(limits::waiting_queries_max),
+      rules_(given.rules),
       gate_(limits::waiting_queries_max) {}
 
 // -- for a handler -------------------------------------------------------------
@@ -92,6 +94,14 @@ messages::QueryMeta query_loop::meta(std::uint64_t found_at,
   return meta;
 }
 
+void query_loop::track_caller(pending_query& waiting, caller_state state) {
+  if (state.fingerprint == 0 || waiting.options().min_index() == 0)
+    return;
+  const auto of_stream = waiting.options().follow().rights();
+  waiting.permissions_seen = of_stream != 0 ? of_stream : state.fingerprint;
+  waiting.caller_topic = callers_.add(waiting.context(), state);
+}
+
 void query_loop::wait_at_gate(std::unique_ptr<pending_query> waiting, read_route route) {
   expect_wait(waiting->options());
   const read_id id{++last_read_};
@@ -108,7 +118,9 @@ void query_loop::wait_at_gate(std::unique_ptr<pending_query> waiting, read_route
 // A batch that was committed after the query ran is announced after this turn of the thread, so
 // none is missed.
 std::optional<watch_id> query_loop::watch(std::unique_ptr<pending_query> waiting,
-                                          const watch_interest& interest) {
+                                          watch_interest interest) {
+  if (waiting->caller_topic)
+    interest.topics.push_back(*waiting->caller_topic);
   const auto id = watches_.add(interest, waiting->deadline, {waiting->context().ticket()});
   if (!id) {
     waiting->fail(id.error());
@@ -127,6 +139,21 @@ void query_loop::changed(const messages::ChangeSet& change) {
   run_ready();
   if (waiting_.empty() && at_gate_.empty() && ready_.empty())
     stop_watching_keys();
+}
+
+void query_loop::permissions_changed() {
+  callers_.permissions_changed();
+  arm_timer();
+}
+
+void query_loop::check_callers() {
+  const auto now = host_.now();
+  if (const auto due = callers_.due(now, unix_now_ns()); !due || *due > now)
+    return;
+  messages::ChangeSet change;
+  for (auto& topic : callers_.check(*rules_, now))
+    change.add_topics(std::move(topic));
+  wake(watches_.touched_by(change), UINT64_MAX);
 }
 
 // Found out at the next change, which costs less than to look after each query.
@@ -163,6 +190,7 @@ void query_loop::read_index_refused(const failure& why) {
 void query_loop::on_timer() {
   armed_for_.reset();
   refuse_late();
+  check_callers();
   wake(watches_.due(host_.now()), UINT64_MAX);
   run_ready();
 }
@@ -308,7 +336,7 @@ query_loop::outcome query_loop::try_answer(pending_query& one,
   if (txn.rows_left() == 0)
     return outcome::too_large;
   const auto min_index = one.options().min_index();
-  if (min_index != 0 && found_at <= min_index && host_.now() < one.deadline)
+  if (min_index != 0 && found_at <= min_index && !one.is_urgent() && host_.now() < one.deadline)
     return outcome::unchanged;
   one.deliver(meta(found_at, one.consistency));
   return outcome::answered;
@@ -331,6 +359,9 @@ void query_loop::arm_timer() {
   auto next = watches_.next_deadline();
   if (!deadlines_at_gate_.empty())
     next = std::min(next.value_or(time_point::max()), deadlines_at_gate_.begin()->first);
+  if (const auto due =
+          callers_.size() != 0 ? callers_.due(host_.now(), unix_now_ns()) : std::nullopt)
+    next = std::min(next.value_or(time_point::max()), *due);
   if (!next || (armed_for_ && *armed_for_ <= *next))
     return;
   armed_for_ = next;

@@ -22,6 +22,7 @@
 
 #include "actors/reads/deadline_timer.hpp"
 #include "actors/reads/read_gate.hpp"
+#include "actors/reads/waiting_callers.hpp"
 #include "actors/reads/watch_registry.hpp"
 #include "actors/runtime/key_watchers.hpp"
 #include "actors/runtime/leadership.hpp"
@@ -40,6 +41,8 @@ class pending_query {
 
   // Makes the answer; the index of its result.
   virtual std::uint64_t run(const storage::read_transaction& txn) = 0;
+  // Whether that answer is delivered whatever its index.
+  virtual bool is_urgent() const = 0;
   virtual watch_interest interest(const storage::read_transaction& txn) const = 0;
   virtual void forget_answer() = 0;  // for the time it waits
   virtual void deliver(messages::QueryMeta meta) = 0;
@@ -65,6 +68,8 @@ class pending_query {
   // While it waited nothing that it depends on was touched before this index; UINT64_MAX: nothing
   // at all.
   std::uint64_t touched_from = 0;
+  std::uint64_t permissions_seen = 0;       // a caller_state::fingerprint
+  waiting_callers::topic_ptr caller_topic;  // null: no ACL change wakes it
 
   // While it is run on another thread, which alone may use the answer then.
   bool is_beside = false;
@@ -92,6 +97,7 @@ class query_loop {
     const leadership* leads;
     std::uint64_t jitter_seed = 0;
     key_watchers* watchers = nullptr;
+    access_control* rules = nullptr;
   };
 
   query_loop(duties& host, io_thread& home, const loop_options& given);
@@ -112,9 +118,11 @@ class query_loop {
   time_point deadline_for(const messages::ReadOptions& options);
   messages::QueryMeta meta(std::uint64_t found_at, messages::Consistency in_effect) const;
 
+  // Wakes the query when its caller no longer has this state.
+  void track_caller(pending_query& waiting, caller_state state);
   void wait_at_gate(std::unique_ptr<pending_query> waiting, read_route route);
-  void wait_for_change(std::unique_ptr<pending_query> waiting, const watch_interest& interest) {
-    (void)watch(std::move(waiting), interest);
+  void wait_for_change(std::unique_ptr<pending_query> waiting, watch_interest interest) {
+    (void)watch(std::move(waiting), std::move(interest));
   }
   void answer_beside(std::unique_ptr<pending_query> large, const watch_interest& interest);
   // Whether it may be worth its while to wait for a list that another one looks for beside.
@@ -127,6 +135,7 @@ class query_loop {
   // -- inputs -------------------------------------------------------------------
 
   void changed(const messages::ChangeSet& change);
+  void permissions_changed();
   void cancel(query_ticket ticket);
   void read_index_answered();
   void read_index_refused(const messages::failure& why);
@@ -146,6 +155,7 @@ class query_loop {
 
   void stop_watching_keys();
   void on_timer();
+  void check_callers();
   void refuse_late();
   void arm_timer();
   void start_round();
@@ -156,8 +166,7 @@ class query_loop {
   void run_woken(watch_id id, const storage::read_transaction& txn);
   void fail_ready(const messages::failure& why);
   std::unique_ptr<pending_query> take_from_gate(read_id id);
-  std::optional<watch_id> watch(std::unique_ptr<pending_query> waiting,
-                                const watch_interest& interest);
+  std::optional<watch_id> watch(std::unique_ptr<pending_query> waiting, watch_interest interest);
   enum class outcome : std::uint8_t { answered, unchanged, too_large };
   outcome try_answer(pending_query& one, const storage::read_transaction& txn);
   void run_beside(watch_id id, std::vector<watch_id> with = {});
@@ -181,6 +190,8 @@ class query_loop {
   bool shows_all_ = false;
   std::uint64_t leadership_begun_under_ = 0;
   watch_registry watches_;
+  access_control* rules_;
+  waiting_callers callers_;
   std::unordered_map<std::uint64_t, std::shared_ptr<pending_query>> waiting_;  // by watch
   read_gate gate_;
   std::uint64_t last_read_ = 0;

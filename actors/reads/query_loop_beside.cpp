@@ -30,6 +30,7 @@ void query_loop::beside::run(const storage::environment& state) {
   }
   txn->stop_when(one->given_up);
   found_at = one->run(*txn);
+  is_due = is_due || one->is_urgent();
   broken = txn->failed();
   if (!one->given_up && !broken)
     one->write_beside(*txn);

@@ -33,16 +33,30 @@ class reader_actor : public io_actor<Handle>, private query_loop::duties {
       : io_actor<Handle>(config, home),
         needs_(std::move(needs)),
         metrics_(*needs_.metrics),
-        loop_(*this, home, {needs_.state, needs_.leads, needs_.jitter_seed, needs_.watchers}) {}
+        loop_(*this, home,
+              {needs_.state, needs_.leads, needs_.jitter_seed, needs_.watchers,
+               needs_.access.get()}) {}
 
   void on_exit() override {
+    acl_changes_ = {};
     loop_.close();
     needs_.raft_peer = nullptr;
     needs_.state_machine = nullptr;
   }
 
  protected:
-  void start() { this->send(needs_.state_machine, m::SubscribeToChanges()); }
+  void start() {
+    this->send(needs_.state_machine, m::SubscribeToChanges());
+    if (!needs_.access)
+      return;
+    acl_changes_ = needs_.access->subscribe(
+        [this, &home = this->home(), weak = caf::weak_actor_ptr(this->ctrl())] {
+          home.post([this, weak] {
+            if (const auto alive = weak.lock())
+              loop_.permissions_changed();
+          });
+        });
+  }
   query_loop& loop() { return loop_; }
 
   // Each request is answered by its query<Request>.
@@ -78,6 +92,7 @@ class reader_actor : public io_actor<Handle>, private query_loop::duties {
   reader_needs needs_;
   read_metrics metrics_;
   query_loop loop_;
+  std::shared_ptr<void> acl_changes_;
 };
 
 template <class Handle>
@@ -99,6 +114,7 @@ caf::result<answer_to<Request>> reader_actor<Handle>::answer(const Request& requ
   if (!txn)
     return to_caf(txn.error());
   const auto decision = loop_.decision_for(options);
+  const auto by = resolve_caller(needs_.access, request, options.follow().rights());
   auto asked = question_of(needs_, request);
   found_answer<answer_to<Request>> found;
   watch_interest interest;
@@ -106,12 +122,13 @@ caf::result<answer_to<Request>> reader_actor<Handle>::answer(const Request& requ
   bool is_large = false;
   if (decision.route == read_route::serve) {
     is_large = loop_.may_join_another(options) &&
-               loop_.is_asked_beside(find_same(needs_, asked, request).number());
+               loop_.is_asked_beside(find_same(needs_, asked, request, by).number());
     if (!is_large) {
-      found = run_query(needs_, request, {**txn, filter, asked, needs_.recent.get()});
+      found = run_query(needs_, request, {**txn, filter, by, asked, needs_.recent.get()});
       is_large = (*txn)->rows_left() == 0;
     }
-    answered = !is_large && (options.min_index() == 0 || found.index > options.min_index());
+    answered = !is_large &&
+               (options.min_index() == 0 || found.is_urgent || found.index > options.min_index());
     if (answered && found.refused) {
       loop_.end_read();
       return to_caf(*found.refused);
@@ -132,10 +149,11 @@ caf::result<answer_to<Request>> reader_actor<Handle>::answer(const Request& requ
   auto waiting = std::make_unique<typed_pending_query<Request>>(
       request, std::move(filter), std::move(asked), promise, decision, loop_.deadline_for(options),
       needs_, metrics_.blocking);
+  loop_.track_caller(*waiting, by.state);
   if (is_large)
     loop_.answer_beside(std::move(waiting), interest);
   else if (decision.route == read_route::serve)
-    loop_.wait_for_change(std::move(waiting), interest);
+    loop_.wait_for_change(std::move(waiting), std::move(interest));
   else {
     waiting->gate_until = now() + patience_passed_on(patience_of(request) - wait_of(request));
     loop_.wait_at_gate(std::move(waiting), decision.route);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/reads/query.hpp"
+#include "actors/reads/read_caller.hpp"
 #include "actors/reads/reader_needs.hpp"
 #include "actors/runtime/encoded_answer.hpp"
 #include "storage/read_indexes.hpp"
@@ -55,7 +56,6 @@ question_ptr question_of(const reader_needs& needs, const Request& request) {
 // The same of those who are shown what this one is.
 struct same_question {
   question_ptr question;  // null: there are no others
-  audience shown_to;
 
   std::uint64_t number() const { return question ? question->number : 0; }
 };
@@ -63,16 +63,22 @@ struct same_question {
 // Found anew each time, for rights change.
 template <class Request>
 same_question find_same(const reader_needs& needs, const question_ptr& asked,
-                        const Request& request) {
-  auto shown_to = asked ? audience::of(needs.access, request.context()) : std::nullopt;
-  if (!shown_to)
+                        const Request& request, const read_caller& by) {
+  if (!asked || by.refused || (by.who && by.who->rights.empty()))
     return {};
-  auto question = needs.shared->variant(asked, shown_to->rights());
+  if (is_one_of<Request, m::NodeServicesQuery, m::NodeChecksQuery> && by.who &&
+      !by.who->reads_node.empty())
+    return {};
+  auto question =
+      by.who ? needs.shared->variant(asked, by.who->rights) : needs.shared->variant(asked, {});
   if constexpr (requires { query<Request>::depends_on_index(request); }) {
-    if (query<Request>::depends_on_index(request))
+    if (query<Request>::depends_on_index(request)) {
+      if (by.has_changed)
+        return {};  // the others may get only the rows that changed
       question = needs.shared->variant(question, std::to_string(request.options().min_index()));
+    }
   }
-  return {std::move(question), *std::move(shown_to)};
+  return {std::move(question)};
 }
 
 template <may_be_shared Request>

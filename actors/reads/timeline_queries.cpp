@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "actors/reads/acl_view.hpp"
 #include "messages/ascii.hpp"
 #include "storage/change_set.hpp"
 #include "storage/read_indexes.hpp"
@@ -17,14 +18,14 @@ using messages::filter::expression;
 using storage::read_transaction;
 
 std::uint64_t query<TimelineQuery>::run(const read_transaction& txn, const TimelineQuery& request,
-                                        const expression& filter, Timeline& out) {
+                                        const expression& filter, acl_view& view, Timeline& out) {
   const auto& kinds = request.kinds();
   const auto is_named = [](const std::string& wanted, const std::string& name) {
     return wanted.empty() ||
            (wanted.size() == name.size() && messages::folded(wanted) == messages::folded(name));
   };
   const auto is_wanted = [&](const TimelineEntry& entry) {
-    return entry.time() >= request.since() &&
+    return view.shows(entry) && entry.time() >= request.since() &&
            (kinds.empty() || std::ranges::find(kinds, entry.kind()) != kinds.end()) &&
            is_named(request.node(), entry.node()) &&
            is_named(request.service(), entry.service_name()) &&

@@ -13,7 +13,8 @@ struct query<messages::TimelineQuery> {
   }
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::TimelineQuery& request,
-                           const messages::filter::expression& filter, messages::Timeline& out);
+                           const messages::filter::expression& filter, acl_view& view,
+                           messages::Timeline& out);
   static watch_interest interest(const storage::read_transaction&, const messages::TimelineQuery&);
   static std::uint64_t version(const storage::read_transaction& txn,
                                const messages::TimelineQuery&);

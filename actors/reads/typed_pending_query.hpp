@@ -7,9 +7,9 @@
 
 #include <caf/typed_response_promise.hpp>
 
-#include "actors/reads/followed_changes.hpp"
 #include "actors/reads/query_loop.hpp"
 #include "actors/reads/read_metrics.hpp"
+#include "actors/reads/run_query.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/prefetch.hpp"
 
@@ -39,13 +39,17 @@ class typed_pending_query : public pending_query {
     prefetch(*this);
     prefetch(request_.context());
     prefetch(request_.options());
-    if (is_beside)
-      found_ = run_query(needs_, request_, {txn, filter_, nullptr, nullptr});
-    else
-      found_ =
-          run_query(needs_, request_, {txn, filter_, asked_, needs_.recent.get(), touched_from});
+    const auto by = current_caller();
+    if (is_beside) {
+      ran_as_ = by.who;
+      found_ = run_query(needs_, request_, {txn, filter_, by, nullptr, nullptr});
+    } else {
+      found_ = run_query(needs_, request_,
+                         {txn, filter_, by, asked_, needs_.recent.get(), touched_from});
+    }
     return found_.index;
   }
+  bool is_urgent() const override { return found_.is_urgent; }
   watch_interest interest(const storage::read_transaction& txn) const override {
     return query<Request>::interest(txn, request_);
   }
@@ -63,15 +67,21 @@ class typed_pending_query : public pending_query {
   const messages::ReadOptions& options() const override { return request_.options(); }
   const messages::RequestContext& context() const override { return request_.context(); }
 
-  std::uint64_t question() const override { return find_same(needs_, asked_, request_).number(); }
+  std::uint64_t question() const override {
+    return find_same(needs_, asked_, request_, current_caller()).number();
+  }
   std::uint64_t begin_beside() override {
-    beside_for_ = find_same(needs_, asked_, request_);
+    const auto by = current_caller();
+    began_as_ = by.who;
+    beside_for_ = find_same(needs_, asked_, request_, by);
     return beside_for_.number();
   }
   void write_beside(const storage::read_transaction& txn) override {
     if constexpr (may_be_shared<Request>) {
-      if (beside_for_.question)
-        write_answer(needs_, beside_for_, txn, request_, found_);
+      // The permissions may have changed since the question was chosen.
+      const bool is_same = !began_as_ || (ran_as_ && ran_as_->rights == began_as_->rights);
+      if (beside_for_.question && is_same)
+        write_answer(beside_for_, txn, request_, found_);
     }
   }
   bool end_beside() override {
@@ -82,16 +92,21 @@ class typed_pending_query : public pending_query {
   }
   void adopt(const pending_query& leader) override {
     found_ = static_cast<const typed_pending_query&>(leader).found_;
+    found_.index_min = 0;
   }
   bool is_known(const storage::read_transaction& txn) const override {
     if constexpr (may_be_shared<Request>) {
-      const auto same = find_same(needs_, asked_, request_);
+      const auto same = find_same(needs_, asked_, request_, current_caller());
       return same.question && still_stands(same.question->answer, txn, request_);
     }
     return false;
   }
 
  private:
+  read_caller current_caller() const {
+    return resolve_caller(needs_.access, request_, permissions_seen);
+  }
+
   const reader_needs& needs_;  // of the reader
   Request request_;
   messages::filter::expression filter_;
@@ -101,6 +116,8 @@ class typed_pending_query : public pending_query {
   std::optional<counted_among> counted_;  // if it is to block
   std::shared_ptr<void> recent_;          // of who follows
   same_question beside_for_;              // while it is run beside
+  caller_ptr began_as_;
+  caller_ptr ran_as_;
 };
 
 }  // namespace troupe::actors::reads

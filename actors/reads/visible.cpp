@@ -13,8 +13,6 @@ namespace troupe::actors::reads {
 
 namespace {
 
-constexpr const char* hidden = "<hidden>";
-
 bool reads(const caller& who, resource of, const std::string& name) {
   return who.may.allow(of, name, access::read);
 }
@@ -29,11 +27,38 @@ bool reads_instance(const caller& who, const m::CheckServiceNode& row) {
          reads(who, resource::service, row.service().service());
 }
 
-// What names no resource is for those who look after access control.
-bool reads_query(const caller& who, const m::PreparedQuery& query) {
-  return query.name().empty() ? who.may.allow(resource::acl, {}, access::write)
-                              : reads(who, resource::query, query.name());
+bool manages_acls(const caller& who) {
+  return who.may.allow(resource::acl, {}, access::write);
 }
+
+bool reads_query(const caller& who, const m::PreparedQuery& query) {
+  return manages_acls(who) || (has_acl_name(query) && reads(who, resource::query, query.name()));
+}
+
+void redact_query(const caller& who, m::PreparedQuery& query) {
+  if (!query.token().empty() && !manages_acls(who))
+    query.set_token(hidden_secret);
+}
+
+bool reads_result(const caller& who, const m::TxnResult& row) {
+  switch (row.row_case()) {
+    case m::TxnResult::kKv:
+      return reads(who, resource::key, row.kv().key());
+    case m::TxnResult::kNode:
+      return reads(who, resource::node, row.node().node());
+    case m::TxnResult::kService:
+      return reads(who, resource::service, row.service().service());
+    case m::TxnResult::kCheck:
+      return row.check().service_name().empty()
+                 ? reads(who, resource::node, row.check().node())
+                 : reads(who, resource::service, row.check().service_name());
+    case m::TxnResult::ROW_NOT_SET:
+      break;
+  }
+  return true;
+}
+
+}  // namespace
 
 // Leaders and servers are for those who look after them.
 bool reads_entry(const caller& who, const m::TimelineEntry& entry) {
@@ -46,23 +71,9 @@ bool reads_entry(const caller& who, const m::TimelineEntry& entry) {
          (entry.service_name().empty() || reads(who, resource::service, entry.service_name()));
 }
 
-bool reads_result(const caller& who, const m::TxnResult& row) {
-  switch (row.row_case()) {
-    case m::TxnResult::kKv:
-      return reads(who, resource::key, row.kv().key());
-    case m::TxnResult::kNode:
-      return reads(who, resource::node, row.node().node());
-    case m::TxnResult::kService:
-      return reads(who, resource::service, row.service().service());
-    case m::TxnResult::kCheck:
-      return reads_check(who, row.check());
-    case m::TxnResult::ROW_NOT_SET:
-      break;
-  }
-  return true;
+bool has_acl_name(const m::PreparedQuery& query) {
+  return !query.name().empty() || !query.template_().type().empty();
 }
-
-}  // namespace
 
 bool leave_visible(const caller& who, m::KvEntries& answer) {
   return keep_if(*answer.mutable_entries(),
@@ -100,7 +111,7 @@ bool leave_visible(const caller& who, m::Services& answer) {
     return reads(who, resource::service, row.name());
   });
   if (!answer.text().empty()) {
-    if (who.may.allow_under(resource::service, {}, access::read))
+    if (who.may.may_under(resource::service, {}, access::read))
       return hides_changes;
     const auto text = "{\"services\":" + std::exchange(*answer.mutable_text(), {}) + "}";
     if (!m::from_json(text, answer))
@@ -200,13 +211,14 @@ bool leave_visible(const caller& who, m::ConfigEntries& answer) {
 }
 
 bool leave_visible(const caller& who, m::PreparedQueries& answer) {
-  const bool left_out = keep_if(*answer.mutable_queries(),
-                                [&](const auto& query) { return reads_query(who, query); });
-  const bool shows_tokens = who.may.allow(resource::acl, {}, access::write);
-  for (auto& query : *answer.mutable_queries()) {
-    if (!query.token().empty() && !shows_tokens)
-      query.set_token(hidden);
-  }
+  bool left_out = false;  // the existence of unnamed queries is not reported
+  keep_if(*answer.mutable_queries(), [&](const auto& query) {
+    const bool is_visible = reads_query(who, query);
+    left_out = left_out || (!is_visible && has_acl_name(query));
+    return is_visible;
+  });
+  for (auto& query : *answer.mutable_queries())
+    redact_query(who, query);
   return left_out;
 }
 
@@ -216,7 +228,10 @@ bool leave_visible(const caller& who, m::PreparedQueryResult& answer) {
 }
 
 bool leave_visible(const caller& who, m::PreparedQueryExplained& answer) {
-  if (!answer.known() || reads_query(who, answer.query()))
+  if (!answer.known())
+    return false;
+  redact_query(who, *answer.mutable_query());
+  if (reads_query(who, answer.query()))
     return false;
   answer.clear_query();
   answer.set_known(false);
@@ -224,11 +239,11 @@ bool leave_visible(const caller& who, m::PreparedQueryExplained& answer) {
 }
 
 bool leave_visible(const caller& who, m::AclTokens& answer) {
-  if (who.may.allow(resource::acl, {}, access::write))
+  if (manages_acls(who))
     return false;
   for (auto& token : *answer.mutable_tokens()) {
     if (token.accessor_id() != who.accessor)
-      token.set_secret_id(hidden);
+      token.set_secret_id(hidden_secret);
   }
   return false;
 }

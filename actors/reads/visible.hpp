@@ -7,6 +7,12 @@
 
 namespace troupe::actors::reads {
 
+inline constexpr const char* hidden_secret = "<hidden>";
+
+bool reads_entry(const caller& who, const m::TimelineEntry& entry);
+// A query with neither a name nor a template is protected by its random ID, not by a rule.
+bool has_acl_name(const m::PreparedQuery& query);
+
 // Each tells whether it has left something out.
 bool leave_visible(const caller& who, m::KvEntries& answer);
 bool leave_visible(const caller& who, m::KvKeyNames& answer);
@@ -86,23 +92,11 @@ inline bool leave_visible(const caller&, m::AclLoggedIn&) {
 inline bool leave_visible(const caller&, m::AclCopy&) {
   return false;
 }
-inline bool leave_visible(const caller&, m::AclRights&) {
+inline bool leave_visible(const caller&, m::AclNodeTrust&) {
   return false;
 }
-
-// Who is to see an answer: whoever asks, or whose token a prepared query brings.
-template <class Request, class Answer>
-const m::RequestContext& shown_to(const Request& request, Answer&, m::RequestContext&) {
-  return request.context();
-}
-inline const m::RequestContext& shown_to(const m::PreparedQueryExecute& request,
-                                         m::PreparedQueryResult& answer,
-                                         m::RequestContext& of_query) {
-  if (answer.token().empty())
-    return request.context();
-  of_query.set_token(std::move(*answer.mutable_token()));
-  answer.clear_token();
-  return of_query;
+inline bool leave_visible(const caller&, m::AclRights&) {
+  return false;
 }
 
 // Whether something was left out of which whoever asks is told. Fails with errc::forbidden if the
@@ -110,11 +104,9 @@ inline const m::RequestContext& shown_to(const m::PreparedQueryExecute& request,
 template <class Request>
 m::result<bool> show_what_may_be_seen(const access_rules& rules, const Request& request,
                                       answer_to<Request>& answer) {
-  m::RequestContext of_query;
-  const auto& asked = shown_to(request, answer, of_query);
   if (!rules || is_for_everybody(request))
     return false;
-  const auto who = rules->find(asked);
+  const auto who = rules->find(request.context());
   if (!who)
     return who.error();
   return leave_visible(**who, answer) && is_named(**who);

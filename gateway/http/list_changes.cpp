@@ -27,6 +27,7 @@ messages::FollowedPosition parse_position(std::string_view text) {
   position.set_reached(take_number(text));
   text.remove_prefix(text.empty() ? 0 : 1);
   position.set_rights(take_number(text));
+  position.set_whole_only(text == whole_only_mark);
   return position;
 }
 

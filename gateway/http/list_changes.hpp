@@ -15,6 +15,8 @@ namespace troupe::gateway {
 inline constexpr std::string_view stream_asker = "stream";  // api_request::own_asker
 inline constexpr std::string_view position_parameter = "position";
 inline constexpr std::string_view position_header = "X-Troupe-Position";
+// After a position: see FollowedPosition.whole_only.
+inline constexpr std::string_view whole_only_mark = ".whole";
 
 inline bool has_position(const api_request& http) {
   return http.own_asker == stream_asker && http.has(position_parameter);

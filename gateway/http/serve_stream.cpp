@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "gateway/http/audit/record.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/list_changes.hpp"
 #include "gateway/http/own_request.hpp"
@@ -24,6 +25,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::string_view event_stream_type = "text/event-stream";
+constexpr std::string_view stream_filtered_header = "X-Consul-Results-Filtered-By-Acls";
 constexpr auto pause_after_failure = 1s;
 
 // What the stream says itself.
@@ -37,6 +39,12 @@ bool is_of_one_answer(const query_parameter& each) {
 std::uint64_t number_in(std::string_view text) {
   const auto number = parse_uint(text);
   return number ? *number : 0;
+}
+
+// Without the agent's default token, which may be replaced while the stream is open.
+std::string explicit_token(api_request request) {
+  request.default_token.clear();
+  return token_of(request);
 }
 
 class answer_stream final : public body_stream, public std::enable_shared_from_this<answer_stream> {
@@ -62,10 +70,13 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
     ask("1ms", [this, done = std::move(done)](api_response& answer) {
       if (!is_state(answer))
         return done(std::move(answer));
+      began_filtered_ = answer.header_value(stream_filtered_header).has_value();
       take_in(answer);
       done(std::nullopt);
     });
   }
+
+  bool began_filtered() const { return began_filtered_; }
 
   void start(std::function<void()> more) override {
     more_ = std::move(more);
@@ -144,6 +155,7 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
   std::shared_ptr<void> asked_;  // null: nobody is being asked
   bool pauses_ = false;
   bool is_over_ = false;
+  bool began_filtered_ = false;
   std::function<void()> more_;
 };
 
@@ -165,7 +177,7 @@ class held_stream final : public body_stream {
 void serve_stream(gateway& self, exchange& what, row_names names) {
   const auto ticket = self.wait(what, messages::limits::rpc_hold_timeout + answer_margin);
   const auto stream = std::make_shared<answer_stream>(self.entry(), self.thread(), what.request,
-                                                      context_of(what.request).token(),
+                                                      explicit_token(what.request),
                                                       make_events(what.request, names));
   stream->begin([&self, ticket, stream](std::optional<api_response> refused) {
     auto* waiting = self.take(ticket);
@@ -173,9 +185,13 @@ void serve_stream(gateway& self, exchange& what, row_names names) {
       return;
     if (refused)
       return self.respond(*waiting, std::move(*refused));
+    if (waiting->audit && stream->began_filtered())
+      waiting->audit->note_filtered();
     api_response head;
     head.content_type = event_stream_type;
     head.header("Cache-Control", "no-cache");
+    if (stream->began_filtered())
+      head.header(stream_filtered_header, "true");
     self.respond_with(*waiting, std::move(head), std::make_unique<held_stream>(stream));
   });
 }

@@ -22,21 +22,42 @@ std::string progress(answer_indexes indexes) {
                                        : "id: " + std::to_string(indexes.now) + "\n\n";
 }
 
+// The position also names the permissions of the last response, so that a server notices a change
+// of them between two requests.
+std::string position_in(const api_response& answer) {
+  return std::string(answer.header_value(position_header).value_or(""));
+}
+
+std::string position_query(std::string_view position) {
+  return "&" + std::string(position_parameter) + "=" + std::string(position);
+}
+
 // Each state as a whole.
 class state_events final : public event_maker {
  public:
+  explicit state_events(bool is_incremental) : is_incremental_(is_incremental) {}
+
+  // Starting at 0 makes servers that do not know the mark return whole lists too.
+  std::string parameters() const override {
+    return position_query("0." + std::to_string(rights_) + std::string(whole_only_mark));
+  }
   std::string events_of(api_response& answer, answer_indexes indexes) override {
-    if (indexes.now == indexes.before)
+    rights_ = parse_position(position_in(answer)).rights();
+    const bool is_same_index = indexes.now == indexes.before;
+    if (is_same_index && is_incremental_)
       return std::string(no_news);
-    // An index may grow by what changes beside a list.
+    // An index may grow by what changes beside a list, and permissions change a list without it.
     const auto now = std::hash<std::string>()(answer.body);
-    if (std::exchange(told_, now) == now)
+    const auto before = std::exchange(told_, now);
+    if (before ? *before == now : is_same_index)
       return progress(indexes);
     return "id: " + std::to_string(indexes.now) +
            "\ndata: " + (answer.status == 404 ? "null" : answer.body) + "\n\n";
   }
 
  private:
+  bool is_incremental_;  // a response holds only what is new since the index
+  std::uint64_t rights_ = 0;
   std::optional<std::size_t> told_;  // hash of the state that was told last
 };
 
@@ -58,12 +79,10 @@ class row_events final : public change_events {
  public:
   explicit row_events(row_names names) : rows_(names) {}
 
-  std::string parameters() const override {
-    return "&" + std::string(position_parameter) + "=" + position_;
-  }
+  std::string parameters() const override { return position_query(position_); }
   std::string events_of(api_response& answer, answer_indexes indexes) override {
     const auto events = has_only_changes(answer) ? of_changes(answer) : of_whole(answer, indexes);
-    position_ = answer.header_value(position_header).value_or("");
+    position_ = position_in(answer);
     return events.empty() ? progress(indexes) : events;
   }
 
@@ -82,7 +101,7 @@ class row_events final : public change_events {
     const auto found = rows_.take_in(all);
     std::string events;
     if (std::exchange(has_begun_, true)) {
-      if (!position_.empty() && !found.empty())
+      if (parse_position(position_).reached() != 0 && !found.empty())
         events = compacted_word;
       add_together(events, found, indexes);
     } else if (indexes.now != indexes.before) {
@@ -111,9 +130,14 @@ class row_events final : public change_events {
 class key_events final : public change_events {
  public:
   bool asks_for_changes() const override { return true; }
+  std::string parameters() const override { return position_query(position_); }
   std::string events_of(api_response& answer, answer_indexes indexes) override {
+    position_ = position_in(answer);
     return answer.body.empty() ? progress(indexes) : std::move(answer.body);
   }
+
+ private:
+  std::string position_;
 };
 
 }  // namespace
@@ -125,7 +149,7 @@ void add_event(std::string& out, std::string_view type, std::uint64_t id, std::s
 
 std::unique_ptr<event_maker> make_events(const api_request& asked, row_names names) {
   if (asked.value("stream") != "changes")
-    return std::make_unique<state_events>();
+    return std::make_unique<state_events>(asked.has("new") || asked.has("changed"));
   if (has_kv_news(asked))
     return std::make_unique<key_events>();
   return std::make_unique<row_events>(names);

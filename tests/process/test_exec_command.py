@@ -39,7 +39,7 @@ def begun(agent, program):
 
 def nothing_is_left(agent, token=""):
     headers = {"X-Consul-Token": token}
-    return agent.get("/v1/kv/?keys", headers=headers).status == 404 and agent.get("/v1/session/list", headers=headers).json() == []
+    return agent.get("/v1/kv/?keys", headers=headers).json() == [] and agent.get("/v1/session/list", headers=headers).json() == []
 
 
 def test_every_node_that_allows_it_runs_it(agents):

@@ -65,7 +65,7 @@ def test_the_child_has_the_lock_and_nothing_is_left_of_it(server, lock, tmp_path
     assert entry(server, "job/.lock")["Flags"] == ALONE
     (tmp_path / "go").touch()
     assert end_of(command) == (0, "true\n", "")
-    assert server.get("/v1/kv/?keys").status == 404
+    assert server.get("/v1/kv/?keys").json() == []
     assert server.get("/v1/session/list").json() == []
 
 
@@ -154,7 +154,7 @@ def test_who_ends_the_command_ends_the_child(server, lock, tmp_path, how):
     command.send_signal(how)
     assert end_of(command)[0] == 0
     assert (tmp_path / "heard").exists()
-    assert server.get("/v1/kv/?keys").status == 404
+    assert server.get("/v1/kv/?keys").json() == []
 
 
 def test_other_signals_are_the_childs(server, lock, tmp_path):

@@ -11,6 +11,7 @@
 
 #include "gateway/http/endpoints/kv_key.hpp"
 #include "gateway/http/endpoints/page.hpp"
+#include "gateway/http/list_changes.hpp"
 #include "gateway/http/stream_events.hpp"
 #include "gateway/http/url.hpp"
 #include "messages/go_duration.hpp"
@@ -166,7 +167,10 @@ result<m::KvKeys> kv_keys::parse(api_request& http) {
 
 api_response kv_keys::render(m::KvKeyNames& answer, const api_request& http) {
   api_response response;
-  if (answer.keys().empty()) {
+  // As in Consul, the root always exists. A page or a session without keys does not.
+  const bool is_root =
+      http.path_tail().empty() && !http.has("limit") && !http.has("after") && !http.has("session");
+  if (answer.keys().empty() && !is_root) {
     response.status = 404;
   } else {
     response.content_type = json_type;
@@ -200,6 +204,10 @@ api_response kv_news::render(m::KvNews& answer, const api_request& http) {
   api_response response;
   response.content_type = text_type;
   response.header("X-Consul-Index", answer.reached());
+  if (answer.meta().filtered())
+    response.header("X-Consul-Results-Filtered-By-Acls", "true");
+  if (answer.meta().has_position())
+    response.header(position_header, text_of_position(answer.meta().position()));
   if (answer.is_whole())
     add_event(response.body, "snapshot", answer.reached(),
               array_response(answer.entries(), http).body);

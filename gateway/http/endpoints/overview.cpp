@@ -18,7 +18,7 @@ std::optional<api_response> what_mesh_page_lacks(const api_request& http) {
                                       : std::nullopt;
   if (http.path_tail().empty())
     return text_response(400, is_topology ? "Missing service name" : "Missing gateway name");
-  if (is_topology && http.value("kind").empty())
+  if (is_topology && !http.has("kind"))
     return text_response(400, "Missing service kind");
   return std::nullopt;
 }

@@ -54,7 +54,8 @@ inline state_machine_actor::behavior_type state_machine_behavior() {
 
 class reader_world {
  public:
-  reader_world() : system_(config_), self_(system_), home_(system_) {
+  explicit reader_world(access_rules rules = nullptr)
+      : system_(config_), self_(system_), home_(system_) {
     auto directory = storage::data_directory::open(directory_.path() / "data");
     EXPECT_TRUE(directory);
     data_ = std::make_unique<storage::data_directory>(std::move(*directory));
@@ -65,9 +66,10 @@ class reader_world {
     leads_.leads(true);
     leads_.grant_lease(leadership::clock::time_point::max());
     home_.start();
-    const reader_needs needs{&state_->state(), &leads_,
-                             system_.spawn([told = &told_]() { return raft_peer_behavior(told); }),
-                             system_.spawn(state_machine_behavior), 42};
+    reader_needs needs{&state_->state(), &leads_,
+                       system_.spawn([told = &told_]() { return raft_peer_behavior(told); }),
+                       system_.spawn(state_machine_behavior), 42};
+    needs.access = std::move(rules);
     kv_ = spawn_kv_shard(system_, home_, needs);
     catalog_ = spawn_catalog(system_, home_, needs);
   }

@@ -81,6 +81,16 @@ TEST(stream_events, of_states_are_what_they_were) {
   EXPECT_EQ(events->last_event(refusal), "");
 }
 
+TEST(stream_events, a_state_that_differs_at_the_same_index_is_sent_unless_it_is_incremental) {
+  const auto events = make_events(asked("/v1/kv/a?keys&stream"), {});
+  EXPECT_TRUE(parse_position(events->parameters().substr(sizeof("&position"))).whole_only());
+  EXPECT_EQ(told(*events, "[1]", {5, 5}), ":\n\n");
+  EXPECT_EQ(told(*events, "[2]", {5, 5}), "id: 5\ndata: [2]\n\n");
+  const auto timeline = make_events(asked("/v1/timeline?stream&new"), {});
+  told(*timeline, "[1]", {0, 5});
+  EXPECT_EQ(told(*timeline, "[]", {5, 5}), ":\n\n");
+}
+
 TEST(stream_events, of_changes_begin_with_all_and_name_then_what_is_another) {
   const auto events = make_events(asked("/v1/catalog/nodes?stream=changes"), node_row);
   EXPECT_FALSE(events->asks_for_changes());
