@@ -1,0 +1,54 @@
+"""Every route and DNS, with every token, at a server and a client, responds as Consul does or as differences.txt says."""
+
+import collections
+
+import pytest
+
+from acl_matrix import table
+from acl_matrix.observe import CASES, observe
+from acl_matrix.routes import SOURCE, parse_routes, route_of
+from support.agent import BINARY
+
+RECORDED = table.parse(table.RECORDED.read_text())
+DIFFERENCES = table.parse(table.DIFFERENCES.read_text())
+EXPECTED = table.merge(RECORDED + DIFFERENCES)
+
+
+def test_the_cases_cover_every_route_and_method():
+    routes = parse_routes(SOURCE.read_text())
+    assert {route_of(case, routes) for case in CASES if not case.is_dns} == routes
+
+
+def test_no_route_is_overlooked():
+    def with_route(handlers):
+        return parse_routes(SOURCE.read_text().replace("routes[] = {", 'routes[] = {{"/v1/new", {{' + handlers + "}}},"))
+
+    assert with_route("del<a>, {PUT, &b}") - parse_routes(SOURCE.read_text()) == {("DELETE", "/v1/new"), ("PUT", "/v1/new")}
+    with pytest.raises(AssertionError, match="cannot parse the handlers of /v1/new"):
+        with_route("get<a>, patch<b>")
+
+
+def test_every_cell_has_an_expected_value():
+    assert sorted(table.merge(RECORDED)) == sorted(case.name for case in CASES if case.in_consul), "run record.py"
+    assert sorted(EXPECTED) == sorted(case.name for case in CASES)
+    assert [name for name, row in EXPECTED.items() if set(row) != set(table.COLUMNS)] == []
+
+
+def test_every_difference_has_one_reason():
+    assert [block.cases for block in DIFFERENCES if not (block.comment.strip() and block.row)] == []
+    cells = collections.Counter((name, column) for block in DIFFERENCES for name in block.cases for column in block.row)
+    assert [cell for cell, count in cells.items() if count > 1] == []
+
+
+def test_no_difference_is_stale():
+    recorded = table.merge(RECORDED)
+    same = {name: dict(row.items() & recorded.get(name, {}).items()) for name, row in table.merge(DIFFERENCES).items()}
+    stale = table.format_table({name: row for name, row in same.items() if row})
+    assert not stale, f"Consul responds the same:\n{stale}"
+
+
+def test_responses_are_as_expected():
+    observed = observe(BINARY, CASES)
+    rows = {name: table.mismatches(EXPECTED.get(name, {}), row) for name, row in observed.items()}
+    if wrong := {name: row for name, row in rows.items() if row}:
+        pytest.fail(f"{len(wrong)} of {len(rows)} requests differ:\n\n{table.format_table(wrong)}", pytrace=False)
