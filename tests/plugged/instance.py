@@ -3,6 +3,7 @@
 import http.server
 import threading
 
+from support.access import ask, token_for
 from support.ports import free_port
 
 
@@ -17,7 +18,8 @@ class instance:
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         check = {"HTTP": f"http://{address}:{self.port}/health", "Interval": "1s", "Status": "passing"}
         body = {"ID": name, "Name": service, "Address": address, "Port": self.port, "Check": check, **more}
-        answer = agent.put("/v1/agent/service/register", body)
+        self.token = token_for(agent, f'service "{service}" {{ policy = "write" }}')["SecretID"]
+        answer = ask(agent, "PUT", "/v1/agent/service/register", self.token, body)
         assert answer.status == 200, answer.text
 
     def _handler(self):
@@ -38,7 +40,7 @@ class instance:
         return handler
 
     def deregister(self):
-        assert self.agent.put(f"/v1/agent/service/deregister/{self.name}").status == 200
+        assert ask(self.agent, "PUT", f"/v1/agent/service/deregister/{self.name}", self.token).status == 200
 
     def close(self):
         self.server.shutdown()

@@ -3,7 +3,9 @@
 import pathlib
 import subprocess
 
+from plugged import policies
 from plugged.program import SECONDS, find
+from support.access import ROOT, ask, token_for
 from support.agent import wait_for
 from support.ports import free_port
 
@@ -16,6 +18,7 @@ restapi:
   connect_address: 127.0.0.1:{api}
 consul:
   host: 127.0.0.1:{consul}
+  token: {token}
   register_service: true
   service_check_interval: 1s
 bootstrap:
@@ -61,7 +64,8 @@ class member:
         self.psql = find("psql")
         self.running = programs("patroni", user="postgres")
         home, binaries = self.running.home, pathlib.Path(find("initdb")).resolve().parent
-        settings = CONFIG.format(name=name, api=self.api, consul=agent.port, port=self.port, home=home, binaries=binaries)
+        token = token_for(agent, policies.PATRONI)["SecretID"]
+        settings = CONFIG.format(name=name, api=self.api, consul=agent.port, token=token, port=self.port, home=home, binaries=binaries)
         self.config = self.running.write("patroni.yml", settings)
         self.start()
 
@@ -77,7 +81,7 @@ class member:
 
 def test_the_other_node_takes_over_when_the_leader_is_killed(agent, programs):
     def leader():
-        key = agent.get("/v1/kv/service/shop/leader?raw")
+        key = ask(agent, "GET", "/v1/kv/service/shop/leader?raw", ROOT)
         return next((each for each in members if key.status == 200 and each.name == key.text), None)
 
     def order(number):
@@ -93,7 +97,7 @@ def test_the_other_node_takes_over_when_the_leader_is_killed(agent, programs):
         """Whoever wants to write is sent to the leader."""
 
         def primaries():
-            return [each["Service"]["Port"] for each in agent.get("/v1/health/service/shop?passing&tag=primary").json()]
+            return [each["Service"]["Port"] for each in ask(agent, "GET", "/v1/health/service/shop?passing&tag=primary", ROOT).json()]
 
         wait_for(lambda: (at := leader()) and primaries() == [at.port], SECONDS, what="the leader in the catalog")
 

@@ -6,12 +6,15 @@ import urllib.parse
 
 import pytest
 
+from plugged import policies
 from plugged.program import SECONDS
+from support.access import token_for
 from support.agent import wait_for
 from support.ports import free_port
 
 DISCOVERY = """
 server: 127.0.0.1:{agent}
+token: {token}
 refresh_interval: 1s
 """
 # Debian's Prometheus is built without consul_sd_configs: what these find stands in a file.
@@ -30,6 +33,8 @@ scrape_configs:
         target_label: job
   - job_name: consul
     metrics_path: /v1/agent/metrics
+    authorization:
+      credentials: {token}
     params:
       format: [prometheus]
     static_configs:
@@ -40,7 +45,8 @@ scrape_configs:
 class prometheus:
     def __init__(self, running, agent):
         self.port = free_port()
-        file = running.write("prometheus.yml", CONFIG.format(agent=agent.port, home=running.home))
+        token = token_for(agent, policies.PROMETHEUS_METRICS)["SecretID"]
+        file = running.write("prometheus.yml", CONFIG.format(agent=agent.port, token=token, home=running.home))
         running.start(f"--config.file={file}", f"--storage.tsdb.path={running.home}/data", f"--web.listen-address=127.0.0.1:{self.port}")
 
     def ask(self, path, **query):
@@ -64,10 +70,11 @@ class prometheus:
 
 
 @pytest.fixture
-def watching(agent, programs):
+def watching(server, agent, programs):
     discovery, running = programs("consul-sd"), programs("prometheus")
-    discovery.start(discovery.write("consul_sd.yml", DISCOVERY.format(agent=agent.port)), running.home / "targets.json")
-    return prometheus(running, agent)
+    token = token_for(agent, policies.PROMETHEUS_DISCOVERY)["SecretID"]
+    discovery.start(discovery.write("consul_sd.yml", DISCOVERY.format(agent=agent.port, token=token)), running.home / "targets.json")
+    return prometheus(running, server)
 
 
 def test_it_finds_instances_with_their_labels_and_follows_changes(watching, instances):

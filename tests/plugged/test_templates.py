@@ -1,11 +1,14 @@
 """consul-template writes files from keys and services, and runs a command when they change."""
 
+from plugged import policies
 from plugged.program import SECONDS
+from support.access import ROOT, ask, token_for
 from support.agent import wait_for
 
 CONFIG = """
 consul {{
   address = "127.0.0.1:{port}"
+  token   = "{token}"
 }}
 template {{
   source      = "{home}/app.ctmpl"
@@ -22,7 +25,7 @@ limit {{ key "app/limit" }}
 
 def test_consul_template_renders_on_start_and_on_each_change(agent, programs, instances):
     def put(key, value):
-        assert agent.put(f"/v1/kv/app/{key}", value).text == "true"
+        assert ask(agent, "PUT", f"/v1/kv/app/{key}", ROOT, value).text == "true"
 
     def wait_for_file(what, *lines):
         expected = "".join(line + "\n" for line in lines)
@@ -34,7 +37,8 @@ def test_consul_template_renders_on_start_and_on_each_change(agent, programs, in
     running = programs("consul-template")
     loaded = running.home / "loaded"
     running.write("app.ctmpl", TEMPLATE)
-    running.start("-config", running.write("config.hcl", CONFIG.format(port=agent.port, home=running.home)))
+    token = token_for(agent, policies.CONSUL_TEMPLATE)["SecretID"]
+    running.start("-config", running.write("config.hcl", CONFIG.format(port=agent.port, token=token, home=running.home)))
 
     web1 = f"server web 127.0.0.1:{first.port}"
     wait_for_file("the file at the start", "limit 10", "user ann admin", web1)
