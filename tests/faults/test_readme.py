@@ -209,7 +209,7 @@ def test_snapshots(machines):
 
 
 def test_who_may_do_what(machines):
-    settings, text = blocks("Who may do what")
+    settings, text = blocks("ACLs")
     first, *more = commands(text)
     here = machines("10.0.0.1")
     (here.home / "acl.hcl").write_text(settings)
