@@ -74,7 +74,7 @@ bool is_unset(const hcl::value& what) {
 class rule_decoder {
  public:
   explicit rule_decoder(const hcl::value& document) {
-    note_repeats(document);
+    note_repeats(document, true);
     std::map<resource, member_list> assignments;
     for (const auto& each : document.members) {
       const auto found = keywords().find(folded(each.name));
@@ -117,10 +117,10 @@ class rule_decoder {
   }
 
   // HCL blocks have always accumulated; repeated JSON members and lists replaced each other.
-  void note_repeats(const hcl::value& object) {
+  void note_repeats(const hcl::value& object, bool is_top_level) {
     std::map<std::string_view, bool> was_block;
     for (const auto& [name, what] : object.members) {
-      if (what.is == hcl::kind::text)
+      if (what.is == hcl::kind::text || (is_top_level && !keywords().contains(folded(name))))
         continue;
       const auto [earlier, is_first] = was_block.try_emplace(name, what.blocks);
       if (!is_first && !(earlier->second && what.blocks))
@@ -157,7 +157,7 @@ class rule_decoder {
     if (what.is == hcl::kind::null)
       return;
     for (const auto* names : objects_in(what, pattern)) {
-      note_repeats(*names);
+      note_repeats(*names, false);
       for (const auto& [name, body] : names->members) {
         if (body.is == hcl::kind::list && body.items.empty())
           report_shape(body, pattern);
