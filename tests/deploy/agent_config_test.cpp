@@ -203,8 +203,8 @@ TEST_F(agent_config_test, allows_only_addresses_in_the_given_cidrs) {
 }
 
 TEST_F(agent_config_test, validates_audit_sinks) {
-  const auto block = [](const std::string& keys) {
-    return R"(audit { enabled = true sink "a" { path = "/a" )" + keys + " } }";
+  const auto block = [](const std::string& sink_keys) {
+    return R"(audit { enabled = true sink "a" { path = "/a" )" + sink_keys + " } }";
   };
   const auto sinks =
       good({"-hcl", block(R"(} sink "b" { path = "/b" mode = "640" rotate_duration = "1h")")})
@@ -214,7 +214,7 @@ TEST_F(agent_config_test, validates_audit_sinks) {
   EXPECT_EQ(sinks.at("a").rotate_duration, 24h);
   EXPECT_EQ(sinks.at("b").mode, 0640U);
   EXPECT_EQ(sinks.at("b").rotate_duration, 1h);
-  for (const auto& [keys, why] : std::map<std::string, std::string>{
+  for (const auto& [sink_keys, why] : std::map<std::string, std::string>{
            {R"(type = "syslog")", R"(audit.sink["a"]: type must be "file", not "syslog")"},
            {R"(format = "csv")", "format must be"},
            {R"(delivery_guarantee = "enforced")", "delivery_guarantee must be"},
@@ -224,7 +224,7 @@ TEST_F(agent_config_test, validates_audit_sinks) {
            {"rotate_bytes = -1", "rotate_bytes cannot be negative"},
            {"rotate_size = 1", "invalid config key"},
            {R"(} sink "b" { path = "/./a")", "path is also used"}})
-    EXPECT_THAT(error({"-hcl", block(keys)}), HasSubstr(why));
+    EXPECT_THAT(error({"-hcl", block(sink_keys)}), HasSubstr(why));
   EXPECT_THAT(error({"-hcl", "audit { enabled = true }"}), HasSubstr("requires a sink"));
   EXPECT_TRUE(good({"-hcl", block(""), "-hcl", "audit { enabled = false }"}).audit_sinks.empty());
 }
