@@ -186,6 +186,7 @@ void local_registry_state::send_changes() {
   sending_.steps = pending_steps(*state_, settings_.node);
   sending_.left = join_steps(sending_.steps);
   sending_.needs_second_round = needs_second_round(*state_);
+  sending_.with_acls = state_->acls_enabled();
   ++rounds_;
   sending_now_ = true;
   send_next_steps();
@@ -245,6 +246,11 @@ void local_registry_state::on_proposed(const step_group& group, const m::Command
 
 void local_registry_state::on_not_proposed(const caf::error& why, const step_group& group) {
   const auto failed = from_caf(why);
+  // These commands mixed items that need different tokens. The next turn starts over.
+  if (failed.code == errc::forbidden && !sending_.with_acls) {
+    was_denied_ = true;
+    return steps_ended();
+  }
   const bool is_for_itself = failed.code == errc::forbidden || failed.code == errc::bad_request;
   // One of them is meant, or a server of an older version does not know them together.
   if (group.size() > 1 && (is_for_itself || failed.code == errc::unknown_request)) {

@@ -91,7 +91,7 @@ void local_registry_state::carry_out_orders(const m::HealthChecks& catalog) {
     if (!given.service_id.empty() && service == nullptr)
       continue;
     // The servers authorized the order for the catalog's row, which another service may have taken.
-    if (service != nullptr && acls_enabled() && given.service_name != service->service()) {
+    if (service != nullptr && given.service_name != service->service()) {
       log::warn(
           "registry: ignoring an order that was authorized for another service: service={} "
           "authorized={}",

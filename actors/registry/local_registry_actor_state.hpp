@@ -76,6 +76,7 @@ class local_registry_state {
     std::deque<step_group> left;
     std::size_t under_way = 0;
     send_outcome outcome = send_outcome::done;
+    bool with_acls = false;
     bool needs_second_round = false;
   };
   using contexts = std::vector<m::RequestContext>;
@@ -106,7 +107,7 @@ class local_registry_state {
 
   // -- permissions and tokens ------------------------------------------------------
 
-  bool acls_enabled() const { return needs_.access && needs_.access->enabled(); }
+  bool acls_enabled() const { return was_denied_ || (needs_.access && needs_.access->enabled()); }
   void subscribe_to_acl_changes();
   void on_acl_change(const m::RegistryTick& change);
   m::result<caller_ptr> find_caller(const m::RequestContext& context) const;
@@ -224,6 +225,7 @@ class local_registry_state {
   next_tick<m::RegistryTick> tick_;
   std::set<std::string> seen_checks_;   // with ACLs: those in the last answer of the catalog
   bool tokens_are_tested_ = false;      // everything was sent with the present tokens
+  bool was_denied_ = false;             // so the servers have ACLs, whatever this agent was told
   bool name_is_taken_ = false;          // the catalog has this name under another node ID
   std::set<std::string> labelled_ids_;  // those with their own series in the metrics of denials
   std::atomic<bool> permissions_changed_{false};  // a tick that says so is under way

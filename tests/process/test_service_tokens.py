@@ -22,7 +22,7 @@ def server(agents):
 @pytest.fixture
 def start_client(agents, server, tmp_path):
     def start(tokens=None, **config):
-        config["acl"] = {"enabled": True, "default_policy": "deny", "tokens": tokens or {}}
+        config.setdefault("acl", {"enabled": True, "default_policy": "deny", "tokens": tokens or {}})
         join = f"-retry-join=127.0.0.1:{server.ports['serf_lan']}"
         client = agents("-node=n2", join, server=False, config=config, data_dir=tmp_path / "n2")
         wait_for(lambda: "serfHealth" in checks(server), what="the client's node")
@@ -61,9 +61,9 @@ def local_checks(agent):
     return ask(agent, "GET", "/v1/agent/checks", ROOT).json()
 
 
-@pytest.mark.parametrize("tokens", [{}, {"agent": "no-such-token"}], ids=["none", "invalid"])
-def test_a_service_token_suffices_without_an_agent_token(server, start_client, tmp_path, tokens):
-    client, web = start_client(tokens), writer(server, "web")
+@pytest.mark.parametrize("config", [{}, {"tokens": {"agent": "no-such-token"}}, {"acl": {}}], ids=["none", "invalid", "unconfigured"])
+def test_a_service_token_suffices_without_an_agent_token(server, start_client, tmp_path, config):
+    client, web = start_client(**config), writer(server, "web")
 
     def change(path, passing, body=None):
         put(client, f"agent/{path}", web, body)
@@ -83,6 +83,7 @@ def test_a_service_token_suffices_without_an_agent_token(server, start_client, t
     change("check/deregister/sealed", 1)
     change("service/deregister/web", 0)
     assert "Node info update blocked by ACLs" in client.log_text()
+    assert "Service registration blocked" not in client.log_text()
     assert web not in client.log_text()
 
 

@@ -281,6 +281,7 @@ TEST_F(local_registry_test, what_another_node_ordered_is_done_and_kept) {
   const auto order = [&](agent_order given) {
     static std::uint64_t index = 100;
     *script.checks.add_checks() = check_of(given, "n1");
+    script.checks.mutable_checks()->rbegin()->set_service_name(given.service_id);
     script.checks.mutable_checks()->rbegin()->set_modify_index(++index);
     world.advance(2min);
     script.checks.clear_checks();
