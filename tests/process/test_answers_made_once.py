@@ -109,9 +109,10 @@ def test_tokens_with_the_same_rules_share_and_others_see_nothing_of_it(agents):
 
     for agent, query in [(server, ""), (client, ""), (server, "?cached"), (client, "?cached")]:
         written = metric(agent, "answers_written")
-        for token in alike:
+        for token in alike * 2:
             assert nodes(agent, query, token["SecretID"]) == (["m1"], True)
-        assert 0 < metric(agent, "answers_written") - written <= 2 * THREADS_MAX + 1
+        encodings = len(alike) if query else 1  # the request cache has an entry per token
+        assert 0 < metric(agent, "answers_written") - written <= 2 * THREADS_MAX + encodings
         for _ in range(4):
             assert nodes(agent, query, ROOT) == (["m1", "m2"], False)
             assert nodes(agent, query, other) == (["m2"], True)
