@@ -2,12 +2,13 @@
 //
 //   access_control AGENT [SECONDS]
 //
-// KV GET over 64 connections from an agent without access control, and with a token of 20 policies
-// from one that denies by default; in turns, so that a slower minute of the machine is both's.
-#include <algorithm>
-#include <array>
+// KV GET over 64 connections without ACLs, and with a token of 20 policies under default deny, at a
+// server and through a client agent. The two alternate, so that changes in the machine's speed
+// affect both. Through the client, the CPU time is that of both agents.
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@
 
 #include "bench/child_process.hpp"
 #include "bench/datacenter_agents.hpp"
+#include "bench/kept_connection.hpp"
 #include "bench/load_client.hpp"
 #include "bench/yardsticks.hpp"
 
@@ -26,6 +28,7 @@ constexpr int connections = 64;
 constexpr int keys = 1'000;
 constexpr int policies = 20;
 constexpr int rounds = 6;
+constexpr double startup_timeout_ms = 60'000;
 const std::string first_token = "11111111-2222-3333-4444-555555555555";
 
 // Every client sends a token, whether it is looked at or not.
@@ -56,41 +59,73 @@ std::string token_of_many_policies(int port) {
   return member_of(write(port, "/v1/acl/token", R"({"Policies":[)" + links + "]}"), "SecretID");
 }
 
-// False: there was nothing to measure.
-bool compare(const std::string& binary, double seconds) {
-  const scratch_directory scratch;
-  const std::array<agent_ports, 2> ports;
-  const child open = start_one_server(binary, scratch.path() / "open", ports[0]);
-  const child locked = start_one_server(
-      binary, scratch.path() / "locked", ports[1],
-      {"-hcl", R"(acl { enabled = true, default_policy = "deny", tokens { initial_management = ")" +
-                   first_token + R"(" } })"});
-  for (const auto& each : ports) {
-    while (ask_once(each.http, with_token(http_request("PUT", key_of(0), "v"), first_token)) != 200)
-      usleep(10'000);
-    run_load({each.http, connections, 1}, [](std::uint64_t n) {
-      return with_token(http_request("PUT", key_of(n), std::string(100, 'v')), first_token);
-    });
-  }
-  const auto token = token_of_many_policies(ports[1].http);
-  if (token.empty() ||
-      ask_once(ports[1].http, with_token(http_request("GET", key_of(1)), token)) != 200) {
-    std::fprintf(stderr, "the token of many policies was not made\n");
-    return false;
-  }
-  const auto get = [&](std::uint64_t n) {
-    return with_token(http_request("GET", key_of(n * 7919)), token);
+struct cluster {
+  cluster(const std::string& binary, const std::filesystem::path& home,
+          const std::vector<std::string>& flags)
+      : server(start_one_server(binary, home / "server", server_ports, flags)),
+        client(start_client(binary, home / "client", client_ports, server_ports, flags)) {}
+
+  agent_ports server_ports;
+  agent_ports client_ports;
+  child server;
+  child client;
+};
+
+void write_keys(const cluster& agents) {
+  const auto put = [](std::uint64_t n) {
+    return with_token(http_request("PUT", key_of(n), std::string(100, 'v')), first_token);
   };
-  std::vector<double> ratios;
-  for (int round = 0; round < rounds; ++round) {
-    const auto without = measure({&open}, {ports[0].http, connections, seconds}, get);
-    const auto with = measure({&locked}, {ports[1].http, connections, seconds}, get);
-    print("KV GET without access control", without);
-    print("KV GET, token of 20 policies", with);
-    ratios.push_back(with.cpu_us / without.cpu_us);
+  const auto began = std::chrono::steady_clock::now();
+  while (ask_once(agents.client_ports.http, put(0)) != 200) {
+    if (ms_since(began) > startup_timeout_ms)
+      give_up("the agents did not accept a write");
+    usleep(10'000);
   }
-  std::printf("  CPU a request, median of ratios  %9.2f x\n", median(ratios));
-  return true;
+  const kept_connection connection(agents.server_ports.http);
+  for (std::uint64_t n = 1; n < keys; ++n)
+    connection.ask(put(n));
+}
+
+measured measure_gets(const cluster& agents, bool at_client, const std::string& token,
+                      double seconds) {
+  std::vector<const child*> processes{&agents.server};
+  if (at_client)
+    processes.push_back(&agents.client);
+  const int port = at_client ? agents.client_ports.http : agents.server_ports.http;
+  auto result = measure(processes, {port, connections, seconds}, [&](std::uint64_t n) {
+    return with_token(http_request("GET", key_of(n * 7919)), token);
+  });
+  // A refusal is cheap and would pass for a good figure.
+  if (result.load.errors != 0 || result.load.answers == 0)
+    give_up("not every GET succeeded");
+  return result;
+}
+
+void compare(const std::string& binary, double seconds) {
+  const scratch_directory scratch;
+  const cluster plain(binary, scratch.path() / "plain", {"-retry-interval=1s"});
+  const cluster with_acls(
+      binary, scratch.path() / "acls",
+      {"-retry-interval=1s", "-hcl",
+       R"(acl { enabled = true, default_policy = "deny", tokens { initial_management = ")" +
+           first_token + R"(", agent = ")" + first_token + R"(" } })"});
+  write_keys(plain);
+  write_keys(with_acls);
+  const auto token = token_of_many_policies(with_acls.server_ports.http);
+  if (ask_once(with_acls.client_ports.http, http_request("GET", key_of(1))) != 403)
+    give_up("a GET without a token was not refused");
+  for (const bool at_client : {false, true}) {
+    std::vector<double> ratios;
+    for (int round = 0; round < rounds; ++round) {
+      const auto without = measure_gets(plain, at_client, token, seconds);
+      const auto with = measure_gets(with_acls, at_client, token, seconds);
+      print("KV GET without ACLs", without);
+      print("KV GET, token of 20 policies", with);
+      ratios.push_back(with.cpu_us / without.cpu_us);
+    }
+    std::printf("  CPU per request at a %s, median of ratios %.2f x (target: at most 1.15)\n",
+                at_client ? "client" : "server", median(ratios));
+  }
 }
 
 }  // namespace
@@ -102,5 +137,6 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "access_control AGENT [SECONDS]\n");
     return 2;
   }
-  return troupe::bench::compare(argv[1], argc > 2 ? std::atof(argv[2]) : 3) ? 0 : 1;
+  troupe::bench::compare(argv[1], argc > 2 ? std::atof(argv[2]) : 3);
+  return 0;
 }
