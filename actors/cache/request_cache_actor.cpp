@@ -113,14 +113,15 @@ class request_cache_state::typed_waiting_request : public waiting_request {
       : cache_(cache), asked_for_(query.options().consistency()), promise_(std::move(promise)) {
     *asked_.mutable_context() = query.context();
   }
-  void deliver(const cached_answer& found) override {
+  void deliver(const cached_answer& found) override { deliver_to(std::nullopt, found); }
+  void deliver_to(std::optional<audience> who, const cached_answer& found) {
     // The servers have filtered it, but perhaps before a revocation, and without this agent's own
     // default policy. Another datacenter's permissions are not known here.
     const auto& datacenter = asked_.context().datacenter();
     const bool is_local = datacenter.empty() || datacenter == cache_.needs_.datacenter;
     const bool filters = is_local && cache_.has_acls() && is_authorized_here(asked_);
-    auto reply =
-        shown_answer(cache_.shown_, filters ? cache_.needs_.access : nullptr, asked_, found.answer);
+    auto reply = shown_answer(cache_.shown_, filters ? cache_.needs_.access : nullptr, asked_,
+                              found.answer, std::move(who));
     if (!reply)
       return refuse(reply.error());
     mark(*reply->mutable_meta(), found, asked_for_);
@@ -235,9 +236,13 @@ messages::result<std::string> request_cache_state::rights_of(const std::string& 
 template <class Request>
 void request_cache_state::answer(Request& query, promise_for<Request> promise) {
   auto wanted = to_core(query, needs_.datacenter);
+  std::optional<audience> who;
   if (needs_.access && is_authorized_here(query)) {
     const auto& token = query.context().token();
-    auto rights = rights_of(token);
+    if (has_acls())
+      who = audience::of(needs_.access, query.context());
+    auto rights =
+        who ? messages::result<std::string>(std::string(who->rights())) : rights_of(token);
     // A server's router may still learn of the token, from the leader or the primary datacenter.
     if (!resolver_ && (!rights || needs_.access->needs_resolution(token)))
       return ask_uncached(query, promise);
@@ -252,7 +257,7 @@ void request_cache_state::answer(Request& query, promise_for<Request> promise) {
     return ask_uncached(query, promise);
   typed_waiting_request<Request> waiting(*this, query, promise);
   if (const auto* found = std::get_if<cached_answer>(&admitted); found != nullptr)
-    return waiting.deliver(*found);
+    return waiting.deliver_to(std::move(who), *found);
   waiting_.emplace(std::get<waiter_id>(admitted).value,
                    std::make_unique<typed_waiting_request<Request>>(std::move(waiting)));
   carry_out(core_.take_output());

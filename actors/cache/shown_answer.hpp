@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -35,13 +36,16 @@ m::result<answer_to<Request>> visible_copy(const access_rules& access, const Req
   return reply;
 }
 
+// `shown_to`: the caller, if it was looked up just now.
 template <class Request>
 m::result<answer_to<Request>> shown_answer(shared_answers& shown, const access_rules& access,
-                                           const Request& asked, const message_ptr& answer) {
+                                           const Request& asked, const message_ptr& answer,
+                                           std::optional<audience> shown_to = {}) {
   const auto& whole = static_cast<const answer_to<Request>&>(*answer);
   const auto& context = asked.context();
-  const auto shown_to = context.takes_encoded() ? audience::of(access, context) : std::nullopt;
-  if (!shown_to)
+  if (!shown_to || !access)
+    shown_to = audience::of(access, context);
+  if (!shown_to || !context.takes_encoded())
     return visible_copy(access, asked, whole);
   const auto same = shown.variant(question_for(shown, answer), shown_to->rights());
   if (!same->answer.written) {

@@ -125,7 +125,8 @@ def test_down_policies(agents, server):
 
 def test_reload_replaces_configured_tokens(agents):
     old, new = str(uuid.uuid4()), str(uuid.uuid4())
-    server = start_server(agents, enable_token_persistence=True, tokens={"initial_management": ROOT, "default": ROOT, "agent_recovery": old})
+    tokens = {"initial_management": ROOT, "default": ROOT, "agent_recovery": old}
+    server = start_server(agents, enable_token_persistence=True, tokens=tokens)
 
     def statuses():
         return [ask(server, "GET", "/v1/agent/self", token).status for token in (None, old, new)]
