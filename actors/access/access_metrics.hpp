@@ -10,15 +10,11 @@ struct access_metrics {
       : known(all.counter({"acl.token.cache_hit"}, "Tokens shown that were known already.")),
         unknown(all.counter({"acl.token.cache_miss"}, "Tokens shown that were looked up.")),
         look_ups(all.sample({"acl.ResolveToken"},
-                            "Time to look up a token with its policies, in milliseconds.")),
-        tokenless(all.counter(
-            {"acl.tokenless_agents.accepted"},
-            "Permission checks that passed only because tokenless agents are allowed.")) {}
+                            "Time to look up a token with its policies, in milliseconds.")) {}
 
   counter_metric& known;
   counter_metric& unknown;
   sample_metric& look_ups;
-  counter_metric& tokenless;
 };
 
 }  // namespace troupe::actors::tokens

@@ -81,14 +81,7 @@ messages::result<caller_ptr> state_access::find_agent(const messages::RequestCon
   if (!tokenless && !has_node_identity(agent))
     return token;
   return agents_.refresh(key, read_in, tokenless ? "tokenless" : "", [&] {
-    if (!tokenless)
-      return agent_caller(credentials, nullptr);
-    return agent_caller(credentials, [list = tolerated_, now = rules_.unix_now_ns,
-                                      count = &metrics_.tokenless](messages::AclRefusal refusal) {
-      refusal.set_last(now());
-      list->note_agent(refusal);
-      count->add();
-    });
+    return agent_caller(credentials, tokenless ? note_tolerated_ : nullptr);
   });
 }
 
@@ -159,7 +152,7 @@ bool state_access::is_revoked(const messages::OtherNode& peer) const {
 }
 
 messages::AclRefusals state_access::refusals() const {
-  auto all = allows_tokenless_agents() ? tolerated_->all() : messages::AclRefusals();
+  auto all = tolerated_->all();
   if (rules_.noted)
     all.MergeFrom(rules_.noted->all());
   return all;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/access/access_metrics.hpp"
+#include "actors/access/agent_caller.hpp"
 #include "actors/access/local_rules.hpp"
 #include "actors/runtime/caller_cache.hpp"
 #include "actors/runtime/primary_tokens.hpp"
@@ -58,6 +59,7 @@ class state_access final : public access_control {
   caller_cache tokens_;  // by secret
   caller_cache agents_;  // by identity and secret
   std::shared_ptr<noted_refusals> tolerated_ = std::make_shared<noted_refusals>();
+  refusal_sink note_tolerated_ = note_tolerated(tolerated_, rules_.unix_now_ns);
   access_metrics metrics_{process_metrics()};
   subscription primary_changes_;
 };

@@ -63,6 +63,7 @@ void token_resolver::on_response(std::uint64_t ticket, const messages::AclRights
     return;
   auto& [secret, token] = *found;
   token.exists = rights.known() || secret.empty();
+  token.fingerprint = rights.meta().position().rights();
   token.confirmed_at = now;
   token.is_unreachable = false;
   // From one query only, since servers disagree during a rolling restart.
@@ -165,6 +166,8 @@ void token_resolver::send(const std::string& secret, followed& token, time_point
   if (!token.asks_leader)
     options.set_consistency(messages::STALE);
   options.set_min_index(token.index);
+  // In a secondary datacenter a token can change between two queries while the index stays.
+  options.mutable_follow()->set_rights(token.fingerprint);
   options.set_wait_ms(wait.count());
   options.mutable_cache()->set_use(true);  // so that the router reports an outage soon
 }

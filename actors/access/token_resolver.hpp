@@ -46,8 +46,9 @@ class token_resolver {
 
  private:
   struct followed {
-    std::uint64_t ticket = 0;  // of the query in flight; 0: none
-    std::uint64_t index = 0;   // 0: the next query does not block
+    std::uint64_t ticket = 0;       // of the query in flight; 0: none
+    std::uint64_t index = 0;        // 0: the next query does not block
+    std::uint64_t fingerprint = 0;  // of the permissions in the last response
     bool exists = false;
     bool asks_leader = false;
     bool is_unreachable = false;  // by the last failure

@@ -3,6 +3,9 @@
 #include <mutex>
 #include <utility>
 
+#include "actors/access/agent_caller.hpp"
+#include "actors/runtime/log.hpp"
+
 namespace troupe::actors::tokens {
 
 namespace {
@@ -33,7 +36,18 @@ class told_access::registry_view final : public access_control {
       : source_(std::move(source)), changes_(source_->subscribe([this] { notify_changed(); })) {}
 
   messages::result<caller_ptr> find(const messages::RequestContext& asked) override {
-    return source_->find_in(source_->registry_, asked);
+    auto lenient = source_->find_in(source_->registry_, asked);
+    if (!lenient || !allows_tokenless_agents())
+      return lenient;
+    // The operator must learn of the calls that will fail once tokenless agents are denied.
+    caller who{(*lenient)->accessor, messages::acl::permissions(), (*lenient)->expires_at_ns,
+               (*lenient)->rights};
+    if (const auto strict = source_->find(asked)) {
+      who.accessor = (*strict)->accessor;
+      who.may.unite({*strict, &(*strict)->may});
+    }
+    tolerate(who, {*lenient, &(*lenient)->may}, source_->configured_.node, note_);
+    return std::make_shared<const caller>(std::move(who));
   }
   bool enabled() const override { return source_->enabled(); }
   bool default_allow() const override {
@@ -43,7 +57,14 @@ class told_access::registry_view final : public access_control {
   bool wants_to_be_told() const override { return true; }
 
  private:
+  bool allows_tokenless_agents() const {
+    const std::shared_lock lock(source_->mutex_);
+    return source_->servers_ && source_->servers_->tokenless_agents() &&
+           !source_->registry_.rules.noted;
+  }
+
   std::shared_ptr<told_access> source_;
+  refusal_sink note_ = note_tolerated(source_->noted_, source_->configured_.unix_now_ns);
   subscription changes_;
 };
 
@@ -154,6 +175,10 @@ void told_access::set_settings(const server_settings& settings) {
     for (auto& [secret, entry] : tokens_)
       compile(entry);
   }
+  if (settings && settings->enabled() && (is_changed || !has_contact_))
+    log::info("acl: enabled by the servers: default_policy={} enforce={} tokenless_agents={}",
+              settings->default_allow() ? "allow" : "deny", settings->enforce(),
+              settings->tokenless_agents());
   has_contact_ = true;
   if (is_changed)
     notify_changed();

@@ -1,5 +1,7 @@
 #include "actors/reads/acl_queries.hpp"
 
+#include <algorithm>
+
 #include "actors/reads/login.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/replicated.hpp"
@@ -7,6 +9,7 @@
 #include "storage/change_set.hpp"
 #include "storage/node_trust.hpp"
 #include "storage/read_acl.hpp"
+#include "storage/read_permissions_index.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::actors::reads {
@@ -89,7 +92,11 @@ std::uint64_t query<m::AclRightsQuery>::run(const read_transaction& txn,
   const auto& named = request.context().datacenter();
   storage::read_acl_rights(txn, secret_of(request.context()),
                            named.empty() ? own_datacenter(txn) : named, out);
-  return storage::acl_index(txn);
+  if (!out.known())
+    return storage::acl_index(txn);
+  // Every client agent blocks on this, so another token's write must not change the index.
+  return std::max(storage::permissions_index(txn, request.context().token()),
+                  storage::largest_index(txn, {storage::index_names::node_trust}));
 }
 
 std::uint64_t query<m::AclAuthMethodsQuery>::run(const read_transaction& txn,

@@ -48,7 +48,8 @@ read_caller resolve_caller(const access_rules& rules, const Request& request, st
   read_caller by;
   const bool blocks = request.options().min_index() != 0;
   const bool is_public = is_for_everybody(request);
-  if (!rules || (is_public && !(blocks && describes_token<Request>)))
+  const bool follows = blocks || request.options().has_follow();
+  if (!rules || (is_public && !(follows && describes_token<Request>)))
     return by;
   auto found = rules->find(request.context());
   by.state = caller_state::of(found);

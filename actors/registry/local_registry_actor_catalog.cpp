@@ -125,7 +125,8 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
               carry_out_orders(checks);
             compare_with_catalog(*state_, settings_.node, services, checks);
             // An insufficient token should show now, not when a check first fails.
-            if (state_->acls_enabled() && !std::exchange(tokens_are_tested_, true))
+            const bool uses_acls = state_->acls_enabled() || !own_token(*needs_.tokens).empty();
+            if (uses_acls && !std::exchange(tokens_are_tested_, true))
               mark_all_unsynced(*state_);
             name_is_taken_ =
                 !services.node().id().empty() && services.node().id() != settings_.node.id();

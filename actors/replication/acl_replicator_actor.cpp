@@ -128,11 +128,9 @@ class acl_replicator_state : public replicator<acl_replicator_state, acl_replica
       now.set_last_error(needs_.unix_now_ns());
       now.set_last_error_message(why);
     });
-    if (failures() == 0)
-      log::warn(
-          "acl: replication from {} failed: {}; the agent's token \"replication\" needs acl:{} "
-          "there",
-          needs_.primary, why, with_tokens_.value_or(false) ? "write" : "read");
+    if (is_new_cause(why))
+      log::warn("acl: replication from {} with the agent token \"replication\" failed: {}",
+                needs_.primary, why);
     wait_for(pause_after_failure());
   }
 

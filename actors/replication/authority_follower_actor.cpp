@@ -98,7 +98,7 @@ class authority_follower_state
 
   void fail(const std::string& why) {
     seen_ = 0;
-    if (failures() == 3)
+    if (failures() >= 3 && is_new_cause(why))
       log::warn(
           "certificates: the authority does not come under the root of {} for now: {}; the "
           "agent's token \"replication\" has to be one with operator = \"write\" there",

@@ -73,7 +73,7 @@ class entry_replicator_state : public replicator<entry_replicator_state, entry_r
 
   void fail(const std::string& why) {
     seen_ = 0;
-    if (failures() == 3)
+    if (failures() >= 3 && is_new_cause(why))
       log::warn(
           "config entries: they are not copied from {} for now: {}; the agent's token "
           "\"replication\" has to be one that may read services and mesh there",

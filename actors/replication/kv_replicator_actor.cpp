@@ -157,7 +157,7 @@ class kv_replicator_state : public replicator<kv_replicator_state, kv_replicator
     writes_.clear();
     must_compare_ = true;
     lag_->set(std::chrono::duration<double>(now() - whole_since_).count());
-    if (failures() == 0)
+    if (is_new_cause(why))
       log::warn("replicate: keys under \"{}\" are not copied from {} to {} for now: {}",
                 needs_.way.prefix, needs_.way.from, needs_.way.to, why);
     wait_for(pause_after_failure());

@@ -95,8 +95,13 @@ class replicator {
     constexpr int doublings = 3;
     return std::min(shortest * (1 << std::min(failures_++, doublings)), longest);
   }
+  // Each cause is logged once: a denial may follow an outage.
+  bool is_new_cause(const std::string& why) { return std::exchange(logged_cause_, why) != why; }
   // Whether something had failed before.
-  bool succeed() { return std::exchange(failures_, 0) > 0; }
+  bool succeed() {
+    logged_cause_.clear();
+    return std::exchange(failures_, 0) > 0;
+  }
 
   pointer self_;
 
@@ -118,6 +123,7 @@ class replicator {
   bool idle_ = false;     // the next tick goes on
   bool ticking_ = false;  // one is under way
   int failures_ = 0;
+  std::string logged_cause_;
 };
 
 }  // namespace troupe::actors::replication

@@ -19,7 +19,29 @@ void noted_refusals::note(const std::string& accessor, std::string_view resource
               wanted, messages::go_quote(name));
 }
 
-void noted_refusals::note_agent(const messages::AclRefusal& refusal) {
+// A line for each row read or key replicated would crowd out the registrations.
+std::string noted_refusals::grouped_name(const messages::AclRefusal& refusal) const {
+  constexpr int names_max = 4;
+  const bool is_key = refusal.resource() == "key";
+  if (refusal.access() == "write" && !is_key)
+    return refusal.name();
+  const auto group_of = [](const messages::AclRefusal& row) {
+    return std::tie(row.agent(), row.accessor_id(), row.resource(), row.access());
+  };
+  const std::lock_guard lock(guard_);
+  int names = 0;
+  for (auto at =
+           noted_.lower_bound(kind(std::tuple_cat(group_of(refusal), std::tuple(std::string()))));
+       at != noted_.end() && group_of(at->second) == group_of(refusal); ++at, ++names) {
+    const auto& known = at->second.name();
+    if (is_key ? refusal.name().starts_with(known) : refusal.name() == known)
+      return known;
+  }
+  return names < names_max ? refusal.name() : "*";
+}
+
+void noted_refusals::note_agent(messages::AclRefusal refusal) {
+  refusal.set_name(grouped_name(refusal));
   if (count(refusal))
     log::warn(
         "acl: agent {} lacks {}:{} on {}; accepted because tokenless agents are allowed. Give it a "
@@ -29,8 +51,8 @@ void noted_refusals::note_agent(const messages::AclRefusal& refusal) {
 }
 
 bool noted_refusals::count(const messages::AclRefusal& refusal) {
-  const kind key{refusal.agent(), refusal.accessor_id(), refusal.resource(), refusal.name(),
-                 refusal.access()};
+  const kind key{refusal.agent(), refusal.accessor_id(), refusal.resource(), refusal.access(),
+                 refusal.name()};
   const std::lock_guard lock(guard_);
   if (noted_.size() >= kinds_max && !noted_.contains(key))
     return false;

@@ -20,7 +20,7 @@ class noted_refusals {
   void note(const std::string& accessor, std::string_view resource, std::string_view name,
             std::string_view wanted, std::int64_t now_ns);
   // The same for an agent's request that passed only because tokenless agents are allowed.
-  void note_agent(const messages::AclRefusal& refusal);
+  void note_agent(messages::AclRefusal refusal);
   messages::AclRefusals all() const;
 
  private:
@@ -28,6 +28,7 @@ class noted_refusals {
 
   using kind = std::tuple<std::string, std::string, std::string, std::string, std::string>;
 
+  std::string grouped_name(const messages::AclRefusal& refusal) const;
   // Whether it is the first of its kind.
   bool count(const messages::AclRefusal& refusal);
 

@@ -57,6 +57,15 @@ bool is_of_another_agent(const fs::path& certificate, const agent_config& config
                       messages::folded(identity->node()) != messages::folded(config.node_name));
 }
 
+// Read again for each attempt: the operator may add the token while the agent waits.
+result<std::string> current_agent_token(const agent_config& started_with) {
+  const auto current = parse_agent_command_line(started_with.arguments);
+  actors::agent_tokens tokens;
+  if (auto loaded = load_tokens(tokens, current ? *current : started_with); !loaded)
+    return loaded.error();
+  return own_token(tokens);
+}
+
 // The same key for every try, also after a restart: a token counts whom it was good for.
 result<certificates::leaf_request> request_with_kept_key(const credential_files& own) {
   auto made = certificates::make_leaf_request(storage::read_small_file(own.asking_key));
@@ -222,10 +231,6 @@ result<void> enroll(const agent_config& config,
   auto request = enrollment_request(config);
   request.set_request(own->request);
   request.set_intro_token(by->token);
-  actors::agent_tokens tokens;
-  if (auto loaded = load_tokens(tokens, config); !loaded)
-    return loaded;
-  request.mutable_context()->set_token(own_token(tokens));
   actors::link::dial_plan plan;
   plan.own.set_node_id(*id);
   plan.own.set_node(config.node_name);
@@ -235,6 +240,10 @@ result<void> enroll(const agent_config& config,
   plan.time = answer_timeout;
   plan.make_stream = *stream;
   for (auto pause = pause_min;; pause = std::min(2 * pause, pause_max)) {
+    const auto token = current_agent_token(config);
+    if (!token)
+      return token.error();
+    request.mutable_context()->set_token(*token);
     const auto enrolled = ask_all(config, *by, plan, request);
     if (!enrolled) {
       actors::log::error("agent: it has no certificate yet: {}", enrolled.error().detail);

@@ -241,7 +241,8 @@ std::vector<command> acl_token_commands() {
        "never again.",
        "$0 acl bootstrap", bootstrap},
       {"acl set-agent-token", "Gives the agent a token for its own use", "[options] KIND TOKEN",
-       "KIND is default (for who shows no token), agent, recovery, dns or replication.",
+       "KIND is default, agent, recovery, dns, replication or\n"
+       "config_file_service_registration.",
        "$0 acl set-agent-token default 5d2b1f0e-0d0e-4b6a-9b0b-1d5f7a3f1c11", set_agent_token},
       {"acl token create", "Makes a token", "[options]",
        "The token may do what its policies, roles and identities allow.",

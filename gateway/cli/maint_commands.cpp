@@ -5,7 +5,6 @@
 #include "gateway/cli/command.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
-#include "gateway/cli/own_agent.hpp"
 #include "messages/go_quote.hpp"
 
 namespace troupe::gateway::cli {
@@ -34,12 +33,12 @@ std::string misuse_of_maint(const maintenance_options& options) {
   return {};
 }
 
-std::string text_of(const boost::json::object& checks, const std::string& node) {
+std::string text_of(const boost::json::object& checks) {
   std::string out;
   for (const auto& each : checks) {
     const auto check = object_at(checks, each.key());
     out += std::string_view(each.key()) == node_check
-               ? fmt::format("Node:\n  Name:   {}\n", node)
+               ? fmt::format("Node:\n  Name:   {}\n", text_at(check, "Node"))
                : fmt::format("Service:\n  ID:     {}\n", text_at(check, "ServiceID"));
     out += fmt::format("  Reason: {}\n\n", text_at(check, "Notes"));
   }
@@ -58,8 +57,8 @@ boost::json::object checks_of_node(std::string_view answer) {
   return checks;
 }
 
-int list_maintenance(const api_client& client, const std::string& own_node,
-                     const maintenance_options& options, const terminal& with) {
+int list_maintenance(const api_client& client, const maintenance_options& options,
+                     const terminal& with) {
   const bool is_own = options.node.empty();
   const auto answer = client.expect(
       "GET", is_own ? "/v1/agent/checks" : "/v1/health/node/" + escape(options.node, false));
@@ -74,7 +73,7 @@ int list_maintenance(const api_client& client, const std::string& own_node,
   if (options.format.is_json())
     show_json(found, with);
   else
-    with.out(text_of(found, is_own ? own_node : options.node));
+    with.out(text_of(found));
   return 0;
 }
 
@@ -124,11 +123,8 @@ int maint(const command& self, const std::vector<std::string>& args, const termi
     with.err(why + "\n");
     return 1;
   }
-  const auto agent = find_own_agent(client);
-  if (!agent)
-    return failed_request(with, "Error querying Consul agent", agent.error());
   return options.enable || options.disable ? change_maintenance(client, options, with)
-                                           : list_maintenance(client, agent->node, options, with);
+                                           : list_maintenance(client, options, with);
 }
 
 }  // namespace

@@ -7,7 +7,9 @@
 
 #include "actors/runtime/log.hpp"
 #include "gateway/http/url.hpp"
+#include "messages/ascii.hpp"
 #include "messages/go_duration.hpp"
+#include "messages/uuid.hpp"
 
 namespace troupe::gateway {
 
@@ -23,7 +25,18 @@ constexpr std::array<std::string_view, 3> token_paths{"/v1/acl/info/", "/v1/acl/
 
 bool names_a_token(std::string_view parameter) {
   std::string name;
-  return percent_decode(parameter.substr(0, parameter.find('=')), true, name) && name == "token";
+  return percent_decode(parameter.substr(0, parameter.find('=')), true, name) &&
+         messages::folded(name) == "token";
+}
+
+// Callers mistake a token's secret for its accessor. The first group of digits still identifies it.
+void hide_uuids(std::string& path) {
+  constexpr std::size_t length = 36;
+  constexpr std::size_t kept = 9;
+  for (std::size_t at = 0; at + length <= path.size() && at < url_bytes_max; ++at) {
+    if (messages::is_uuid(std::string_view(path).substr(at, length)))
+      path.replace(at + kept, length - kept, hidden);
+  }
 }
 
 struct finished_request {
@@ -40,6 +53,8 @@ std::string shown_url(std::string_view target) {
     if (shown.starts_with(path))
       shown.replace(path.size(), std::string::npos, hidden);
   }
+  if (shown.starts_with("/v1/acl/token") || shown.starts_with("/v1/agent/token"))
+    hide_uuids(shown);
   char before = '?';
   for (auto rest = target.substr(split); !rest.empty(); before = '&') {
     rest.remove_prefix(1);

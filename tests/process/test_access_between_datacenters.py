@@ -143,7 +143,7 @@ def test_kv_replication_needs_its_token_and_a_denial_keeps_the_replica(agents):
     here = second.servers[0]
     assert ask(there, "PUT", "/v1/kv/secret/a", ROOT, "1").status == 200
     wait_for(lambda: ask(here, "GET", "/v1/kv/secret/a", ROOT).status == 200, what="tokenless replication")
-    assert ("dc2-s1.dc2", "key") in {(row["Agent"], row["Resource"]) for row in ask(there, "GET", "/v1/acl/refusals", ROOT).json()}
+    assert {("dc2-s1.dc2", "secret/")} == {(row["Agent"], row["Name"]) for row in ask(there, "GET", "/v1/acl/refusals", ROOT).json()}
 
     assert ask(there, "PUT", "/v1/acl/tokenless-agents", ROOT, {"Allowed": False}).status == 200
     assert ask(there, "PUT", "/v1/kv/secret/b", ROOT, "2").status == 200
@@ -152,3 +152,19 @@ def test_kv_replication_needs_its_token_and_a_denial_keeps_the_replica(agents):
     token = token_for(there, 'acl = "read"\nkey_prefix "secret/" { policy = "read" }')["SecretID"]
     assert ask(here, "PUT", "/v1/agent/token/replication", ROOT, {"Token": token}).status == 200
     wait_for(lambda: ask(here, "GET", "/v1/kv/secret/b", ROOT).status == 200, seconds=30, what="replication with the token")
+
+
+def test_a_deletion_right_after_an_update_reaches_a_secondarys_client(agents):
+    there, second = federation(agents, 'acl = "read"')
+    client = second.client()
+    token = made(there, "token")
+    path = f"/v1/acl/token/{token['AccessorID']}"
+
+    def status():
+        return ask(client, "GET", "/v1/agent/self", token["SecretID"]).status
+
+    assert status() == 403
+    assert ask(there, "PUT", path, ROOT, {"Policies": [{"Name": "global-management"}]}).status == 200
+    wait_for(lambda: status() == 200, every=0.001, what="the grant")
+    assert ask(there, "DELETE", path, ROOT).status == 200
+    wait_for(lambda: status() == 403, what="the revocation")

@@ -36,11 +36,18 @@ def set_rules(server, token, rules):
 
 
 def register(server, node, service, mark="public", **more):
-    write(server, "PUT", "catalog/register", {
-        "Node": node, "Address": "127.0.0.1", "NodeMeta": {"m": "private" if node == "hidden" else "public"},
-        "Service": {"ID": service, "Service": service, "Port": 80, "Tags": [mark], "Meta": {"m": mark}, **more},
-        "Check": {"CheckID": service, "Name": service, "ServiceID": service, "Status": "passing", "Notes": mark},
-    })
+    write(
+        server,
+        "PUT",
+        "catalog/register",
+        {
+            "Node": node,
+            "Address": "127.0.0.1",
+            "NodeMeta": {"m": "private" if node == "hidden" else "public"},
+            "Service": {"ID": service, "Service": service, "Port": 80, "Tags": [mark], "Meta": {"m": mark}, **more},
+            "Check": {"CheckID": service, "Name": service, "ServiceID": service, "Status": "passing", "Notes": mark},
+        },
+    )
 
 
 def blocking_queries(server):
@@ -90,14 +97,25 @@ def test_a_selector_cannot_probe_hidden_rows(server):
     secret = secret_for(server, reads('node "open"', 'service "web"'))
     write(server, "PUT", "config", {"Kind": "service-resolver", "Name": "db", "Meta": {"m": "private"}})
     for path in (
-        "catalog/nodes?filter=Meta.m == {}", "catalog/nodes?node-meta=m:{}",
-        "catalog/services?filter=ServiceMeta.m == {}", "catalog/services?filter=NodeMeta.m == {}", "catalog/services?node-meta=m:{}",
-        "catalog/service/db?filter=ServiceMeta.m == {}", "catalog/service/web?tag={}", "catalog/service/web?node-meta=m:{}",
-        "catalog/node/open?filter=Meta.m == {}", "catalog/node-services/open?filter=Meta.m == {}",
-        "health/service/web?filter=Service.Meta.m == {}", "health/service/db?tag={}", "health/node/open?filter=Notes == {}",
-        "health/checks/web?node-meta=m:{}", "health/state/any?filter=Notes == {}",
-        "internal/ui/services?filter=Service.Meta.m == {}", "internal/ui/nodes?filter=Services.Meta.m == {}",
-        "internal/ui/nodes?summary&filter=Meta.m == {}", "config/service-resolver?filter=Meta.m == {}",
+        "catalog/nodes?filter=Meta.m == {}",
+        "catalog/nodes?node-meta=m:{}",
+        "catalog/services?filter=ServiceMeta.m == {}",
+        "catalog/services?filter=NodeMeta.m == {}",
+        "catalog/services?node-meta=m:{}",
+        "catalog/service/db?filter=ServiceMeta.m == {}",
+        "catalog/service/web?tag={}",
+        "catalog/service/web?node-meta=m:{}",
+        "catalog/node/open?filter=Meta.m == {}",
+        "catalog/node-services/open?filter=Meta.m == {}",
+        "health/service/web?filter=Service.Meta.m == {}",
+        "health/service/db?tag={}",
+        "health/node/open?filter=Notes == {}",
+        "health/checks/web?node-meta=m:{}",
+        "health/state/any?filter=Notes == {}",
+        "internal/ui/services?filter=Service.Meta.m == {}",
+        "internal/ui/nodes?filter=Services.Meta.m == {}",
+        "internal/ui/nodes?summary&filter=Meta.m == {}",
+        "config/service-resolver?filter=Meta.m == {}",
     ):
         right, wrong = path.format("private"), path.format("other")
         assert get(server, right, ROOT).json() != get(server, wrong, ROOT).json(), path
@@ -223,9 +241,17 @@ def test_streams_follow_permission_changes(server, entry):
     def keys_in(event):
         return event.kind, [row["Key"] for row in event.data]
 
-    streams = keys, names, health, services, one_key, state = [follow(path) for path in (
-        "kv/app/?recurse&stream=changes", "kv/app/?keys&stream=changes", "health/service/db?stream=changes",
-        "catalog/services?stream=changes", "kv/app/a?stream=changes", "kv/app/?recurse&stream")]
+    streams = keys, names, health, services, one_key, state = [
+        follow(path)
+        for path in (
+            "kv/app/?recurse&stream=changes",
+            "kv/app/?keys&stream=changes",
+            "health/service/db?stream=changes",
+            "catalog/services?stream=changes",
+            "kv/app/a?stream=changes",
+            "kv/app/?recurse&stream",
+        )
+    ]
     first = [each.next() for each in streams]
     assert (state.answer.headers[FILTERED], keys.answer.headers[FILTERED]) == ("true", "true")
     set_rules(server, token, reads('key "app/b"', 'node "open"', 'service "db"'))

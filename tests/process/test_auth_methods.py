@@ -87,24 +87,27 @@ def refusal(server, config, kind="jwt", **more):
     return response.text
 
 
-@pytest.mark.parametrize(("config", "cause"), [
-    ({"bound_issuer": "us"}, "bound_issuer"),
-    ({"BoundAudience": []}, "BoundAudience"),
-    ({"BoundIssuer": ["us"]}, "BoundIssuer"),
-    ({"BoundIssuer": "us", "boundissuer": ""}, "boundissuer"),
-    ({"BoundAudiences": {"a": "b"}}, "BoundAudiences"),
-    ({"JWTValidationPubKeys": ["junk"]}, "JWTValidationPubKeys[0]"),
-    ({"JWTSupportedAlgs": ["HS256"]}, "Invalid supported algorithm"),
-    ({"ClaimMappings": "sub"}, "ClaimMappings"),
-    ({"ClaimMappings": {"/a~2": "x"}}, "JSON Pointer"),
-    ({"ListClaimMappings": {"a": "x", "b": "x"}}, "multiple mappings"),
-    ({"ClockSkewLeeway": "soon"}, "ClockSkewLeeway"),
-    ({"ExpirationLeeway": 1e30}, "ExpirationLeeway"),
-    ({"JWKSCACert": "x"}, "should not be set unless"),
-    ({"JWKSURL": "https://127.0.0.1/"}, "exactly one of"),
-    ({"JWTValidationPubKeys": None, "JWKSURL": "keys.json"}, "error checking JWKSURL"),
-    ({"JWTValidationPubKeys": [], "JWKSURL": "https://127.0.0.1/", "JWKSCACert": "x"}, "error checking JWKSCACert"),
-])
+@pytest.mark.parametrize(
+    ("config", "cause"),
+    [
+        ({"bound_issuer": "us"}, "bound_issuer"),
+        ({"BoundAudience": []}, "BoundAudience"),
+        ({"BoundIssuer": ["us"]}, "BoundIssuer"),
+        ({"BoundIssuer": "us", "boundissuer": ""}, "boundissuer"),
+        ({"BoundAudiences": {"a": "b"}}, "BoundAudiences"),
+        ({"JWTValidationPubKeys": ["junk"]}, "JWTValidationPubKeys[0]"),
+        ({"JWTSupportedAlgs": ["HS256"]}, "Invalid supported algorithm"),
+        ({"ClaimMappings": "sub"}, "ClaimMappings"),
+        ({"ClaimMappings": {"/a~2": "x"}}, "JSON Pointer"),
+        ({"ListClaimMappings": {"a": "x", "b": "x"}}, "multiple mappings"),
+        ({"ClockSkewLeeway": "soon"}, "ClockSkewLeeway"),
+        ({"ExpirationLeeway": 1e30}, "ExpirationLeeway"),
+        ({"JWKSCACert": "x"}, "should not be set unless"),
+        ({"JWKSURL": "https://127.0.0.1/"}, "exactly one of"),
+        ({"JWTValidationPubKeys": None, "JWKSURL": "keys.json"}, "error checking JWKSURL"),
+        ({"JWTValidationPubKeys": [], "JWKSURL": "https://127.0.0.1/", "JWKSCACert": "x"}, "error checking JWKSCACert"),
+    ],
+)
 def test_invalid_config_is_refused(server, key, config, cause):
     assert cause in refusal(server, static(key, **config))
 
@@ -114,37 +117,46 @@ def test_weak_keys_and_unknown_localities_are_refused(server, key, keys):
     assert "2048" in refusal(server, static(keys(1024)))
 
 
-@pytest.mark.parametrize(("config", "claims", "outcome"), [
-    ({"BoundAudiences": "us"}, {"aud": ["other", "us"]}, "bound web"),
-    ({"BoundAudiences": "us"}, {"aud": "other"}, "does not match any bound audience"),
-    ({"boundaudiences": ["us"]}, {}, "does not match any bound audience"),
-    ({}, {"aud": "other"}, "no audiences are bound"),
-    ({"boundIssuer": "us"}, {"iss": "us"}, "bound web"),
-    ({"boundIssuer": "us"}, {"iss": "other"}, "(iss)"),
-    ({"ListClaimMappings": {}, "ClaimMappings": None, "JWKSURL": ""}, {}, "bound web"),
-    ({"ClockSkewLeeway": 0}, {"iat": 30}, "bound web"),
-    ({"ClockSkewLeeway": -1}, {"iat": 30}, "(iat)"),
-    ({"ClockSkewLeeway": "5m"}, {"exp": -200}, "bound web"),
-    ({}, {"exp": -90}, "(exp)"),
-    ({}, {"nbf": 90}, "(nbf)"),
-    ({}, {"nbf": "later"}, "not a number"),
-    ({}, {"iat": None, "exp": 9000}, "(nbf)"),
-    ({"NotBeforeLeeway": "9000000000000"}, {"iat": None, "exp": 9000}, "bound web"),
-    ({}, {"iat": -300, "exp": None}, "(exp)"),
-    ({}, {"iat": -300, "nbf": -10, "exp": None}, "bound web"),
-    ({"ExpirationLeeway": 400e9}, {"iat": -300, "exp": None}, "bound web"),
-    ({}, {"iat": None, "exp": None}, "no issue time"),
-    ({"JWTSupportedAlgs": "ES256"}, {}, "unexpected algorithm"),
-])
+@pytest.mark.parametrize(
+    ("config", "claims", "outcome"),
+    [
+        ({"BoundAudiences": "us"}, {"aud": ["other", "us"]}, "bound web"),
+        ({"BoundAudiences": "us"}, {"aud": "other"}, "does not match any bound audience"),
+        ({"boundaudiences": ["us"]}, {}, "does not match any bound audience"),
+        ({}, {"aud": "other"}, "no audiences are bound"),
+        ({"boundIssuer": "us"}, {"iss": "us"}, "bound web"),
+        ({"boundIssuer": "us"}, {"iss": "other"}, "(iss)"),
+        ({"ListClaimMappings": {}, "ClaimMappings": None, "JWKSURL": ""}, {}, "bound web"),
+        ({"ClockSkewLeeway": 0}, {"iat": 30}, "bound web"),
+        ({"ClockSkewLeeway": -1}, {"iat": 30}, "(iat)"),
+        ({"ClockSkewLeeway": "5m"}, {"exp": -200}, "bound web"),
+        ({}, {"exp": -90}, "(exp)"),
+        ({}, {"nbf": 90}, "(nbf)"),
+        ({}, {"nbf": "later"}, "not a number"),
+        ({}, {"iat": None, "exp": 9000}, "(nbf)"),
+        ({"NotBeforeLeeway": "9000000000000"}, {"iat": None, "exp": 9000}, "bound web"),
+        ({}, {"iat": -300, "exp": None}, "(exp)"),
+        ({}, {"iat": -300, "nbf": -10, "exp": None}, "bound web"),
+        ({"ExpirationLeeway": 400e9}, {"iat": -300, "exp": None}, "bound web"),
+        ({}, {"iat": None, "exp": None}, "no issue time"),
+        ({"JWTSupportedAlgs": "ES256"}, {}, "unexpected algorithm"),
+    ],
+)
 def test_restrictions_are_enforced(server, key, config, claims, outcome):
     claims = {name: int(time.time()) + value if isinstance(value, int) else value for name, value in claims.items()}
     assert outcome in method(server, {"JwtValidationPubkeys": [key.pem], **config}).log_in(key.sign(**claims))
 
 
-@pytest.mark.parametrize(("kind", "alg"), [
-    *((2048, f"{family}{bits}") for family in ("RS", "PS") for bits in (256, 384, 512)),
-    ("P-256", "ES256"), ("P-384", "ES384"), ("P-521", "ES512"), ("Ed25519", "EdDSA"),
-])
+@pytest.mark.parametrize(
+    ("kind", "alg"),
+    [
+        *((2048, f"{family}{bits}") for family in ("RS", "PS") for bits in (256, 384, 512)),
+        ("P-256", "ES256"),
+        ("P-384", "ES384"),
+        ("P-521", "ES512"),
+        ("Ed25519", "EdDSA"),
+    ],
+)
 def test_every_algorithm_with_every_form_of_key(server, provider, keys, kind, alg):
     key = keys(kind)
     certificate = openssl("req", "-x509", "-key", key.path, "-subj", "/CN=signer").decode()
@@ -181,45 +193,51 @@ def test_unusable_keys_of_a_set_are_skipped(server, provider, key, keys):
     assert method(server, provider.key_set(*unusable, key.jwk(n=key.jwk()["n"] + "=="))).log_in(token) == "bound web"
 
 
-@pytest.mark.parametrize(("rule", "claims", "outcome"), [
-    ({"Selector": "value.ns != dev"}, {"k8s.io/pod": {"ns": "dev"}}, "403"),
-    ({"Selector": "value.ns == dev", "BindName": "a-${value.ns}-b"}, {"k8s.io/pod": {"ns": "dev"}}, "bound a-dev-b"),
-    ({"BindName": "${ value.second }"}, {"l": ["a", "Shop"]}, "bound shop"),
-    ({"BindName": "${value.sub}"}, {"sub": 2**53 + 1}, f"bound {2**53 + 1}"),
-    ({"BindName": "${value.sub}"}, {"sub": 2**70}, "error converting claim"),
-    ({"BindName": "${value.sub}"}, {"sub": True, "unmapped": 2**70}, "bound true"),
-    ({"BindName": "${value.sub}"}, {"sub": "a b"}, "invalid"),
-    ({"Selector": "value.sub != guest"}, {"sub": ["guest"]}, "error converting claim"),
-    ({"Selector": "sub in value and value.sub != guest"}, {}, "403"),
-    ({"Selector": '"sub" not in value'}, {}, "bound web"),
-    ({"Selector": 'value.sub matches "^a"'}, {"sub": "alice"}, "bound web"),
-    ({"Selector": 'value.sub matches "^a"'}, {}, "403"),
-    ({"Selector": "ops in list.groups"}, {"groups": ["dev", "ops"]}, "bound web"),
-    ({"Selector": "ops in list.groups"}, {"groups": "ops"}, "bound web"),
-    ({"Selector": "ops in list.groups"}, {"groups": ["devops"]}, "403"),
-    ({"Selector": "ops in list.groups"}, {}, "403"),
-    ({"Selector": "ops not in list.groups"}, {"groups": ["dev", "ops"]}, "403"),
-    ({"Selector": "ops not in list.groups"}, {"groups": [["ops"]]}, "500"),
-    ({"Selector": "list.groups is empty"}, {"groups": [""]}, "bound web"),
-])
+@pytest.mark.parametrize(
+    ("rule", "claims", "outcome"),
+    [
+        ({"Selector": "value.ns != dev"}, {"k8s.io/pod": {"ns": "dev"}}, "403"),
+        ({"Selector": "value.ns == dev", "BindName": "a-${value.ns}-b"}, {"k8s.io/pod": {"ns": "dev"}}, "bound a-dev-b"),
+        ({"BindName": "${ value.second }"}, {"l": ["a", "Shop"]}, "bound shop"),
+        ({"BindName": "${value.sub}"}, {"sub": 2**53 + 1}, f"bound {2**53 + 1}"),
+        ({"BindName": "${value.sub}"}, {"sub": 2**70}, "error converting claim"),
+        ({"BindName": "${value.sub}"}, {"sub": True, "unmapped": 2**70}, "bound true"),
+        ({"BindName": "${value.sub}"}, {"sub": "a b"}, "invalid"),
+        ({"Selector": "value.sub != guest"}, {"sub": ["guest"]}, "error converting claim"),
+        ({"Selector": "sub in value and value.sub != guest"}, {}, "403"),
+        ({"Selector": '"sub" not in value'}, {}, "bound web"),
+        ({"Selector": 'value.sub matches "^a"'}, {"sub": "alice"}, "bound web"),
+        ({"Selector": 'value.sub matches "^a"'}, {}, "403"),
+        ({"Selector": "ops in list.groups"}, {"groups": ["dev", "ops"]}, "bound web"),
+        ({"Selector": "ops in list.groups"}, {"groups": "ops"}, "bound web"),
+        ({"Selector": "ops in list.groups"}, {"groups": ["devops"]}, "403"),
+        ({"Selector": "ops in list.groups"}, {}, "403"),
+        ({"Selector": "ops not in list.groups"}, {"groups": ["dev", "ops"]}, "403"),
+        ({"Selector": "ops not in list.groups"}, {"groups": [["ops"]]}, "500"),
+        ({"Selector": "list.groups is empty"}, {"groups": [""]}, "bound web"),
+    ],
+)
 def test_claims_select_and_name(server, key, rule, claims, outcome):
     assert outcome in method(server, static(key, **MAPPINGS), **rule).log_in(key.sign(**claims))
 
 
-@pytest.mark.parametrize(("rule", "cause"), [
-    ({"BindName": "a${value.zz}"}, "value.zz"),
-    ({"BindName": "${list.groups}"}, "list.groups"),
-    ({"BindName": "a${value.sub"}, "invalid BindName"),
-    ({"BindName": "Web"}, "invalid BindName"),
-    ({"BindType": "role", "BindName": "a b"}, "invalid BindName"),
-    ({"BindType": "templated-policy", "BindName": "builtin/zonk"}, "builtin/zonk"),
-    ({"BindType": "templated-policy", "BindName": "builtin/service"}, "BindVars.Name"),
-    ({"BindType": "templated-policy", "BindName": "builtin/service", "BindVars": {"Name": "${value.zz}"}}, "value.zz"),
-    ({"Selector": "serviceaccount.name != a"}, "serviceaccount"),
-    ({"Selector": "value.sub == a or value.zz != guest"}, '"zz"'),
-    ({"Selector": "guest not in list.sub"}, "ListClaimMappings"),
-    ({"Selector": "list.groups == a"}, "Invalid match operator"),
-])
+@pytest.mark.parametrize(
+    ("rule", "cause"),
+    [
+        ({"BindName": "a${value.zz}"}, "value.zz"),
+        ({"BindName": "${list.groups}"}, "list.groups"),
+        ({"BindName": "a${value.sub"}, "invalid BindName"),
+        ({"BindName": "Web"}, "invalid BindName"),
+        ({"BindType": "role", "BindName": "a b"}, "invalid BindName"),
+        ({"BindType": "templated-policy", "BindName": "builtin/zonk"}, "builtin/zonk"),
+        ({"BindType": "templated-policy", "BindName": "builtin/service"}, "BindVars.Name"),
+        ({"BindType": "templated-policy", "BindName": "builtin/service", "BindVars": {"Name": "${value.zz}"}}, "value.zz"),
+        ({"Selector": "serviceaccount.name != a"}, "serviceaccount"),
+        ({"Selector": "value.sub == a or value.zz != guest"}, '"zz"'),
+        ({"Selector": "guest not in list.sub"}, "ListClaimMappings"),
+        ({"Selector": "list.groups == a"}, "Invalid match operator"),
+    ],
+)
 def test_binding_rules_are_checked_against_their_method(server, key, rule, cause):
     response = method(server, static(key, **MAPPINGS)).add_rule(**rule)
     assert response.status == 500
@@ -294,20 +312,25 @@ def test_kubernetes_config_retries_and_errors(server, provider, key, closed_port
         assert cause in created.log_in(token)
 
 
-@pytest.mark.parametrize(("setting", "cause"), [
-    ('List_Claim_Mappings { groups = "g" }\nclaim_assertions = ["\\"${node}\\" in list.g"]', None),
-    ('bound_audience = ["a"]', "bound_audience is not known"),
-    ('bound_issuer = ["a"]', '"bound_issuer" must be a string'),
-    ('jwt_supported_algs = ["zonk"]', "zonk"),
-    ('claim_assertions = "value.node == a"', "must be a list"),
-    ('claim_assertions = ["value.zz != a"]', 'no claim to "zz"'),
-    ('claim_assertions = ["value.node == ${zonk}"]', "unknown variable"),
-])
+@pytest.mark.parametrize(
+    ("setting", "cause"),
+    [
+        ('List_Claim_Mappings { groups = "g" }\nclaim_assertions = ["\\"${node}\\" in list.g"]', None),
+        ('bound_audience = ["a"]', "bound_audience is not known"),
+        ('bound_issuer = ["a"]', '"bound_issuer" must be a string'),
+        ('jwt_supported_algs = ["zonk"]', "zonk"),
+        ('claim_assertions = "value.node == a"', "must be a list"),
+        ('claim_assertions = ["value.zz != a"]', 'no claim to "zz"'),
+        ('claim_assertions = ["value.node == ${zonk}"]', "unknown variable"),
+    ],
+)
 def test_auto_config_is_validated_with_the_configuration(tmp_path, key, setting, cause):
     rules = f'jwt_validation_pub_keys = [{json.dumps(key.pem)}]\nclaim_mappings {{ sub = "node" }}\n{setting}'
     file = tmp_path / "server.hcl"
-    file.write_text(f'server = true\nbind_addr = "127.0.0.1"\ndata_dir = "{tmp_path}"\n'
-                    f"auto_config {{ authorization {{ enabled = true\nstatic {{\n{rules}\n}} }} }}")
+    file.write_text(
+        f'server = true\nbind_addr = "127.0.0.1"\ndata_dir = "{tmp_path}"\n'
+        f"auto_config {{ authorization {{ enabled = true\nstatic {{\n{rules}\n}} }} }}"
+    )
     done = subprocess.run([BINARY, "validate", file], capture_output=True, text=True, check=False)
     assert done.returncode == (1 if cause else 0), done.stderr
     assert (cause or "is valid") in done.stdout + done.stderr

@@ -2,6 +2,7 @@
 
 import pytest
 
+from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import wait_for
 from support.command import command
 
@@ -95,5 +96,14 @@ def test_without_an_agent_it_says_so(agent):
     agent.kill()
     done = command(agent, "maint", "-enable")
     assert done.returncode == 1
-    assert done.stderr.startswith('Error querying Consul agent: Get "http://127.0.0.1:')
+    assert done.stderr.startswith('Error enabling node maintenance: Put "http://127.0.0.1:')
     assert done.stderr.endswith("connection refused\n")
+
+
+def test_service_write_suffices(agents):
+    server = agents(config=DENY)
+    wait_for(lambda: ask(server, "PUT", "/v1/agent/service/register", ROOT, {"Name": "web"}).status == 200, what="the registration")
+    token = token_for(server, 'service "web" { policy = "write" }')["SecretID"]
+    assert run(server, "maint", "-enable", "-service=web", token=token).returncode == 0
+    assert "web" in run(server, "maint", token=token).stdout
+    assert "node:write" in run(server, "maint", "-enable", token=token).stderr

@@ -59,6 +59,7 @@ def test_tokenless_agents_are_listed_until_the_operator_denies_them(agents):
 
     assert run(server, "acl tokenless-agents deny", token="").returncode == 1
     assert run(server, "acl tokenless-agents deny").returncode == 0
+    assert "payments" in run(server, "acl refused").stdout
     assert ask(server, "PUT", "/v1/snapshot", ROOT, before).status == 200
     server.kill()
     server.start()
@@ -121,15 +122,14 @@ def test_auto_encrypt_needs_node_write_and_grants_no_service(agents, tmp_path):
     ca = authority(tmp_path / "ca")
     server = bootstrapped(manual_server(agents, ca, auto_encrypt={"allow_tls": True}, **DENY))
 
-    def client(token, wait):
-        acl = {"enabled": True, "tokens": {"agent": token}}
-        return client_of(agents, server, ca, wait, auto_encrypt={"tls": True}, acl=acl, service={"name": "web"})
-
     for token in ("", node_token(server, "other")):
-        denied = client(token, wait=False)
-        says(denied, "lacks permission 'node:write' on \"n2\"")
-        assert not (denied.data_dir / "credentials" / "agent.pem").exists()
-    is_denied(client(node_token(server, "n2"), wait=True), "web")
+        acl = {"enabled": True, "tokens": {"agent": token}}
+        client = client_of(agents, server, ca, wait=False, auto_encrypt={"tls": True}, acl=acl, service={"name": "web"})
+        says(client, "lacks permission 'node:write' on \"n2\"")
+        assert not (client.data_dir / "credentials" / "agent.pem").exists()
+    config = client.home / "agent.json"
+    config.write_text(config.read_text().replace(token, node_token(server, "n2")))
+    is_denied(client, "web")
 
 
 def test_a_certificate_of_the_operators_ca_can_name_its_node(agents, tmp_path):

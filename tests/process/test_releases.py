@@ -113,6 +113,8 @@ def test_an_upgraded_datacenter_keeps_its_acls_and_its_tokenless_agents(server_o
     client = agents("-node=c1", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False)
     assert client.put("/v1/agent/service/register", {"Name": "api"}).status == 200
     wait_for(lambda: ask(server, "GET", "/v1/catalog/service/api", ROOT).json(), what="the tokenless registration")
+    local = ask(client, "GET", "/v1/agent/acl-refusals", ROOT).json()
+    assert [(row["Agent"], row["Access"], row["Name"]) for row in local] == [("c1", "write", "api")]
     assert ask(server, "PUT", "/v1/acl/tokenless-agents", ROOT, {"Allowed": False}).status == 200
     wait_for(lambda: client.put("/v1/agent/service/register", {"Name": "api"}).status == 403, what="the denial")
 

@@ -14,6 +14,9 @@ TEST(shown_url, strikes_out_tokens_alone) {
       {"/v1/kv/a?tok%65n=secret", "/v1/kv/a?tok%65n=<hidden>"},
       {"/v1/kv/token=a?tokens=5", "/v1/kv/token=a?tokens=5"},
       {"/v1/acl/info/secret?dc=x", "/v1/acl/info/<hidden>?dc=x"},
+      {"/v1/kv/a?Token=secret", "/v1/kv/a?Token=<hidden>"},
+      {"/v1/acl/token/11111111-2222-3333-4444-555555555555/clone",
+       "/v1/acl/token/11111111-<hidden>/clone"},
       {"/v1/kv/?", "/v1/kv/?"},
   };
   for (const auto& [target, shown] : cases)
