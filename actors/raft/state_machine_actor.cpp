@@ -117,11 +117,16 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
   applied.set_index(needs_.machine->applied().index.value);
   needs_.shared->applied(applied.index());  // before anybody can ask for what was written
   tell_of_access(batch->changes);           // likewise
+  // A lock delay must reach the session keeper before the writer's next request can.
+  const bool delays_locks = !batch->changes.lock_delays.empty();
+  if (delays_locks)
+    publish(batch->changes);
   // Writers first: to wake whoever waits for a change takes longer than the write.
   answer_writers(batch->results);
   auto answer = self_->make_response_promise<m::Applied>();
   answer.deliver(std::move(applied));
-  publish(batch->changes);
+  if (!delays_locks)
+    publish(batch->changes);
   log_timeline(batch->changes);
   snapshot_if_due();
   return answer;
