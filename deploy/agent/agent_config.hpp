@@ -20,6 +20,7 @@
 #include "messages/agent.pb.h"
 #include "messages/allowed_networks.hpp"
 #include "messages/config.pb.h"
+#include "messages/connect.pb.h"
 #include "messages/limits.hpp"
 #include "messages/result.hpp"
 
