@@ -43,6 +43,11 @@ std::string sidecar_token_of(const google::protobuf::Message& message) {
       .token();
 }
 
+bool is_acl_route(std::string_view path) {
+  return path.starts_with("/v1/acl/") || path.starts_with("/v1/agent/token/") ||
+         path == "/v1/agent/acl-refusals";
+}
+
 }  // namespace
 
 gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_options options,
@@ -116,7 +121,14 @@ void gateway::handle(exchange& what) {
   what.may_block = false;
   if (what.run != nullptr) {
     what.began = system().clock().now();
-    return what.run(*this, what);
+    if (options_.acl_enabled || !is_acl_route(what.request.path) || knows({}))
+      return what.run(*this, what);
+    // A client that has just joined must not say that ACLs are off before its servers have.
+    return when_known({}, [this, ticket = wait(what, messages::limits::rpc_hold_timeout)] {
+      options_.acl_enabled = needs_.access->enabled();
+      if (auto* waiting = take(ticket))
+        waiting->run(*this, *waiting);
+    });
   }
   log_finished(what.request, 0s);
   what.respond(ui_file(what.request.path, options_));
