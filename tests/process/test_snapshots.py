@@ -247,7 +247,7 @@ def test_writes_go_on_and_are_before_or_after_a_restore_of_40_megabytes(three, t
     writes = writer([client])
     wait_for(lambda: writes.acknowledged, what="the first write")
     restore(client, tmp_path / "saved")
-    after = len(writes.acknowledged)
+    after = len(writes.acknowledged) + 1  # the write in flight may be before or after the restore
     wait_for(lambda: len(writes.acknowledged) > after + 20, what="writes after it")
     acknowledged = writes.end()
     left = live_keys(client)

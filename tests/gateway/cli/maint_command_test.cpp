@@ -7,40 +7,37 @@ namespace {
 
 using testing::command_test;
 
-class maint_command : public command_test {
- protected:
-  maint_command() { agent_.answers({200, R"({"Config":{"NodeName":"n1","Datacenter":"dc1"}})"}); }
-};
+class maint_command : public command_test {};
 
 TEST_F(maint_command, lists_what_is_out_of_use) {
-  agent_.answers({200, R"({"_node_maintenance":{"CheckID":"_node_maintenance","Notes":"new disk"},)"
+  agent_.answers({200, R"({"_node_maintenance":{"Node":"n1","Notes":"new disk"},)"
                        R"("_service_maintenance:web-1":{"ServiceID":"web-1","Notes":"why"},)"
                        R"("other":{"Notes":"no"}})"});
   const auto seen = run({"maint"});
   EXPECT_EQ(
       seen.out,
       "Node:\n  Name:   n1\n  Reason: new disk\n\nService:\n  ID:     web-1\n  Reason: why\n\n");
-  EXPECT_EQ(agent_.asked(), (lines{"GET /v1/agent/self", "GET /v1/agent/checks"}));
+  EXPECT_EQ(agent_.asked(), (lines{"GET /v1/agent/checks"}));
 }
 
 TEST_F(maint_command, changes_the_node_or_a_service) {
   EXPECT_EQ(run({"maint", "-enable", "-reason=a b"}).out, "Node maintenance is now enabled\n");
   EXPECT_EQ(run({"maint", "-disable", "-service=a/b"}).out,
             "Service maintenance is now disabled for \"a/b\"\n");
-  EXPECT_EQ(agent_.asked(),
-            (lines{"GET /v1/agent/self", "PUT /v1/agent/maintenance?enable=true&reason=a%20b",
-                   "GET /v1/agent/self", "PUT /v1/agent/service/maintenance/a%2Fb?enable=false"}));
+  EXPECT_EQ(agent_.asked(), (lines{"PUT /v1/agent/maintenance?enable=true&reason=a%20b",
+                                   "PUT /v1/agent/service/maintenance/a%2Fb?enable=false"}));
 }
 
 TEST_F(maint_command, concerns_another_node_by_its_name) {
-  agent_.answers({200, R"([{"CheckID":"_node_maintenance","Status":"critical","Notes":"new disk"},)"
+  agent_.answers({200, R"([{"CheckID":"_node_maintenance","Status":"critical",)"
+                       R"("Node":"app 6","Notes":"new disk"},)"
                        R"({"CheckID":"_service_maintenance:a","Status":"passing","ServiceID":"a"},)"
                        R"({"CheckID":"other","Status":"critical"}])"});
   EXPECT_EQ(run({"maint", "-node=app 6"}).out, "Node:\n  Name:   app 6\n  Reason: new disk\n\n");
   EXPECT_EQ(run({"maint", "-disable", "-service=a", "-node=app 6"}).out,
             "Service maintenance is now disabled for \"a\"\n");
   EXPECT_EQ(agent_.asked(),
-            (lines{"GET /v1/agent/self", "GET /v1/health/node/app%206", "GET /v1/agent/self",
+            (lines{"GET /v1/health/node/app%206",
                    "PUT /v1/agent/service/maintenance/a?enable=false&node=app%206"}));
 }
 

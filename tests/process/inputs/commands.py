@@ -67,13 +67,15 @@ def configuration(f):
 
 
 # A command that is not here makes the test fail.
-ACL = ["bootstrap", "refused", "set-agent-token", "why",
+ACL = ["bootstrap", "refused", "set-agent-token", "why", "node reinstate", "node list-revoked",
+       "tokenless-agents status", "tokenless-agents allow", "tokenless-agents deny",
        *(f"{kind} {what}" for kind in ("auth-method", "binding-rule", "policy", "role")
          for what in ("create", "delete", "list", "read", "update")),
        *(f"templated-policy {what}" for what in ("list", "preview", "read")),
        *(f"token {what}" for what in ("clone", "create", "delete", "list", "read", "update"))]
 COMMANDS = {
     **{f"acl {name}": texts for name in ACL}, "login": texts, "logout": texts,
+    "acl node revoke": lambda f, _: [b"revoked-" + f.text()],  # a registered node would lose its rows
     "agent": lambda f, home: [b"-bind=127.0.0.1", b"-http-port=-1", b"-dns-port=-1", b"-config-file", *file_of(configuration)(f, home)],
     "catalog datacenters": texts, "catalog nodes": texts, "catalog services": texts,
     "config delete": texts, "config list": texts, "config read": texts, "config write": file_of(bodies.config_entry),

@@ -188,6 +188,10 @@ ROUTES = {
     "/v1/acl/replication": route(None, "dc pretty"),
     "/v1/acl/refusals": route(None, READ),
     "/v1/agent/acl-refusals": route(None, "pretty"),
+    "/v1/acl/tokenless-agents": route(None, READ, PUT=lambda f: {"Allowed": f.chance(0.5)}),
+    "/v1/acl/revoked-nodes": route(None, READ),
+    # Not a registered node: revoking it would remove acknowledged rows.
+    "/v1/acl/revoked-nodes/": route(lambda f: b"revoked-" + f.text(b"a"), "dc pretty"),
     "/v1/acl/why": route(None, f"{READ} resource access name"),
     "/v1/acl/templated-policies": route(None, "pretty"),
     "/v1/acl/templated-policy/name/": route(lambda f: f.text(b"builtin/service"), "pretty"),
