@@ -28,6 +28,7 @@
 #include "messages/overview.pb.h"
 #include "messages/query.pb.h"
 #include "messages/raft.pb.h"
+#include "messages/replication.pb.h"
 #include "messages/restore.pb.h"
 #include "messages/session.pb.h"
 #include "messages/timeline.pb.h"
@@ -366,6 +367,15 @@ struct rule<m::FireUserEvent> : answered<m::Done, answerer::pools> {
   static m::result<void> permit(const m::FireUserEvent& request, const asking& who);
 };
 template <>
+struct rule<m::ReplicationStatusQuery> : answered<m::ReplicationStatus, answerer::router> {
+  static bool is_for_the_leader(const m::ReplicationStatusQuery&) { return true; }
+  static m::result<void> permit(const m::ReplicationStatusQuery& request, const asking& who) {
+    if (request.sources_only())
+      return authorize(who.by, resource::key, request.prefix(), access::write);
+    return authorize(who.by, resource::operator_, {}, access::read);
+  }
+};
+template <>
 struct rule<m::DatacentersQuery> : answered<m::Datacenters, answerer::router>, for_everybody {};
 
 // Whether a token is looked at before the request is answered.
@@ -453,8 +463,9 @@ template <>
 struct requests_for<answerer::coordinates>
     : answered_by<answerer::coordinates, m::UpdateCoordinate> {};
 template <>
-struct requests_for<answerer::router> : answered_by<answerer::router, m::DatacentersQuery,
-                                                    m::AclReplicationQuery, m::AclRefusalsQuery> {};
+struct requests_for<answerer::router>
+    : answered_by<answerer::router, m::DatacentersQuery, m::AclReplicationQuery,
+                  m::AclRefusalsQuery, m::ReplicationStatusQuery> {};
 
 }  // namespace detail
 

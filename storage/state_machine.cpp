@@ -80,6 +80,7 @@ CommandResult apply_command(apply_context& batch, Command& command) {
       return apply_acl(batch, std::move(*command.mutable_acl()));
     case Command::kNodeTrust:
       return apply_node_trust(batch, command.node_trust());
+    case Command::kReplicationSource:
     case Command::KIND_NOT_SET:
       break;
   }

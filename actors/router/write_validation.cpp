@@ -205,6 +205,7 @@ result<void> validate_write(Command& command, std::string_view own_datacenter) {
     case Command::kCaUpdate:
     case Command::kJoinTokenUse:
     case Command::kNodeTrust:
+    case Command::kReplicationSource:
     case Command::kAutopilot:
     case Command::kReapTombstones:
     case Command::kCoordinates:
