@@ -254,10 +254,13 @@ CommandResult log_out(apply_context& batch, const std::string& secret) {
   const auto row = find_acl_token_by_secret(batch.txn(), secret);
   if (!row)
     return missing();
+  // The response must not depend on whether the leader has swept expired tokens yet.
+  const bool is_expired =
+      row->expiration_time() != 0 && row->expiration_time() / 1'000'000 < batch.written_at_ms();
   if (row->auth_method().empty())
-    return refused("Permission denied: token wasn't created via login");
+    return is_expired ? missing() : refused("Permission denied: token wasn't created via login");
   erase_token(batch, *row);
-  return done();
+  return is_expired ? missing() : done();
 }
 
 template <class Row>
