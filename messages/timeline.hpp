@@ -19,7 +19,7 @@ namespace timeline_kinds {
 inline constexpr std::string_view check = "check";    // passing, warning, critical, removed
 inline constexpr std::string_view member = "member";  // alive, failed, left
 inline constexpr std::string_view leader = "leader";  // names of nodes
-inline constexpr std::string_view server = "server";  // voter, non-voter, removed
+inline constexpr std::string_view server = "server";  // voter, non-voter, removed, diverged
 inline constexpr std::string_view maintenance = "maintenance";  // on, off
 inline constexpr std::string_view session = "session";          // ended
 

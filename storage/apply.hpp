@@ -137,6 +137,9 @@ messages::CommandResult apply_acl(apply_context& batch, messages::AclWrite comma
 messages::CommandResult apply_restore(apply_context& batch, const messages::RestoreState& step);
 // If nothing was heard of it since that entry.
 void forget_abandoned_restore(apply_context& batch, std::uint64_t up_to_entry);
+messages::CommandResult apply_cluster_id(apply_context& batch,
+                                         const messages::ClusterIdSet& command);
+messages::CommandResult apply_state_check(apply_context& batch, const messages::StateCheck& check);
 messages::CommandResult apply_txn(apply_context& batch, const messages::Txn& txn);
 
 // -- their answers -------------------------------------------------------------

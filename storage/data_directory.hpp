@@ -26,6 +26,9 @@ class data_directory {
   std::filesystem::path state() const { return path_ / "state"; }
   std::filesystem::path snapshots() const { return path_ / "snapshots"; }
   std::filesystem::path state_marker() const { return path_ / "state.trusted"; }
+  std::filesystem::path cluster_identity() const { return path_ / "cluster-id"; }
+  std::filesystem::path damaged() const { return path_ / "damaged"; }
+  std::filesystem::path refetch_marker() const { return path_ / "refetch-requested"; }
 
  private:
   data_directory(std::filesystem::path path, int lock) : path_(std::move(path)), lock_(lock) {}

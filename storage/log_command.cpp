@@ -99,6 +99,8 @@ result<std::string> to_log(const Command& command) {
 
 unsigned needed_vocabulary(const Command& command) {
   const auto& restored = command.restore().rows().rows().table();
+  if (command.has_cluster_id() || command.has_state_check())
+    return 7;
   if (command.has_node_trust() || command.acl().token_set().rename() ||
       restored == node_trust_table::name || restored == revoked_node_table::name)
     return 7;
@@ -132,6 +134,18 @@ result<std::optional<Command>> from_log(const LogEntry& entry) {
     return of_a_newer_version(entry, *command, unknown);
   }
   return command;
+}
+
+std::optional<messages::StateCheck> state_check_in(const LogEntry& entry) {
+  // Asked of every entry, so the field's tag is compared first. to_log() writes the kind first.
+  static_assert(Command::kStateCheckFieldNumber == 28);
+  constexpr std::string_view tag = "\xe2\x01";
+  if (entry.kind() != LogEntry::COMMAND || !entry.data().starts_with(tag))
+    return std::nullopt;
+  Command command;
+  if (!command.ParseFromString(entry.data()) || !command.has_state_check())
+    return std::nullopt;
+  return command.state_check();
 }
 
 bool is_damaged(const LogEntry& entry) {

@@ -26,4 +26,7 @@ messages::result<std::optional<messages::Command>> from_log(const messages::LogE
 // Whether the data is no command of any version: the entry would end every server that reads it.
 bool is_damaged(const messages::LogEntry& entry);
 
+// Unset: the entry holds something else.
+std::optional<messages::StateCheck> state_check_in(const messages::LogEntry& entry);
+
 }  // namespace troupe::storage

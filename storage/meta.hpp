@@ -20,6 +20,8 @@ inline constexpr std::string_view applied_index = "applied_index";
 inline constexpr std::string_view applied_term = "applied_term";
 inline constexpr std::string_view configuration = "configuration";
 inline constexpr std::string_view configuration_index = "configuration_index";
+// A number; unset until every server has run 0.11.0 or later.
+inline constexpr std::string_view cluster_id = "cluster_id";
 // The name of the node that was elected last.
 inline constexpr std::string_view leader = "leader";
 // Which set of tables is in use, a number; unset: the first.

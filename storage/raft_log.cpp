@@ -53,6 +53,7 @@ result<std::unique_ptr<raft_log>> raft_log::open(std::shared_ptr<log_files> file
   log->segment_ = content.segments.rbegin()->first;
   log->file_ = content.segments.rbegin()->second;
   log->end_ = (*found)->end;
+  log->discarded_ = (*found)->discarded;
   log->next_batch_ = (*found)->next_batch;
   const auto size = log->file_->size();
   if (!size)

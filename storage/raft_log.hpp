@@ -14,6 +14,7 @@
 #include "messages/limits.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/entry_list.hpp"
+#include "storage/log/discarded_tail.hpp"
 #include "storage/log/log_files.hpp"
 #include "storage/log/raft_log_reader.hpp"
 #include "storage/log/segment_format.hpp"
@@ -55,6 +56,7 @@ class raft_log {
   const raft_log_reader& view() const { return reader_; }
   messages::HardState hard_state() const { return reader_.hard_state(); }
   raft_log_reader reader() const { return reader_; }
+  const discarded_tail& discarded() const { return discarded_; }
 
  private:
   raft_log(std::shared_ptr<log_files> files, raft_log_options options)
@@ -80,6 +82,7 @@ class raft_log {
   std::uint64_t next_batch_ = 1;    // number
   batch_encoder batch_;             // under way
   messages::result<void> sound_{};  // the first failure
+  discarded_tail discarded_;
 };
 
 }  // namespace troupe::storage

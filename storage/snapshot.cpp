@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "messages/hex.hpp"
 #include "storage/meta.hpp"
 #include "storage/tables.hpp"
 
@@ -237,6 +238,21 @@ std::optional<snapshot_file> snapshot_store::newest_valid(
     rejected.push_back(sound.error().detail);
   }
   return std::nullopt;
+}
+
+// One name for all, so that damaged files cannot fill the disk.
+void snapshot_store::set_aside(const snapshot_file& damaged_file) const {
+  std::error_code ignored;  // it is then found damaged again
+  std::filesystem::rename(damaged_file.path, directory_ / "last.damaged", ignored);
+}
+
+result<std::string> file_digest(const std::filesystem::path& file) {
+  const owned_descriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  const auto size = in.valid() ? size_of(in.value()) : std::nullopt;
+  const auto digest = size ? digest_of(in.value(), *size) : std::nullopt;
+  if (!digest)
+    return file_failure(errno, "reading", file);
+  return messages::to_hex({reinterpret_cast<const char*>(digest->data()), digest->size()});
 }
 
 result<void> verify_snapshot(const std::filesystem::path& file) {

@@ -46,6 +46,8 @@ class snapshot_store {
   std::vector<snapshot_file> list() const;
   // The newest whose content is what was written; `rejected` collects why newer ones are not it.
   std::optional<snapshot_file> newest_valid(std::vector<std::string>& rejected) const;
+  // Renames a damaged one, so that it is not listed any more.
+  void set_aside(const snapshot_file& damaged_file) const;
   // Where a file that is being received may be written.
   std::filesystem::path receiving_path() const { return directory_ / "received.tmp"; }
 
@@ -58,6 +60,9 @@ class snapshot_store {
 
   std::filesystem::path directory_;
 };
+
+// SHA-256 of a whole file, in hexadecimal digits.
+messages::result<std::string> file_digest(const std::filesystem::path& file);
 
 // Fails with errc::corrupt if the file is not what was written, naming it.
 messages::result<void> verify_snapshot(const std::filesystem::path& file);

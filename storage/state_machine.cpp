@@ -4,6 +4,8 @@
 
 #include "storage/apply.hpp"
 #include "storage/catalog_counts.hpp"
+#include "storage/checked_file.hpp"
+#include "storage/damaged_files.hpp"
 #include "storage/log_command.hpp"
 #include "storage/meta.hpp"
 #include "storage/node_trust.hpp"
@@ -22,7 +24,10 @@ using messages::result;
 
 namespace {
 
+// The marker of releases up to 0.10.0, which has no hash.
 constexpr std::string_view closed_cleanly = "closed cleanly\n";
+constexpr auto state_hash_field = "sha256";
+constexpr auto replay_target_field = "replay_target";
 constexpr std::string_view in_use = "in use\n";
 
 failure unknown_entry(const LogEntry& entry, const std::string& what) {
@@ -80,6 +85,10 @@ CommandResult apply_command(apply_context& batch, Command& command) {
       return apply_acl(batch, std::move(*command.mutable_acl()));
     case Command::kNodeTrust:
       return apply_node_trust(batch, command.node_trust());
+    case Command::kClusterId:
+      return apply_cluster_id(batch, command.cluster_id());
+    case Command::kStateCheck:
+      return apply_state_check(batch, command.state_check());
     case Command::kReplicationSource:
     case Command::KIND_NOT_SET:
       break;
@@ -140,6 +149,13 @@ result<std::unique_ptr<state_machine>> state_machine::open(const data_directory&
     return opened.error();
   if (auto matched = machine->match_with(log); !matched)
     return matched.error();
+  auto& report = machine->report_;
+  if (report.rebuilt) {
+    machine->replay_target_ = log.last_index();
+  } else {  // the next crash would need it
+    machine->snapshots_.newest_valid(report.rejected);
+    report.needs_snapshot = !report.rejected.empty();
+  }
   // From here on commits are not synced.
   if (auto marked = write_durably(machine->marker_, in_use); !marked)
     return marked.error();
@@ -150,22 +166,44 @@ result<std::unique_ptr<state_machine>> state_machine::open(const data_directory&
 // A damaged state is as good as none: it can be made anew.
 result<void> state_machine::open_state(const data_directory& directory,
                                        const state_machine_options& options) {
-  std::error_code error;
-  if (read_small_file(marker_) == closed_cleanly &&
-      std::filesystem::exists(directory.state() / "data.mdb", error)) {
-    auto opened = open_environment(directory, options);
+  const auto closed = verify_closed_state(directory);
+  if (!closed || *closed) {
+    auto opened = closed ? open_environment(directory, options) : result<void>(closed.error());
     if (opened)
       opened = read_meta();
     if (opened || opened.error().code != errc::corrupt)
       return opened;
-    report_.rejected.push_back(opened.error().detail);
     env_.reset();
+    const auto kept =
+        set_aside(directory, {directory.state_marker(), directory.state()}, opened.error().detail);
+    if (!kept)
+      return kept.error();
+    report_.rejected.push_back(opened.error().detail + "; it is kept in " + kept->string());
   }
   if (auto discarded = discard_state(directory); !discarded)
     return discarded;
   if (auto opened = open_environment(directory, options); !opened)
     return opened;
   return rebuild();
+}
+
+// False: it was not closed cleanly. Fails with errc::corrupt if it has changed since.
+result<bool> state_machine::verify_closed_state(const data_directory& directory) {
+  const auto file = directory.state() / "data.mdb";
+  std::error_code error;
+  if (!std::filesystem::exists(file, error))
+    return false;
+  const auto marker = read_checked_file(marker_);
+  if (!marker || !marker->contains(state_hash_field))
+    return read_small_file(marker_) == closed_cleanly;
+  const auto digest = file_digest(file);
+  if (!digest)
+    return digest.error();
+  if (*digest != marker->at(state_hash_field))
+    return failure{errc::corrupt, "the state " + file.string() +
+                                      " is damaged: it has changed since the server stopped"};
+  replay_target_ = {number_field(*marker, replay_target_field)};
+  return true;
 }
 
 result<void> state_machine::open_environment(const data_directory& directory,
@@ -278,6 +316,7 @@ result<void> state_machine::read_meta() {
   applied_ = applied_position(*txn);
   index_lead_ = meta_number(*txn, meta_rows::index_lead);
   configuration_index_ = {meta_number(*txn, meta_rows::configuration_index)};
+  cluster_id_ = meta_number(*txn, meta_rows::cluster_id);
   configuration_.Clear();
   const auto raw = txn->get_raw<meta_table>(meta_rows::configuration);
   if (raw && !decode_value(*raw, configuration_))
@@ -316,11 +355,13 @@ result<applied_batch> state_machine::apply(entry_list entries, log_index awaited
   batch.finish();
   const log_position reached{{entries.back().index()}, {entries.back().term()}};
   write_applied(*txn, reached);
+  const auto cluster = cluster_id_ != 0 ? cluster_id_ : meta_number(*txn, meta_rows::cluster_id);
   if (auto committed = txn->commit(); !committed) {
     sound_ = false;
     return committed.error();
   }
   applied_ = reached;
+  cluster_id_ = cluster;
   index_lead_ = batch.index_lead();
   if (configuration != nullptr) {
     configuration_.ParseFromString(configuration->data());
@@ -352,8 +393,14 @@ result<change_set> state_machine::restore(const snapshot_file& snapshot) {
 state_machine::~state_machine() {
   if (!sound_ || !env_->sync())
     return;
+  const auto file = env_->path() / "data.mdb";
   env_.reset();
-  [[maybe_unused]] const auto marked = write_durably(marker_, closed_cleanly);
+  const auto digest = file_digest(file);
+  if (!digest)
+    return;
+  [[maybe_unused]] const auto marked = write_checked_file(
+      marker_,
+      {{state_hash_field, *digest}, {replay_target_field, std::to_string(replay_target_.value)}});
 }
 
 }  // namespace troupe::storage

@@ -3,8 +3,8 @@
 // states and equal results on every server.
 //
 // state/ is not synced at every commit, for it follows from the log. It is believed after a clean
-// close alone: nothing else shows that no page of it was lost. Else it is made anew from the newest
-// snapshot that is whole, and Raft applies the committed entries after applied().
+// close alone, and only if the file still has the hash that it had then. Else it is made anew from
+// the newest snapshot that is whole, and Raft applies the committed entries after applied().
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,7 @@ struct opening_report {
   bool rebuilt = false;        // state/ was not believed
   log_position restored_from;  // with rebuilt: the snapshot taken; 0: none, all of the log follows
   std::vector<std::string> rejected;  // files that are damaged, each with why
+  bool needs_snapshot = false;        // the state is sound, and the newest snapshot is not
 };
 
 struct applied_batch {
@@ -66,6 +67,10 @@ class state_machine {
   log_position applied() const { return applied_; }
   // Its index as clients see it: a restored state may be ahead of the log.
   std::uint64_t shown_index() const { return applied_.index.value + index_lead_; }
+  // Up to here the log may hold entries that were applied before the state was rebuilt.
+  messages::log_index replay_target() const { return replay_target_; }
+  // 0: none was committed yet.
+  std::uint64_t cluster_id() const { return cluster_id_; }
   const opening_report& report() const { return report_; }
   // The newest configuration entry applied, and its index (0: none).
   messages::RaftConfiguration configuration() const { return configuration_; }
@@ -89,6 +94,7 @@ class state_machine {
                                     const state_machine_options& options);
   messages::result<void> open_environment(const data_directory& directory,
                                           const state_machine_options& options);
+  messages::result<bool> verify_closed_state(const data_directory& directory);
   messages::result<void> discard_state(const data_directory& directory);
   messages::result<void> rebuild();
   messages::result<void> match_with(const log_view& log);
@@ -103,6 +109,8 @@ class state_machine {
   std::uint64_t index_lead_ = 0;  // see meta_rows
   messages::RaftConfiguration configuration_;
   messages::log_index configuration_index_;
+  messages::log_index replay_target_;
+  std::uint64_t cluster_id_ = 0;
   opening_report report_;
   bool is_catalog_followed_ = false;
   bool sound_ = false;  // open, and no write has failed: a clean close may say so

@@ -178,6 +178,26 @@ void note_servers(apply_context& batch, const RaftConfiguration& before,
   }
 }
 
+void note_divergence(apply_context& batch, const messages::StateVerdict& verdict) {
+  if (!batch.has_time())
+    return;
+  RaftConfiguration servers;
+  servers.ParseFromString(batch.txn().get<meta_table>(meta_rows::configuration).value_or(""));
+  for (const auto& diverged : verdict.diverged()) {
+    const auto* server = find_server(servers, diverged.id());
+    if (server == nullptr)
+      continue;
+    auto entry = entry_of(kinds::server, state_of(*server), "diverged");
+    entry.set_node(name_of(*server));
+    entry.set_text("its state hash at index " + std::to_string(verdict.index()) +
+                   (verdict.no_majority()
+                        ? " differs from another server's, and no hash has a "
+                          "majority: repair needs an operator"
+                        : " differs from the majority's: it refetches the state"));
+    put_entry(batch, std::move(entry));
+  }
+}
+
 void note_leader(apply_context& batch, std::string_view server_id, std::uint64_t new_term) {
   if (!batch.has_time())
     return;

@@ -22,6 +22,7 @@ void note_session_end(apply_context& batch, const messages::Session& session, se
 
 void note_servers(apply_context& batch, const messages::RaftConfiguration& before,
                   const messages::RaftConfiguration& now);
+void note_divergence(apply_context& batch, const messages::StateVerdict& verdict);
 void note_leader(apply_context& batch, std::string_view server_id, std::uint64_t new_term);
 
 }  // namespace troupe::storage

@@ -10,6 +10,7 @@
 
 #include "actors/autopilot/autopilot_core.hpp"
 #include "actors/autopilot/server_members.hpp"
+#include "actors/autopilot/state_check_core.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/log.hpp"
@@ -43,6 +44,10 @@ class autopilot_state {
     failure_tolerance_ = &needs_.metrics->gauge(
         {"autopilot.failure_tolerance"},
         "Servers that may fail before there is no majority; NaN where this server does not lead.");
+    comparisons_ = &needs_.metrics->counter({"raft.state_check.compared"},
+                                            "Comparisons of state hashes by this leader.");
+    divergences_ = &needs_.metrics->counter({"raft.state_check.diverged"},
+                                            "Servers whose state hash differed in a comparison.");
     show_state();
     self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
     return {
@@ -73,6 +78,7 @@ class autopilot_state {
     term_ = change.term();
     ++leadership_;
     core_.forget();
+    checks_.emplace(needs_.state_check_interval, needs_.new_cluster_id, self_->clock().now());
     state_.reset();
     show_state();
     round_.reset();
@@ -173,12 +179,35 @@ class autopilot_state {
   void server_answered(const std::shared_ptr<round>& all) {
     if (--all->missing > 0 || all != round_)
       return;
+    check_states(all->facts);
     state_ = core_.judge(rules_, all->facts, needs_.unix_now_ns());
     show_state();
     clean_up(core_.cleanup(rules_, all->facts, self_->clock().now()));
     for (auto& promise : std::exchange(waiting_, {}))
       promise.deliver(*state_);
     end_round();
+  }
+
+  void check_states(judged_facts& facts) {
+    const auto compared = checks_->comparisons();
+    auto command = checks_->next(facts, self_->clock().now());
+    if (checks_->comparisons() != compared)
+      comparisons_->add();
+    for (auto& one : facts.servers)
+      one.has_diverged = checks_->has_diverged(one);
+    if (!command)
+      return;
+    const bool starts_check = command->has_state_check() && !command->state_check().has_verdict();
+    divergences_->add(command->state_check().verdict().diverged_size());
+    auto proposal = as_this_node<m::Propose>();
+    *proposal.mutable_command() = *std::move(command);
+    self_->request(needs_.raft_peer, change_timeout, std::move(proposal))
+        .then(
+            [this, starts_check, asked_in = leadership_](const m::CommandResult& result) {
+              if (starts_check && asked_in == leadership_)
+                checks_->started(result.index(), self_->clock().now());
+            },
+            [](const caf::error&) {});  // a later round proposes it again
   }
 
   void show_state() const {
@@ -335,6 +364,9 @@ class autopilot_state {
   pointer self_;
   autopilot_needs needs_;
   autopilot_core core_;
+  std::optional<state_check_core> checks_;  // of this leadership
+  counter_metric* comparisons_ = nullptr;
+  counter_metric* divergences_ = nullptr;
   m::AutopilotConfiguration rules_;
   bool leads_ = false;
   std::uint64_t term_ = 0;

@@ -38,6 +38,10 @@ bool is_healthy(const AutopilotConfiguration& rules, const server_facts& one,
                 const messages::RaftStatus& leader) {
   if (one.in_pool != pool_status::alive || !one.raft)
     return false;
+  const bool is_foreign = one.raft->cluster_id() != 0 && leader.cluster_id() != 0 &&
+                          one.raft->cluster_id() != leader.cluster_id();
+  if (one.has_diverged || one.raft->refilling() || is_foreign)
+    return false;
   if (one.server.id() == leader.leader_id())
     return true;
   if (last_contact_ns(*one.raft) > rules.last_contact_threshold() ||

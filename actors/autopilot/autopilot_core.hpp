@@ -25,6 +25,7 @@ struct server_facts {
   std::string version;
   std::map<std::string, std::string> meta;
   std::optional<messages::RaftStatus> raft;  // its own word, if it answered
+  bool has_diverged = false;                 // its state hash differs from another server's
 };
 
 struct judged_facts {

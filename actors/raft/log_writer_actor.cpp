@@ -8,6 +8,7 @@
 
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/fatal.hpp"
+#include "storage/remedy.hpp"
 
 namespace troupe::actors::raft {
 
@@ -40,7 +41,7 @@ m::LogPersisted log_writer_state::on_append(m::AppendToLog& write) {
     hard_state = std::move(*write.mutable_hard_state());
   if (!entries_.empty() || hard_state) {
     if (auto done = log_->append(entries_, hard_state); !done)
-      fatal("the Raft log cannot be written: " + done.error().detail);
+      fatal("the Raft log cannot be written: " + storage::remedy_while_running(done.error()));
   }
   m::LogPersisted report;
   const auto last = log_->view().last_index();
@@ -50,13 +51,15 @@ m::LogPersisted log_writer_state::on_append(m::AppendToLog& write) {
 }
 
 void log_writer_state::on_compact(const m::CompactLog& request) {
-  if (auto done = log_->compact({request.index()}, rules_->load()->trailing_entries); !done)
-    fatal("the Raft log cannot be cut: " + done.error().detail);
+  const auto trailing = request.no_trailing() ? 0 : rules_->load()->trailing_entries;
+  if (auto done = log_->compact({request.index()}, trailing); !done)
+    fatal("the Raft log cannot be cut: " + storage::remedy_while_running(done.error()));
 }
 
 m::LogReset log_writer_state::on_reset(const m::ResetLog& request) {
   if (auto done = log_->reset_to({{request.index()}, {request.term()}}); !done)
-    fatal("the Raft log cannot be replaced by a snapshot: " + done.error().detail);
+    fatal("the Raft log cannot be replaced by a snapshot: " +
+          storage::remedy_while_running(done.error()));
   return {};
 }
 

@@ -180,6 +180,10 @@ class raft_core {
   bool is_installing() const { return receiving_ && receiving_->installs; }
   const messages::server_id& self() const { return options_.self; }
   std::optional<messages::server_id> voted_for() const;
+  bool is_refilling() const { return !may_vote_or_stand(); }
+  // Whether a current leader has other entries than those committed here. Raft rules that out, but
+  // a quorum recovery can cause it. Such a message must not be received.
+  bool contradicts_committed(const messages::RaftMessage& message) const;
   const ignored_counters& ignored() const { return ignored_; }
   const cached_log& log() const { return log_; }
 

@@ -18,6 +18,27 @@ bool raft_core::may_vote_or_stand() const {
          is_seeded(seeded_fault::votes_while_it_is_refilled);
 }
 
+bool raft_core::contradicts_committed(const messages::RaftMessage& message) const {
+  const auto contradicts = [this](std::uint64_t index, std::uint64_t in_term) {
+    if (index == 0 || index > commit_index_.value)
+      return false;
+    const auto own = log_.term_at({index});
+    return own ? own->value != in_term : in_term > log_.snapshot().term.value;
+  };
+  if (message.to() != options_.self.value)
+    return false;
+  const auto& install = message.install_snapshot();
+  if (message.has_install_snapshot() && install.term() >= hard_state_.term())
+    return contradicts(install.last_index(), install.last_term());
+  const auto& append = message.append_entries();
+  if (!message.has_append_entries() || append.term() < hard_state_.term())
+    return false;
+  return contradicts(append.prev_log_index(), append.prev_log_term()) ||
+         std::ranges::any_of(append.entries(), [&](const auto& entry) {
+           return contradicts(entry.index(), entry.term());
+         });
+}
+
 // Of a leader of the present term, which knows how much this server has acknowledged to it.
 void raft_core::note_loss(log_index acknowledged) {
   // A server that is new cannot be told from one whose disk is: being filled does neither harm. Who

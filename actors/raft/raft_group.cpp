@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <caf/actor_system.hpp>
+#include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
@@ -59,6 +60,12 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
         return log_writer(self, log, rules);
       });
   const auto awaited = std::make_shared<awaited_results>();
+  const auto checks = std::make_shared<state_checks>();
+  checks->server_id = needs.options.self.value;
+  checks->process = needs.random_seed;
+  checks->refetch = std::move(needs.refetch);
+  checks->committed_cluster_id = machine.cluster_id();
+  const auto replay_target = machine.replay_target();
   const state_machine_needs machine_needs{.machine = needs.storage.machine,
                                           .log_writer = group.log_writer,
                                           .rules = needs.rules,
@@ -67,7 +74,8 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
                                           .watchers = needs.watchers,
                                           .catalog_followers = needs.catalog_followers,
                                           .access_changed = needs.access_changed,
-                                          .lines = timeline_lines(told_before(needs.storage))};
+                                          .lines = timeline_lines(told_before(needs.storage)),
+                                          .checks = checks};
   const auto machine_actor = spawn_on<installing_state_machine_actor, state_machine_state>(
       system, threads.state_machine,
       [machine_needs](auto* self) { return state_machine(self, machine_needs); });
@@ -79,11 +87,18 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
       .log_writer = group.log_writer,
       .state_machine = machine_actor,
       .awaited = awaited,
-      .snapshot_mover = system.spawn<caf::detached>(snapshot_mover, needs.storage.machine),
+      .snapshot_mover = system.spawn<caf::detached>(
+          snapshot_mover, needs.storage.machine, std::function<void()>([machine_actor] {
+            caf::anon_send(machine_actor, m::TakeSnapshot{});
+          })),
       .shared = needs.shared,
       .send_to_server = std::move(needs.send_to_server),
       .find_server = std::move(needs.find_server),
       .hold_timeout = needs.hold_timeout,
+      .identity = needs.identity,
+      .save_identity = std::move(needs.save_identity),
+      .checks = checks,
+      .replay_target = replay_target,
   });
   group.peer = spawn_on<raft_servers_actor, raft_peer_state>(
       system, threads.peer,

@@ -13,6 +13,7 @@
 #include "actors/runtime/actor_thread.hpp"
 #include "actors/runtime/key_watchers.hpp"
 #include "actors/runtime/leadership.hpp"
+#include "storage/cluster_identity.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/raft_log.hpp"
 #include "storage/state_machine.hpp"
@@ -55,6 +56,9 @@ struct raft_group_needs {
   std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server = {};
   nanoseconds hold_timeout = messages::limits::rpc_hold_timeout;
   std::shared_ptr<const current_snapshot_rules> rules = make_current();
+  storage::cluster_identity identity;  // this and the next: see raft_peer_needs
+  std::function<void(const storage::cluster_identity&)> save_identity;
+  std::function<void(const std::string& reason)> refetch;  // see state_checks
 };
 
 // Linked to each other: if one ends, all do.

@@ -15,6 +15,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/patience.hpp"
 #include "storage/log_command.hpp"
+#include "storage/remedy.hpp"
 
 namespace troupe::actors::raft {
 
@@ -67,6 +68,9 @@ raft_servers_actor::behavior_type raft_peer_state::start(raft_peer_needs&& needs
   core_.emplace(needs_->options, needs_->log.hard_state(), needs_->log, *random_, now());
   needs_->shared->applied(applied_.value);
   metrics_.emplace(*needs_->metrics);
+  rejected_messages_ =
+      &needs_->metrics->counter({"raft.cluster.rejected"},
+                                "Raft messages from another cluster, or across a quorum recovery.");
   self_->link_to(needs_->log_writer);
   self_->link_to(needs_->state_machine);
   self_->link_to(needs_->snapshot_mover);
@@ -97,7 +101,8 @@ raft_servers_actor::behavior_type raft_peer_state::start(raft_peer_needs&& needs
 
 void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
   // Once in the log it would end this server at every start.
-  if (std::ranges::any_of(message.append_entries().entries(), storage::is_damaged))
+  if (std::ranges::any_of(message.append_entries().entries(), storage::is_damaged) ||
+      !is_admitted(message))
     return;
   tell_time();
   core_->receive(message, now());
@@ -129,7 +134,11 @@ caf::result<m::ReadIndexReply> raft_peer_state::on_read_index(const m::ReadIndex
       messages::limits::raft_reads_waiting_max)
     return to_caf(overloaded());
   auto promise = self_->make_response_promise<m::ReadIndexReply>();
-  ask_read({query.always_confirm(), promise, now() + needs_->hold_timeout, query.forwarded()});
+  read wanted{query.always_confirm(), promise, now() + needs_->hold_timeout, query.forwarded()};
+  if (query.local())
+    answer_locally(std::move(wanted));
+  else
+    ask_read(std::move(wanted));
   flush_soon();
   return promise;
 }
@@ -158,6 +167,7 @@ m::RaftStatus raft_peer_state::on_status_query() const {
   status.set_configuration_index(core_->configuration_index().value);
   status.set_snapshot_index(core_->log().snapshot().index.value);
   status.set_snapshot_term(core_->log().snapshot().term.value);
+  describe_cluster(status);
   return status;
 }
 
@@ -317,7 +327,7 @@ void raft_peer_state::carry_out() {
   auto output = core_->take_output(now());
   publish_lease();  // what is sent may end it
   for (auto& message : output.messages_now)
-    needs_->send_to_server(std::move(message));
+    send(std::move(message));
   if (output.newly_committed) {
     measure_commits(std::exchange(committed_, *output.newly_committed), *output.newly_committed);
     apply_next();
@@ -365,7 +375,7 @@ void raft_peer_state::write(raft_output&& output) {
 void raft_peer_state::on_written(write_number number, const std::vector<m::RaftMessage>& messages) {
   writing_ = false;
   for (auto message : messages)
-    needs_->send_to_server(std::move(message));
+    send(std::move(message));
   core_->on_persisted(number, now());
   if (next_write_)
     write(std::move(*std::exchange(next_write_, std::nullopt)));
@@ -381,11 +391,17 @@ void raft_peer_state::apply_next() {
   auto entries = core_->log().entries({applied_.value + 1}, count,
                                       messages::limits::raft_bytes_per_message_max);
   if (entries.empty())
-    fatal("the Raft log has lost an entry that is not applied yet");
+    fatal(storage::remedy_while_running(
+        {errc::corrupt, "the Raft log has lost an entry that is not applied yet"}));
   m::ApplyEntries batch;
   batch.mutable_entries()->Reserve(static_cast<int>(entries.size()));
-  for (auto& entry : entries)
+  for (auto& entry : entries) {
+    // Every server must hash the state as of exactly this entry.
+    const bool ends_batch = storage::state_check_in(entry).has_value();
     *batch.add_entries() = std::move(entry);
+    if (ends_batch)
+      break;
+  }
   if (!proposals_.empty())
     batch.set_awaited_from(proposals_.front().position.index.value);
   leave_writers(batch);
@@ -462,6 +478,7 @@ void raft_peer_state::publish_lease() {
 void raft_peer_state::publish() {
   const auto status = core_->status();
   const bool leads = status.role == role_name::leader;
+  update_identity();
   publish_lease();
   settle_changes();
   settle_transfers();

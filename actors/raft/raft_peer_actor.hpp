@@ -21,7 +21,9 @@
 #include "actors/raft/raft_core.hpp"
 #include "actors/raft/raft_metrics.hpp"
 #include "actors/raft/snapshot_mover_actor.hpp"
+#include "actors/raft/state_checks.hpp"
 #include "actors/runtime/leadership.hpp"
+#include "storage/cluster_identity.hpp"
 #include "storage/raft_log.hpp"
 
 namespace troupe::actors::raft {
@@ -41,6 +43,11 @@ struct raft_peer_needs {
   // The raft_peer of another server, for what only the leader knows; null: there are no others.
   std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server = {};
   nanoseconds hold_timeout = messages::limits::rpc_hold_timeout;
+  storage::cluster_identity identity;  // with a new ID if this server bootstraps alone
+  // Durably, or it ends the process. Rare, so it may wait for the disk. Null: it is not kept.
+  std::function<void(const storage::cluster_identity&)> save_identity;
+  std::shared_ptr<state_checks> checks;
+  messages::log_index replay_target;  // see storage::state_machine
   metrics_registry* metrics = &process_metrics();
 };
 
@@ -116,6 +123,16 @@ struct raft_peer_state {
   void on_installed(const m::SnapshotInstalled& installed);
   void on_piece_failed(reception_number reception);
 
+  // -- raft_peer_actor_cluster.cpp: the cluster's identity, and what this server lacks --
+  bool is_admitted(const m::RaftMessage& message);
+  void reject(const m::RaftMessage& message, const std::string& why);
+  void refetch_or_reject(const m::RaftMessage& message, const std::string& why);
+  void send(m::RaftMessage&& message);
+  void update_identity();
+  void save_identity();
+  void describe_cluster(m::RaftStatus& status) const;
+  void answer_locally(read wanted);
+
   // -- raft_peer_actor.cpp ----------------------------------------------------
   void propose(held_proposal wanted);
   void ask_read(read wanted);
@@ -168,6 +185,10 @@ struct raft_peer_state {
   std::vector<server_change> changes_;
   std::vector<transfer_promise> transfers_;
   std::optional<installation> to_install_;  // once nothing is written or applied any more
+
+  std::optional<storage::cluster_identity> saved_identity_;
+  std::map<std::string, time_point> rejections_logged_;  // by sender
+  counter_metric* rejected_messages_ = nullptr;
 
   std::vector<caf::actor> subscribers_;
   raft_status published_;

@@ -21,8 +21,10 @@ using messages::server_id;
 // members cannot both win all of theirs.
 caf::result<m::BootstrapPromise> raft_peer_state::on_promise(const m::PromiseBootstrap& request) {
   m::BootstrapPromise answer;
-  answer.set_has_log(core_->status().last.index.value > 0);
-  if (!core_->is_free()) {
+  // A cluster bootstraps once: a member that has lost its log takes part in no other.
+  const bool is_member = needs_->identity.id != 0 || core_->is_refilling();
+  answer.set_has_log(core_->status().last.index.value > 0 || is_member);
+  if (!core_->is_free() || is_member) {
     *answer.mutable_configuration() = core_->configuration();
   } else if (promised_to_ == request.from() || now() >= promised_until_) {
     promised_to_ = request.from();
@@ -149,7 +151,7 @@ void raft_peer_state::read_piece(wanted_piece wanted) {
             body.set_last_term(piece.term());
             body.set_data(std::move(*piece.mutable_data()));
             body.set_done(piece.done());
-            needs_->send_to_server(std::move(message));
+            send(std::move(message));
           },
           [](const caf::error&) {});
 }

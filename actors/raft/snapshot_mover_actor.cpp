@@ -11,6 +11,7 @@
 
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/log.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::raft {
@@ -34,15 +35,17 @@ void snapshot_mover_state::closes_file::operator()(const int* file) const {
   delete file;
 }
 
-snapshot_mover_actor::behavior_type snapshot_mover(
-    snapshot_mover_state::pointer self, std::shared_ptr<storage::state_machine> machine) {
+snapshot_mover_actor::behavior_type snapshot_mover(snapshot_mover_state::pointer self,
+                                                   std::shared_ptr<storage::state_machine> machine,
+                                                   std::function<void()> take_snapshot) {
   exceptions_are_fatal(*self);
-  return self->state.start(std::move(machine));
+  return self->state.start(std::move(machine), std::move(take_snapshot));
 }
 
 snapshot_mover_actor::behavior_type snapshot_mover_state::start(
-    std::shared_ptr<storage::state_machine> machine) {
+    std::shared_ptr<storage::state_machine> machine, std::function<void()> take_snapshot) {
   machine_ = std::move(machine);
+  take_snapshot_ = std::move(take_snapshot);
   return {
       // From the raft_peer.
       [this](const m::ReadSnapshotPiece& request) { return on_read(request); },
@@ -55,6 +58,8 @@ messages::result<snapshot_mover_state::sending*> snapshot_mover_state::open_newe
   const auto all = machine_->snapshots().list();
   if (all.empty())
     return failure{errc::unavailable, "there is no snapshot"};
+  if (auto sound = verify_before_sending(all.front()); !sound)
+    return sound.error();
   const int opened = ::open(all.front().path.c_str(), O_RDONLY | O_CLOEXEC);
   if (opened < 0)
     return disk_failure(all.front().path);
@@ -62,6 +67,24 @@ messages::result<snapshot_mover_state::sending*> snapshot_mover_state::open_newe
   chosen.opened.reset(new int{opened});
   chosen.snapshot = all.front();
   return &chosen;
+}
+
+// The receiver would refuse a damaged file, and be sent the same one for ever.
+messages::result<void> snapshot_mover_state::verify_before_sending(
+    const storage::snapshot_file& snapshot) {
+  constexpr auto trusted_for = std::chrono::seconds{10};  // a first piece is often sent twice
+  if (verified_ == snapshot.path && self_->clock().now() - verified_at_ < trusted_for)
+    return {};
+  auto sound = storage::verify_snapshot(snapshot.path);
+  if (sound) {
+    verified_ = snapshot.path;
+    verified_at_ = self_->clock().now();
+  } else if (sound.error().code == errc::corrupt) {
+    log::warn("raft: {}; taking a new one", sound.error().detail);
+    machine_->snapshots().set_aside(snapshot);
+    take_snapshot_();
+  }
+  return sound;
 }
 
 void snapshot_mover_state::close_unused() {

@@ -5,6 +5,8 @@
 
 #include <chrono>
 #include <cstdint>
+#include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -25,7 +27,8 @@ struct snapshot_mover_state {
 
   explicit snapshot_mover_state(pointer self) : self_(self) {}
 
-  snapshot_mover_actor::behavior_type start(std::shared_ptr<storage::state_machine> machine);
+  snapshot_mover_actor::behavior_type start(std::shared_ptr<storage::state_machine> machine,
+                                            std::function<void()> take_snapshot);
 
   static inline const char* name = "snapshot_mover";
 
@@ -43,16 +46,21 @@ struct snapshot_mover_state {
   caf::result<m::SnapshotPiece> on_read(const m::ReadSnapshotPiece& request);
   caf::result<m::SnapshotPieceStored> on_store(const m::StoreSnapshotPiece& request);
   messages::result<sending*> open_newest(const std::string& server);
+  messages::result<void> verify_before_sending(const storage::snapshot_file& snapshot);
   void close_unused();
 
   pointer self_;
   std::shared_ptr<storage::state_machine> machine_;
   std::map<std::string, sending> sending_;  // by the server it goes to
   file receiving_;
+  std::function<void()> take_snapshot_;
+  std::filesystem::path verified_;
+  std::chrono::steady_clock::time_point verified_at_;
 };
 
-// To be spawned detached.
+// To be spawned detached. `take_snapshot` replaces one that is found damaged.
 snapshot_mover_actor::behavior_type snapshot_mover(snapshot_mover_state::pointer self,
-                                                   std::shared_ptr<storage::state_machine> machine);
+                                                   std::shared_ptr<storage::state_machine> machine,
+                                                   std::function<void()> take_snapshot);
 
 }  // namespace troupe::actors::raft

@@ -13,6 +13,8 @@
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/log.hpp"
 #include "actors/runtime/outside.hpp"
+#include "storage/log_command.hpp"
+#include "storage/remedy.hpp"
 
 namespace troupe::actors::raft {
 
@@ -52,12 +54,13 @@ snapshot_taker_actor::behavior_type snapshot_taker(snapshot_taker_actor::pointer
                                                    log_writer_actor log_writer) {
   exceptions_are_fatal(*self);
   return {[machine = std::move(machine), log_writer = std::move(log_writer)](
-              const m::TakeSnapshot&) -> caf::result<m::SnapshotTaken> {
+              const m::TakeSnapshot& request) -> caf::result<m::SnapshotTaken> {
     auto taken = machine->take_snapshot();
     if (!taken)
       return to_caf(taken.error());
     m::CompactLog cut;
     cut.set_index(taken->position.index.value);
+    cut.set_no_trailing(request.no_trailing());
     caf::anon_send(log_writer, std::move(cut));
     m::SnapshotTaken report;
     report.set_index(taken->position.index.value);
@@ -87,6 +90,11 @@ installing_state_machine_actor::behavior_type state_machine_state::start(
   const auto snapshots = needs_.machine->snapshots().list();
   if (!snapshots.empty())
     snapshot_index_ = snapshots.front().position.index.value;
+  needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
+  if (needs_.machine->report().needs_snapshot) {
+    snapshot_begun_ = self_->clock().now();
+    take_snapshot();
+  }
   self_->set_down_handler([this](const caf::down_msg& down) {
     for (auto* all : {&subscribers_, &subscribers_to_everything_})
       std::erase_if(*all, [&](const caf::actor& one) { return one == down.source; });
@@ -112,7 +120,11 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
                                  needs_.catalog_followers->any());
   auto batch = needs_.machine->apply(entries_, {is_awaited ? request.awaited_from() : UINT64_MAX});
   if (!batch)
-    fatal("the state cannot follow the Raft log: " + batch.error().detail);
+    fatal("the state cannot follow the Raft log: " + storage::remedy_while_running(batch.error()));
+  needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
+  // The raft_peer ends a batch with it.
+  if (const auto check = entries_.empty() ? std::nullopt : storage::state_check_in(entries_.back()))
+    on_state_check(*check);
   m::Applied applied;
   applied.set_index(needs_.machine->applied().index.value);
   needs_.shared->applied(applied.index());  // before anybody can ask for what was written
@@ -181,8 +193,10 @@ caf::result<m::SnapshotInstalled> state_machine_state::on_install(
 m::SnapshotInstalled state_machine_state::restore(const storage::snapshot_file& adopted) {
   const auto changes = needs_.machine->restore(adopted);
   if (!changes)
-    fatal("the state cannot be replaced by a snapshot: " + changes.error().detail);
+    fatal("the state cannot be replaced by a snapshot: " +
+          storage::remedy_while_running(changes.error()));
   snapshot_index_ = adopted.position.index.value;
+  needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
   tell_of_access(*changes);
   publish(*changes);
   state_replaced_ = false;  // it is of a snapshot
@@ -220,6 +234,23 @@ void state_machine_state::publish(const storage::change_set& changes) {
   const auto message = caf::make_message(to_message(changes, needs_.machine->shown_index()));
   for (const auto& subscriber : subscribers_)
     caf::anon_send(subscriber, message);
+}
+
+void state_machine_state::on_state_check(const m::StateCheck& check) {
+  if (!check.has_verdict())
+    return start_hashing(self_->system(), needs_.checks, needs_.machine);
+  const auto& verdict = check.verdict();
+  const auto own = needs_.checks->hash.load();
+  if (needs_.checks->must_refetch(verdict) && needs_.checks->refetch) {
+    needs_.checks->refetch("the state hash at index " + std::to_string(verdict.index()) +
+                           " differs from the majority's");
+  } else if (!verdict.no_majority() && own && own->index() == verdict.index()) {
+    // The diverged server should get this state, which is verified. An older snapshot is not, and
+    // replaying entries of another version may be what made it differ.
+    m::TakeSnapshot request;
+    request.set_no_trailing(true);
+    caf::anon_send(snapshot_taker_, std::move(request));
+  }
 }
 
 void state_machine_state::snapshot_if_due() {

@@ -16,6 +16,7 @@
 #include "actors/interfaces.hpp"
 #include "actors/raft/awaited_results.hpp"
 #include "actors/raft/snapshot_rules.hpp"
+#include "actors/raft/state_checks.hpp"
 #include "actors/raft/timeline_lines.hpp"
 #include "actors/runtime/key_watchers.hpp"
 #include "actors/runtime/leadership.hpp"
@@ -38,6 +39,7 @@ struct state_machine_needs {
   const key_watchers* catalog_followers = nullptr;  // readers with streams of its changes
   std::function<void()> access_changed = {};        // policies, roles or tokens are others now
   timeline_lines lines = timeline_lines();
+  std::shared_ptr<state_checks> checks = std::make_shared<state_checks>();
   metrics_registry* metrics = &process_metrics();
 };
 
@@ -45,6 +47,7 @@ struct state_machine_state {
   using pointer = installing_state_machine_actor::stateful_pointer<state_machine_state>;
 
   explicit state_machine_state(pointer self) : self_(self) {}
+  ~state_machine_state() { needs_.checks->is_cancelled = true; }
 
   installing_state_machine_actor::behavior_type start(state_machine_needs needs);
 
@@ -62,6 +65,7 @@ struct state_machine_state {
   void publish(const storage::change_set& changes);
   void tell_of_access(const storage::change_set& changes) const;
   void log_timeline(const storage::change_set& changes);
+  void on_state_check(const m::StateCheck& check);
   void snapshot_if_due();
   void take_snapshot();
 

@@ -86,6 +86,7 @@ messages::QueryMeta query_loop::meta(std::uint64_t found_at,
   messages::QueryMeta meta;
   meta.set_index(std::max<std::uint64_t>(found_at, 1));
   meta.set_known_leader(leads_.leader_known());
+  meta.set_cluster_id(leads_.cluster_id());
   // What passed the gate is as fresh as the leader, whoever answers.
   if (in_effect == messages::STALE)
     meta.set_last_contact_ms(

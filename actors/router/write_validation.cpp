@@ -211,6 +211,9 @@ result<void> validate_write(Command& command, std::string_view own_datacenter) {
     case Command::kCoordinates:
     case Command::kRestore:  // the state judges each step
       return {};
+    case Command::kClusterId:
+    case Command::kStateCheck:
+      return refusal("only the leader proposes this command");
     case Command::KIND_NOT_SET:
       break;
   }

@@ -37,6 +37,7 @@ class leadership {
     leads_.store(does);
   }
   void applied(std::uint64_t index) { applied_.store(index); }
+  void cluster_id_is(std::uint64_t id) { cluster_id_.store(id); }
   // What the other servers are about to be told is committed, so that they may show it.
   void announces(std::uint64_t index) { announced_.store(index); }
 
@@ -60,6 +61,8 @@ class leadership {
   // Null: none is known.
   std::shared_ptr<const std::string> leader() const { return leader_.load(); }
   std::uint64_t applied_index() const { return applied_.load(); }
+  // 0: the cluster has none yet.
+  std::uint64_t cluster_id() const { return cluster_id_.load(); }
 
   std::chrono::milliseconds last_contact(clock::time_point now = clock::now()) const {
     if (leads())
@@ -76,6 +79,7 @@ class leadership {
   latest<std::string> leader_;
   std::atomic<std::uint64_t> applied_{0};
   std::atomic<std::uint64_t> announced_{0};
+  std::atomic<std::uint64_t> cluster_id_{0};
 };
 
 }  // namespace troupe::actors

@@ -22,6 +22,7 @@
 #include "actors/self/process_gauges.hpp"
 #include "actors/self/process_report.hpp"
 #include "actors/self/state_gauges.hpp"
+#include "messages/cluster_id.hpp"
 #include "messages/filter/expression.hpp"
 #include "messages/limits.hpp"
 #include "storage/state_size.hpp"
@@ -52,6 +53,7 @@ void add_raft_counters(const m::RaftStatus& raft, m::AgentSelf& self) {
   values["last_snapshot_term"] = std::to_string(raft.snapshot_term());
   values["last_contact"] = raft.is_leader() ? "0" : std::to_string(raft.last_contact_ms()) + "ms";
   values["num_peers"] = std::to_string(std::max(0, raft.configuration().servers_size() - 1));
+  values["cluster_id"] = m::cluster_id_text(raft.cluster_id());
   values["latest_configuration_index"] = std::to_string(raft.configuration_index());
 }
 

@@ -87,12 +87,13 @@ class archive_keeper_state {
     const auto id = needs_.new_id();
     archives_.emplace(id, archive{*std::move(file), {}, now(), false});
     auto answer = self_->make_response_promise<m::ArchivePiece>();
-    if (request.stale())
-      make(id, true, answer);
-    else
-      self_->request(needs_.raft_peer, caf::infinite, m::ReadIndexQuery{})
-          .then([this, id, answer](const m::ReadIndexReply&) { make(id, false, answer); },
-                [this, id, answer](const caf::error& why) { drop(id, why, answer); });
+    const bool is_stale = request.stale();
+    m::ReadIndexQuery complete;
+    complete.set_local(is_stale);
+    self_->request(needs_.raft_peer, caf::infinite, std::move(complete))
+        .then(
+            [this, id, is_stale, answer](const m::ReadIndexReply&) { make(id, is_stale, answer); },
+            [this, id, answer](const caf::error& why) { drop(id, why, answer); });
     return answer;
   }
 

@@ -12,6 +12,7 @@ target_link_libraries(troupe_agent_config
 set(agent_tools address_program.cpp debug_commands.cpp debug_config.cpp development_directory.cpp enrollment.cpp
   log_file.cpp log_lines.cpp node_identity.cpp packed_folder.cpp secure_commands.cpp snapshot_commands.cpp
   snapshot_inspect.cpp snapshot_stores.cpp)
+list(APPEND agent_tools data_dir_commands.cpp peers_file.cpp restart.cpp)
 add_library(troupe_agent_tools STATIC ${agent_tools})
 target_link_libraries(troupe_agent_tools
   PRIVATE troupe_warnings troupe_agent_config troupe_cli troupe_storage spdlog::spdlog)

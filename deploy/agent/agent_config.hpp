@@ -69,6 +69,7 @@ struct raft_timing {
 struct raft_options {
   raft_timing timing;
   actors::raft::snapshot_rules snapshots;
+  duration state_check_interval = 5min;  // 0: states are not compared
 };
 
 struct gossip_options {

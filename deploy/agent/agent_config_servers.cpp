@@ -81,6 +81,10 @@ result<void> take_raft(const Config& from, agent_config& to) {
        to.raft.snapshots.threshold_entries);
   take_time(from.has_raft_snapshot_interval(), from.raft_snapshot_interval(),
             to.raft.snapshots.interval_min);
+  if (from.state_check_interval() < 0)
+    return failure{errc::bad_request, "state_check_interval cannot be negative; 0 turns it off"};
+  take_time(from.has_state_check_interval(), from.state_check_interval(),
+            to.raft.state_check_interval);
   // 0: the default, as Consul has it.
   take(from.raft_trailing_logs() != 0, from.raft_trailing_logs(),
        to.raft.snapshots.trailing_entries);

@@ -1,5 +1,5 @@
 // The commands that need the agent's own code or that of its storage: agent, validate, secure,
-// snapshot, debug.
+// snapshot, debug, data-dir.
 #pragma once
 
 #include <vector>
@@ -12,5 +12,6 @@ std::vector<gateway::cli::command> commands();
 std::vector<gateway::cli::command> secure_commands();    // a part of them
 std::vector<gateway::cli::command> snapshot_commands();  // another one
 std::vector<gateway::cli::command> debug_commands();     // and another
+std::vector<gateway::cli::command> data_dir_commands();
 
 }  // namespace troupe::agent

@@ -10,6 +10,8 @@
 #include "deploy/agent/debug_config.hpp"
 #include "messages/ensure.hpp"
 #include "messages/go_duration.hpp"
+#include "messages/go_quote.hpp"
+#include "messages/uuid.hpp"
 #include "messages/version.hpp"
 #include "storage/data_directory.hpp"
 
@@ -64,10 +66,12 @@ messages::result<std::string> node_id(const agent_config& config,
   const std::string id = !config.node_id.empty() ? config.node_id
                          : !kept.empty()         ? kept
                                                  : random_uuid();
-  constexpr std::size_t uuid_length = 36;
-  if (id.size() != uuid_length)
-    return messages::failure{messages::errc::corrupt,
-                             fmt::format("{} holds no node id: \"{}\"", file.string(), id)};
+  if (!messages::is_uuid(id))
+    return messages::failure{
+        messages::errc::corrupt,
+        fmt::format("{} holds no node id: {}. Write the ID that `troupe catalog nodes -detailed` "
+                    "shows into it, or delete it to join with a new one",
+                    file.string(), messages::go_quote(id))};
   if (id != kept) {
     if (auto written = storage::write_durably(file, id); !written)
       return written.error();

@@ -51,6 +51,8 @@ struct node::parts {
   std::unique_ptr<development_directory> temporary;
   std::optional<storage::data_directory> directory;
   actors::raft::raft_storage storage;
+  storage::cluster_identity cluster;  // as it was at the start
+  bool is_new_server = false;
   std::shared_ptr<actors::latest<actors::metrics_naming>> naming =
       std::make_shared<actors::latest<actors::metrics_naming>>();
   std::vector<std::shared_ptr<actors::statsd_sink>> statistics;
@@ -130,6 +132,7 @@ struct node::parts {
 
   messages::result<void> open_data();
   messages::result<void> open_state();
+  void give_cluster(actors::raft::raft_group_needs& needs) const;
   messages::result<void> start_access();
   messages::result<void> start_gossip();
   messages::result<void> start_servers_actors();

@@ -93,63 +93,7 @@ messages::AutopilotConfiguration first_autopilot(const autopilot_options& option
   return first;
 }
 
-// Beside the state of a Consul server one of ours would start without a single key, and say
-// nothing.
-result<void> refuse_consuls_state(const fs::path& data_dir) {
-  const auto theirs = data_dir / "raft";
-  std::error_code ignored;
-  const bool is_consuls =
-      fs::exists(theirs / "raft.db", ignored) || fs::exists(theirs / "wal", ignored);
-  if (!is_consuls || fs::exists(data_dir / "log", ignored))
-    return {};
-  return failure{
-      messages::errc::conflict,
-      fmt::format("{} is the state of a Consul server, which only Consul can read: take the keys "
-                  "along with "
-                  "`consul kv export` there and `consul kv import` here, and move that folder away",
-                  theirs.string())};
-}
-
 }  // namespace
-
-// -- what it keeps -----------------------------------------------------------------
-
-result<void> node::parts::open_data() {
-  fs::path path = config.data_dir;
-  if (config.data_dir.empty()) {
-    auto made = development_directory::make();
-    if (!made)
-      return made.error();
-    temporary = std::move(*made);
-    path = temporary->path();
-  }
-  auto opened = storage::data_directory::open(path);
-  if (!opened)
-    return opened.error();
-  directory.emplace(std::move(*opened));
-  auto kept_id = node_id(config, path);
-  if (!kept_id)
-    return kept_id.error();
-  id = std::move(*kept_id);
-  return config.server ? open_state() : result<void>();
-}
-
-result<void> node::parts::open_state() {
-  if (auto empty = refuse_consuls_state(directory->path()); !empty)
-    return empty;
-  auto both = actors::raft::open_raft_storage(*directory);
-  if (!both)
-    return both.error();
-  storage = std::move(*both);
-  const auto& report = storage.machine->report();
-  for (const auto& rejected : report.rejected)
-    actors::log::warn("storage: {}", rejected);
-  if (report.rebuilt && report.restored_from.index.value > 0)
-    actors::log::info(
-        "storage: the state is made anew from the snapshot at {} and the log after it",
-        report.restored_from.index.value);
-  return {};
-}
 
 // -- its actors --------------------------------------------------------------------
 
@@ -157,6 +101,7 @@ result<void> node::parts::start_servers_actors() {
   actors::raft::raft_group_needs needs;
   needs.storage = storage;
   needs.options = raft_options_of(config, id);
+  give_cluster(needs);
   needs.random_seed = actors::random_seed();
   needs.shared = &leads;
   needs.watchers = &watchers;
@@ -234,6 +179,8 @@ void node::parts::start_autopilot() {
   needs.find_server = raft_peers_of(servers);
   needs.unix_now_ns = actors::unix_now_ns;
   needs.first = first_autopilot(config.autopilot);
+  needs.state_check_interval = config.raft.state_check_interval;
+  needs.new_cluster_id = actors::random_seed() | 1U;
   autopilot = actors::autopilot::spawn_autopilot(*system, std::move(needs));
 }
 

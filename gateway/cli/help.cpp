@@ -33,6 +33,8 @@ const std::map<std::string_view, group> groups{
     {"tls ca", {"Makes authorities", "tls ca create"}},
     {"tls cert", {"Makes certificates of an authority", "tls cert create -server"}},
     {"acl token", {"Looks after tokens", "acl token list"}},
+    {"data-dir",
+     {"Inspect, export or recover a stopped server", "data-dir inspect /var/lib/troupe"}},
     {"kv", {"Reads and writes the key/value store", "kv put app/limit 10"}},
     {"catalog", {"Lists datacenters, nodes and services", "catalog services -tags"}},
     {"services", {"Registers and exports services", "services register -name=web -port=8080"}},

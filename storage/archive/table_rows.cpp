@@ -2,6 +2,9 @@
 
 #include <array>
 
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+
 #include "messages/json_codec.hpp"
 #include "messages/json_text.hpp"
 #include "storage/tables.hpp"
@@ -14,7 +17,29 @@ namespace {
 struct row_kind {
   bool (*is_readable)(std::string_view value) = nullptr;
   std::string (*to_json)(const whole_row& row) = nullptr;
+  std::string_view (*to_canonical)(std::string_view value, std::string& buffer) = nullptr;
 };
+
+void write_deterministically(const google::protobuf::MessageLite& message, std::string& buffer) {
+  buffer.clear();
+  google::protobuf::io::StringOutputStream stream(&buffer);
+  google::protobuf::io::CodedOutputStream coded(&stream);
+  coded.SetSerializationDeterministic(true);
+  message.SerializeToCodedStream(&coded);
+}
+
+template <class Table>
+std::string_view to_canonical(std::string_view value, [[maybe_unused]] std::string& buffer) {
+  // A KvEntry has no map, and is the bulk of many states.
+  if constexpr (protobuf_value<typename Table::value> && Table::slot != kv_table::slot) {
+    typename Table::value row;
+    if (decode_value(value, row)) {
+      write_deterministically(row, buffer);
+      return buffer;
+    }
+  }
+  return value;
+}
 
 template <class Table>
 bool is_readable(std::string_view value) {
@@ -42,7 +67,7 @@ std::string to_json(const whole_row& row) {
 template <class... Tables>
 constexpr std::array<row_kind, state_tables.size()> kinds_of() {
   std::array<row_kind, state_tables.size()> kinds{};
-  ((kinds[Tables::slot] = {&is_readable<Tables>, &to_json<Tables>}), ...);
+  ((kinds[Tables::slot] = {&is_readable<Tables>, &to_json<Tables>, &to_canonical<Tables>}), ...);
   return kinds;
 }
 
@@ -82,6 +107,10 @@ std::optional<std::size_t> find_state_table(std::string_view name) {
 bool is_readable_row(std::size_t slot, std::string_view stored_key, std::string_view stored_value) {
   const auto row = whole_row_of(stored_key, stored_value);
   return row && !row->key.empty() && kinds.at(slot).is_readable(row->value);
+}
+
+std::string_view canonical_value(std::size_t slot, std::string_view value, std::string& buffer) {
+  return kinds.at(slot).to_canonical(value, buffer);
 }
 
 std::string json_of_row(std::size_t slot, std::string_view stored_key,

@@ -197,6 +197,8 @@ result<void> recovery::settle_last() {
     return damaged(path_, end_, "what stands there is not whole, and later entries are there");
   auto& file = *found_.content.segments.at(segment_);
   if (bytes_.find_first_not_of('\0', end_) != std::string::npos) {
+    found_.discarded = {.bytes = bytes_.find_last_not_of('\0') + 1 - end_,
+                        .was_complete = !is_torn_batch(bytes_, segment_, end_)};
     // Its space stays the log's, which may need it to be cut on a full disk.
     if (auto cleared = file.write(end_, std::string(bytes_.size() - end_, '\0')); !cleared)
       return cleared;

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "storage/log/discarded_tail.hpp"
 #include "storage/log/log_content.hpp"
 #include "storage/log/log_files.hpp"
 
@@ -16,6 +17,7 @@ struct recovered_log {
   log_content content;
   std::uint64_t next_batch = 1;
   std::uint64_t end = 0;  // of the last segment's batches
+  discarded_tail discarded;
 };
 
 // Unset: there is no segment. Otherwise all that it found is durable.

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "storage/log/segment_format.hpp"
+#include "storage/remedy.hpp"
 
 namespace troupe::storage {
 
@@ -19,7 +20,8 @@ namespace {
 
 [[noreturn]] void give_up(log_index index, const std::string& why) {
   std::fprintf(stderr, "the Raft log cannot be read: entry %llu: %s\n",
-               static_cast<unsigned long long>(index.value), why.c_str());
+               static_cast<unsigned long long>(index.value),
+               remedy_while_running({messages::errc::corrupt, why}).c_str());
   std::abort();
 }
 

@@ -170,6 +170,21 @@ bool has_later_batch(std::string_view segment_bytes, std::uint64_t segment, std:
   return false;
 }
 
+bool is_torn_batch(std::string_view segment_bytes, std::uint64_t segment, std::size_t offset) {
+  constexpr std::size_t sector_bytes = 512;
+  const auto header = decode_header(segment_bytes, segment, offset);
+  const auto end = offset + sizeof(batch_header) + (header ? header->records_bytes : 0);
+  if (end > segment_bytes.size())
+    return true;
+  for (auto at = offset; at < end;) {
+    const auto next = (at / sector_bytes + 1) * sector_bytes;
+    if (segment_bytes.substr(at, next - at).find_first_not_of('\0') == std::string_view::npos)
+      return true;
+    at = next;
+  }
+  return false;
+}
+
 std::optional<std::uint64_t> decode_number(std::string_view payload) {
   if (payload.size() != sizeof(std::uint64_t))
     return std::nullopt;

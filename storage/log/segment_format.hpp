@@ -77,6 +77,10 @@ std::optional<log_batch> decode_batch(std::string_view segment_bytes, std::uint6
 // whole may stand. If so that one was whole: a batch is written after the one before was synced.
 bool has_later_batch(std::string_view segment_bytes, std::uint64_t segment, std::size_t offset,
                      std::uint64_t number);
+// Whether the batch at `offset`, which does not decode, may be an interrupted write. Batches are
+// written over zeros, and a disk writes whole sectors, so such a write leaves a sector of zeros.
+// Without one the batch was written completely, and damaged later.
+bool is_torn_batch(std::string_view segment_bytes, std::uint64_t segment, std::size_t offset);
 // One record read by itself.
 std::optional<log_record> decode_record(std::string_view bytes);
 std::optional<log_position> decode_position(std::string_view payload);

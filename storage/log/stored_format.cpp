@@ -212,15 +212,17 @@ result<std::unique_ptr<raft_log>> open_stored_log(const std::filesystem::path& d
     const auto format = read_format(**env);
     if (!format)
       return format.error();
+    const auto there = has_segments(*files);
+    if (!there)
+      return there.error();
     if (*format == log_format) {
-      const auto there = has_segments(*files);
-      if (!there)
-        return there.error();
       return *there ? raft_log::open(files, options)
                     : failure{errc::corrupt,
                               "the Raft log " + directory.string() + " has lost its segments"};
     }
-    log = take_over(**env, files, options);
+    // Segments beside a file without a format are the log: damage to that file must not erase them.
+    log =
+        *format == 0 && *there ? raft_log::open(files, options) : take_over(**env, files, options);
   } else {
     log = raft_log::open(files, options);
   }

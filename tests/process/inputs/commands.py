@@ -80,6 +80,7 @@ COMMANDS = {
     "catalog datacenters": texts, "catalog nodes": texts, "catalog services": texts,
     "config delete": texts, "config list": texts, "config read": texts, "config write": file_of(bodies.config_entry),
     "connect ca get-config": texts, "connect ca set-config": file_of(bodies.authority),
+    "data-dir export": None, "data-dir inspect": None, "data-dir recover": None,  # need no agent: see test_quorum_loss.py
     "debug": None,  # writes files where it is called: see test_debug_command.py
     "event": texts,
     "exec": lambda f, _: [b"-wait=10ms", b"-wait-repl=1ms", *texts(f, _)],  # which no agent here runs
