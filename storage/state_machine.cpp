@@ -393,7 +393,7 @@ result<change_set> state_machine::restore(const snapshot_file& snapshot) {
 state_machine::~state_machine() {
   if (!sound_ || !env_->sync())
     return;
-  const auto file = env_->path() / "data.mdb";
+  const auto file = env_->path();
   env_.reset();
   const auto digest = file_digest(file);
   if (!digest)
