@@ -20,8 +20,9 @@ def voters(agent):
 class datacenter:
     """Three servers s1, s2, s3 and a client agent c1, each at a loopback address of its own."""
 
-    def __init__(self, agents, autopilot):
+    def __init__(self, agents, autopilot, **settings):
         self.agents = agents
+        self.settings = settings
         self.ports = {"dns": -1, "grpc": -1, "grpc_tls": -1, "server": free_port(), "serf_lan": free_port(), "serf_wan": free_port()}
         self.autopilot = autopilot
         names = ["s1", "s2", "s3"]
@@ -37,6 +38,7 @@ class datacenter:
             "gossip_lan": FAST_GOSSIP,
             "retry_join": [f"127.0.0.{i + 1}:{self.ports['serf_lan']}" for i in range(3)],
             "retry_interval": "1s",
+            **self.settings,
         }
         return self.agents(f"-node={name}", f"-bind=127.0.0.{n}", *flags, config=config, server=False, port=port, wait=wait)
 
