@@ -26,6 +26,7 @@ target_link_libraries(troupe_load PRIVATE troupe_warnings PUBLIC Threads::Thread
 troupe_benchmark(one_server troupe_load)
 troupe_benchmark(datacenter troupe_load)
 troupe_benchmark(access_control troupe_load)
+troupe_benchmark(state_checks troupe_load)
 troupe_benchmark(many troupe_load)
 troupe_benchmark(growth troupe_load)
 troupe_benchmark(sealed troupe_load troupe_certificates)
