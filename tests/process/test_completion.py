@@ -34,7 +34,9 @@ class shell:
         shown, deadline = "", time.monotonic() + seconds
         while until not in shown:
             left = deadline - time.monotonic()
-            assert left > 0 and select.select([self.terminal], [], [], left)[0], f"no {until!r} in {shown!r}"
+            readable = select.poll()  # select() fails for descriptors above 1023, which a long test run reaches
+            readable.register(self.terminal, select.POLLIN)
+            assert left > 0 and readable.poll(left * 1000), f"no {until!r} in {shown!r}"
             shown += os.read(self.terminal, 4096).decode(errors="replace")
         return shown
 
