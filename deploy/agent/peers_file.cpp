@@ -79,11 +79,15 @@ result<RaftServer> parse_peer(const boost::json::value& entry) {
 
 result<RaftConfiguration> parse_peers(const std::string& text, const std::string& own_id) {
   boost::json::error_code error;
-  const auto document = boost::json::parse(text, error);
-  if (error || !document.is_array())
-    return invalid_peers(fmt::format("{}; expected {}",
-                                     error ? "invalid JSON: " + error.message() : "not a list",
+  boost::json::parser parser;
+  const auto read = text.substr(0, parser.write(text, error));
+  if (error)
+    return invalid_peers(fmt::format("invalid JSON in line {}: {}; expected {}",
+                                     std::ranges::count(read, '\n') + 1, error.message(),
                                      peers_example));
+  const auto document = parser.release();
+  if (!document.is_array())
+    return invalid_peers(fmt::format("not a list; expected {}", peers_example));
   RaftConfiguration servers;
   std::set<std::string> seen;
   for (const auto& entry : document.get_array()) {

@@ -126,7 +126,7 @@ def test_a_wrong_peers_json_stops_the_start_and_changes_nothing(agents):
     other = {"id": "22222222-2222-2222-2222-222222222222", "address": "127.0.0.2:8300"}
     file = server.data_dir / "raft/peers.json"
     for content, cause in [
-        ("[{", "invalid JSON"),
+        ('[\n{"id": "a"},\n]', "invalid JSON in line 3"),
         ([], "is not listed"),
         ([other], "is not listed"),
         (["127.0.0.1:8300"], "expected an object"),
