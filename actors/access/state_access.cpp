@@ -99,6 +99,10 @@ messages::result<caller_ptr> state_access::look_up(const std::string& secret) {
   if (!rights.known() && secret != messages::acl::anonymous_secret) {
     if (options_.allows_when_cut_off && options_.allows_when_cut_off())
       return std::make_shared<const caller>(caller{{}, messages::acl::permissions(true), 0});
+    if (options_.from_primary && !options_.from_primary->is_primary_reachable())
+      return messages::failure{messages::errc::forbidden,
+                               "Permission denied: the ACL token is not known here, and the "
+                               "primary datacenter is unreachable (see acl.down_policy)"};
     return unknown_token(rights.bootstrapped());
   }
   return tokens_.refresh(secret, read_in, sha256_digest_of(rights.SerializeAsString()),

@@ -50,6 +50,7 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
   }
 
   void on_response(m::AclTokens& response) {
+    options_.tokens->set_primary_reachable(true);
     if (!has_global_token(response))
       return give_up();
     confirmed_ = router_.now();
@@ -65,6 +66,8 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
   }
 
   void on_failure(m::errc why) {
+    if (done_)
+      options_.tokens->set_primary_reachable(why == m::errc::forbidden);
     const bool is_too_old =
         options_.outage_ttl && router_.now() - confirmed_ >= *options_.outage_ttl;
     if (done_ || why == m::errc::forbidden || is_too_old)

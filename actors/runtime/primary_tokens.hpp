@@ -2,6 +2,7 @@
 // current, and the token resolver reads them. Thread-safe, bounded, and in memory only.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -36,12 +37,17 @@ class primary_tokens : public change_listeners {
   void update(lease held, messages::AclTokens token);
   void remove(lease held);
 
+  // By the latest attempt to resolve a token. While it is not, an unknown token may be valid.
+  bool is_primary_reachable() const { return is_primary_reachable_; }
+  void set_primary_reachable(bool reachable) { is_primary_reachable_ = reachable; }
+
  private:
   std::size_t capacity_;
   mutable std::mutex mutex_;
   std::unordered_map<std::string, std::shared_ptr<const messages::AclTokens>> by_secret_;
   std::map<lease, std::string> secrets_;  // oldest first
   lease last_ = 0;
+  std::atomic<bool> is_primary_reachable_{true};
 };
 
 }  // namespace troupe::actors

@@ -119,6 +119,8 @@ result<void> take_acl(const Config& config, agent_config& out) {
       !given.empty() && given != "allow" && given != "deny")
     return failure{errc::bad_request,
                    "default_intention_policy: \"" + given + "\" is neither allow nor deny"};
+  if (out.server && !to.enabled && to.default_policy == "deny")
+    out.warnings.emplace_back("acl.default_policy: has no effect without acl.enabled = true");
   if (to.default_policy != "allow" && to.default_policy != "deny")
     return failure{errc::bad_request,
                    "acl.default_policy: \"" + to.default_policy + "\" is neither allow nor deny"};

@@ -135,6 +135,7 @@ def test_down_policy_deny_drops_resolved_tokens_without_the_primary(agents):
     assert ask(here, "GET", "/v1/kv/a", ROOT).status == 404
     there.kill()
     wait_for(lambda: ask(here, "GET", "/v1/kv/a", ROOT).status == 403, seconds=20, what="the denial")
+    assert "primary datacenter is unreachable" in ask(here, "GET", "/v1/kv/a", ROOT).text
 
 
 def test_kv_replication_needs_its_token_and_a_denial_keeps_the_replica(agents):

@@ -49,7 +49,9 @@ def send(agent, path, token):
 def block(agent, path, token):
     index = ask(agent, "GET", path, token).headers["x-consul-index"]
     connection = send(agent, f"{path}{'&' if '?' in path else '?'}index={index}&wait=60s", token)
-    assert not select.select([connection.sock], [], [], 0.1)[0], f"{path} does not block"
+    readable = select.poll()  # select() fails for descriptors above 1023, which a long test run reaches
+    readable.register(connection.sock, select.POLLIN)
+    assert not readable.poll(100), f"{path} does not block"
     return connection
 
 
@@ -101,6 +103,21 @@ def test_tokenless_mode_keeps_registrations_and_lends_nothing_to_callers(agents)
     assert subprocess.check_output(dig) == b""
     reload_tokens(client, dns=ROOT)
     wait_for(lambda: subprocess.check_output(dig) == b"127.0.0.1\n", what="an answer with the DNS token")
+
+
+def test_a_restarted_client_shows_its_quiet_tokenless_services(agents):
+    server = start_server(agents, allow_tokenless_agents=True)
+    client = client_of(agents, server)
+
+    def accepted():
+        return sum(row["Count"] for row in ask(server, "GET", "/v1/acl/refused", ROOT).json() if row["Name"] == "web")
+
+    assert register(client, "web") == 200
+    wait_for(lambda: "web" in ask(server, "GET", "/v1/catalog/services", ROOT).json(), what="the service")
+    client.kill()
+    before = accepted()
+    client.start()
+    wait_for(lambda: accepted() > before, what="the registration to be sent again")
 
 
 def test_down_policies(agents, server):
