@@ -70,7 +70,7 @@ class follower_progress {
   bool is_installing() const { return transfer_.has_value(); }
   // `number` differs from that of every other transfer of this leader.
   void begin_snapshot(std::uint64_t number) {
-    transfer_.emplace();
+    transfer_ = snapshot_transfer{};
     transfer_->number = number;
   }
   std::uint64_t transfer_number() const { return transfer_->number; }
