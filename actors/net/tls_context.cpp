@@ -2,14 +2,16 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
-#include <span>
+#include <iterator>
+#include <set>
 #include <string_view>
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include "actors/net/pem_files.hpp"
+#include "actors/net/tls_tickets.hpp"
+#include "actors/net/tls_verify.hpp"
 #include "messages/ascii.hpp"
 
 namespace troupe::actors::net {
@@ -20,73 +22,88 @@ using messages::result;
 
 namespace {
 
+// The handshake has 16 bits for the length of the list, and of all extensions together.
+constexpr int ca_names_bytes_max = 60'000;
+
 failure refused(const std::string& what, const std::string& why) {
   return {errc::bad_request, "tls: " + what + ": " + why};
 }
 
 failure refused_by_openssl(const std::string& what) {
-  const auto code = ERR_peek_last_error();
-  const auto* reason = ERR_reason_error_string(code);
+  const auto* reason = ERR_reason_error_string(ERR_peek_error());
+  ERR_clear_error();
   return refused(what, reason == nullptr ? "it cannot be used" : reason);
 }
 
-std::string sha256_of(X509* certificate) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned size = 0;
-  X509_digest(certificate, EVP_sha256(), digest.data(), &size);
-  std::string text;
-  for (const auto byte : std::span(digest).first(size)) {
-    text.push_back(digits[byte >> 4U]);
-    text.push_back(digits[byte & 15U]);
-  }
-  return text;
+// `why` starts with the path.
+failure file_refused(const std::string& setting, const failure& why) {
+  return {why.code, "tls: " + setting + " " + why.detail};
 }
 
-void add_more_authorities(SSL_CTX* context, const std::string& pem) {
-  auto* memory = BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()));
-  while (auto* one = PEM_read_bio_X509(memory, nullptr, nullptr, nullptr)) {
-    X509_STORE_add_cert(SSL_CTX_get_cert_store(context), one);
-    if (SSL_CTX_get_verify_mode(context) != SSL_VERIFY_NONE)
-      SSL_CTX_add_client_CA(context, one);
-    X509_free(one);
+result<certificate_list> read_trusted_cas(const tls_settings& settings) {
+  certificate_list all;
+  if (!settings.ca_file.empty()) {
+    const auto file = read_pem_file(settings.ca_file);
+    auto found = file ? parse_certificates(*file) : file.error();
+    if (!found)
+      return file_refused("ca_file", found.error());
+    all = *std::move(found);
   }
-  BIO_free(memory);
-  ERR_clear_error();  // the last one is that there is no more
+  if (!settings.ca_path.empty()) {
+    auto found = read_certificate_directory(settings.ca_path);
+    if (!found)
+      return file_refused("ca_path", found.error());
+    std::ranges::move(*found, std::back_inserter(all));
+    if (all.empty())
+      return refused("ca_path " + settings.ca_path, "the directory holds no certificate");
+  }
+  if (!settings.more_authorities.empty()) {
+    auto found = parse_certificates({"PEM text", settings.more_authorities});
+    if (!found)
+      return file_refused("CA", found.error());
+    std::ranges::move(*found, std::back_inserter(all));
+  }
+  return all;
 }
 
-// Believes the one authority among those that the other side shows, if it is there.
-int verify_by_fingerprint(X509_STORE_CTX* shown, void* wanted) {
-  const auto& fingerprint = *static_cast<const std::string*>(wanted);
-  auto* certificates = X509_STORE_CTX_get0_untrusted(shown);
-  for (int i = 0; i < sk_X509_num(certificates); ++i) {
-    auto* one = sk_X509_value(certificates, i);
-    if (sha256_of(one) != fingerprint)
-      continue;
-    auto* trusted = sk_X509_new_null();
-    sk_X509_push(trusted, one);
-    X509_STORE_CTX_set0_trusted_stack(shown, trusted);
-    const int outcome = X509_verify_cert(shown);
-    sk_X509_free(trusted);
-    return outcome;
+// Clients choose their certificate by these names. Without a list they may send any.
+void announce_ca_names(SSL_CTX* context, const certificate_list& cas) {
+  const auto by_subject = [](const X509* a, const X509* b) {
+    return X509_subject_name_cmp(a, b) < 0;
+  };
+  std::set<X509*, decltype(by_subject)> distinct(by_subject);
+  int bytes = 0;
+  for (const auto& ca : cas) {
+    if (distinct.insert(ca.get()).second)
+      bytes += 2 + i2d_X509_NAME(X509_get_subject_name(ca.get()), nullptr);
   }
-  X509_STORE_CTX_set_error(shown, X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY);
-  return 0;
+  if (bytes > ca_names_bytes_max)
+    return;
+  for (auto* ca : distinct)
+    SSL_CTX_add_client_CA(context, ca);
 }
 
-result<void> add_authorities(SSL_CTX* context, const tls_settings& settings) {
-  if (!settings.ca_file.empty() && SSL_CTX_load_verify_file(context, settings.ca_file.c_str()) != 1)
-    return refused_by_openssl("ca_file " + settings.ca_file);
-  add_more_authorities(context, settings.more_authorities);
-  if (settings.ca_path.empty())
-    return {};
-  // Whatever the files are called: OpenSSL itself finds only those named by a hash.
-  std::error_code why;
-  for (const auto& each : std::filesystem::directory_iterator(settings.ca_path, why)) {
-    if (each.is_regular_file(why) && SSL_CTX_load_verify_file(context, each.path().c_str()) != 1)
-      return refused_by_openssl("ca_path " + each.path().string());
+bool trusts_system_roots(const tls_settings& settings) {
+  if (settings.believes_anybody || !settings.authority_fingerprint.empty())
+    return false;
+  if (settings.system_roots == system_trust::without_other_cas)
+    return !settings.names_ca_files() && settings.more_authorities.empty();
+  return settings.system_roots == system_trust::always;
+}
+
+result<void> add_authorities(SSL_CTX* context, const tls_settings& settings, tls_side side) {
+  const auto cas = read_trusted_cas(settings);
+  if (!cas)
+    return cas.error();
+  for (const auto& ca : *cas) {
+    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), ca.get()) != 1)
+      return refused_by_openssl("a CA certificate");
   }
-  return why ? result<void>(refused("ca_path " + settings.ca_path, why.message())) : result<void>();
+  if (side == tls_side::accepts)
+    announce_ca_names(context, *cas);
+  else if (trusts_system_roots(settings))
+    SSL_CTX_set_default_verify_paths(context);
+  return {};
 }
 
 // What links it to a root, from the authorities where its file has none of that: once, and not for
@@ -101,38 +118,76 @@ void find_links(SSL_CTX* context) {
   SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
 }
 
-result<void> add_certificate(SSL_CTX* context, const tls_settings& settings) {
-  if (settings.cert_file.empty() && settings.key_file.empty())
+// OpenSSL keeps one pair for each key type, and would file a key of another type separately.
+result<void> check_key_pair(const certificate_list& chain, const EVP_PKEY* key,
+                            const tls_settings& settings) {
+  const auto owner = std::ranges::find_if(
+      chain, [key](const auto& each) { return X509_check_private_key(each.get(), key) == 1; });
+  ERR_clear_error();
+  if (owner == chain.begin())
     return {};
-  if (SSL_CTX_use_certificate_chain_file(context, settings.cert_file.c_str()) != 1)
-    return refused_by_openssl("cert_file " + settings.cert_file);
-  if (SSL_CTX_use_PrivateKey_file(context, settings.key_file.c_str(), SSL_FILETYPE_PEM) == 1) {
-    find_links(context);
-    return {};
-  }
-  if (ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_VALUES_MISMATCH)
-    return refused("key_file " + settings.key_file, "not the key of " + settings.cert_file);
-  return refused_by_openssl("key_file " + settings.key_file);
+  if (owner != chain.end())
+    return refused("cert_file " + settings.cert_file,
+                   "the certificate for key_file must come first, before its CAs");
+  return refused("key_file " + settings.key_file,
+                 "private key does not match the certificate in " + settings.cert_file);
 }
 
-result<void> set_min_version(SSL_CTX* context, const std::string& name) {
+result<void> add_certificate(SSL_CTX* context, const tls_settings& settings) {
+  if (settings.cert_file.empty())
+    return {};
+  const auto file = read_pem_file(settings.cert_file);
+  const auto chain = file ? parse_certificates(*file) : file.error();
+  if (!chain)
+    return file_refused("cert_file", chain.error());
+  // One file for both is read once: it may be a pipe, or be replaced meanwhile.
+  const auto key_file =
+      settings.key_file == settings.cert_file ? file : read_pem_file(settings.key_file);
+  const auto key = key_file ? parse_private_key(*key_file) : key_file.error();
+  if (!key)
+    return file_refused("key_file", key.error());
+  if (auto paired = check_key_pair(*chain, key->get(), settings); !paired)
+    return paired;
+  bool is_used = SSL_CTX_use_certificate(context, chain->front().get()) == 1 &&
+                 SSL_CTX_use_PrivateKey(context, key->get()) == 1;
+  for (auto ca = std::next(chain->begin()); is_used && ca != chain->end(); ++ca)
+    is_used = SSL_CTX_add1_chain_cert(context, ca->get()) == 1;
+  if (!is_used)
+    return refused_by_openssl("cert_file " + settings.cert_file);
+  find_links(context);
+  return {};
+}
+
+result<int> min_version_of(const std::string& name) {
   struct version {
     std::string_view name;
     std::string_view old_name;
     int number;
   };
-  constexpr std::array<version, 4> versions = {{{"tlsv1_0", "tls10", TLS1_VERSION},
+  constexpr std::array<version, 5> versions = {{{"tls_auto", "", TLS1_2_VERSION},
+                                                {"tlsv1_0", "tls10", TLS1_VERSION},
                                                 {"tlsv1_1", "tls11", TLS1_1_VERSION},
                                                 {"tlsv1_2", "tls12", TLS1_2_VERSION},
                                                 {"tlsv1_3", "tls13", TLS1_3_VERSION}}};
   const auto wanted = messages::folded(name);
   for (const auto& each : versions) {
     if (each.name == wanted || each.old_name == wanted)
-      return SSL_CTX_set_min_proto_version(context, each.number) == 1
-                 ? result<void>()
-                 : refused("tls_min_version", name + " is not available");
+      return each.number;
   }
-  return refused("tls_min_version", "\"" + name + "\" is none of TLSv1_0 to TLSv1_3");
+  return refused("tls_min_version",
+                 "\"" + name + "\" is none of TLS_AUTO, TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3");
+}
+
+result<void> set_min_version(SSL_CTX* context, const std::string& name) {
+  const auto version = min_version_of(name);
+  if (!version)
+    return version.error();
+  if (SSL_CTX_set_min_proto_version(context, *version) != 1)
+    return refused("tls_min_version", name + " is not available");
+  // OpenSSL speaks these versions at level 0 only. tls_verify keeps its rules for certificates.
+  if (*version < TLS1_2_VERSION)
+    SSL_CTX_set_security_level(context, 0);
+  return {};
 }
 
 // OpenSSL has names of its own for those before TLS 1.3.
@@ -147,6 +202,8 @@ result<void> set_cipher_suites(SSL_CTX* context, std::string_view wanted) {
     wanted.remove_prefix(std::min(end + 1, wanted.size()));
     while (name.starts_with(' '))
       name.remove_prefix(1);
+    while (name.ends_with(' '))
+      name.remove_suffix(1);
     const SSL_CIPHER* found = nullptr;
     for (int i = 0; i < sk_SSL_CIPHER_num(known) && found == nullptr; ++i) {
       const auto* each = sk_SSL_CIPHER_value(known, i);
@@ -191,12 +248,26 @@ int verify_mode(const tls_settings& settings, tls_side side) {
 
 }  // namespace
 
+result<void> check_tls_parameters(const tls_settings& settings) {
+  if (const auto version = min_version_of(settings.min_version); !version)
+    return version.error();
+  if (settings.cipher_suites.empty())
+    return {};
+  const std::unique_ptr<SSL_CTX, messages::certificates::freed_by<SSL_CTX_free>> trial(
+      SSL_CTX_new(TLS_method()));
+  return trial ? set_cipher_suites(trial.get(), settings.cipher_suites)
+               : refused_by_openssl("a context");
+}
+
 tls_context::~tls_context() {
   SSL_CTX_free(native_);
 }
 
 result<std::shared_ptr<const tls_context>> tls_context::make(const tls_settings& settings,
                                                              tls_side side) {
+  if (settings.cert_file.empty() != settings.key_file.empty() ||
+      (side == tls_side::accepts && settings.cert_file.empty()))
+    return refused("cert_file, key_file", "both must be set");
   ERR_clear_error();
   auto* context = SSL_CTX_new(side == tls_side::dials ? TLS_client_method() : TLS_server_method());
   if (context == nullptr)
@@ -216,25 +287,25 @@ result<std::shared_ptr<const tls_context>> tls_context::make(const tls_settings&
     SSL_CTX_set_num_tickets(context, 1);  // each costs as much as a request
   }
   SSL_CTX_set_verify(context, verify_mode(settings, side), nullptr);
-  if (!settings.authority_fingerprint.empty())
-    SSL_CTX_set_cert_verify_callback(context, verify_by_fingerprint,
-                                     const_cast<std::string*>(&made->authority_fingerprint_));
+  install_verification(context, made->authority_fingerprint_);
   if (side == tls_side::accepts) {
-    if (settings.cert_file.empty() || settings.key_file.empty())
-      return refused("cert_file, key_file", "whoever accepts connections needs both");
     constexpr std::array<unsigned char, 6> session = {'t', 'r', 'o', 'u', 'p', 'e'};
     SSL_CTX_set_session_id_context(context, session.data(), session.size());
     SSL_CTX_set_alpn_select_cb(context, choose_http1, nullptr);
+    expire_tickets_with_certificates(context);
   }
-  if (settings.ca_file.empty() && settings.ca_path.empty() && settings.more_authorities.empty() &&
-      side == tls_side::dials)
-    SSL_CTX_set_default_verify_paths(context);
+  // The version comes last: it may lower the security level by which the own key is checked.
   for (const auto& done :
-       {set_min_version(context, settings.min_version),
-        set_cipher_suites(context, settings.cipher_suites), add_authorities(context, settings),
-        add_certificate(context, settings)}) {
+       {set_cipher_suites(context, settings.cipher_suites),
+        add_authorities(context, settings, side), add_certificate(context, settings),
+        set_min_version(context, settings.min_version)}) {
     if (!done)
       return done.error();
+  }
+  if (const auto* own = SSL_CTX_get0_certificate(context)) {
+    made->certificate_ = {settings.cert_file,
+                          messages::certificates::unix_s(X509_get0_notBefore(own)),
+                          messages::certificates::unix_s(X509_get0_notAfter(own))};
   }
   return std::shared_ptr<const tls_context>(std::move(made));
 }

@@ -12,6 +12,7 @@
 #include <openssl/x509v3.h>
 #include <sys/socket.h>
 
+#include "actors/net/tls_verify.hpp"
 #include "actors/runtime/log.hpp"
 #include "actors/runtime/log_limit.hpp"
 
@@ -33,8 +34,9 @@ class tls_errors final : public boost::system::error_category {
   const char* name() const noexcept override { return "tls"; }
   std::string message(int value) const override {
     if (value >= of_certificates)
-      return std::string("tls: failed to verify certificate: ") +
-             X509_verify_cert_error_string(value - of_certificates);
+      return verification_summary(value - of_certificates);
+    if (value == SSL_R_WRONG_VERSION_NUMBER)
+      return "tls: first record does not look like a TLS handshake";
     const auto* text =
         ERR_reason_error_string(ERR_PACK(ERR_LIB_SSL, 0, static_cast<unsigned long>(value)));
     return std::string("tls: ") + (text == nullptr ? "protocol error" : text);
@@ -48,7 +50,7 @@ log_limit plain_told;
 class tls_stream final : public byte_stream {
  public:
   tls_stream(connected_socket socket, std::shared_ptr<const tls_context> context, tls_side side,
-             const std::string& server_name, std::function<bool()> refuses_plain)
+             std::function<bool()> refuses_plain)
       : byte_stream(std::move(socket)),
         context_(std::move(context)),
         ssl_(context_ ? SSL_new(context_->native()) : nullptr),
@@ -57,17 +59,19 @@ class tls_stream final : public byte_stream {
     if (ssl_ == nullptr)
       return;
     SSL_set_fd(ssl_, descriptor());
-    if (side == tls_side::accepts) {
+    if (side == tls_side::accepts)
       SSL_set_accept_state(ssl_);
-      return;
-    }
-    SSL_set_connect_state(ssl_);
-    if (!server_name.empty()) {
-      SSL_set_tlsext_host_name(ssl_, server_name.c_str());
-      SSL_set1_host(ssl_, server_name.c_str());
-    }
+    else
+      SSL_set_connect_state(ssl_);
   }
   ~tls_stream() override { SSL_free(ssl_); }
+
+  // A name that cannot be sent as SNI is still required of the certificate.
+  void expect_server(const std::string& name, rejection_handler on_rejection) {
+    on_rejection_ = std::move(on_rejection);
+    if (ssl_ != nullptr && !name.empty())
+      expect_server_name(ssl_, name);
+  }
 
   step read(std::span<char> into) override {
     if (const auto begun = begin(); begun.what != outcome::done)
@@ -103,7 +107,7 @@ class tls_stream final : public byte_stream {
   }
 
   void end_writing() override {
-    if (ssl_ != nullptr && is_shaken_ && !is_plain_) {
+    if (ssl_ != nullptr && is_shaken_ && !is_plain_ && !has_failed_) {
       ERR_clear_error();
       SSL_shutdown(ssl_);
     }
@@ -161,11 +165,15 @@ class tls_stream final : public byte_stream {
     auto outcome_of_it = judge(what);
     if (outcome_of_it.what != outcome::ended)
       return outcome_of_it;
-    if (verified != X509_V_OK)
+    const auto rejection = verification_error(ssl_);
+    if (!rejection.empty() && on_rejection_)
+      std::exchange(on_rejection_, nullptr)(peer(), rejection);
+    if (!rejection.empty())
       outcome_of_it.why = {static_cast<int>(verified) + tls_errors::of_certificates, tls_category};
     if (side_ == tls_side::accepts && outcome_of_it.why != boost::asio::error::eof &&
         handshakes_told.may_tell())
-      log::warn("tls: handshake with {} failed: {}", peer().text(), outcome_of_it.why.message());
+      log::warn("tls: handshake with {} failed: {}", peer().text(),
+                rejection.empty() ? outcome_of_it.why.message() : rejection);
     if (side_ == tls_side::accepts && reason == SSL_R_HTTP_REQUEST) {
       constexpr std::string_view answer =
           "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
@@ -175,6 +183,7 @@ class tls_stream final : public byte_stream {
   }
 
   step judge(int what) {
+    has_failed_ = has_failed_ || what == SSL_ERROR_SYSCALL || what == SSL_ERROR_SSL;
     switch (what) {
       case SSL_ERROR_WANT_READ:
         return {.what = outcome::wants_read};
@@ -246,6 +255,8 @@ class tls_stream final : public byte_stream {
   SSL* ssl_;
   tls_side side_;
   std::function<bool()> refuses_plain_;  // unset: it is sealed in any case
+  rejection_handler on_rejection_;
+  bool has_failed_ = false;  // OpenSSL forbids a shutdown after that
   bool is_decided_ = false;
   bool is_plain_ = false;
   bool is_shaken_ = false;
@@ -257,7 +268,7 @@ class tls_stream final : public byte_stream {
 
 stream_maker accept_tls(current_tls context) {
   return [context = std::move(context)](connected_socket socket) {
-    return std::make_unique<tls_stream>(std::move(socket), context->load(), tls_side::accepts, "",
+    return std::make_unique<tls_stream>(std::move(socket), context->load(), tls_side::accepts,
                                         nullptr);
   };
 }
@@ -265,16 +276,19 @@ stream_maker accept_tls(current_tls context) {
 stream_maker accept_tls_or_plain(current_tls context, std::function<bool()> refuses_plain) {
   return [context = std::move(context),
           refuses_plain = std::move(refuses_plain)](connected_socket socket) {
-    return std::make_unique<tls_stream>(std::move(socket), context->load(), tls_side::accepts, "",
+    return std::make_unique<tls_stream>(std::move(socket), context->load(), tls_side::accepts,
                                         refuses_plain);
   };
 }
 
-stream_maker dial_tls(current_tls context, std::string server_name) {
-  return [context = std::move(context),
-          server_name = std::move(server_name)](connected_socket socket) {
-    return std::make_unique<tls_stream>(std::move(socket), context->load(), tls_side::dials,
-                                        server_name, nullptr);
+stream_maker dial_tls(current_tls context, std::string server_name,
+                      rejection_handler on_rejection) {
+  return [context = std::move(context), server_name = std::move(server_name),
+          on_rejection = std::move(on_rejection)](connected_socket socket) {
+    auto stream =
+        std::make_unique<tls_stream>(std::move(socket), context->load(), tls_side::dials, nullptr);
+    stream->expect_server(server_name, on_rejection);
+    return stream;
   };
 }
 

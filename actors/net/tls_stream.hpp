@@ -1,6 +1,7 @@
 // Streams that seal what they carry with TLS.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -17,7 +18,13 @@ stream_maker accept_tls(current_tls context);
 // For a port that is being changed over: whoever does not begin with TLS is served as they are,
 // unless `refuses_plain` says so by then.
 stream_maker accept_tls_or_plain(current_tls context, std::function<bool()> refuses_plain);
+
+// Receives why a server's certificate was rejected, with the names or dates that a stream's error
+// code cannot carry.
+using rejection_handler = std::function<void(const peer_identity& server, const std::string& why)>;
+
 // `server_name`: that the certificate has to have; empty: any will do.
-stream_maker dial_tls(current_tls context, std::string server_name);
+stream_maker dial_tls(current_tls context, std::string server_name,
+                      rejection_handler on_rejection = nullptr);
 
 }  // namespace troupe::actors::net

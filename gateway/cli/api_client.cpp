@@ -32,6 +32,12 @@ std::string method_word(const std::string& method) {
   return word;
 }
 
+// Consul's client allows a port in -tls-server-name.
+std::string without_port(const std::string& name) {
+  const auto split = actors::split_host_port(name);
+  return split && !split->host.empty() ? split->host : name;
+}
+
 failure unexpected(const http_answer& answer) {
   return {errc::failed,
           fmt::format("Unexpected response code: {} ({})", answer.status, answer.body)};
@@ -223,8 +229,7 @@ result<http_answer> api_client::send(const std::string& method, const std::strin
     }
     place.host = url->host;
     place.port = url->port;
-    if (verifies())
-      place.server_name = tls_server_name_.empty() ? url->host : tls_server_name_;
+    place.server_name = tls_server_name_.empty() ? url->host : without_port(tls_server_name_);
     auto answer = converse(place, *what, bodies);
     if (answer && !leads_elsewhere(*answer))
       return answer;

@@ -195,9 +195,13 @@ result<http_answer> converse(const agent_place& with, const http_request& what,
                                           : connect_by_path(io, with.unix_path);
   if (!connected)
     return connected.error();
+  std::string rejection;
+  const auto on_rejection = [&rejection](const net::peer_identity&, const std::string& why) {
+    rejection = why;
+  };
   const auto make =
       with.tls ? net::dial_tls(std::make_shared<actors::latest<net::tls_context>>(with.tls),
-                               with.server_name)
+                               with.server_name, on_rejection)
                : net::stream_maker(net::make_plain_stream);
   stream agent(make(std::move(*connected)), minding);
   beast::error_code why;
@@ -205,6 +209,8 @@ result<http_answer> converse(const agent_place& with, const http_request& what,
   const auto before = std::signal(SIGPIPE, SIG_IGN);
   why = bodies.sent.empty() ? send(agent, what) : send_file(agent, what, bodies.sent);
   std::signal(SIGPIPE, before);
+  if (!rejection.empty())
+    return failure{errc::io, rejection};
   // Who refuses a long body answers before it has all of it.
   const bool may_be_refused = !bodies.sent.empty() && (why == asio::error::broken_pipe ||
                                                        why == asio::error::connection_reset);

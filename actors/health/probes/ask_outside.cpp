@@ -70,7 +70,7 @@ class outside_fetch : public std::enable_shared_from_this<outside_fetch> {
  private:
   static probe_settings trusting(const std::string& ca_cert) {
     probe_settings settings;
-    settings.ca_pem = ca_cert;
+    settings.tls.more_authorities = ca_cert;
     return settings;
   }
 

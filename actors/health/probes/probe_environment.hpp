@@ -4,13 +4,13 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ssl/context.hpp>
 
 #include "actors/health/probes/proxy_rules.hpp"
+#include "actors/net/tls_context.hpp"
+#include "actors/runtime/latest.hpp"
 #include "actors/runtime/name_lookup.hpp"
 #include "messages/result.hpp"
 
@@ -20,12 +20,9 @@ namespace troupe::actors {
 std::string docker_host_of_environment();
 
 struct probe_settings {
-  // Of the agent, where the configuration has enable_agent_tls_for_checks; empty: the system's
-  // roots, no certificate of our own. Files in PEM.
-  std::string ca_file;
-  std::string cert_file;
-  std::string key_file;
-  std::string ca_pem;  // in place of ca_file: the certificates themselves
+  // With enable_agent_tls_for_checks: the agent's context, which a reload replaces.
+  std::shared_ptr<const latest<net::tls_context>> agent_tls;
+  net::tls_settings tls;  // otherwise; by default the system's roots and no client certificate
 
   proxy_settings proxies = proxies_of_environment();
   std::string docker_host = docker_host_of_environment();  // "unix:///path" or "tcp://host:port"
@@ -42,18 +39,15 @@ class probe_environment {
   const proxy_settings& proxies() const { return settings_.proxies; }
   const std::string& docker_host() const { return settings_.docker_host; }
 
-  // Peers are verified in the one context, not in the other. Fails with errc::io if a file cannot
-  // be used.
-  messages::result<boost::asio::ssl::context*> tls_context(bool verify);
+  // A connection that skips verification does not need the system's roots to be loaded.
+  messages::result<std::shared_ptr<const net::tls_context>> tls_context(bool verify);
 
  private:
-  messages::result<void> configure(boost::asio::ssl::context& context, bool verify) const;
-
   boost::asio::io_context* io_;
   probe_settings settings_;
   std::unique_ptr<name_lookup> names_;
-  std::optional<boost::asio::ssl::context> verifying_;
-  std::optional<boost::asio::ssl::context> trusting_;
+  std::shared_ptr<const net::tls_context> verifying_;
+  std::shared_ptr<const net::tls_context> trusting_;
 };
 
 }  // namespace troupe::actors

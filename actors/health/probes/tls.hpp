@@ -1,4 +1,4 @@
-// TLS over a probe's connection, with a peer judged as Go's crypto/tls judges it.
+// TLS over a probe's connection. Contexts and verification are those of actors/net.
 #pragma once
 
 #include <memory>

@@ -250,7 +250,7 @@ class https_probe_test : public http_probe_test {
   // As run(), in an environment that trusts the test's certificate.
   check_result run_trusting(const messages::CheckDefinition& definition) {
     probe_settings settings;
-    settings.ca_file = certificate_.file();
+    settings.tls.ca_file = certificate_.file();
     environment_ = probe_environment(io_, settings);
     return run(definition);
   }
@@ -275,8 +275,8 @@ TEST_F(https_probe_test, expects_the_server_name_it_is_told) {
   definition.set_tls_server_name("web.example");
   EXPECT_EQ(run_trusting(definition).output,
             "Get \"" + url_ +
-                "\": tls: failed to verify certificate: x509: certificate is not valid for "
-                "web.example");
+                "\": tls: failed to verify certificate: x509: certificate is valid for "
+                "db.example, not web.example");
 }
 
 TEST_F(https_probe_test, trusts_anybody_only_if_told_so) {
@@ -291,7 +291,7 @@ TEST_F(https_probe_test, refuses_a_name_that_is_a_common_name_alone) {
   scripted_server server(
       io_, [](const auto&) { return response("200 OK"); }, tls.get());
   probe_settings settings;
-  settings.ca_file = old.file();
+  settings.tls.ca_file = old.file();
   environment_ = probe_environment(io_, settings);
   auto definition = to("https://" + server.address() + "/");
   definition.set_tls_server_name("db.example");
@@ -331,7 +331,7 @@ class https_proxy_test : public https_probe_test {
     probe_settings settings;
     settings.proxies = {};
     settings.proxies.https = proxy;
-    settings.ca_file = certificate_.file();
+    settings.tls.ca_file = certificate_.file();
     environment_ = probe_environment(io_, settings);
     auto definition = to("https://db.example/");
     return run(definition);
