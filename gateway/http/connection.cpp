@@ -50,6 +50,13 @@ void give_back(std::string& large) {
     std::string().swap(large);
 }
 
+// TLS close_notify tells the client that nothing was cut off (RFC 8446, section 6.1). It is
+// therefore not sent in the middle of a response.
+void send_close_notify(actors::net::async_stream& client) {
+  if (client.is_open() && client->peer().is_sealed)
+    client->end_writing();
+}
+
 }  // namespace
 
 connection::connection(lane& home, std::unique_ptr<actors::net::byte_stream> client)
@@ -374,8 +381,12 @@ void connection::stream_more() {
   if (piece.empty() && now == body_stream::state::goes_on)
     return;
   // Who speaks HTTP/1.0 sees no end but the connection's.
-  if (piece.empty() && (now == body_stream::state::broken || parser_->is_http_1_0()))
+  if (piece.empty() && now == body_stream::state::broken)
     return close();
+  if (piece.empty() && parser_->is_http_1_0()) {
+    send_close_notify(client_);
+    return close();
+  }
   if (piece.size() > joined_body_bytes_max && home_->unfetched().are_too_many()) {
     piece = stream_->last_word(crowded);
     now = body_stream::state::ended;
@@ -446,8 +457,10 @@ void connection::on_answered() {
     due_in(drain_timeout);
     return drain(buffer_.size());
   }
-  if (close_after_)
+  if (close_after_) {
+    send_close_notify(client_);
     return close();
+  }
   begin_request();
   parse();
   if (has_all_ && !owes_answer())
@@ -472,6 +485,8 @@ void connection::close() {
     home_->entry().abandon(*this);
   if (audit)
     home_->audit()->finish(*this, nullptr);
+  if (phase_ == phase::header)
+    send_close_notify(client_);
   phase_ = phase::closed;
   stream_.reset();
   client_.close();
