@@ -1,5 +1,10 @@
 #include "deploy/agent/agent_tls.hpp"
 
+#include <algorithm>
+
+#include "actors/net/host_name.hpp"
+#include "messages/ascii.hpp"
+
 namespace troupe::agent {
 
 namespace {
@@ -65,7 +70,7 @@ tls_options tls_options_of(const messages::Config& config) {
   to.dns = settings_of(dns);
   to.dns.wanted = dns.verify_incoming() ? wanted::always : wanted::none;
   to.internal = settings_of(internal);
-  const bool knows_authorities = !internal.ca_file().empty() || !internal.ca_path().empty();
+  const bool knows_authorities = to.internal.names_ca_files();
   to.internal.wanted = internal.verify_incoming() ? wanted::always
                        : knows_authorities        ? wanted::any_or_none
                                                   : wanted::none;
@@ -79,6 +84,23 @@ std::string server_name_of(const std::string& datacenter, std::string domain) {
   while (domain.ends_with('.'))
     domain.pop_back();
   return "server." + datacenter + "." + domain;
+}
+
+bool names_a_server(const std::vector<std::string>& names, const std::string& datacenter,
+                    const std::string& domain, bool datacenter_exists) {
+  // With "client.dc1", the client agent named "server" would have the right name.
+  if (datacenter.find('.') != std::string::npos || datacenter != messages::folded(datacenter))
+    return false;
+  // As in Consul, what the service mesh CA issues to services never makes a server.
+  if (std::ranges::any_of(names, [](const std::string& name) {
+        return name.starts_with("spiffe://") && name.find("/svc/") != std::string::npos;
+      }))
+    return false;
+  const auto expected = server_name_of(datacenter, domain);
+  return std::ranges::any_of(names, [&](const std::string& name) {
+    return (datacenter_exists || !name.starts_with('*')) &&
+           actors::net::dns_name_matches(name, expected);
+  });
 }
 
 }  // namespace troupe::agent

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "actors/net/tls_context.hpp"
 #include "messages/config.pb.h"
@@ -28,5 +29,11 @@ tls_options tls_options_of(const messages::Config& config);
 
 // "server.dc1.consul": the name of a server's certificate.
 std::string server_name_of(const std::string& datacenter, std::string domain);
+
+// Whether a verified certificate with these DNS and URI names is a server's of the datacenter that
+// the peer claims. A wildcard counts only for a datacenter that exists: *.service.consul on a web
+// server does not make it a server of a datacenter "service".
+bool names_a_server(const std::vector<std::string>& names, const std::string& datacenter,
+                    const std::string& domain, bool datacenter_exists);
 
 }  // namespace troupe::agent

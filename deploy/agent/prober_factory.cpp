@@ -45,19 +45,17 @@ actors::check_rules check_rules_of(const agent_config& config) {
   };
 }
 
-prober_factory::prober_factory(caf::actor_system& system,
-                               const std::vector<std::unique_ptr<actors::io_thread>>& threads,
-                               actors::request_cache_actor cache, const agent_config& config)
+prober_factory::prober_factory(
+    caf::actor_system& system, const std::vector<std::unique_ptr<actors::io_thread>>& threads,
+    actors::request_cache_actor cache, const agent_config& config,
+    std::shared_ptr<const actors::latest<actors::net::tls_context>> agent_tls)
     : system_(&system),
       cache_(std::move(cache)),
       own_node_(config.node_name),
       policy_(policy_of(config)) {
   actors::probe_settings settings;
-  if (config.checks.shows_certificate) {
-    settings.ca_file = config.tls.internal.ca_file;
-    settings.cert_file = config.tls.internal.cert_file;
-    settings.key_file = config.tls.internal.key_file;
-  }
+  if (config.checks.shows_certificate)
+    settings.agent_tls = std::move(agent_tls);
   for (const auto& thread : threads) {
     homes_.push_back(
         {thread.get(), std::make_unique<actors::probe_environment>(thread->context(), settings)});

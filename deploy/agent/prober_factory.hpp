@@ -26,7 +26,8 @@ class prober_factory {
   // All of it outlives the factory.
   prober_factory(caf::actor_system& system,
                  const std::vector<std::unique_ptr<actors::io_thread>>& threads,
-                 actors::request_cache_actor cache, const agent_config& config);
+                 actors::request_cache_actor cache, const agent_config& config,
+                 std::shared_ptr<const actors::latest<actors::net::tls_context>> agent_tls);
 
   actors::health_prober_actor start(const actors::prober_order& order);
 

@@ -13,6 +13,7 @@
 #include "actors/runtime/log.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "deploy/agent/agent_changes.hpp"
+#include "deploy/agent/agent_tls_contexts.hpp"
 #include "deploy/agent/log_lines.hpp"
 #include "deploy/agent/service_manager.hpp"
 #include "messages/limits.hpp"
@@ -65,12 +66,22 @@ class node_keeper {
     auto wanted = parse_agent_command_line(needs_.config.arguments);
     if (!wanted)
       return refused(wanted.error().detail);
+    // A trial, before the registry changes anything.
+    if (const auto tls = load_tls_contexts(needs_.config, wanted->tls, needs_.config.data_dir);
+        !tls)
+      return refused(tls.error().detail);
     auto promise = self_->make_response_promise<m::Done>();
     auto all = actors::as_this_node(definitions_of(*wanted));
     self_->request(needs_.registry, m::limits::reload_timeout, std::move(all))
         .then(
             [this, promise, next = std::make_shared<agent_config>(*std::move(wanted))](
                 const m::Done& done) mutable {
+              // Loaded again: the enrolled certificate may have been renewed meanwhile.
+              if (const auto loaded = needs_.load_tls(*next); !loaded) {
+                promise.deliver(
+                    refused("only services and checks were applied: " + loaded.error().detail));
+                return;
+              }
               adopt(*next);
               promise.deliver(done);
             },
