@@ -5,7 +5,7 @@ file(GLOB agent_config_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/age
 add_library(troupe_agent_config STATIC ${agent_config_sources})
 target_include_directories(troupe_agent_config PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(troupe_agent_config
-  PRIVATE troupe_warnings troupe_auth troupe_gossip_wire troupe_text_file
+  PRIVATE troupe_warnings troupe_auth troupe_gossip_wire troupe_log troupe_net troupe_outside troupe_text_file
   PUBLIC troupe_hcl troupe_address_template troupe_watches_core)
 
 # What speaks to no actor: a changed interface does not compile it again.

@@ -52,6 +52,19 @@ bool has_no_effect(const FieldDescriptor& field) {
   return field.options().GetExtension(messages::effect) == messages::NO_EFFECT;
 }
 
+// A reload replaces what TLS already uses. It cannot turn TLS on.
+bool is_reloadable_tls(const Message& running, const FieldDescriptor& field,
+                       const std::string& key) {
+  const auto& name = field.name();
+  if (key != name && !key.starts_with("tls."))
+    return false;
+  if (name == "cert_file" || name == "key_file")
+    return running.GetReflection()->HasField(running, &field);
+  return name == "ca_file" || name == "ca_path" || name == "tls_min_version" ||
+         name == "tls_cipher_suites" || key == "tls.https.verify_incoming" ||
+         key == "tls.dns.verify_incoming" || key == "verify_incoming_https";
+}
+
 bool is_same(const Message& running, const Message& wanted, const FieldDescriptor& field) {
   MessageDifferencer compare;
   return compare.CompareWithFields(running, wanted, {&field}, {&field});
@@ -65,7 +78,8 @@ void collect(const Message& running, const Message& wanted, const std::string& p
     if (has_no_effect(field) || is_same(running, wanted, field))
       continue;
     const auto key = path + field.name();
-    if (std::find(reloadable.begin(), reloadable.end(), key) != reloadable.end())
+    if (std::find(reloadable.begin(), reloadable.end(), key) != reloadable.end() ||
+        is_reloadable_tls(running, field, key))
       continue;
     if (is_block(field))
       collect(running.GetReflection()->GetMessage(running, &field),

@@ -6,6 +6,7 @@
 #include "deploy/agent/agent_addresses.hpp"
 #include "deploy/agent/agent_config.hpp"
 #include "deploy/agent/agent_syslog.hpp"
+#include "deploy/agent/agent_tls_contexts.hpp"
 #include "messages/uuid.hpp"
 
 namespace troupe::agent {
@@ -157,7 +158,8 @@ result<void> check_gossip(const agent_config& config) {
 }  // namespace
 
 result<void> agent_config::validate() const {
-  for (const auto check : {check_names, check_meta, check_network, check_values, check_gossip}) {
+  for (const auto check :
+       {check_names, check_meta, check_network, check_values, check_gossip, check_tls_settings}) {
     if (auto done = check(*this); !done)
       return done;
   }

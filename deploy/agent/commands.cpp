@@ -13,6 +13,7 @@
 #include "actors/runtime/open_files.hpp"
 #include "deploy/agent/agent_config.hpp"
 #include "deploy/agent/agent_flags.hpp"
+#include "deploy/agent/agent_tls_contexts.hpp"
 #include "deploy/agent/enrollment.hpp"
 #include "deploy/agent/log_lines.hpp"
 #include "deploy/agent/node.hpp"
@@ -224,6 +225,8 @@ int validate(const command& self, const std::vector<std::string>& args, const te
   auto valid = config ? config->validate() : messages::result<void>(config.error());
   if (valid)
     valid = validate_definitions(*config);
+  if (valid)
+    valid = validate_tls_files(*config, skipped);
   if (!valid) {
     with.err("Config validation failed: " + valid.error().detail + "\n");
     return 1;

@@ -102,6 +102,7 @@ struct node::parts {
     shared dns = std::make_shared<actors::latest<actors::net::tls_context>>();
     shared accepting = std::make_shared<actors::latest<actors::net::tls_context>>();
     shared dialling = std::make_shared<actors::latest<actors::net::tls_context>>();
+    shared checks = std::make_shared<actors::latest<actors::net::tls_context>>();
   } tls;
   std::shared_ptr<actors::latest<actors::m::AclReplication>> acl_replication =
       std::make_shared<actors::latest<actors::m::AclReplication>>(
@@ -145,7 +146,6 @@ struct node::parts {
   messages::result<void> start_links();
   void start_federator();
   void start_replicators();
-  tls_options tls_with_own_certificate(const agent_config& from) const;
   messages::result<void> load_tls(const agent_config& from) const;
   void keep(const actors::m::OwnCredentials& credentials, const agent_config& current) const;
   actors::m::EnrollmentTerms enrollment_terms() const;

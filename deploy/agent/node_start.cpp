@@ -387,7 +387,7 @@ result<void> node::parts::start_registry() {
   settings_of_it.check_update_interval = config.checks.update_interval;
   settings_of_it.discard_check_output = config.checks.discard_output;
   settings_of_it.random_seed = actors::random_seed();
-  probers = std::make_unique<prober_factory>(*system, threads, cache, config);
+  probers = std::make_unique<prober_factory>(*system, threads, cache, config, tls.checks);
   actors::local_registry_needs needs;
   needs.router = own_routers.front();
   needs.rules = check_rules_of(config);
@@ -492,8 +492,6 @@ void node::parts::apply(const agent_config& wanted) const {
   connections_per_client_max.set(static_cast<int>(given.connections_per_client_max));
   reload_tokens(*tokens, wanted);
   watches->replace(wanted.watches);
-  if (auto loaded = load_tls(wanted); !loaded)
-    actors::log::error("agent: the certificates stay as they are: {}", loaded.error().detail);
 }
 
 void node::parts::start_keeper(std::function<void()> on_leave) {
@@ -503,6 +501,7 @@ void node::parts::start_keeper(std::function<void()> on_leave) {
       *system, {.config = config,
                 .registry = registry,
                 .apply = [this](const agent_config& wanted) { apply(wanted); },
+                .load_tls = [this](const agent_config& wanted) { return load_tls(wanted); },
                 .keep = [this](const actors::m::OwnCredentials& credentials,
                                const agent_config& current) { keep(credentials, current); },
                 .on_leave = std::move(on_leave),

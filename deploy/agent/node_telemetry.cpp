@@ -1,16 +1,13 @@
 // What a node's metrics are made of beside what its actors count, and whom they are sent to.
-#include <optional>
 #include <utility>
-
-#include <openssl/ssl.h>
 
 #include "actors/runtime/log.hpp"
 #include "actors/runtime/name_lookup.hpp"
 #include "actors/runtime/target_url.hpp"
 #include "actors/self/statsd_lines.hpp"
+#include "deploy/agent/agent_tls_expiry.hpp"
 #include "deploy/agent/node_identity.hpp"
 #include "deploy/agent/node_parts.hpp"
-#include "messages/certificates/parts.hpp"
 
 namespace troupe::agent {
 
@@ -42,13 +39,6 @@ result<sink_ptr> open_sink(const char* key, const std::string& address, bool wan
   return std::make_shared<actors::statsd_sink>(home, server->host, port);
 }
 
-std::optional<std::int64_t> end_of_certificate(
-    const std::shared_ptr<const actors::net::tls_context>& shown) {
-  const auto* own = shown ? SSL_CTX_get0_certificate(shown->native()) : nullptr;
-  return own == nullptr ? std::nullopt
-                        : std::optional(messages::certificates::unix_s(X509_get0_notAfter(own)));
-}
-
 }  // namespace
 
 result<void> node::parts::give_telemetry(actors::agent_self_needs& needs) {
@@ -63,7 +53,7 @@ result<void> node::parts::give_telemetry(actors::agent_self_needs& needs) {
   }
   if (options.enable_host_metrics)
     needs.host_metrics_of = directory->path();
-  needs.certificate_ends = [shown = tls.dialling] { return end_of_certificate(shown->load()); };
+  needs.certificate_ends = watch_certificate_expiry({tls.dialling, tls.https, tls.dns});
   const auto add = [&](const char* key, const std::string& address, auto to_lines) {
     if (address.empty())
       return result<void>();

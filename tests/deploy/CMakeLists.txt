@@ -1,1 +1,1 @@
-troupe_test(agent_config_test LINK troupe_agent_config)
+troupe_test(agent_config_test LINK troupe_agent_config troupe_authorize)
