@@ -116,8 +116,8 @@ def test_a_reload_replaces_a_certificate_and_no_connection_ends(agents, own):
     assert ask(before)
     with open(given["key_file"], "w") as file:
         file.write("no key")
-    agent.put("/v1/agent/reload")
-    wait_for(lambda: "the certificates stay as they are: tls: key_file" in agent.log_text(), what="the reason")
+    assert agent.put("/v1/agent/reload").status == 500
+    wait_for(lambda: "the configuration is not reloaded: tls: key_file" in agent.log_text(), what="the reason")
     with connect() as still:
         assert ask(still)
 
@@ -126,11 +126,11 @@ def test_what_is_wrong_with_a_file_is_said_at_the_start(own, strange, tmp_path):
     good = own.sign()
     wrong = {
         "cert_file /none.pem": {**good, "cert_file": "/none.pem"},
-        "not the key of": {**good, "key_file": strange.sign()["key_file"]},
+        "private key does not match": {**good, "key_file": strange.sign()["key_file"]},
         "ca_file /none.pem": {**good, "ca_file": "/none.pem"},
         '"TLSv9" is none of': {**good, "tls_min_version": "TLSv9"},
         '"x" is unknown': {**good, "tls_cipher_suites": "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,x"},
-        "needs both": {**good, "key_file": ""},
+        "both must be set": {**good, "key_file": ""},
     }
     for number, (why, given) in enumerate(wrong.items()):
         blocks = "".join(f'{key} = "{value}"\n' for key, value in given.items())
@@ -248,9 +248,9 @@ def test_names_are_looked_up_over_tls(agents, own, strange):
 
 
 REFUSED = {
-    "certificate has expired": lambda own, _: own.sign_for("late", "20200101000000Z", "20210101000000Z"),
-    "certificate is not yet valid": lambda own, _: own.sign_for("early", "20980101000000Z", "20990101000000Z"),
-    "unable to get local issuer certificate": lambda _, strange: strange.sign("client"),
+    "is after 2021-01-01T00:00:00Z": lambda own, _: own.sign_for("late", "20200101000000Z", "20210101000000Z"),
+    "is before 2098-01-01T00:00:00Z": lambda own, _: own.sign_for("early", "20980101000000Z", "20990101000000Z"),
+    "certificate signed by unknown authority": lambda _, strange: strange.sign("client"),
     "peer did not return a certificate": lambda *_: None,
 }
 
