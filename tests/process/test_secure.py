@@ -219,6 +219,7 @@ def test_the_keys_of_such_a_token_are_fetched(agents, own, tmp_path):
 
 def test_a_services_certificate_is_no_nodes(sealed, agents):
     datacenter = sealed()
+    wait_for(lambda: datacenter.get(datacenter.first, "/v1/agent/connect/ca/leaf/web").status == 200, what="the first token")
     leaf = datacenter.get(datacenter.first, "/v1/agent/connect/ca/leaf/web").json()
     file = datacenter.folder / "leaf.pem"
     file.write_text(leaf["PrivateKeyPEM"] + leaf["CertPEM"])
