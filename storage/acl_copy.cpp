@@ -1,7 +1,7 @@
 #include "storage/acl_copy.hpp"
 
 #include <algorithm>
-#include <limits>
+#include <optional>
 #include <string>
 #include <unordered_set>
 #include <utility>
@@ -36,18 +36,35 @@ bool is_local(const Row& row) {
     return false;
 }
 
+template <class Row>
+bool is_replicated(const Row& row, const messages::AclCopyQuery& query) {
+  if constexpr (std::is_same_v<Row, AclToken>) {
+    if (query.without_tokens())
+      return row.accessor_id() == messages::acl::anonymous_accessor;
+  }
+  return !is_local(row);
+}
+
+// Visits the rows after the position `from`, until `visit` returns false. A position is a letter
+// for the table and the row's key.
 template <class Visit>
-void for_each_copied(const transaction& txn, Visit visit) {
-  const auto visit_all = [&](auto rows) {
-    while (rows.next()) {
+void for_each_copied(const transaction& txn, const messages::AclCopyQuery& query,
+                     std::string_view from, Visit visit) {
+  const auto visit_all = [&](char table, auto rows) {
+    if (!from.empty() && table < from.front())
+      return true;
+    const auto after = from.starts_with(table) ? from.substr(1) : std::string_view();
+    for (rows.skip_to(after); rows.next();) {
       auto row = rows.value();
-      if (!is_local(row))
-        visit(row);
+      if (rows.key() > after && is_replicated(row, query) && !visit(row, table, rows.key()))
+        return false;
     }
+    return true;
   };
-  visit_all(txn.scan<acl_policy_table>());
-  visit_all(txn.scan<acl_role_table>());
-  visit_all(txn.scan<acl_token_table>());
+  const auto anonymous = acl_token_table::key(messages::acl::anonymous_accessor);
+  if (visit_all('p', txn.scan<acl_policy_table>()) && visit_all('r', txn.scan<acl_role_table>()))
+    visit_all('t',
+              txn.scan<acl_token_table>(query.without_tokens() ? anonymous : std::string_view()));
 }
 
 void add_row(AclCopy& out, AclPolicy& row) {
@@ -68,6 +85,37 @@ void add_id(AclCopy& out, const AclRole& row) {
 }
 void add_id(AclCopy& out, const AclToken& row) {
   out.add_token_ids(row.accessor_id());
+}
+
+void read_acl_ids(const transaction& txn, const messages::AclCopyQuery& query, AclCopy& out,
+                  std::size_t ids_max) {
+  std::size_t count = 0;
+  for_each_copied(txn, query, query.ids_after(), [&](auto& row, char table, std::string_view key) {
+    add_id(out, row);
+    if (++count == ids_max)
+      out.set_last_id(table + std::string(key));
+    return count < ids_max;
+  });
+}
+
+// The last index of the page; unset: all changed rows fit. Rows of one index stay together.
+std::optional<std::uint64_t> end_of_acl_page(const transaction& txn,
+                                             const messages::AclCopyQuery& query,
+                                             const acl_page_limits& most) {
+  std::vector<std::pair<std::uint64_t, std::size_t>> written;  // index and size
+  for_each_copied(txn, query, {}, [&](auto& row, char, std::string_view) {
+    if (row.modify_index() > query.after())
+      written.emplace_back(row.modify_index(), row.ByteSizeLong());
+    return true;
+  });
+  std::sort(written.begin(), written.end());
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i + 1 < written.size(); ++i) {
+    bytes += written[i].second;
+    if (i + 1 >= most.rows || bytes + written[i + 1].second > most.bytes)
+      return written[i].first;
+  }
+  return std::nullopt;
 }
 
 // -- writing ---------------------------------------------------------------------------
@@ -98,6 +146,15 @@ void forget(apply_context& batch, const Row& row, const std::string& key,
 }
 
 template <class Table, class ByKey, class Row>
+void forget_listed(apply_context& batch, const google::protobuf::RepeatedPtrField<std::string>& ids,
+                   const std::string& (Row::*key)() const, const std::string& index) {
+  for (const auto& id : ids) {
+    if (const auto row = batch.txn().get<Table>(Table::key(id)); row && !is_local(*row))
+      forget<Table, ByKey>(batch, *row, ((*row).*key)(), index);
+  }
+}
+
+template <class Table, class ByKey, class Row>
 void take_over(apply_context& batch, Row row, const std::string& (Row::*key)() const,
                const std::string& index) {
   auto& txn = batch.txn();
@@ -114,29 +171,31 @@ void take_over(apply_context& batch, Row row, const std::string& (Row::*key)() c
 
 }  // namespace
 
-std::uint64_t read_acl_copy(const read_transaction& txn, std::uint64_t after, AclCopy& out,
-                            std::size_t rows_max) {
-  std::vector<std::uint64_t> written;
-  for_each_copied(txn, [&](const auto& row) {
-    if (row.modify_index() > after)
-      written.push_back(row.modify_index());
-  });
-  out.set_up_to(std::numeric_limits<std::uint64_t>::max());
-  if (written.size() > rows_max) {
-    const auto last = written.begin() + static_cast<std::ptrdiff_t>(rows_max) - 1;
-    std::nth_element(written.begin(), last, written.end());
-    out.set_up_to(*last);
+std::uint64_t read_acl_copy(const read_transaction& txn, const messages::AclCopyQuery& query,
+                            AclCopy& out, const acl_page_limits& most) {
+  const auto index = acl_index(txn);
+  if (query.ids_only()) {
+    read_acl_ids(txn, query, out, most.ids);
+    return index;
+  }
+  out.set_up_to(index);
+  if (query.without_ids() && index <= query.after())
+    return index;
+  if (const auto end = end_of_acl_page(txn, query, most)) {
+    out.set_up_to(*end);
     out.set_more(true);
   }
-  for_each_copied(txn, [&](auto& row) {
-    if (!out.more())
+  std::uint64_t count = 0;
+  for_each_copied(txn, query, {}, [&](auto& row, char, std::string_view) {
+    ++count;
+    if (!out.more() && !query.without_ids())
       add_id(out, row);
-    if (row.modify_index() > after && row.modify_index() <= out.up_to())
+    if (row.modify_index() > query.after() && (!out.more() || row.modify_index() <= out.up_to()))
       add_row(out, row);
+    return true;
   });
-  const auto index = acl_index(txn);
-  if (!out.more())
-    out.set_up_to(index);
+  if (query.without_ids())
+    out.set_row_count(count);
   return index;
 }
 
@@ -153,6 +212,12 @@ messages::CommandResult apply_acl_copy(apply_context& batch, AclCopy& copy) {
       forget<acl_token_table, acl_token_by_secret_table>(batch, row, row.secret_id(),
                                                          index_names::acl_tokens);
   }
+  forget_listed<acl_policy_table, acl_policy_by_name_table>(
+      batch, copy.removed_policy_ids(), &AclPolicy::name, index_names::acl_policies);
+  forget_listed<acl_role_table, acl_role_by_name_table>(batch, copy.removed_role_ids(),
+                                                        &AclRole::name, index_names::acl_roles);
+  forget_listed<acl_token_table, acl_token_by_secret_table>(
+      batch, copy.removed_token_ids(), &AclToken::secret_id, index_names::acl_tokens);
   for (auto& row : *copy.mutable_policies())
     take_over<acl_policy_table, acl_policy_by_name_table>(batch, std::move(row), &AclPolicy::name,
                                                           index_names::acl_policies);

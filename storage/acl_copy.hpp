@@ -10,12 +10,16 @@
 
 namespace troupe::storage {
 
-// Of one message that other requests have to wait for.
-inline constexpr std::size_t acl_copy_rows_max = 2000;
+// Of one response, which other requests have to wait for.
+struct acl_page_limits {
+  std::size_t rows = 2000;
+  std::size_t bytes = std::size_t{1} << 20U;
+  std::size_t ids = 20'000;
+};
 
-// What was written after that index, a part of it if it is more. Returns the index of all.
-std::uint64_t read_acl_copy(const read_transaction& txn, std::uint64_t after,
-                            messages::AclCopy& out, std::size_t rows_max = acl_copy_rows_max);
+// A page of the rows written after an index, or of all IDs. Returns the index of all ACL data.
+std::uint64_t read_acl_copy(const read_transaction& txn, const messages::AclCopyQuery& query,
+                            messages::AclCopy& out, const acl_page_limits& most = {});
 
 // Leaves local tokens as they are, and writes nothing that is the same here.
 messages::CommandResult apply_acl_copy(apply_context& batch, messages::AclCopy& copy);

@@ -25,6 +25,22 @@ std::uint64_t read_config_entries(const read_transaction& txn, std::string_view 
   return largest_index(txn, {index_names::config_entries});
 }
 
+std::uint64_t read_config_entries(const read_transaction& txn,
+                                  const messages::ConfigEntryPage& page,
+                                  messages::ConfigEntries& out) {
+  auto rows = txn.scan<config_entry_table>();
+  rows.skip_to(page.after());
+  for (std::size_t bytes = 0; bytes < page.bytes_max() && rows.next();) {
+    if (rows.key() <= page.after())
+      continue;
+    *out.add_entries() = rows.value();
+    bytes += rows.raw().size();
+    if (bytes >= page.bytes_max())
+      out.set_last(std::string(rows.key()));
+  }
+  return largest_index(txn, {index_names::config_entries});
+}
+
 namespace {
 
 bool is_exportable(const read_transaction& txn, std::string_view service) {

@@ -14,6 +14,11 @@ namespace troupe::storage {
 std::uint64_t read_config_entries(const read_transaction& txn, std::string_view kind,
                                   std::string_view name, messages::ConfigEntries& out);
 
+// A page of all kinds.
+std::uint64_t read_config_entries(const read_transaction& txn,
+                                  const messages::ConfigEntryPage& page,
+                                  messages::ConfigEntries& out);
+
 // With each service that there is where all are exported; without what is a part of the mesh.
 std::uint64_t read_exported_services(const read_transaction& txn, messages::ResolvedExports& out);
 

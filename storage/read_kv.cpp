@@ -6,6 +6,7 @@
 #include <google/protobuf/wire_format_lite.h>
 
 #include "storage/kv_folders.hpp"
+#include "storage/meta.hpp"
 #include "storage/read_indexes.hpp"
 #include "storage/tables.hpp"
 
@@ -231,6 +232,10 @@ bool is_full(int shown, const messages::KvPage& page) {
   return page.limit() != 0 && static_cast<std::uint32_t>(shown) >= page.limit();
 }
 
+bool is_full(int shown, std::size_t bytes, const messages::KvPage& page) {
+  return is_full(shown, page) || (page.bytes_max() != 0 && bytes >= page.bytes_max());
+}
+
 bool is_folder(std::string_view name, std::string_view separator) {
   return !separator.empty() && name.ends_with(separator);
 }
@@ -242,17 +247,70 @@ std::uint64_t read_kv_tree(const read_transaction& txn, std::string_view prefix,
                            const key_filter& keys) {
   auto rows = txn.scan<kv_table>(kv_table::key(prefix));
   rows.skip_to(page.after());
-  while (!is_full(out.entries_size(), page) && rows.next()) {
+  std::size_t bytes = 0;
+  while (!is_full(out.entries_size(), bytes, page) && rows.next()) {
     if ((!page.after().empty() && rows.key() <= page.after()) || keys.hides(rows.key()))
       continue;
     if (!decode_value(rows.raw(), *out.add_entries())) {
       txn.fail_damaged(kv_table::name, rows.key());
       break;
     }
+    bytes += rows.raw().size();
   }
-  if (is_full(out.entries_size(), page))
+  if (is_full(out.entries_size(), bytes, page))
     out.set_last(out.entries(out.entries_size() - 1).key());
   return keys_index(txn);
+}
+
+// Merges the changed rows and the tombstones, in the order of their keys.
+std::uint64_t read_kv_changes(const read_transaction& txn, std::string_view prefix,
+                              std::uint64_t after, const messages::KvPage& page,
+                              messages::KvChanges& out) {
+  out.set_reached(shown_index(txn));
+  out.set_incomplete(txn.get<index_table>(index_names::forgotten_removals).value_or(0) > after);
+  if (out.incomplete())
+    return out.reached();
+  if (prefix_version(txn, prefix) <= after)
+    return after;
+  auto rows = txn.scan<kv_table>(kv_table::key(prefix));
+  auto tombstones = txn.scan<kv_tombstone_table>(prefix);
+  rows.skip_to(page.after());
+  tombstones.skip_to(page.after());
+  const auto next_row = [&] {
+    while (rows.next()) {
+      if (rows.key() > page.after() && modify_index_of(rows.raw()) > after)
+        return true;
+    }
+    return false;
+  };
+  const auto next_tombstone = [&] {
+    while (tombstones.next()) {
+      if (tombstones.key() > page.after() && tombstones.value() > after &&
+          !txn.contains<kv_table>(kv_table::key(tombstones.key())))
+        return true;
+    }
+    return false;
+  };
+  int count = 0;
+  std::size_t bytes = 0;
+  for (bool has_row = next_row(), has_tombstone = next_tombstone(); has_row || has_tombstone;) {
+    const bool is_row = has_row && (!has_tombstone || rows.key() < tombstones.key());
+    const auto key = is_row ? rows.key() : tombstones.key();
+    if (!is_row)
+      out.add_deleted(std::string(key));
+    else if (!decode_value(rows.raw(), *out.add_entries()))
+      txn.fail_damaged(kv_table::name, key);
+    bytes += is_row ? rows.raw().size() : key.size();
+    if (is_full(++count, bytes, page)) {
+      out.set_last(std::string(key));
+      break;
+    }
+    if (is_row)
+      has_row = next_row();
+    else
+      has_tombstone = next_tombstone();
+  }
+  return count > 0 ? out.reached() : after;
 }
 
 // A folder is passed over as a whole once it is named.

@@ -68,6 +68,10 @@ std::uint64_t read_locked_keys(const read_transaction& txn, std::string_view ses
 // What was written or deleted after an index, its own index that of the prefix.
 std::uint64_t read_kv_changes(const read_transaction& txn, std::string_view prefix,
                               std::uint64_t after, messages::KvChanges& out);
+// A page of that, which lists single keys only. Returns `after` if nothing has changed.
+std::uint64_t read_kv_changes(const read_transaction& txn, std::string_view prefix,
+                              std::uint64_t after, const messages::KvPage& page,
+                              messages::KvChanges& out);
 std::uint64_t read_kv_keys(const read_transaction& txn, std::string_view prefix,
                            std::string_view separator,
                            google::protobuf::RepeatedPtrField<std::string>& out,

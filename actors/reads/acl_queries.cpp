@@ -4,7 +4,6 @@
 
 #include "actors/reads/login.hpp"
 #include "messages/acl/built_in.hpp"
-#include "messages/acl/replicated.hpp"
 #include "storage/acl_copy.hpp"
 #include "storage/change_set.hpp"
 #include "storage/node_trust.hpp"
@@ -114,10 +113,7 @@ std::uint64_t query<m::AclBindingRulesQuery>::run(const read_transaction& txn,
 std::uint64_t query<m::AclCopyQuery>::run(const read_transaction& txn,
                                           const m::AclCopyQuery& request, const expression&,
                                           m::AclCopy& out) {
-  const auto index = storage::read_acl_copy(txn, request.after(), out);
-  if (request.without_tokens())
-    m::acl::remove_secret_tokens(out);
-  return index;
+  return storage::read_acl_copy(txn, request, out);
 }
 
 std::uint64_t query<m::AclNodeTrustQuery>::run(const read_transaction& txn,

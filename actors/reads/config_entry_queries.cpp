@@ -27,8 +27,15 @@ std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& tx
                                              const ConfigEntriesQuery& request,
                                              const messages::filter::expression&, acl_view& view,
                                              messages::ConfigEntries& out) {
-  const auto index = storage::read_config_entries(txn, request.kind(), request.name(), out);
+  const auto index = request.has_page()
+                         ? storage::read_config_entries(txn, request.page(), out)
+                         : storage::read_config_entries(txn, request.kind(), request.name(), out);
+  const auto stored = out.entries_size();
   view.filter(out);
+  if (request.has_page() && out.entries_size() < stored) {
+    out.set_incomplete(true);
+    out.clear_last();  // it may name a hidden entry
+  }
   if (const auto filter =
           config_entries::entry_filter::compile(request.kind(), request.options().filter()))
     keep_if(*out.mutable_entries(), [&](const auto& entry) { return filter->matches(entry); });

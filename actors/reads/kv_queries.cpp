@@ -88,7 +88,10 @@ std::uint64_t query<KvList>::version(const read_transaction& txn, const KvList& 
 std::uint64_t query<KvChangesQuery>::run(const read_transaction& txn, const KvChangesQuery& request,
                                          const expression&, acl_view& view, KvChanges& out) {
   const auto& prefix = request.prefix();
-  const auto found_at = storage::read_kv_changes(txn, prefix, request.after(), out);
+  const auto found_at =
+      request.has_page()
+          ? storage::read_kv_changes(txn, prefix, request.after(), request.page(), out)
+          : storage::read_kv_changes(txn, prefix, request.after(), out);
   keep_if(*out.mutable_entries(),
           [&](const auto& row) { return view.shows(resource::key, row.key()); });
   // A tree deleted above the prefix took the prefix with it.

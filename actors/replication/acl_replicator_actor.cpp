@@ -1,46 +1,52 @@
-#include "actors/replication/acl_replicator_actor.hpp"
-
-#include <algorithm>
-#include <chrono>
+// Replicates the primary's policies, roles and global tokens: the rows written since an index, and
+// the list of IDs only when the row count shows that some were deleted.
+#include <memory>
+#include <optional>
 #include <utility>
 
-#include "actors/replication/replicator.hpp"
-#include "actors/runtime/exceptions.hpp"
-#include "actors/runtime/log.hpp"
-#include "actors/runtime/own_request.hpp"
+#include "actors/replication/acl_inventory.hpp"
+#include "actors/replication/replicator_actor.hpp"
 #include "messages/acl/replicated.hpp"
 
 namespace troupe::actors::replication {
 
 namespace {
 
-class acl_replicator_state : public replicator<acl_replicator_state, acl_replicator_actor> {
+class acl_replicator final : public replicator {
  public:
-  static constexpr const char* name = "acl_replicator";
-
-  explicit acl_replicator_state(pointer self) : replicator(self) {}
-
-  acl_replicator_actor::behavior_type start(acl_replicator_needs needs) {
-    needs_ = std::move(needs);
-    return work(needs_.raft_peer, needs_.state_machine);
-  }
+  acl_replicator(replicator_needs given, acl_replication_options options)
+      : replicator(std::move(given), {.kind = "acl",
+                                      .gauges = {"acl-policies", "acl-roles", "acl-tokens"},
+                                      .permissions = "acl:read, or acl:write to replicate tokens"}),
+        options_(std::move(options)),
+        with_tokens_(options_.token_replication.value_or(false)) {}
 
  private:
-  friend replicator;
+  void reset() override {
+    seen_ = 0;
+    inventory_ = {};
+  }
 
-  const router_actor& router() const { return needs_.router; }
+  void run_round() override {
+    if (seen_ == 0)
+      choose_type();
+    else
+      read_rows(true);
+  }
 
-  void forget() {
-    seen_ = 0;  // another leader may not have come as far
-    ids_seen_ = 0;
-    with_tokens_.reset();
-    report([this](m::AclReplication& now) {
-      now.Clear();
-      now.set_enabled(true);
-      now.set_running(leads());
-      now.set_source_datacenter(needs_.primary);
-      now.set_replication_type(needs_.token_replication.value_or(false) ? "tokens" : "policies");
-    });
+  void on_status(m::ReplicatorStatus& status) override {
+    auto report = std::make_shared<m::AclReplication>();
+    report->set_enabled(true);
+    report->set_running(is_leader() && !is_stopped());
+    report->set_source_datacenter(needs().source);
+    report->set_replication_type(with_tokens_ ? "tokens" : "policies");
+    report->set_replicated_index(status.replicated_index());
+    report->set_replicated_role_index(status.replicated_index());
+    report->set_replicated_token_index(with_tokens_ ? status.replicated_index() : 0);
+    report->set_last_success(status.last_success());
+    report->set_last_error(status.last_error());
+    report->set_last_error_message(status.last_error_message());
+    options_.report->store(std::move(report));
   }
 
   // Waits for the leader to set up ACLs: an anonymous token replicated before that would make a new
@@ -48,114 +54,95 @@ class acl_replicator_state : public replicator<acl_replicator_state, acl_replica
   void choose_type() {
     ask(as_this_node<m::AclNodeTrustQuery>(), [this](const m::AclNodeTrust& trust) {
       if (!trust.has_settings())
-        return wait_for(follow_pause);
-      with_tokens_ = needs_.token_replication.value_or(trust.settings().upgraded());
-      report([this](m::AclReplication& now) {
-        now.set_replication_type(*with_tokens_ ? "tokens" : "policies");
-      });
-      next();
+        return restart_round();
+      with_tokens_ = options_.token_replication.value_or(trust.settings().upgraded());
+      read_inventory(0);
     });
   }
 
-  void next() {
-    if (!with_tokens_)
-      return choose_type();
-    m::AclCopyQuery query;
-    query.set_without_tokens(!*with_tokens_);
-    query.mutable_context()->set_datacenter(needs_.primary);
-    query.mutable_context()->set_token(needs_.token());
+  void read_inventory(std::uint64_t after) {
+    auto query = as_this_node<m::AclCopyQuery>();
+    query.set_after(after);
+    query.set_without_ids(true);
+    ask(std::move(query), [this](m::AclCopy& page) {
+      inventory_.take_rows(page);
+      if (page.more())
+        read_inventory(page.up_to());
+      else
+        read_rows(false);
+    });
+  }
+
+  m::AclCopyQuery source_query() const {
+    auto query = with_token<m::AclCopyQuery>(needs().source);
+    query.set_without_tokens(!with_tokens_);
+    return query;
+  }
+
+  void read_rows(bool blocks) {
+    auto query = source_query();
     query.set_after(seen_);
-    query.mutable_options()->set_min_index(is_whole_ ? seen_ : 0);
-    ask(std::move(query), [this](m::AclCopy& copy) { take_over(copy); });
-  }
-
-  void take_over(m::AclCopy& copy) {
-    // Another state may have older rows.
-    if (copy.meta().index() < seen_ || copy.meta().restored() != restored_) {
-      restored_ = copy.meta().restored();
-      seen_ = 0;
-      is_whole_ = false;
-      return next();
-    }
-    if (!*with_tokens_)  // a primary of 0.10.0 sends them regardless
-      m::acl::remove_secret_tokens(copy);
-    const bool is_whole = !copy.more();
-    const auto up_to = is_whole ? std::max(copy.up_to(), copy.meta().index()) : copy.up_to();
-    const auto ids = digest_of(copy);
-    copy.clear_meta();
-    if (copy.policies().empty() && copy.roles().empty() && copy.tokens().empty() &&
-        ids == ids_seen_)
-      return on_taken(up_to, is_whole);
-    auto proposal = as_this_node<m::Propose>();
-    proposal.mutable_command()->mutable_acl()->mutable_copied()->Swap(&copy);
-    ask(std::move(proposal), [this, up_to, is_whole, ids](const m::CommandResult& outcome) {
-      if (!outcome.error().empty())
-        return fail(outcome.error());
-      ids_seen_ = ids;
-      on_taken(up_to, is_whole);
+    query.set_without_ids(true);
+    block_after(*query.mutable_options(), blocks ? seen_ : 0);
+    ask_source(std::move(query), [this](m::AclCopy& page) {
+      if (page.meta().index() < seen_)  // a rebuilt primary that has no cluster ID
+        return restart_round();
+      if (page.has_row_count() && page.row_count() == 0)
+        return fail({m::errc::failed, "ACLs are not set up in the primary datacenter"});
+      if (!with_tokens_)  // a primary of 0.10.0 sends them regardless
+        m::acl::remove_secret_tokens(page);
+      seen_ = page.more() ? page.up_to() : page.meta().index();
+      auto changes = inventory_.take_rows(page);
+      write(std::move(changes), [this, page = std::move(page)] { on_rows_written(page); });
     });
   }
 
-  void on_taken(std::uint64_t up_to, bool is_whole) {
-    seen_ = up_to;
-    is_whole_ = is_whole;
-    if (succeed())
-      log::info("acl: replication from {} has resumed", needs_.primary);
-    if (!is_whole)
-      return next();
-    report([this](m::AclReplication& now) {
-      now.set_replicated_index(seen_);
-      now.set_replicated_role_index(seen_);
-      now.set_replicated_token_index(*with_tokens_ ? seen_ : 0);
-      now.set_last_success(needs_.unix_now_ns());
+  void on_rows_written(const m::AclCopy& page) {
+    if (page.more())
+      return read_rows(false);
+    if (!page.policy_ids().empty())  // a primary of 0.10.0 always lists all IDs
+      return on_ids(page);
+    if (page.has_row_count() && page.row_count() != inventory_.size())
+      return read_ids({});
+    finish_round(seen_);
+  }
+
+  void read_ids(const std::string& after) {
+    auto query = source_query();
+    query.set_ids_only(true);
+    query.set_ids_after(after);
+    ask_source(std::move(query), [this](m::AclCopy& page) {
+      // During an upgrade a server of 0.10.0 may respond, with rows and without IDs.
+      if (page.more())
+        return restart_round();
+      on_ids(page);
     });
-    wait_for(follow_pause);
   }
 
-  // What has gone changes nothing else.
-  static std::size_t digest_of(const m::AclCopy& copy) {
-    std::size_t digest = 0;
-    for (const auto* ids : {&copy.policy_ids(), &copy.role_ids(), &copy.token_ids()}) {
-      for (const auto& id : *ids)
-        digest = digest * 31 + std::hash<std::string>{}(id);
-    }
-    return digest;
+  void on_ids(const m::AclCopy& page) {
+    inventory_.confirm(page);
+    if (!page.last_id().empty())
+      return read_ids(page.last_id());
+    const auto before = inventory_.size();
+    auto removals = inventory_.take_removals();
+    count_pending_removals(before - inventory_.size());
+    if (!removals.empty() && !destination_is_upgraded())
+      removals = {inventory_.retention_list()};
+    write(std::move(removals), [this] { finish_round(seen_); });
   }
 
-  void fail(const std::string& why) {
-    is_whole_ = false;
-    report([&](m::AclReplication& now) {
-      now.set_last_error(needs_.unix_now_ns());
-      now.set_last_error_message(why);
-    });
-    if (is_new_cause(why))
-      log::warn("acl: replication from {} with the agent token \"replication\" failed: {}",
-                needs_.primary, why);
-    wait_for(pause_after_failure());
-  }
-
-  template <class Change>
-  void report(Change change) {
-    auto next = std::make_shared<m::AclReplication>(*needs_.report->load());
-    change(*next);
-    needs_.report->store(std::move(next));
-  }
-
-  acl_replicator_needs needs_;
-  std::uint64_t seen_ = 0;      // the primary's index up to which all is here
-  std::uint64_t restored_ = 0;  // as that state says of itself
-  bool is_whole_ = false;       // nothing was left for another message
-  std::size_t ids_seen_ = 0;
-  std::optional<bool> with_tokens_;  // unset: not chosen under this leadership yet
+  acl_replication_options options_;
+  bool with_tokens_;
+  std::uint64_t seen_ = 0;  // the primary's index up to which all rows were read
+  acl_inventory inventory_;
 };
 
 }  // namespace
 
-acl_replicator_actor spawn_acl_replicator(caf::actor_system& system, acl_replicator_needs needs) {
-  return system.spawn([needs = std::move(needs)](acl_replicator_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
-    return self->state.start(std::move(needs));
-  });
+replicator_actor spawn_acl_replicator(caf::actor_system& system, replicator_needs needs,
+                                      acl_replication_options options) {
+  return spawn_replicator(system,
+                          std::make_shared<acl_replicator>(std::move(needs), std::move(options)));
 }
 
 }  // namespace troupe::actors::replication

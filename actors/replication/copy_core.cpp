@@ -33,12 +33,11 @@ std::optional<KvWrite> copy_key(const copy_way& way, const KvEntry* there, const
   return write;
 }
 
-std::vector<KvWrite> copy_all(const copy_way& way, const entries& there, const entries& here) {
-  std::vector<KvWrite> writes;
-  const auto add = [&](const KvEntry* at_source, const KvEntry* copied) {
-    if (auto write = copy_key(way, at_source, copied))
-      writes.push_back(std::move(*write));
-  };
+namespace {
+
+// Visits each key once, with its entry on either side or null.
+template <class Visit>
+void for_each_key(const entries& there, const entries& here, Visit visit) {
   auto source = there.begin();
   auto own = here.begin();
   while (source != there.end() || own != here.end()) {
@@ -46,17 +45,59 @@ std::vector<KvWrite> copy_all(const copy_way& way, const entries& there, const e
         own == here.end() || (source != there.end() && source->key() < own->key());
     const bool only_here =
         source == there.end() || (own != here.end() && own->key() < source->key());
-    add(only_here ? nullptr : &*source, only_there ? nullptr : &*own);
+    visit(only_here ? nullptr : &*source, only_there ? nullptr : &*own);
     if (!only_here)
       ++source;
     if (!only_there)
       ++own;
   }
+}
+
+// A null `bound` takes all.
+entries take_up_to(entries& rows, const std::string* bound) {
+  entries taken;
+  for (auto& row : rows) {
+    if (bound != nullptr && row.key() > *bound)
+      break;
+    taken.Add(std::move(row));
+  }
+  rows.DeleteSubrange(0, taken.size());
+  return taken;
+}
+
+}  // namespace
+
+std::vector<KvWrite> copy_all(const copy_way& way, const entries& there, const entries& here) {
+  std::vector<KvWrite> writes;
+  for_each_key(there, here, [&](const KvEntry* at_source, const KvEntry* copied) {
+    if (auto write = copy_key(way, at_source, copied))
+      writes.push_back(std::move(*write));
+  });
   return writes;
 }
 
-bool is_tree(const std::string& deleted, const KvEntry* here) {
-  return here == nullptr || here->key() != deleted;
+void paged_comparison::side::add(messages::KvEntries& page) {
+  rows.Swap(page.mutable_entries());
+  last = page.last();
+  is_read = last.empty();
+}
+
+std::vector<KvWrite> paged_comparison::take_writes(const copy_way& way) {
+  const std::string* bound = nullptr;
+  for (const auto* each : {&source, &replica}) {
+    if (!each->is_read && (bound == nullptr || each->last < *bound))
+      bound = &each->last;
+  }
+  const auto there = take_up_to(source.rows, bound);
+  const auto here = take_up_to(replica.rows, bound);
+  for_each_key(there, here, [&](const KvEntry* at_source, const KvEntry* own) {
+    if (at_source == nullptr || own == nullptr || at_source->origin() == way.to ||
+        own->origin() == way.from)
+      return;
+    if (shadowed_++ == 0)
+      first_shadowed_ = own->key();
+  });
+  return copy_all(way, there, here);
 }
 
 }  // namespace troupe::actors::replication

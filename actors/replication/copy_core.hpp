@@ -30,7 +30,33 @@ std::optional<messages::KvWrite> copy_key(const copy_way& way, const messages::K
 std::vector<messages::KvWrite> copy_all(const copy_way& way, const entries& there,
                                         const entries& here);
 
-// Whether a key that was deleted there takes others with it here, which begin with it.
-bool is_tree(const std::string& deleted, const messages::KvEntry* here);
+// Compares both sides page by page, and holds at most one page of each.
+class paged_comparison {
+ public:
+  struct side {
+    entries rows;          // read, and not compared yet
+    std::string last;      // the next page begins after this key
+    bool is_read = false;  // up to its end
+
+    bool needs_page() const { return rows.empty() && !is_read; }
+    void add(messages::KvEntries& page);
+  };
+  side source;
+  side replica;
+
+  bool is_done() const {
+    return source.is_read && replica.is_read && source.rows.empty() && replica.rows.empty();
+  }
+  // For the keys that both sides have been read up to. Neither side may need a page.
+  std::vector<messages::KvWrite> take_writes(const copy_way& way);
+
+  // Keys of the source that are not replicated because the replica has its own.
+  std::size_t shadowed() const { return shadowed_; }
+  const std::string& first_shadowed() const { return first_shadowed_; }
+
+ private:
+  std::size_t shadowed_ = 0;
+  std::string first_shadowed_;
+};
 
 }  // namespace troupe::actors::replication

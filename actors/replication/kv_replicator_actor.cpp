@@ -1,189 +1,206 @@
-#include "actors/replication/kv_replicator_actor.hpp"
-
+// Replicates the keys under a prefix: a paged comparison of both sides, then the source's changes.
 #include <algorithm>
-#include <deque>
+#include <memory>
 #include <utility>
 
-#include "actors/replication/replicator.hpp"
-#include "actors/runtime/exceptions.hpp"
+#include "actors/replication/copy_core.hpp"
+#include "actors/replication/replicator_actor.hpp"
 #include "actors/runtime/log.hpp"
-#include "actors/runtime/metrics.hpp"
-#include "actors/runtime/own_request.hpp"
+#include "messages/go_quote.hpp"
 
 namespace troupe::actors::replication {
 
 namespace {
 
-// Enough to hide the way to another datacenter.
-constexpr std::size_t writes_under_way_max = 32;
-// Deletions are remembered for about a quarter of an hour; whoever was away for longer compares
-// all.
-constexpr std::chrono::minutes follow_max{10};
+constexpr std::uint32_t page_keys_max = 2048;
+// 0.10.0 ignores a page's size limit; this many of the largest values still fit a frame.
+constexpr std::uint32_t unsized_page_keys_max = 64;
+// Each is looked up at the destination, all at once.
+constexpr int changed_keys_max = 256;
 
-class kv_replicator_state : public replicator<kv_replicator_state, kv_replicator_actor> {
+metric_labels labels_of(const replicator_needs& needs, const std::string& prefix) {
+  return {{"from", needs.source}, {"to", needs.destination}, {"prefix", prefix}};
+}
+
+class kv_replicator final : public replicator {
  public:
-  using time_point = std::chrono::steady_clock::time_point;
-  static constexpr const char* name = "kv_replicator";
-
-  explicit kv_replicator_state(pointer self) : replicator(self) {}
-
-  kv_replicator_actor::behavior_type start(kv_replicator_needs needs) {
-    needs_ = std::move(needs);
-    lag_ = &process_metrics().gauge({.path = "kv.replication.lag",
-                                     .labels = {{"from", needs_.way.from},
-                                                {"to", needs_.way.to},
-                                                {"prefix", needs_.way.prefix}}},
-                                    "Seconds since the copied keys were all there.");
-    return work(needs_.raft_peer, needs_.state_machine);
-  }
+  kv_replicator(const replicator_needs& given, const std::string& prefix)
+      : replicator(given, {.kind = "kv",
+                           .prefix = prefix,
+                           .gauges = {"kv"},
+                           .labels = labels_of(given, prefix),
+                           .permissions = "key:read on the whole prefix at a remote source, and "
+                                          "key:write at a remote destination"}),
+        way_{.from = given.source, .to = given.destination, .prefix = prefix},
+        lag_gauge_(process_metrics().gauge(
+            {"kv.replication.lag", labels_of(given, prefix)},
+            "Seconds since the replica last held every key that its source had.")),
+        shadowed_gauge_(process_metrics().gauge(
+            {"kv.replication.shadowed", labels_of(given, prefix)},
+            "Keys that are not replicated because the destination wrote its own.")) {}
 
  private:
-  friend replicator;
-
-  const router_actor& router() const { return needs_.router; }
-
-  void forget() {
-    lag_->set(0);
-    writes_.clear();
-    under_way_ = 0;
-    whole_since_ = now();
-    must_compare_ = true;
+  void reset() override {
+    seen_ = 0;
+    comparison_ = {};
   }
 
-  void next() {
-    if (must_compare_ || now() - whole_since_ > follow_max)
+  void run_round() override {
+    if (seen_ == 0)
       compare();
     else
-      follow();
+      follow({});
   }
 
-  // -- asking -----------------------------------------------------------------------
-
-  template <class Request>
-  Request request_to(const std::string& datacenter) const {
-    auto request = as_this_node<Request>();
-    request.mutable_context()->set_datacenter(datacenter);
-    request.mutable_context()->set_agent_token(needs_.token());
-    return request;
+  void on_status(m::ReplicatorStatus& status) override {
+    status.set_shadowed_keys(is_leader() ? shadowed_ : 0);
+    lag_gauge_.set(status.lag_seconds());
+    shadowed_gauge_.set(static_cast<double>(status.shadowed_keys()));
   }
 
-  m::KvList list_of(const std::string& datacenter) const {
-    auto list = request_to<m::KvList>(datacenter);
-    list.set_prefix(needs_.way.prefix);
+  void write_keys(std::vector<m::KvWrite> writes, std::function<void()> then) {
+    std::vector<m::Command> commands(writes.size());
+    for (std::size_t i = 0; i < writes.size(); ++i)
+      *commands[i].mutable_kv() = std::move(writes[i]);
+    write(std::move(commands), std::move(then));
+  }
+
+  // -- comparing ----------------------------------------------------------------------
+
+  m::KvList page_of(const std::string& datacenter, const std::string& after,
+                    bool is_upgraded) const {
+    auto list = as_server<m::KvList>(datacenter);
+    list.set_prefix(way_.prefix);
+    list.mutable_page()->set_after(after);
+    list.mutable_page()->set_limit(is_upgraded ? page_keys_max : unsized_page_keys_max);
+    list.mutable_page()->set_bytes_max(page_bytes_max);
     return list;
   }
 
-  // -- a comparison of both ends ------------------------------------------------------
-
   void compare() {
-    ask(list_of(needs_.way.from), [this](m::KvEntries& there) {
-      const auto kept = std::make_shared<m::KvEntries>(std::move(there));
-      ask(list_of(needs_.way.to), [this, kept](m::KvEntries& here) {
-        seen_ = kept->meta().index();
-        restored_ = kept->meta().restored();
-        must_compare_ = false;
-        auto writes = copy_all(needs_.way, kept->entries(), here.entries());
-        writes_.assign(std::make_move_iterator(writes.begin()),
-                       std::make_move_iterator(writes.end()));
-        write_on();
-      });
-    });
+    if (comparison_.source.needs_page())
+      return ask_source(page_of(way_.from, comparison_.source.last, source_is_upgraded()),
+                        [this](m::KvEntries& page) {
+                          // Whatever changes during the comparison is followed afterwards.
+                          if (seen_ == 0)
+                            seen_ = page.meta().index();
+                          comparison_.source.add(page);
+                          compare();
+                        });
+    if (comparison_.replica.needs_page())
+      return ask(page_of(way_.to, comparison_.replica.last, destination_is_upgraded()),
+                 [this](m::KvEntries& page) {
+                   comparison_.replica.add(page);
+                   compare();
+                 });
+    if (!comparison_.is_done())
+      return write_keys(comparison_.take_writes(way_), [this] { compare(); });
+    if (comparison_.shadowed() > shadowed_)
+      log::warn(
+          "replication: {} keys under {} are not replicated from {} because {} wrote its own, such "
+          "as {}; delete them in {} to replicate them",
+          comparison_.shadowed(), m::go_quote(way_.prefix), way_.from, way_.to,
+          m::go_quote(comparison_.first_shadowed()), way_.to);
+    shadowed_ = comparison_.shadowed();
+    finish_round(seen_);
   }
 
-  // -- following -----------------------------------------------------------------------
+  // -- following ----------------------------------------------------------------------
 
-  void follow() {
-    auto query = request_to<m::KvChangesQuery>(needs_.way.from);
-    query.set_prefix(needs_.way.prefix);
+  // `after`: the last key of the previous page; empty for the first, which blocks.
+  void follow(const std::string& after) {
+    auto query = as_server<m::KvChangesQuery>(way_.from);
+    query.set_prefix(way_.prefix);
     query.set_after(seen_);
-    query.mutable_options()->set_min_index(seen_);
-    ask(std::move(query), [this](m::KvChanges& changes) {
-      // Another state may have older rows.
-      must_compare_ = changes.meta().index() < seen_ || changes.meta().restored() != restored_;
-      seen_ = changes.meta().index();
-      looked_up_ = 0;
-      to_look_up_ = static_cast<std::size_t>(changes.entries_size() + changes.deleted_size());
-      if (to_look_up_ == 0)
-        return write_on();
-      for (auto& there : *changes.mutable_entries())
-        look_up(there.key(), std::make_shared<m::KvEntry>(std::move(there)));
-      for (const auto& key : changes.deleted())
+    query.mutable_page()->set_after(after);
+    query.mutable_page()->set_limit(changed_keys_max);
+    query.mutable_page()->set_bytes_max(page_bytes_max);
+    block_after(*query.mutable_options(), after.empty() ? seen_ : 0);
+    ask_source(std::move(query), [this, is_first = after.empty()](m::KvChanges& changes) {
+      if (is_first)
+        reached_ = std::max({seen_, changes.reached(), changes.meta().index()});
+      if (changes.incomplete() || (changes.reached() == 0 && !can_follow_unpaged(changes)))
+        return restart_round();
+      changes_.Swap(&changes);
+      look_up_changes();
+    });
+  }
+
+  // 0.10.0 does not page changes, and lists a deleted tree like a deleted key.
+  bool can_follow_unpaged(const m::KvChanges& changes) const {
+    if (changes.entries_size() + changes.deleted_size() > changed_keys_max)
+      return false;
+    return std::ranges::none_of(changes.deleted(), [&](const std::string& key) {
+      return way_.prefix.starts_with(key) ||
+             std::ranges::any_of(changes.entries(),
+                                 [&](const m::KvEntry& entry) { return entry.key() == key; });
+    });
+  }
+
+  void look_up_changes() {
+    planned_.clear();
+    lookups_left_ = changes_.entries_size() + changes_.deleted_size();
+    if (lookups_left_ == 0)
+      return on_page_applied();
+    for (const auto& entry : changes_.entries())
+      look_up(entry.key(), &entry);
+    for (const auto& key : changes_.deleted()) {
+      if (changes_.reached() != 0)
         look_up(key, nullptr);
-    });
-  }
-
-  // What it is like at the receiving end.
-  void look_up(const std::string& key, const std::shared_ptr<const m::KvEntry>& there) {
-    auto get = request_to<m::KvGet>(needs_.way.to);
-    get.set_key(key);
-    ask(std::move(get), [this, key, there](const m::KvEntries& found) {
-      const auto* here = found.entries().empty() ? nullptr : &found.entries(0);
-      must_compare_ = must_compare_ || (!there && is_tree(key, here));
-      if (auto write = copy_key(needs_.way, there.get(), here))
-        writes_.push_back(std::move(*write));
-      if (++looked_up_ == to_look_up_)
-        write_on();
-    });
-  }
-
-  // -- writing ---------------------------------------------------------------------------
-
-  void write_on() {
-    while (!writes_.empty() && under_way_ < writes_under_way_max) {
-      ++under_way_;
-      auto proposal = request_to<m::Propose>(needs_.way.to);
-      *proposal.mutable_command()->mutable_kv() = std::move(writes_.front());
-      writes_.pop_front();
-      ask(std::move(proposal), [this](const m::CommandResult& done) {
-        --under_way_;
-        // Somebody else wrote it: another look decides.
-        must_compare_ = must_compare_ || !done.done();
-        write_on();
-      });
+      else
+        look_up_possible_tree(key);
     }
-    if (under_way_ > 0)
-      return;
-    succeed();
-    whole_since_ = now();
-    lag_->set(0);
-    wait_for(follow_pause);
   }
 
-  // -- failures ----------------------------------------------------------------------------
-
-  void fail(const std::string& why) {
-    forget_what_was_asked();  // one failure is enough
-    under_way_ = 0;
-    writes_.clear();
-    must_compare_ = true;
-    lag_->set(std::chrono::duration<double>(now() - whole_since_).count());
-    if (is_new_cause(why))
-      log::warn("replicate: keys under \"{}\" are not copied from {} to {} for now: {}",
-                needs_.way.prefix, needs_.way.from, needs_.way.to, why);
-    wait_for(pause_after_failure());
+  void look_up(const std::string& key, const m::KvEntry* at_source) {
+    auto get = as_server<m::KvGet>(way_.to);
+    get.set_key(key);
+    ask(std::move(get), [this, at_source](const m::KvEntries& found) { plan(at_source, found); });
   }
 
-  time_point now() const { return self_->clock().now(); }
+  void look_up_possible_tree(const std::string& key) {
+    auto list = as_server<m::KvList>(way_.to);
+    list.set_prefix(key);
+    list.mutable_page()->set_limit(2);
+    ask(std::move(list), [this, key](const m::KvEntries& found) {
+      if (!found.entries().empty() && found.entries().rbegin()->key() != key)
+        return restart_round();
+      plan(nullptr, found);
+    });
+  }
 
-  kv_replicator_needs needs_;
-  gauge_metric* lag_ = nullptr;
-  bool must_compare_ = false;
-  std::uint64_t seen_ = 0;      // the source's index up to which all is here
-  std::uint64_t restored_ = 0;  // as that state says of itself
-  std::size_t looked_up_ = 0;
-  std::size_t to_look_up_ = 0;
-  std::deque<m::KvWrite> writes_;
-  std::size_t under_way_ = 0;
-  time_point whole_since_{};  // when all was here
+  void plan(const m::KvEntry* at_source, const m::KvEntries& found) {
+    const auto* own = found.entries().empty() ? nullptr : &found.entries(0);
+    if (auto change = copy_key(way_, at_source, own))
+      planned_.push_back(std::move(*change));
+    if (--lookups_left_ == 0)
+      write_keys(std::move(planned_), [this] { on_page_applied(); });
+  }
+
+  void on_page_applied() {
+    if (!changes_.last().empty())
+      return follow(changes_.last());
+    seen_ = reached_;
+    finish_round(seen_);
+  }
+
+  copy_way way_;
+  gauge_metric& lag_gauge_;
+  gauge_metric& shadowed_gauge_;
+  std::uint64_t seen_ = 0;     // the source's index up to which all is replicated
+  std::uint64_t reached_ = 0;  // the same, once this round is applied
+  paged_comparison comparison_;
+  std::size_t shadowed_ = 0;  // at the last comparison
+  m::KvChanges changes_;      // the page being applied
+  int lookups_left_ = 0;
+  std::vector<m::KvWrite> planned_;
 };
 
 }  // namespace
 
-kv_replicator_actor spawn_kv_replicator(caf::actor_system& system, kv_replicator_needs needs) {
-  return system.spawn([needs = std::move(needs)](kv_replicator_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
-    return self->state.start(std::move(needs));
-  });
+replicator_actor spawn_kv_replicator(caf::actor_system& system, const replicator_needs& needs,
+                                     const std::string& prefix) {
+  return spawn_replicator(system, std::make_shared<kv_replicator>(needs, prefix));
 }
 
 }  // namespace troupe::actors::replication

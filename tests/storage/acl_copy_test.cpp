@@ -99,13 +99,15 @@ class acl_copy_test : public ::testing::Test {
     return text_of(policies.policies()) + text_of(roles.roles()) + text_of(all);
   }
 
-  // As the acl_replicator does it. Returns how many pieces there were.
+  // As the replicator of 0.10.0 does it. Returns how many pieces there were.
   int copy(std::size_t rows_max) {
     int pieces = 0;
     for (bool more = true; more; ++pieces) {
       m::Command command;
       auto& copied = *command.mutable_acl()->mutable_copied();
-      read_acl_copy(primary_.read(), seen_, copied, rows_max);
+      m::AclCopyQuery query;
+      query.set_after(seen_);
+      read_acl_copy(primary_.read(), query, copied, {.rows = rows_max});
       seen_ = copied.up_to();
       more = copied.more();
       EXPECT_EQ(other_.run(command).result.error(), "");
@@ -148,7 +150,7 @@ TEST_F(acl_copy_test, wakes_nobody_when_nothing_is_new) {
   first.mutable_acl()->mutable_policy_set()->set_create(true);
   primary_.run(first);
   m::Command command;
-  read_acl_copy(primary_.read(), 0, *command.mutable_acl()->mutable_copied());
+  read_acl_copy(primary_.read(), {}, *command.mutable_acl()->mutable_copied());
   EXPECT_TRUE(other_.run(command).wakes(topics::acl));
   EXPECT_FALSE(other_.run(command).wakes(topics::acl));
 }

@@ -1,1 +1,1 @@
-troupe_test(replication_test LINK troupe_replication_core)
+troupe_test(replication_test LINK troupe_replication_core troupe_storage)

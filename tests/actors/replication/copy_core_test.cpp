@@ -102,5 +102,53 @@ TEST(copy_all, makes_the_receiving_end_whole_whatever_both_have) {
   }
 }
 
+// The same writes as a comparison of whole lists, wherever the pages of either side end.
+TEST(paged_comparison, equals_the_whole_comparison_and_counts_shadowed_keys) {
+  for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+    std::mt19937_64 random(seed);
+    entries there;
+    entries here;
+    std::size_t shadowed = 0;
+    for (char name = 'a'; name <= 'z'; ++name) {
+      const auto key = std::string("a/") + name;
+      const bool is_there = random() % 4 < seed % 5;
+      const bool came_from_here = random() % 5 == 0;
+      const bool is_local = random() % 3 == 0;
+      if (is_there)
+        *there.Add() = entry(key, std::to_string(random() % 2), came_from_here ? "dc1" : "");
+      if (random() % 2 == 0)
+        continue;
+      *here.Add() = entry(key, "0", is_local ? "" : "dc2");
+      shadowed += is_there && is_local && !came_from_here ? 1 : 0;
+    }
+    paged_comparison comparison;
+    const auto read = [&](paged_comparison::side& side, const entries& all) {
+      if (!side.needs_page())
+        return;
+      const auto limit = static_cast<int>(1 + random() % 6);
+      messages::KvEntries page;
+      for (const auto& row : all) {
+        if (row.key() > side.last && page.entries_size() < limit)
+          *page.add_entries() = row;
+      }
+      if (page.entries_size() == limit)
+        page.set_last(page.entries(limit - 1).key());
+      side.add(page);
+    };
+    std::string paged;
+    while (!comparison.is_done()) {
+      read(comparison.source, there);
+      read(comparison.replica, here);
+      for (const auto& write : comparison.take_writes(way))
+        paged += write.ShortDebugString();
+    }
+    std::string whole;
+    for (const auto& write : copy_all(way, there, here))
+      whole += write.ShortDebugString();
+    EXPECT_EQ(paged, whole) << "seed " << seed;
+    EXPECT_EQ(comparison.shadowed(), shadowed) << "seed " << seed;
+  }
+}
+
 }  // namespace
 }  // namespace troupe::actors::replication

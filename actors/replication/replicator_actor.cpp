@@ -1,0 +1,386 @@
+#include "actors/replication/replicator_actor.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+#include <caf/actor_system.hpp>
+#include <caf/stateful_actor.hpp>
+#include <fmt/core.h>
+
+#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/log.hpp"
+#include "actors/runtime/query_time.hpp"
+#include "actors/runtime/state_changes.hpp"
+#include "messages/cluster_id.hpp"
+#include "messages/failure_text.hpp"
+#include "messages/go_quote.hpp"
+
+namespace troupe::actors::replication {
+
+namespace {
+
+using namespace std::chrono_literals;
+using std::chrono::nanoseconds;
+
+// Each response carries the cluster ID and proves that the source is reachable.
+constexpr std::chrono::milliseconds poll_wait = 5s;
+constexpr auto poll_margin = 2s;
+constexpr auto status_interval = 1s;
+constexpr auto source_check_interval = 10s;
+constexpr auto stopped_check_interval = 1s;
+constexpr auto log_repeat_interval = 5min;
+// Enough to hide the latency to another datacenter.
+constexpr std::size_t writes_in_flight_max = 32;
+// At startup the source is unreachable for a moment, which is not worth a warning.
+constexpr int quiet_failures = 2;
+
+// Comparisons take at most a sixtieth of the time, however much data there is.
+nanoseconds pause_between_comparisons(nanoseconds took, bool is_dry_run) {
+  constexpr int factor = 60;
+  constexpr int dry_run_factor = 5;
+  return is_dry_run ? took * dry_run_factor : std::clamp<nanoseconds>(took * factor, 10s, 10min);
+}
+
+nanoseconds retry_pause(int failures) {
+  constexpr int doublings_max = 3;
+  return 1s * (1 << std::min(failures - 1, doublings_max));
+}
+
+struct replicator_state {
+  static constexpr const char* name = "replicator";
+  std::shared_ptr<replicator> logic;
+};
+
+}  // namespace
+
+replicator::replicator(replicator_needs needs, replicator_traits traits)
+    : needs_(std::move(needs)), traits_(std::move(traits)), published_(needs_.board->add_slot()) {
+  for (const auto& name : traits_.gauges) {
+    const auto gauge = [&](const std::string& suffix, const std::string& help) {
+      return &process_metrics().gauge({"leader.replication." + name + suffix, traits_.labels},
+                                      help);
+    };
+    gauges_.push_back(
+        {gauge(".status", "1 if the last round of replication succeeded, else 0."),
+         gauge(".index", "The source's index up to which everything is replicated."),
+         gauge(".lag", "Seconds since the replica last held everything that its source had."),
+         gauge(".stopped", "1 if replication is stopped because the source was rebuilt.")});
+  }
+}
+
+replicator_actor::behavior_type replicator::start(replicator_actor::pointer self) {
+  self_ = self;
+  self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
+  self_->send(needs_.state_machine, subscription_to_everything());
+  restart();
+  return {
+      [this](const m::LeadershipChanged& change) {
+        if (change.is_leader() == is_leader_ && change.term() == term_)
+          return;
+        is_leader_ = change.is_leader();
+        term_ = change.term();
+        restart();
+      },
+      [this](const m::ChangeSet&) { restart(); },
+      [this](const m::ReplicationTick&) { on_tick(); },
+  };
+}
+
+// -- rounds ---------------------------------------------------------------------------
+
+void replicator::restart() {
+  abandon_round();
+  round_due_.reset();
+  source_id_ = followed_id_;
+  failures_ = 0;
+  has_synced_ = false;
+  logged_cause_.clear();
+  lag_ = lag_clock(now());
+  status_.Clear();
+  if (is_leader_)
+    wait_for(0s);
+  publish();
+}
+
+void replicator::abandon_round() {
+  ++round_;
+  writes_.clear();
+  writes_in_flight_ = 0;
+  on_written_ = nullptr;
+  compare_next_round();
+  check_due_ = {};
+  lag_.on_failure();
+}
+
+void replicator::restart_round() {
+  abandon_round();
+  wait_for(traits_.pause);
+}
+
+void replicator::wait_for(nanoseconds pause) {
+  round_due_ = now() + pause;
+  tick_.send_at(self_, *round_due_);
+}
+
+void replicator::on_tick() {
+  tick_.came(now());
+  if (!is_leader_)
+    return;
+  if (round_due_ && *round_due_ <= now())
+    next_round();
+  publish();
+  tick_.send_at(self_, std::min(round_due_.value_or(time_point::max()), now() + status_interval));
+}
+
+void replicator::next_round() {
+  round_due_.reset();
+  if (check_due_ <= now())
+    check_source();
+  else
+    begin_round();
+}
+
+void replicator::begin_round() {
+  const bool compares = comparison_due_ <= now();
+  if (is_stopped() && !compares)
+    return wait_for(stopped_check_interval);
+  comparing_since_.reset();
+  if (compares) {
+    reset();
+    restored_.reset();
+    pending_removals_ = 0;
+    comparing_since_ = now();
+  }
+  has_response_ = false;
+  run_round();
+}
+
+void replicator::block_after(m::ReadOptions& options, std::uint64_t index) {
+  options.set_min_index(index);
+  options.set_wait_ms(poll_wait.count());
+}
+
+bool replicator::is_same_history(const m::QueryMeta& meta) {
+  if (meta.cluster_id() != source_id_ || meta.restored() != restored_.value_or(meta.restored())) {
+    restart_round();
+    return false;
+  }
+  restored_ = meta.restored();
+  if (!std::exchange(has_response_, true))
+    lag_.on_response(now());
+  return true;
+}
+
+void replicator::write(std::vector<m::Command> commands, std::function<void()> then) {
+  if (is_stopped()) {
+    for (const auto& command : commands) {
+      if (command.has_config_entry_delete() || command.kv().verb() == m::KvWrite::DELETE_CAS)
+        ++pending_removals_;
+    }
+    return then();
+  }
+  writes_.assign(std::make_move_iterator(commands.begin()),
+                 std::make_move_iterator(commands.end()));
+  on_written_ = std::move(then);
+  write_more();
+}
+
+void replicator::write_more() {
+  for (; !writes_.empty() && writes_in_flight_ < writes_in_flight_max; writes_.pop_front()) {
+    ++writes_in_flight_;
+    auto proposal = as_server<m::Propose>(needs_.destination);
+    *proposal.mutable_command() = std::move(writes_.front());
+    ask(std::move(proposal), [this](const m::CommandResult& result) {
+      if (!result.error().empty())
+        return fail({m::errc::failed, result.error()});
+      if (!result.done())  // a check-and-set lost against another writer
+        compare_next_round();
+      --writes_in_flight_;
+      write_more();
+    });
+  }
+  if (writes_in_flight_ == 0)
+    std::exchange(on_written_, nullptr)();
+}
+
+void replicator::compare_next_round() {
+  comparing_since_.reset();
+  comparison_due_ = {};
+}
+
+void replicator::finish_round(std::uint64_t index) {
+  if (comparing_since_)
+    comparison_due_ = now() + pause_between_comparisons(now() - *comparing_since_, is_stopped());
+  failures_ = 0;
+  const bool has_logged = !std::exchange(logged_cause_, {}).empty();
+  if (is_stopped()) {
+    status_.set_pending_removals(pending_removals_);
+    wait_for(stopped_check_interval);
+  } else {
+    if (has_logged)
+      log::info("replication: {} has recovered", label());
+    has_synced_ = true;
+    lag_.on_applied(now(), traits_.pause + with_most_jitter(poll_wait) + poll_margin);
+    status_.set_replicated_index(index);
+    status_.set_last_success(needs_.unix_now_ns());
+    wait_for(traits_.pause);
+  }
+  publish();
+}
+
+void replicator::fail(const m::failure& why) {
+  abandon_round();
+  ++failures_;
+  const bool is_denied = why.code == m::errc::forbidden;
+  auto cause = m::text_of(why);
+  if (is_denied)
+    cause += fmt::format("; the agent token \"replication\" needs {}", traits_.permissions);
+  if ((is_denied || failures_ > quiet_failures) && is_log_due(cause))
+    log::warn("replication: {} failed: {}", label(), cause);
+  status_.set_last_error(needs_.unix_now_ns());
+  status_.set_last_error_message(cause);
+  status_.clear_pending_removals();
+  wait_for(retry_pause(failures_));
+  publish();
+}
+
+// -- the cluster ID check -------------------------------------------------------------
+
+// This query needs no token, which a rebuilt source may not know.
+void replicator::check_source() {
+  const auto probe = [](const std::string& datacenter) {
+    m::AclRightsQuery query;
+    query.mutable_context()->set_datacenter(datacenter);
+    return query;
+  };
+  ask(probe(needs_.destination), [this, probe](const m::AclRights& destination) {
+    destination_id_ = destination.meta().cluster_id();
+    ask(probe(needs_.source),
+        [this](const m::AclRights& source) { read_followed_id(source.meta().cluster_id()); });
+  });
+}
+
+// The record is kept beside the replica, where it survives the loss of the source.
+void replicator::read_followed_id(std::uint64_t source_id) {
+  if (!destination_is_upgraded())
+    return on_checked(source_id, followed_id_ != 0 ? followed_id_ : source_id);
+  auto query = as_server<m::ReplicationStatusQuery>(needs_.destination);
+  query.set_sources_only(true);
+  query.set_prefix(traits_.prefix);
+  ask(std::move(query), [this, source_id](const m::ReplicationStatus& status) {
+    const bool was_recorded = std::exchange(recorded_id_, 0) != 0;
+    for (const auto& each : status.sources()) {
+      if (each.datacenter() == needs_.source)
+        recorded_id_ = each.cluster_id();
+    }
+    // What was followed before the destination could record it still counts.
+    const auto remembered = was_recorded || followed_id_ == 0 ? source_id : followed_id_;
+    if (recorded_id_ == 0 && remembered != 0)
+      return record_followed_id(remembered);
+    on_checked(source_id, recorded_id_);
+  });
+}
+
+void replicator::record_followed_id(std::uint64_t id) {
+  auto proposal = as_server<m::Propose>(needs_.destination);
+  auto& set = *proposal.mutable_command()->mutable_replication_source();
+  set.mutable_source()->set_datacenter(needs_.source);
+  set.mutable_source()->set_cluster_id(id);
+  set.set_prefix(traits_.prefix);
+  ask(std::move(proposal), [this](const m::CommandResult& result) {
+    if (!result.error().empty())
+      return fail({m::errc::failed, result.error()});
+    wait_for(traits_.pause);  // the next check reads whichever ID was recorded first
+  });
+}
+
+void replicator::on_checked(std::uint64_t source_id, std::uint64_t followed_id) {
+  const bool was_stopped = is_stopped();
+  if (source_id != source_id_ || followed_id != followed_id_) {
+    comparison_due_ = {};
+    status_.clear_pending_removals();
+    has_synced_ = false;
+  }
+  source_id_ = source_id;
+  followed_id_ = followed_id;
+  if (is_stopped()) {
+    lag_.on_failure();
+    if (!was_stopped) {
+      status_.set_last_error(needs_.unix_now_ns());
+      status_.set_last_error_message(stop_reason());
+    }
+    if (!was_stopped || stop_logged_at_ + log_repeat_interval <= now()) {
+      stop_logged_at_ = now();
+      log::error(
+          "replication: {} is stopped: {}. Restore its data, then run \"troupe operator "
+          "replication resume -source={}\"",
+          label(), stop_reason(), needs_.source);
+    }
+  } else if (was_stopped) {
+    log::info("replication: {} resumes with cluster {}", label(), m::cluster_id_text(source_id_));
+  }
+  check_due_ = now() + (is_stopped() || recorded_id_ == 0 ? 0s : source_check_interval);
+  publish();
+  begin_round();
+}
+
+std::string replicator::stop_reason() const {
+  return fmt::format("{} was rebuilt: its cluster ID changed from {} to {}", needs_.source,
+                     m::cluster_id_text(followed_id_), m::cluster_id_text(source_id_));
+}
+
+// -- reporting ------------------------------------------------------------------------
+
+// Each new cause is logged: a denial may follow an outage.
+bool replicator::is_log_due(const std::string& cause) {
+  if (cause == logged_cause_ && now() < logged_at_ + log_repeat_interval)
+    return false;
+  logged_cause_ = cause;
+  logged_at_ = now();
+  return true;
+}
+
+std::string replicator::label() const {
+  const auto what =
+      traits_.prefix.empty() ? traits_.kind : traits_.kind + " " + m::go_quote(traits_.prefix);
+  return fmt::format("{} from {} to {}", what, needs_.source, needs_.destination);
+}
+
+void replicator::publish() {
+  const bool is_ok = !is_stopped() && failures_ == 0 && has_synced_;
+  status_.set_kind(traits_.kind);
+  status_.set_source(needs_.source);
+  status_.set_destination(needs_.destination);
+  status_.set_prefix(traits_.prefix);
+  status_.set_state(is_stopped()    ? "stopped"
+                    : failures_ > 0 ? "failing"
+                    : is_ok         ? "ok"
+                                    : "syncing");
+  const auto lag = std::chrono::floor<std::chrono::milliseconds>(lag_.lag(now()));
+  status_.set_lag_seconds(is_leader_ ? std::chrono::duration<double>(lag).count() : 0);
+  status_.set_followed_cluster_id(m::cluster_id_text(followed_id_));
+  status_.set_source_cluster_id(m::cluster_id_text(source_id_));
+  status_.set_stop_reason(is_stopped() ? stop_reason() : std::string());
+  on_status(status_);
+  published_->store(std::make_shared<const m::ReplicatorStatus>(status_));
+  for (const auto& each : gauges_) {
+    const auto set = [this](gauge_metric* gauge, double value) {
+      is_leader_ ? gauge->set(value) : gauge->set_unknown();
+    };
+    set(each.status, is_ok ? 1 : 0);
+    set(each.index, static_cast<double>(status_.replicated_index()));
+    set(each.lag, status_.lag_seconds());
+    set(each.stopped, is_stopped() ? 1 : 0);
+  }
+}
+
+replicator_actor spawn_replicator(caf::actor_system& system, std::shared_ptr<replicator> logic) {
+  return system.spawn([logic = std::move(logic)](
+                          replicator_actor::stateful_pointer<replicator_state> self) mutable {
+    exceptions_are_fatal(*self);
+    self->state.logic = std::move(logic);
+    return self->state.logic->start(self);
+  });
+}
+
+}  // namespace troupe::actors::replication

@@ -1,0 +1,183 @@
+// The loop that all replicators share: leadership, the cluster ID check, retries, periodic
+// comparisons, logging, status and metrics. A derived class only reads both sides and writes.
+//
+// A round ends with finish_round() or fail(). Responses to an abandoned round are dropped.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/replication/lag_clock.hpp"
+#include "actors/replication/replicators.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/metrics.hpp"
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/own_request.hpp"
+
+namespace troupe::actors::replication {
+
+// Of one response, so that it neither delays other requests nor nears the frame limit.
+inline constexpr std::size_t page_bytes_max = std::size_t{1} << 20U;
+
+struct replicator_traits {
+  std::string kind;
+  std::string prefix = {};
+  std::vector<std::string> gauges;  // the names under leader.replication
+  metric_labels labels = {};
+  std::string permissions;  // what its token needs
+  // Between rounds, so that changes in quick succession share one.
+  std::chrono::milliseconds pause{100};
+};
+
+class replicator {
+ public:
+  replicator(replicator_needs needs, replicator_traits traits);
+  virtual ~replicator() = default;
+  replicator(const replicator&) = delete;
+  replicator& operator=(const replicator&) = delete;
+
+  replicator_actor::behavior_type start(replicator_actor::pointer self);
+
+ protected:
+  // Forgets all progress: the next round compares everything, and does not block.
+  virtual void reset() = 0;
+  virtual void run_round() = 0;
+  // Completes the status before it is published, about once a second.
+  virtual void on_status(m::ReplicatorStatus& /*status*/) {}
+
+  const replicator_needs& needs() const { return needs_; }
+  bool is_leader() const { return is_leader_; }
+  // Then a round is a dry run, which only counts what it would remove.
+  bool is_stopped() const { return source_id_ != followed_id_; }
+  // A datacenter gets its cluster ID once none of its servers runs 0.10.0.
+  bool source_is_upgraded() const { return source_id_ != 0; }
+  bool destination_is_upgraded() const { return destination_id_ != 0; }
+
+  template <class Request>
+  Request with_token(const std::string& datacenter) const {
+    Request request;
+    request.mutable_context()->set_datacenter(datacenter);
+    request.mutable_context()->set_token(needs_.token());
+    return request;
+  }
+  // Unrestricted in this datacenter; another one authorizes it as an agent's request.
+  template <class Request>
+  Request as_server(const std::string& datacenter) const {
+    auto request = as_this_node<Request>();
+    request.mutable_context()->set_datacenter(datacenter);
+    request.mutable_context()->set_agent_token(needs_.token());
+    return request;
+  }
+  // Makes it a blocking query, unless `index` is 0.
+  static void block_after(m::ReadOptions& options, std::uint64_t index);
+
+  template <class Request, class Then>
+  void ask(Request request, Then then) {
+    self_->request(needs_.router, caf::infinite, std::move(request))
+        .then(
+            [this, round = round_, then](answer_to<Request>& response) {
+              if (round == round_)
+                then(response);
+            },
+            [this, round = round_](const caf::error& why) {
+              if (round == round_)
+                fail(from_caf(why));
+            });
+  }
+  // `then` never sees a response of another cluster, or of a state restored since reset().
+  template <class Request, class Then>
+  void ask_source(Request request, Then then) {
+    ask(std::move(request), [this, then](answer_to<Request>& response) {
+      if (is_same_history(response.meta()))
+        then(response);
+    });
+  }
+  // Proposes them at the destination, several at a time and in any order.
+  void write(std::vector<m::Command> commands, std::function<void()> then);
+  void count_pending_removals(std::size_t count) { pending_removals_ += count; }
+
+  // For when the changes cannot be followed: the next round compares everything.
+  void restart_round();
+  // `index`: the source's, up to which everything is replicated.
+  void finish_round(std::uint64_t index);
+  void fail(const m::failure& why);
+
+ private:
+  using time_point = std::chrono::steady_clock::time_point;
+  struct gauge_set {
+    gauge_metric* status;
+    gauge_metric* index;
+    gauge_metric* lag;
+    gauge_metric* stopped;
+  };
+
+  time_point now() const { return self_->clock().now(); }
+  void restart();
+  void abandon_round();
+  void on_tick();
+  void wait_for(std::chrono::nanoseconds pause);
+  void next_round();
+  void begin_round();
+  bool is_same_history(const m::QueryMeta& meta);
+  void write_more();
+  void compare_next_round();
+
+  void check_source();
+  void read_followed_id(std::uint64_t source_id);
+  void record_followed_id(std::uint64_t id);
+  void on_checked(std::uint64_t source_id, std::uint64_t followed_id);
+  std::string stop_reason() const;
+
+  bool is_log_due(const std::string& cause);
+  std::string label() const;
+  void publish();
+
+  replicator_needs needs_;
+  replicator_traits traits_;
+  status_board::slot published_;
+  replicator_actor::pointer self_ = nullptr;
+  next_tick<m::ReplicationTick> tick_;
+  bool is_leader_ = false;
+  std::uint64_t term_ = 0;
+
+  std::uint64_t round_ = 0;
+  std::optional<time_point> round_due_;  // unset: one is running, or this server does not lead
+  bool has_response_ = false;            // from the source, in this round
+  std::optional<time_point> comparing_since_;
+  time_point comparison_due_;
+  std::optional<std::uint64_t> restored_;  // the source's, since reset()
+
+  std::deque<m::Command> writes_;
+  std::size_t writes_in_flight_ = 0;
+  std::function<void()> on_written_;
+  std::size_t pending_removals_ = 0;
+
+  std::uint64_t source_id_ = 0;
+  std::uint64_t followed_id_ = 0;
+  std::uint64_t destination_id_ = 0;
+  std::uint64_t recorded_id_ = 0;  // in the destination's state, as last read
+  time_point check_due_;
+
+  int failures_ = 0;  // since the last success
+  bool has_synced_ = false;
+  std::string logged_cause_;
+  time_point logged_at_;
+  time_point stop_logged_at_;
+  lag_clock lag_;
+  m::ReplicatorStatus status_;
+  std::vector<gauge_set> gauges_;
+};
+
+replicator_actor spawn_replicator(caf::actor_system& system, std::shared_ptr<replicator> logic);
+
+}  // namespace troupe::actors::replication
