@@ -104,6 +104,10 @@ unsigned needed_vocabulary(const Command& command) {
   if (command.has_node_trust() || command.acl().token_set().rename() ||
       restored == node_trust_table::name || restored == revoked_node_table::name)
     return 7;
+  if (const auto& copied = command.acl().copied();
+      command.has_replication_source() || !copied.removed_policy_ids().empty() ||
+      !copied.removed_role_ids().empty() || !copied.removed_token_ids().empty())
+    return 7;
   if (restored == address_table::name)
     return 6;
   if (command.has_config_entry_set() || command.has_config_entry_delete() || is_new_table(restored))

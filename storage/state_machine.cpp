@@ -9,6 +9,7 @@
 #include "storage/log_command.hpp"
 #include "storage/meta.hpp"
 #include "storage/node_trust.hpp"
+#include "storage/replication_sources.hpp"
 #include "storage/state_migration.hpp"
 #include "storage/timeline_rows.hpp"
 
@@ -90,6 +91,7 @@ CommandResult apply_command(apply_context& batch, Command& command) {
     case Command::kStateCheck:
       return apply_state_check(batch, command.state_check());
     case Command::kReplicationSource:
+      return apply_replication_source(batch.txn(), command.replication_source());
     case Command::KIND_NOT_SET:
       break;
   }

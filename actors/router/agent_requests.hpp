@@ -34,7 +34,10 @@ agent_scope scope_of(const Request& request, const m::OtherNode& agent) {
 
 inline agent_scope scope_of(const m::Propose& request, const m::OtherNode& agent) {
   const auto& command = request.command();
-  if (command.has_kv())
+  // A replicator that may push keys may also record where they come from.
+  const auto& source = command.replication_source();
+  if (command.has_kv() || (agent.server() && !source.replace() && source.has_source() &&
+                           source.source().datacenter() == agent.datacenter()))
     return agent_scope::tokenless;
   const auto is_own = [&](const auto& change) { return change.node() == agent.name(); };
   const auto& batch = command.registrations().requests();

@@ -126,6 +126,16 @@ result<void> permit_acl(const m::AclWrite& write, const asking& who) {
   return {};
 }
 
+// Only an operator replaces a source. The first one is recorded by a replicator of this datacenter,
+// or by the source's own if that pushes keys here.
+result<void> permit_replication_source(const m::Propose& request, const caller& who) {
+  const auto& set = request.command().replication_source();
+  const auto& peer = request.context().other_node();
+  if (!set.replace() && peer.server() && peer.datacenter() == set.source().datacenter())
+    return authorize(who, resource::key, set.prefix(), access::write);
+  return authorize(who, resource::operator_, {}, access::write);
+}
+
 }  // namespace
 
 result<void> rule<m::SessionRenew>::permit(const m::SessionRenew& request, const asking& who) {
@@ -192,6 +202,8 @@ result<void> rule<m::Propose>::permit(const m::Propose& request, const asking& w
       return authorize(who.by, resource::acl, {}, access::write);
     case m::Command::kTxn:  // each operation is judged: refuse_forbidden()
       return {};
+    case m::Command::kReplicationSource:
+      return permit_replication_source(request, who.by);
     case m::Command::kAutopilot:
       return authorize(who.by, resource::operator_, {}, access::write);
     default:

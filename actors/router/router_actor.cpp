@@ -185,6 +185,17 @@ caf::result<m::Enrolled> router_state::hand_on(m::EnrollRequest& request) {
   return promise;
 }
 
+caf::result<m::ReplicationStatus> router_state::hand_on(m::ReplicationStatusQuery& request) {
+  if (!needs_.replication_status || (needs_.leads && !needs_.leads->leads()))
+    return to_caf({errc::no_leader, "No cluster leader"});
+  auto status = needs_.replication_status();
+  if (!status)
+    return to_caf(status.error());
+  if (request.sources_only())
+    status->clear_replicators();
+  return *std::move(status);
+}
+
 // What a node does of its own accord is about its own datacenter.
 void router_state::direct(m::Propose& request) const {
   if (is_client() || needs_.primary_datacenter.empty() || is_elsewhere(request.context()) ||
@@ -237,6 +248,16 @@ messages::result<next_stop> router_state::next_hop(travelling_request& request,
   if (next && !next->router)
     next->router = caf::actor_cast<router_actor>(this);
   return next;
+}
+
+std::uint64_t router_state::cluster_id_of(const std::string& datacenter) const {
+  const auto found = cluster_ids_.find(datacenter.empty() ? needs_.datacenter : datacenter);
+  return found == cluster_ids_.end() ? 0 : found->second;
+}
+
+void router_state::note_cluster_id(const std::string& datacenter, std::uint64_t id) {
+  if (id != 0)
+    cluster_ids_[datacenter.empty() ? needs_.datacenter : datacenter] = id;
 }
 
 void router_state::send_away(const router_actor& whom, const caf::message& content,

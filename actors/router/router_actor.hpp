@@ -61,6 +61,7 @@ struct router_needs {
   token_resolution_options resolution = {};
   std::optional<bool> token_replication = {};  // as configured, like the next
   bool allow_tokenless_agents = false;
+  std::function<m::result<m::ReplicationStatus>()> replication_status = {};  // of a server
 };
 
 class router_state : public io_actor<router_actor> {
@@ -85,6 +86,9 @@ class router_state : public io_actor<router_actor> {
                  std::shared_ptr<forwarded_request> request);
   next_server& servers() { return servers_; }
   router_metrics& metrics() { return metrics_; }
+  // Of the last response from that datacenter; 0: unknown.
+  std::uint64_t cluster_id_of(const std::string& datacenter) const;
+  void note_cluster_id(const std::string& datacenter, std::uint64_t id);
   void ended(std::uint64_t ticket) { elsewhere_.erase(ticket); }
   time_point now() const;
   nanoseconds hold_timeout() const { return needs_.hold_timeout; }
@@ -123,6 +127,7 @@ class router_state : public io_actor<router_actor> {
   caf::result<m::AclRefusals> hand_on(m::AclRefusalsQuery& request);
   caf::result<m::CaConfigured> hand_on(m::CaConfigure& request);
   caf::result<m::Enrolled> hand_on(m::EnrollRequest& request);
+  caf::result<m::ReplicationStatus> hand_on(m::ReplicationStatusQuery& request);
 
   // -- router_actor_acl.cpp
   // The secret that the primary datacenter must resolve before the request is handled; empty: none.
@@ -170,6 +175,7 @@ class router_state : public io_actor<router_actor> {
   std::unordered_map<caf::message_id, std::shared_ptr<forwarded_request>> unanswered_;
   // Requests on their way to be judged for good, by who sent them and as which.
   std::set<std::pair<const void*, std::uint64_t>> certain_;
+  std::unordered_map<std::string, std::uint64_t> cluster_ids_;  // by datacenter
   bool has_exited_ = false;
 };
 

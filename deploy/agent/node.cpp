@@ -64,7 +64,6 @@ void node::parts::stop() {
       registry, keeper, cache, links);
   for (auto& replicator : replicators)
     end(replicator);
-  end(acl_replicator, authority_follower, entry_replicator);
   for (auto* each : {&routers, &own_routers}) {
     for (auto& router : *each)
       end(router);

@@ -13,6 +13,7 @@
 #include "deploy/agent/client_access.hpp"
 #include "deploy/agent/node_parts.hpp"
 #include "messages/ascii.hpp"
+#include "storage/replication_sources.hpp"
 
 namespace troupe::agent {
 
@@ -84,6 +85,17 @@ void node::parts::give_access(actors::router::router_needs& needs, actors::io_th
   if (!config.data_dir.empty())
     needs.bootstrap_reset = [file = std::filesystem::path(config.data_dir) /
                                     "acl-bootstrap-reset"] { return take_bootstrap_reset(file); };
+  needs.replication_status = [this]() -> messages::result<messages::ReplicationStatus> {
+    const auto txn = storage::read_transaction::open(storage.machine->state());
+    if (!txn)
+      return txn.error();
+    messages::ReplicationStatus status;
+    storage::read_replication_sources(*txn, status);
+    if (const auto& failed = txn->failed())
+      return *failed;
+    replication_board->add_to(status);
+    return status;
+  };
   if (is_primary())
     return;
   needs.primary_datacenter = config.primary_datacenter;

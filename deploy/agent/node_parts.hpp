@@ -15,10 +15,7 @@
 #include "actors/link/peer_links_actor.hpp"
 #include "actors/raft/raft_group.hpp"
 #include "actors/remote_exec/remote_executor.hpp"
-#include "actors/replication/acl_replicator_actor.hpp"
-#include "actors/replication/authority_follower_actor.hpp"
-#include "actors/replication/entry_replicator_actor.hpp"
-#include "actors/replication/kv_replicator_actor.hpp"
+#include "actors/replication/replicators.hpp"
 #include "actors/router/router_actor.hpp"
 #include "actors/runtime/bell.hpp"
 #include "actors/runtime/document_cache.hpp"
@@ -94,7 +91,9 @@ struct node::parts {
   actors::link::peer_links_actor links;
   actors::server_keeper_actor server_keeper;
   actors::wan::wan_federator_actor federator;
-  std::vector<actors::replication::kv_replicator_actor> replicators;
+  std::vector<actors::replication::replicator_actor> replicators;
+  std::shared_ptr<actors::replication::status_board> replication_board =
+      std::make_shared<actors::replication::status_board>();
   // A reload replaces them; null: there is no certificate.
   struct certificates {
     using shared = std::shared_ptr<actors::latest<actors::net::tls_context>>;
@@ -107,9 +106,6 @@ struct node::parts {
   std::shared_ptr<actors::latest<actors::m::AclReplication>> acl_replication =
       std::make_shared<actors::latest<actors::m::AclReplication>>(
           std::make_shared<actors::m::AclReplication>());
-  actors::replication::acl_replicator_actor acl_replicator;
-  actors::replication::authority_follower_actor authority_follower;
-  actors::replication::entry_replicator_actor entry_replicator;
   actors::autopilot_actor autopilot;
   actors::archive_keeper_actor archives;  // of a server
   actors::state_restorer_actor restorer;

@@ -333,40 +333,30 @@ void node::parts::start_federator() {
 }
 
 void node::parts::start_replicators() {
-  const auto token = [own = tokens] { return own->get(actors::agent_token::replication); };
+  namespace replication = actors::replication;
+  const auto between = [this](const std::string& source, const std::string& destination) {
+    return replication::replicator_needs{
+        .source = source,
+        .destination = destination,
+        .token = [own = tokens] { return own->get(actors::agent_token::replication); },
+        .unix_now_ns = actors::unix_now_ns,
+        .board = replication_board,
+        .router = own_routers.front(),
+        .raft_peer = raft.peer,
+        .state_machine = raft.state_machine};
+  };
   for (const auto& block : config.replicate)
-    replicators.push_back(actors::replication::spawn_kv_replicator(
-        *system, {.way = {.from = block.from, .to = block.to, .prefix = block.prefix},
-                  .token = token,
-                  .router = own_routers.front(),
-                  .raft_peer = raft.peer,
-                  .state_machine = raft.state_machine}));
+    replicators.push_back(
+        replication::spawn_kv_replicator(*system, between(block.from, block.to), block.prefix));
   if (is_primary())
     return;
-  entry_replicator =
-      actors::replication::spawn_entry_replicator(*system, {.primary = config.primary_datacenter,
-                                                            .token = token,
-                                                            .router = own_routers.front(),
-                                                            .raft_peer = raft.peer,
-                                                            .state_machine = raft.state_machine});
+  const auto from_primary = between(config.primary_datacenter, config.datacenter);
+  replicators.push_back(replication::spawn_entry_replicator(*system, from_primary));
   if (config.connect_enabled)
-    authority_follower = actors::replication::spawn_authority_follower(
-        *system, {.primary = config.primary_datacenter,
-                  .token = token,
-                  .unix_now_ns = actors::unix_now_ns,
-                  .router = own_routers.front(),
-                  .raft_peer = raft.peer,
-                  .state_machine = raft.state_machine});
+    replicators.push_back(replication::spawn_authority_follower(*system, from_primary));
   if (config.acl.enabled)
-    acl_replicator = actors::replication::spawn_acl_replicator(
-        *system, {.primary = config.primary_datacenter,
-                  .token = token,
-                  .unix_now_ns = actors::unix_now_ns,
-                  .report = acl_replication,
-                  .router = own_routers.front(),
-                  .raft_peer = raft.peer,
-                  .state_machine = raft.state_machine,
-                  .token_replication = config.acl.token_replication});
+    replicators.push_back(replication::spawn_acl_replicator(
+        *system, from_primary, {config.acl.token_replication, acl_replication}));
 }
 
 void node::parts::start_cache() {

@@ -44,6 +44,8 @@ const std::map<std::string_view, group> groups{
     {"operator autopilot",
      {"Shows and sets by what rules servers are looked after", "operator autopilot state"}},
     {"operator raft", {"Shows and changes which servers there are", "operator raft list-peers"}},
+    {"operator replication",
+     {"Shows and resumes replication between datacenters", "operator replication status"}},
     {"operator usage", {"Shows how much there is", "operator usage instances"}},
 };
 

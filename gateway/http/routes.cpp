@@ -21,6 +21,7 @@
 #include "gateway/http/endpoints/overview.hpp"
 #include "gateway/http/endpoints/pool.hpp"
 #include "gateway/http/endpoints/query.hpp"
+#include "gateway/http/endpoints/replication.hpp"
 #include "gateway/http/endpoints/session.hpp"
 #include "gateway/http/endpoints/status.hpp"
 #include "gateway/http/endpoints/telemetry.hpp"
@@ -250,6 +251,8 @@ constexpr route routes[] = {
     {"/v1/operator/keyring",
      {{get<keyring_list>, post<keyring_install>, put<keyring_use>, del<keyring_remove>}}},
     {"/v1/operator/join-token", {{put<make_join_token>}}},
+    {"/v1/operator/replication", {{get<replication_status>}}},
+    {"/v1/operator/replication/source/", {{put<replication_accept_source>}}},
     {"/v1/operator/usage", {{{GET, &serve_usage}}}},
     {"/v1/operator/utilization", {{get_utilization}}},
 

@@ -67,7 +67,7 @@ OPERATOR = [
     *gets("status/leader status/peers operator/raft/configuration operator/keyring"),
     *gets("operator/autopilot/{}", ["configuration", "health", "state"]),
     *gets("snapshot", compare_names=False),
-    *gets("operator/usage operator/utilization", in_consul=False),
+    *gets("operator/replication operator/usage operator/utilization", in_consul=False),
 ]
 ACL = [
     *gets("acl/replication acl/policies acl/policy/$policy acl/policy/name/policy-mesh acl/roles acl/role/$role acl/role/name/role-mesh"),

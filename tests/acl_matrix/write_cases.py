@@ -182,6 +182,7 @@ OPERATOR = [
     Case("PUT /v1/operator/autopilot/configuration", {"MaxTrailingLogs": 250, "LastContactThreshold": "1s"}),
     *(Case(f"{method} /v1/operator/keyring", {"Key": GOSSIP_KEY}) for method in ("POST", "PUT")),
     Case("DELETE /v1/operator/keyring", {"Key": "B" + GOSSIP_KEY[1:]}),
+    Case("PUT /v1/operator/replication/source/dc2?cluster-id=none", in_consul=False),
     Case("PUT /v1/operator/join-token", in_consul=False),
     Case("PUT /v1/snapshot", prepare=lambda agent: {"raw_body": agent.manage("GET", "/v1/snapshot")}),
 ]

@@ -236,6 +236,8 @@ ROUTES = {
     "/v1/operator/autopilot/health": route(None, "dc"),
     "/v1/operator/autopilot/state": route(None, "dc stale"),
     "/v1/operator/join-token": route(None, "", PUT=bodies.join_token),
+    "/v1/operator/replication": route(None, "dc pretty"),
+    "/v1/operator/replication/source/": route(lambda f: f.text(b"dc2"), "dc cluster-id"),
     "/v1/operator/usage": route(None, READ + " global"),
     "/v1/operator/keyring": route(None, "relay-factor local-only", POST=bodies.gossip_key, PUT=bodies.gossip_key, DELETE=bodies.gossip_key),
 }
