@@ -344,6 +344,7 @@ void request_cache_state::fetch(const fetch_order& order) {
           [this, id = order.id](answer_to<Request>& reply) {
             fetched_answer found;
             found.modify_index = reply.meta().index();
+            found.cluster_id = reply.meta().cluster_id();
             if (has_acls())
               found.content_hash = content_hash_of(reply, *reply.mutable_meta());
             found.bytes = reply.ByteSizeLong() * memory_factor;

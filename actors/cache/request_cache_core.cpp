@@ -62,8 +62,16 @@ void request_cache_core::fetched(fetch_id id, fetched_answer found, time_point n
     return;
   const auto last = *std::exchange(kept->in_flight, std::nullopt);
   // An older index is a lagging server's answer, which is no news.
-  const bool is_changed =
+  bool is_changed =
       kept->modify_index == found.modify_index && kept->content_hash != found.content_hash;
+  // Indexes of different clusters are unrelated.
+  if (found.cluster_id != 0) {
+    const auto former = std::exchange(kept->cluster_id, found.cluster_id);
+    if (former != 0 && former != found.cluster_id) {
+      is_changed = true;
+      forget_cluster(former, now);
+    }
+  }
   kept->content_hash = found.content_hash;
   bytes_ -= kept->bytes;
   kept->bytes = kept->key.size() + found.bytes;
@@ -245,6 +253,21 @@ bool request_cache_core::refetch_if_changed(entry& kept, const std::string& righ
   if (rights.empty() || kept.access->rights == rights)
     return false;
   kept.access->rights = rights;
+  refetch(kept, now);
+  return true;
+}
+
+// Other entries of a replaced cluster may still be blocking on its indexes.
+void request_cache_core::forget_cluster(std::uint64_t cluster_id, time_point now) {
+  for (auto& [id, kept] : entries_) {
+    if (kept.cluster_id != cluster_id)
+      continue;
+    kept.cluster_id = 0;
+    refetch(kept, now);
+  }
+}
+
+void request_cache_core::refetch(entry& kept, time_point now) {
   kept.answer.reset();
   if (kept.in_flight) {
     output_.cancelled.push_back(kept.in_flight->id);
@@ -253,7 +276,6 @@ bool request_cache_core::refetch_if_changed(entry& kept, const std::string& righ
   for (const auto id : kept.waiters)
     waiters_.at(id).min_index = 0;
   start_fetch(kept, now);
-  return true;
 }
 
 void request_cache_core::set_due(entry& kept) {

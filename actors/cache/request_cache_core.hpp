@@ -98,6 +98,7 @@ struct fetched_answer {
   std::uint64_t modify_index = 0;
   std::size_t bytes = 0;         // roughly what keeping it costs
   std::size_t content_hash = 0;  // permissions change content without changing the index
+  std::uint64_t cluster_id = 0;  // of the servers that answered; 0: they have none
 };
 
 struct fetch_order {
@@ -156,6 +157,7 @@ class request_cache_core {
     message_ptr answer;  // none: the first fetch is under way
     std::uint64_t modify_index = 0;
     std::size_t content_hash = 0;
+    std::uint64_t cluster_id = 0;  // the last one that answered; 0: unknown
     std::optional<entry_access> access;
     std::size_t bytes = 0;  // of key and answer
     time_point fetched_at;  // with an answer
@@ -188,6 +190,8 @@ class request_cache_core {
   void set_due(entry& kept);
   entry* end_fetch(fetch_id id);
   bool refetch_if_changed(entry& kept, const std::string& rights, time_point now);
+  void refetch(entry& kept, time_point now);
+  void forget_cluster(std::uint64_t cluster_id, time_point now);
   void serve_waiters(entry& kept, bool is_changed);
   void refuse_waiters(entry& kept, const messages::failure& why, time_point now);
   void refresh_next(entry& kept, const fetch& last, time_point now);

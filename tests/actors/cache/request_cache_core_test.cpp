@@ -116,6 +116,32 @@ class request_cache : public testing::Test {
 
 // -- entries that refresh themselves -------------------------------------------
 
+TEST_F(request_cache, refetches_every_entry_of_a_cluster_that_was_replaced) {
+  const auto respond = [this](const fetch_order& order, const std::string& text,
+                              std::uint64_t index, std::uint64_t cluster_id) {
+    core_->fetched(order.id,
+                   {.answer = answer_of(text), .modify_index = index, .cluster_id = cluster_id},
+                   now_);
+    collect();
+  };
+  std::map<std::string, fetch_order> blocked;
+  for (const std::string key : {"web", "db", "remote"}) {
+    ask(request_for(key));
+    respond(next_fetch(), "old", 50, key == "remote" ? 9 : 1);
+    blocked[key] = next_fetch();
+  }
+  ASSERT_EQ(ask(request_for("web", 50)), "waits");
+  respond(blocked["web"], "new", 7, 2);
+  EXPECT_EQ(outcome(), "new miss");
+  EXPECT_EQ(cancelled_, std::vector{blocked["db"].id});
+  const auto again = next_fetch();
+  EXPECT_EQ(again.min_index, 0u);
+  EXPECT_EQ(ask(request_for("db")), "waits");
+  respond(again, "new", 3, 2);
+  EXPECT_EQ(outcome(), "new miss");
+  EXPECT_EQ(ask(request_for("remote")), "old hit 0s");
+}
+
 TEST_F(request_cache, misses_first_and_then_hits_while_a_blocking_query_waits) {
   EXPECT_EQ(ask(request_for("web")), "waits");
   const auto first = next_fetch();
