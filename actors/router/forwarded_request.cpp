@@ -42,7 +42,11 @@ forwarded_request::forwarded_request(router_state& router, caf::strong_actor_ptr
       ticket_(ticket),
       promise_(std::move(answer)),
       until_(router.now() + request_.patience()),
-      schedule_(schedule_of(request_, router.now(), router.hold_timeout())) {}
+      schedule_(schedule_of(request_, router.now(), router.hold_timeout())),
+      datacenter_(request_.context().datacenter()) {
+  if (const auto* options = request_.options(); options != nullptr && options->min_index() > 0)
+    cluster_id_ = router.cluster_id_of(datacenter_);
+}
 
 void forwarded_request::send() {
   if (ended_)
@@ -58,15 +62,34 @@ void forwarded_request::send() {
   context.set_patience_ms(
       std::chrono::ceil<std::chrono::milliseconds>(patience_passed_on(until_ - now)).count());
   if (auto* options = request_.options(); options != nullptr && options->min_index() > 0)
-    options->set_wait_ms(schedule_.wait_left(now).count());
+    options->set_wait_ms(probes_ ? 1 : schedule_.wait_left(now).count());
   router_.send_away(asked_->router, request_.content(), shared_from_this());
 }
 
 void forwarded_request::on_answer(caf::message content) {
-  if (!content.match_elements<caf::error>())
-    return end(std::move(content));
+  if (!content.match_elements<caf::error>()) {
+    const auto* meta = request_.meta_of(content);
+    if (meta != nullptr)
+      router_.note_cluster_id(datacenter_, meta->cluster_id());
+    return meta != nullptr && must_resend(*meta) ? send() : end(std::move(content));
+  }
   const auto by = asked_ ? asked_->id : std::string();
   on_refused(by, from_caf(content.get_as<caf::error>(0)));
+}
+
+// In another cluster the query's index means nothing: it gets the whole current state at once.
+bool forwarded_request::must_resend(const m::QueryMeta& response) {
+  const bool was_probe = std::exchange(probes_, false);
+  if (cluster_id_ == 0)
+    return false;
+  auto& options = *request_.options();
+  if (response.cluster_id() == cluster_id_)
+    return was_probe && response.index() <= options.min_index();
+  cluster_id_ = 0;
+  options.clear_min_index();
+  if (options.has_follow())
+    options.mutable_follow()->clear_reached();
+  return true;
 }
 
 void forwarded_request::cancel() {
@@ -107,6 +130,7 @@ bool forwarded_request::may_be_repeated(errc why) const {
 }
 
 void forwarded_request::on_nobody(const messages::failure& why) {
+  probes_ = cluster_id_ != 0;
   if (why.code == errc::no_leader)
     return router_.servers().may_find_one_soon() ? try_later(why) : end(why);
   // Of another datacenter. If all that live were tried, word of the last one says more. Whoever
@@ -121,6 +145,7 @@ void forwarded_request::on_nobody(const messages::failure& why) {
 void forwarded_request::on_refused(const std::string& by, messages::failure why) {
   if (ended_)
     return;
+  probes_ = cluster_id_ != 0;
   if (is_unanswered(why.code))
     router_.metrics().failed.add();
   if (why.code != errc::not_leader)

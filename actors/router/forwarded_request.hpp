@@ -36,6 +36,14 @@ class travelling_request {
           else
             return nullptr;
         }),
+        meta_([](const caf::message& response) -> const m::QueryMeta* {
+          using reply = answer_to<Request>;
+          if constexpr (requires(const reply& it) { it.meta().cluster_id(); }) {
+            if (response.match_elements<reply>())
+              return &response.get_as<reply>(0).meta();
+          }
+          return nullptr;
+        }),
         is_for_the_leader_(rule<Request>::is_for_the_leader(request)),
         may_be_repeated_(rule<Request>::again == repeat::allowed),
         patience_(patience_of(request)),
@@ -44,6 +52,8 @@ class travelling_request {
   // What was sent is copied before it changes: who got it may be reading it.
   m::RequestContext& context() { return *context_(content_.get_mutable(0)); }
   m::ReadOptions* options() { return options_(content_.get_mutable(0)); }  // null: it has none
+  // Null: its responses have none.
+  const m::QueryMeta* meta_of(const caf::message& response) const { return meta_(response); }
   bool is_for_the_leader() const { return is_for_the_leader_; }
   bool may_be_repeated() const { return may_be_repeated_; }
   std::chrono::milliseconds patience() const { return patience_; }
@@ -52,6 +62,7 @@ class travelling_request {
  private:
   m::RequestContext* (*context_)(void* request);
   m::ReadOptions* (*options_)(void* request);
+  const m::QueryMeta* (*meta_)(const caf::message& response);
   bool is_for_the_leader_;
   bool may_be_repeated_;
   std::chrono::milliseconds patience_;  // of whoever asked
@@ -73,6 +84,7 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
  private:
   void end(caf::message answer);
   void end(const messages::failure& why);
+  bool must_resend(const m::QueryMeta& response);
   bool may_be_repeated(messages::errc why) const;
   void on_nobody(const messages::failure& why);
   void on_refused(const std::string& by, messages::failure why);
@@ -89,6 +101,11 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   // Of another datacenter: those that failed, and how the last one did.
   std::vector<std::string> tried_;
   messages::failure last_;
+  std::string datacenter_;
+  // Of a blocking query: the cluster that its index belongs to; 0: unknown. After a failure it is
+  // first sent without waiting, as a probe, since the servers may have been replaced.
+  std::uint64_t cluster_id_ = 0;
+  bool probes_ = false;
   bool was_taken_ = false;  // some server had it
   bool ended_ = false;
 };

@@ -109,7 +109,7 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
     asked_ = std::make_shared<int>();
     home_.post_after(pause_after_failure, [self = weak_from_this(), then] {
       if (const auto alive = self.lock())
-        alive->ask("60s", then);
+        alive->ask("1ms", then);  // the servers may have been replaced, and the index with them
     });
   }
 
