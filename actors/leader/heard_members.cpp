@@ -43,6 +43,8 @@ hearsay heard_members::of(const std::string& name, time_point now) const {
     return found->second.what;
   if (now < silence_tells_at_)
     return hearsay::too_early;
+  if (now >= restored_nodes_gone_at_)
+    return hearsay::gone;
   return now - start_ < options_.silence_is_absence ? hearsay::failed : hearsay::gone;
 }
 
@@ -52,7 +54,9 @@ bool heard_members::is_present(const std::string& name) const {
 }
 
 heard_members::time_point heard_members::next_change(time_point now) const {
-  return now < silence_tells_at_ ? silence_tells_at_ : time_point::max();
+  if (now < silence_tells_at_)
+    return silence_tells_at_;
+  return now < restored_nodes_gone_at_ ? restored_nodes_gone_at_ : time_point::max();
 }
 
 }  // namespace troupe::actors

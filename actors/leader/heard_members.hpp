@@ -26,6 +26,8 @@ struct hearing_options {
   std::chrono::nanoseconds silence_after_meeting = std::chrono::seconds{3};
   std::chrono::nanoseconds silence_max = std::chrono::seconds{10};       // from the start on
   std::chrono::nanoseconds silence_is_absence = std::chrono::hours{72};  // reconnect_timeout
+  // A restored catalog may list the nodes of another cluster, which will never be heard of.
+  std::chrono::nanoseconds silence_after_restore = std::chrono::seconds{30};
 };
 
 class heard_members {
@@ -39,10 +41,13 @@ class heard_members {
         silence_tells_at_(start + options.silence_max) {}
 
   void take(const messages::MemberEvent& event, time_point now);
+  void on_restore(time_point now) {
+    restored_nodes_gone_at_ = now + options_.silence_after_restore;
+  }
   // Of a node that the pool does not list.
   hearsay of(const std::string& name, time_point now) const;
   bool is_present(const std::string& name) const;
-  // When the silence of nodes begins to mean something; max(): it does.
+  // When the silence of nodes begins to mean something, or more after a restore; max(): it does.
   time_point next_change(time_point now) const;
 
  private:
@@ -55,6 +60,7 @@ class heard_members {
   std::string self_;
   time_point start_;
   time_point silence_tells_at_;
+  time_point restored_nodes_gone_at_ = time_point::max();
   std::map<std::string, news> latest_;  // by name
 };
 

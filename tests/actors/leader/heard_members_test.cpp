@@ -25,6 +25,18 @@ TEST(heard_members, silence_means_nothing_at_first_then_a_failure_then_absence) 
   EXPECT_EQ(heard.of("web", start + 73h), hearsay::gone);
 }
 
+TEST(heard_members, nodes_of_a_restored_catalog_are_gone_unless_they_were_heard_of) {
+  const heard_members::time_point start{};
+  heard_members heard({}, "self", start);
+  heard.take(event(MemberEvent::FAILED, "db"), start);
+  heard.on_restore(start + 60s);
+  EXPECT_EQ(heard.of("web", start + 89s), hearsay::failed);
+  EXPECT_EQ(heard.next_change(start + 60s), start + 90s);
+  EXPECT_EQ(heard.of("web", start + 90s), hearsay::gone);
+  EXPECT_EQ(heard.of("db", start + 90s), hearsay::failed);
+  EXPECT_EQ(heard.next_change(start + 90s), heard_members::time_point::max());
+}
+
 TEST(heard_members, who_meets_one_member_should_hear_of_all) {
   const heard_members::time_point start{};
   heard_members heard({}, "self", start);
