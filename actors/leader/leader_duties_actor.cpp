@@ -59,7 +59,11 @@ class leader_duties_state {
         // From the gossip_member.
         [this](const m::MemberEvent& event) { on_member_event(event); },
         // From the state machine.
-        [this](const m::ChangeSet&) { begin_anew(); },
+        [this](const m::ChangeSet&) {
+          if (leads_)  // a follower's state is also replaced when it only catches up
+            heard_->on_restore(now());
+          begin_anew();
+        },
         // From its own timer.
         [this](const m::DutyTick&) { on_tick(); },
     };
