@@ -13,7 +13,7 @@ AT_ROOT = {"CMakeLists.txt", "README.md", "actors", "messages", "storage", "gate
 # A folder includes itself and what stands left of it; tests and bench include all and nobody them.
 ORDER = ["messages", "storage", "actors", "gateway", "deploy"]
 # Concerns of actors/ that every other may include.
-SHARED_ACTORS = {"runtime", "net"}
+SHARED_ACTORS = {"runtime", "net", "http_client"}
 FILE_LINES_MAX = 900
 
 BANNED = [
