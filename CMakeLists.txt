@@ -31,6 +31,8 @@ find_package(CAF 0.17 REQUIRED COMPONENTS core)
 find_package(LMDB REQUIRED)
 find_package(nghttp2 REQUIRED)
 find_package(jose REQUIRED)
+find_package(CURL 7.87 REQUIRED)
+find_package(pugixml REQUIRED)
 
 add_library(troupe_asio STATIC deploy/cmake/asio.cpp)
 target_link_libraries(troupe_asio PUBLIC Boost::headers OpenSSL::SSL)
