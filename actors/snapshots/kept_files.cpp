@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <ctime>
 #include <utility>
 
@@ -38,15 +39,21 @@ std::optional<std::int64_t> saved_at(std::string_view name, std::string_view dat
   const char* end = ::strptime(text.c_str(), time_form, &parts);
   if (end != text.c_str() + text.size())
     return std::nullopt;
-  return ::timegm(&parts);
+  const std::int64_t at = ::timegm(&parts);
+  std::uint64_t index = 0;
+  std::from_chars(name.data() + start.size() + time_size + 1, name.data() + name.size(), index);
+  // The round trip rejects suffixes, leading zeros and impossible dates.
+  return saved_name(datacenter, at, index) == name ? std::optional(at) : std::nullopt;
 }
 
-std::optional<std::int64_t> newest_of(const std::vector<std::string>& names,
+std::vector<std::int64_t> saved_times(const std::vector<std::string>& names,
                                       std::string_view datacenter) {
-  std::optional<std::int64_t> newest;
-  for (const auto& name : names)
-    newest = std::max(newest, saved_at(name, datacenter));
-  return newest;
+  std::vector<std::int64_t> times;
+  for (const auto& name : names) {
+    if (const auto at = saved_at(name, datacenter))
+      times.push_back(*at);
+  }
+  return times;
 }
 
 std::vector<std::string> names_to_remove(const std::vector<std::string>& names,
@@ -54,7 +61,7 @@ std::vector<std::string> names_to_remove(const std::vector<std::string>& names,
                                          std::int64_t unix_now_s) {
   std::vector<std::pair<std::int64_t, std::string>> saved;
   for (const auto& name : names) {
-    if (const auto at = saved_at(name, datacenter))
+    if (const auto at = saved_at(name, datacenter); at && *at <= unix_now_s)
       saved.emplace_back(*at, name);
   }
   std::sort(saved.rbegin(), saved.rend());

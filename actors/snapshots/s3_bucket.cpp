@@ -1,14 +1,18 @@
 #include "actors/snapshots/s3_bucket.hpp"
 
-#include <algorithm>
 #include <array>
+#include <chrono>
 #include <fstream>
 #include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
+#include <openssl/evp.h>
 
+#include "actors/http_client/retries.hpp"
 #include "actors/runtime/http_text.hpp"
+#include "actors/snapshots/aws_xml.hpp"
+#include "messages/base64.hpp"
 #include "messages/go_quote.hpp"
 #include "storage/archive/digest.hpp"
 
@@ -20,136 +24,217 @@ using messages::result;
 
 namespace {
 
-// XML's own names for what may not stand in a text.
-std::string unescaped(std::string text) {
-  constexpr std::pair<std::string_view, char> names[] = {
-      {"&lt;", '<'}, {"&gt;", '>'}, {"&quot;", '"'}, {"&apos;", '\''}, {"&amp;", '&'}};
-  for (auto at = text.find('&'); at != std::string::npos; at = text.find('&', at + 1)) {
-    for (const auto& [name, meant] : names) {
-      if (text.compare(at, name.size(), name) == 0) {
-        text.replace(at, name.size(), 1, meant);
-        break;
-      }
-    }
+constexpr auto upload_timeout = std::chrono::hours{1};
+constexpr int redirects_max = 3;
+constexpr int list_pages_max = 1000;  // of as many names each
+
+// "/a//b/" becomes "a/b/". Some stores fold slashes in keys but not in a listing's prefix.
+std::string normalized_prefix(const std::string& given) {
+  std::string prefix;
+  for (const char each : given + "/") {
+    if (each != '/' || (!prefix.empty() && prefix.back() != '/'))
+      prefix += each;
   }
-  return text;
+  return prefix;
 }
 
-// What stands in each element of that name. The answers of such a store hold texts alone in those
-// that are asked for here.
-std::vector<std::string> texts_in(std::string_view xml, const std::string& element) {
-  std::vector<std::string> all;
-  const auto begin = "<" + element + ">";
-  const auto end = "</" + element + ">";
-  for (auto at = xml.find(begin); at != std::string_view::npos; at = xml.find(begin, at)) {
-    at += begin.size();
-    const auto size = xml.substr(at).find(end);
-    if (size == std::string_view::npos)
-      break;
-    all.push_back(unescaped(std::string(xml.substr(at, size))));
-    at += size;
-  }
-  return all;
+// Consoles show endpoints that already end with the bucket.
+std::string bucket_path(std::string endpoint_path, const std::string& bucket) {
+  while (endpoint_path.ends_with('/'))
+    endpoint_path.pop_back();
+  const auto own = "/" + percent_encoded(bucket, "/");
+  return endpoint_path == own ? own : endpoint_path + own;
 }
 
-std::string text_in(std::string_view xml, const std::string& element) {
-  const auto all = texts_in(xml, element);
-  return all.empty() ? std::string() : all.front();
+s3_request request_without_body(std::string method, std::map<std::string, std::string> query = {}) {
+  return {std::move(method), {}, {}, std::move(query), {}, storage::running_digest().text()};
 }
 
-// "AccessDenied: Access Denied."
-std::string reason_in(const s3_answer& answer) {
-  const auto code = text_in(answer.body, "Code");
-  return code.empty() ? fmt::format("status {}", answer.status)
-                      : fmt::format("{}: {}", code, text_in(answer.body, "Message"));
-}
-
-std::string body_sha256(const std::filesystem::path& file) {
-  storage::running_digest digest;
+// The SHA-256 is signed. Object Lock demands Content-MD5 as well, which unlike the newer checksum
+// headers every store accepts. OpenSSL in FIPS mode has no MD5; then it is left out.
+result<s3_request> upload_request(const std::filesystem::path& file) {
+  storage::running_digest sha256;
+  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> md5(EVP_MD_CTX_new(),
+                                                                    &EVP_MD_CTX_free);
+  bool has_md5 = md5 && EVP_DigestInit_ex(md5.get(), EVP_md5(), nullptr) == 1;
   std::ifstream in(file, std::ios::binary);
   std::array<char, 65'536> piece{};
-  while (!file.empty() && in.read(piece.data(), piece.size()).gcount() > 0)
-    digest.add({piece.data(), static_cast<std::size_t>(in.gcount())});
-  return digest.text();
+  while (in.read(piece.data(), piece.size()).gcount() > 0) {
+    const auto size = static_cast<std::size_t>(in.gcount());
+    sha256.add({piece.data(), size});
+    has_md5 = has_md5 && EVP_DigestUpdate(md5.get(), piece.data(), size) == 1;
+  }
+  if (in.bad() || !in.eof())
+    return failure{errc::io, "cannot read " + file.string()};
+  s3_request request{"PUT", {}, {}, {}, {}, sha256.text()};
+  std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
+  unsigned size = 0;
+  if (has_md5 && EVP_DigestFinal_ex(md5.get(), sum.data(), &size) == 1)
+    messages::append_base64(request.headers["content-md5"],
+                            {reinterpret_cast<const char*>(sum.data()), size});
+  return request;
+}
+
+bool is_s3_success(const http_client::response& response) {
+  return response.status / 100 == 2;
+}
+
+// These come with status 400 or 409.
+bool is_transient_s3_error(const http_client::response& response) {
+  if (is_s3_success(response))
+    return false;
+  const auto code = aws_error_code(response);
+  return code == "RequestTimeout" || code == "BadDigest" || code == "XAmzContentSHA256Mismatch" ||
+         code == "IncompleteBody" || code == "OperationAborted";
+}
+
+bool rejects_credentials(const http_client::response& response) {
+  const auto code = aws_error_code(response);
+  return code == "ExpiredToken" || code == "InvalidToken" || code == "TokenRefreshRequired" ||
+         code == "InvalidAccessKeyId";
 }
 
 }  // namespace
 
-result<s3_bucket> s3_bucket::make(s3_settings settings, s3_carrier carry,
-                                  std::function<std::int64_t()> unix_now_s) {
-  if (settings.endpoint.empty())
-    settings.endpoint = "https://s3." + settings.region + ".amazonaws.com";
-  auto store = parse_target_url(settings.endpoint);
-  if (!store)
-    return failure{errc::bad_request,
-                   fmt::format("the S3 store's endpoint {}: {}",
-                               messages::go_quote(settings.endpoint), store.error().detail)};
-  return s3_bucket(std::move(settings), std::move(*store), std::move(carry), std::move(unix_now_s));
+result<s3_bucket> s3_bucket::make(s3_settings settings, s3_needs needs) {
+  const auto text =
+      settings.endpoint.empty() ? aws_endpoint("s3", settings.region) : settings.endpoint;
+  auto endpoint = parse_target_url(text);
+  if (!endpoint)
+    return failure{errc::bad_request, fmt::format("the S3 store's endpoint {}: {}",
+                                                  messages::go_quote(without_password(text)),
+                                                  endpoint.error().detail)};
+  if (endpoint->target.find('?') != std::string::npos)
+    return failure{errc::bad_request, "the S3 store's endpoint must not have a query"};
+  endpoint->target = bucket_path(endpoint->target, settings.bucket);
+  return s3_bucket(std::move(settings), std::move(*endpoint), std::move(needs));
 }
 
-s3_bucket::s3_bucket(s3_settings settings, target_url store, s3_carrier carry,
-                     std::function<std::int64_t()> unix_now_s)
+s3_bucket::s3_bucket(s3_settings settings, target_url endpoint, s3_needs needs)
     : settings_(std::move(settings)),
-      store_(std::move(store)),
-      carry_(std::move(carry)),
-      unix_now_s_(std::move(unix_now_s)) {}
+      prefix_(normalized_prefix(settings_.key_prefix)),
+      endpoint_(std::move(endpoint)),
+      needs_(std::move(needs)),
+      credentials_(credential_sources(settings_, needs_.environment)) {}
 
-result<void> s3_bucket::put(const std::string& name, const std::filesystem::path& file) const {
-  const auto done = ask("PUT", key_of(name), {}, file);
-  return done ? result<void>() : done.error();
+result<void> s3_bucket::put(const std::string& name, const std::filesystem::path& file) {
+  const auto request = upload_request(file);
+  if (!request)
+    return failed("PUT", name, request.error().detail);
+  const auto response = perform({*request, prefix_ + name, file});
+  if (!response)
+    return failed("PUT", name, response.error().detail);
+  // A login page, or an error behind status 200.
+  if (response->header("etag").empty() && !trimmed(response->body).empty())
+    return failed("PUT", name,
+                  "the response does not acknowledge an upload: " + aws_error_text(*response));
+  return {};
 }
 
-result<std::vector<std::string>> s3_bucket::names() const {
+result<std::vector<std::string>> s3_bucket::names() {
   std::vector<std::string> all;
-  std::map<std::string, std::string> query{{"list-type", "2"}, {"prefix", key_of("")}};
-  constexpr int pages_max = 1000;  // of as many names each
-  bool has_more = true;
-  for (int page_number = 0; has_more && page_number < pages_max; ++page_number) {
-    const auto page = ask("GET", "", query);
+  operation list{request_without_body("GET", {{"list-type", "2"}, {"prefix", prefix_}})};
+  for (int count = 0; count < list_pages_max; ++count) {
+    const auto response = perform(list);
+    const auto page = response ? parse_list_page(response->body) : response.error();
     if (!page)
-      return page.error();
-    for (const auto& key : texts_in(*page, "Key"))
-      all.push_back(key.substr(std::min(key.size(), key_of("").size())));
-    const auto next = text_in(*page, "NextContinuationToken");
-    has_more = text_in(*page, "IsTruncated") == "true" && !next.empty() &&
-               next != query["continuation-token"];
-    query["continuation-token"] = next;
+      return failed("GET", "", page.error().detail);
+    for (const auto& key : page->keys) {
+      if (key.starts_with(prefix_))
+        all.push_back(key.substr(prefix_.size()));
+    }
+    if (page->next_token.empty())
+      return all;
+    if (std::exchange(list.request.query["continuation-token"], page->next_token) ==
+        page->next_token)
+      break;
   }
-  return all;
+  return failed("GET", "", "the listing does not end");
 }
 
-result<void> s3_bucket::remove(const std::string& name) const {
-  const auto done = ask("DELETE", key_of(name), {});
-  return done ? result<void>() : done.error();
+result<void> s3_bucket::remove(const std::string& name) {
+  const auto response = perform({request_without_body("DELETE"), prefix_ + name});
+  return response ? result<void>() : failed("DELETE", name, response.error().detail);
 }
 
 std::string s3_bucket::place_of(const std::string& name) const {
-  return "s3://" + settings_.bucket + "/" + key_of(name);
+  return "s3://" + settings_.bucket + "/" + prefix_ + name;
 }
 
-std::string s3_bucket::key_of(const std::string& name) const {
-  return settings_.key_prefix.empty() ? name : settings_.key_prefix + "/" + name;
+result<http_client::response> s3_bucket::perform(const operation& what) {
+  for (bool is_second_try = false;; is_second_try = true) {
+    const auto keys = credentials_.get(*needs_.transport, needs_.unix_now_s());
+    if (!keys)
+      return keys.error();
+    // A store of one's own may need none.
+    if (keys->key_id.empty() && settings_.endpoint.empty())
+      return failure{errc::io,
+                     "no credentials were found in the configuration, the environment, the shared "
+                     "credentials file, a container endpoint or instance metadata"};
+    auto response = follow_redirects(what, *keys);
+    if (!response || is_s3_success(*response))
+      return response;
+    if (is_second_try || !rejects_credentials(*response))
+      return failure{errc::io, refusal(*response, *keys)};
+    credentials_.invalidate();
+  }
 }
 
-result<std::string> s3_bucket::ask(const std::string& method, const std::string& key,
-                                   const std::map<std::string, std::string>& query,
-                                   const std::filesystem::path& file) const {
-  s3_request request{
-      .method = method,
-      .host = store_.authority,
-      .path = "/" + percent_encoded(settings_.bucket + (key.empty() ? "" : "/") + key, "/"),
-      .query = query,
-      .headers = {},
-      .body_sha256 = body_sha256(file)};
-  sign(request, settings_.credentials, settings_.region, unix_now_s_());
-  const auto answer = carry_(store_, request, file);
-  if (!answer)
-    return answer.error();
-  constexpr int good = 200;
-  constexpr int gone = 204;
-  if (answer->status != good && answer->status != gone)
-    return failure{errc::io, fmt::format("{} {}: {}", method, place_of(""), reason_in(*answer))};
-  return answer->body;
+result<http_client::response> s3_bucket::follow_redirects(const operation& what,
+                                                          const s3_credentials& keys) const {
+  auto url = endpoint_;
+  if (!what.key.empty())
+    url.target += "/" + percent_encoded(what.key, "/");
+  for (int count = 0; count <= redirects_max; ++count) {
+    auto response = http_client::send_with_retries(*needs_.transport,
+                                                   [&] { return signed_request(what, url, keys); },
+                                                   {.is_also_transient = is_transient_s3_error});
+    // Only these two keep the method and the body.
+    if (!response || (response->status != 307 && response->status != 308))
+      return response;
+    const auto location = response->header("location");
+    auto next = resolve_location(url, location);
+    if (location.empty() || !next)
+      return failure{errc::io, "a redirect has no valid Location"};
+    if (url.uses_tls() && !next->uses_tls())
+      return failure{errc::io, "refusing a redirect from https to http"};
+    url = std::move(*next);
+  }
+  return failure{errc::io, "too many redirects"};
+}
+
+http_client::request s3_bucket::signed_request(const operation& what, const target_url& to,
+                                               const s3_credentials& keys) const {
+  auto request = what.request;
+  request.host = to.authority;
+  request.path = to.target.substr(0, to.target.find('?'));
+  if (!keys.key_id.empty())
+    sign(request, keys, settings_.region, needs_.unix_now_s());
+  const auto query = s3_query(request.query);
+  http_client::request sent{
+      .method = request.method,
+      .url = to.scheme + "://" + request.host + request.path + (query.empty() ? "" : "?" + query),
+      .headers = std::move(request.headers),
+      .body_file = what.file};
+  if (!what.file.empty())
+    sent.timeout = upload_timeout;
+  return sent;
+}
+
+std::string s3_bucket::refusal(const http_client::response& response,
+                               const s3_credentials& keys) const {
+  auto why = aws_error_text(response);
+  if (const auto region = response.header("x-amz-bucket-region");
+      !region.empty() && region != settings_.region)
+    why += fmt::format(" (the bucket is in region {}, not {})", messages::go_quote(region),
+                       messages::go_quote(settings_.region));
+  if (keys.key_id.empty())
+    why += " (the request was not signed: no credentials were found)";
+  return why;
+}
+
+failure s3_bucket::failed(const char* verb, const std::string& name, const std::string& why) const {
+  return {errc::io, fmt::format("{} {}: {}", verb, place_of(name), why)};
 }
 
 }  // namespace troupe::actors::snapshots

@@ -1,54 +1,64 @@
-// A bucket of an S3 store, or of one that speaks like it. Who carries a request over is for the
-// node to say.
+// A bucket of Amazon S3 or of a compatible store, addressed in path style. Requests are signed,
+// carry checksums, are retried, and follow temporary redirects.
 #pragma once
 
 #include <cstdint>
 #include <filesystem>
 #include <functional>
-#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "actors/http_client/transport.hpp"
 #include "actors/runtime/target_url.hpp"
+#include "actors/snapshots/aws_credential_cache.hpp"
+#include "actors/snapshots/aws_credential_sources.hpp"
 #include "actors/snapshots/s3_signature.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::snapshots {
 
-struct s3_answer {
-  int status = 0;
-  std::string body;
+struct s3_needs {
+  std::shared_ptr<const http_client::transport> transport;
+  environment_lookup environment;
+  std::function<std::int64_t()> unix_now_s;
 };
-// `file`: the request's body; empty: it has none. Fails with errc::io.
-using s3_carrier = std::function<messages::result<s3_answer>(
-    const target_url& store, const s3_request& request, const std::filesystem::path& file)>;
 
 class s3_bucket {
  public:
-  // Fails with errc::bad_request if the endpoint is no URL.
-  static messages::result<s3_bucket> make(s3_settings settings, s3_carrier carry,
-                                          std::function<std::int64_t()> unix_now_s);
+  // Sends nothing. Fails with errc::bad_request if the endpoint is no URL.
+  static messages::result<s3_bucket> make(s3_settings settings, s3_needs needs);
 
-  // Names are those behind the prefix. All fail with errc::io and what the store says.
-  messages::result<void> put(const std::string& name, const std::filesystem::path& file) const;
-  messages::result<std::vector<std::string>> names() const;
-  messages::result<void> remove(const std::string& name) const;
+  // Names are relative to the prefix. All fail with errc::io and the store's reason.
+  messages::result<void> put(const std::string& name, const std::filesystem::path& file);
+  messages::result<std::vector<std::string>> names();
+  messages::result<void> remove(const std::string& name);
 
   // "s3://bucket/prefix/name"
   std::string place_of(const std::string& name) const;
 
  private:
-  s3_bucket(s3_settings settings, target_url store, s3_carrier carry,
-            std::function<std::int64_t()> unix_now_s);
-  messages::result<std::string> ask(const std::string& method, const std::string& key,
-                                    const std::map<std::string, std::string>& query,
-                                    const std::filesystem::path& file = {}) const;
-  std::string key_of(const std::string& name) const;
+  struct operation {
+    s3_request request;  // without host and path
+    std::string key = {};
+    std::filesystem::path file = {};  // the body
+  };
+
+  s3_bucket(s3_settings settings, target_url endpoint, s3_needs needs);
+  // Succeeds only with a status of 2xx.
+  messages::result<http_client::response> perform(const operation& what);
+  messages::result<http_client::response> follow_redirects(const operation& what,
+                                                           const s3_credentials& keys) const;
+  http_client::request signed_request(const operation& what, const target_url& to,
+                                      const s3_credentials& keys) const;
+  std::string refusal(const http_client::response& response, const s3_credentials& keys) const;
+  messages::failure failed(const char* verb, const std::string& name, const std::string& why) const;
 
   s3_settings settings_;
-  target_url store_;
-  s3_carrier carry_;
-  std::function<std::int64_t()> unix_now_s_;
+  std::string prefix_;   // empty, or ends with "/"
+  target_url endpoint_;  // its target is the bucket's path
+  s3_needs needs_;
+  credential_cache credentials_;
 };
 
 }  // namespace troupe::actors::snapshots

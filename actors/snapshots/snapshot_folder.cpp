@@ -5,8 +5,11 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "actors/snapshots/kept_files.hpp"
 #include "storage/archive/archive.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/owned_descriptor.hpp"
@@ -14,6 +17,8 @@
 namespace troupe::actors::snapshots {
 
 namespace fs = std::filesystem;
+using messages::errc;
+using messages::failure;
 using messages::result;
 using storage::file_failure;
 
@@ -33,6 +38,25 @@ result<messages::ArchiveFacts> fill(const fs::path& file, const fill_file& write
   return storage::verify_archive(file);
 }
 
+// Under the systemd unit the bare errno would point at the disk.
+failure folder_failure(int error, std::string_view doing, const fs::path& path) {
+  auto why = file_failure(error, doing, path);
+  if (error == EROFS)
+    why.detail += " (under systemd, add the directory to the unit's ReadWritePaths=)";
+  return why;
+}
+
+// Servers and snapshot agents may share a folder, and so the temporary file. False also if the
+// previous holder has renamed the file since it was opened. Without lock support it goes unlocked.
+bool lock_for_writing(int descriptor, const fs::path& file) {
+  if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    return false;
+  struct ::stat opened {};
+  struct ::stat named {};
+  return ::fstat(descriptor, &opened) == 0 && ::lstat(file.c_str(), &named) == 0 &&
+         opened.st_ino == named.st_ino;
+}
+
 }  // namespace
 
 result<messages::ArchiveFacts> write_and_verify(const fs::path& file, const fill_file& write) {
@@ -45,40 +69,54 @@ result<messages::ArchiveFacts> write_and_verify(const fs::path& file, const fill
 }
 
 result<snapshot_store::saved> snapshot_folder::save(const fill_file& write,
-                                                    std::int64_t unix_now_s) const {
+                                                    const std::string& datacenter,
+                                                    std::int64_t unix_now_s) {
   std::error_code error;
   fs::create_directories(path_, error);
   if (error)
-    return file_failure(error.value(), "creating", path_);
-  const auto unfinished = path_ / ("troupe-" + datacenter_ + ".unverified");
+    return folder_failure(error.value(), "creating", path_);
+  const auto unfinished = path_ / ("troupe-" + datacenter + ".unverified");
+  const storage::owned_descriptor lock(
+      ::open(unfinished.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, private_mode));
+  if (!lock.valid())
+    return folder_failure(errno, "writing", unfinished);
+  if (!lock_for_writing(lock.value(), unfinished))
+    return failure{errc::conflict, "another process is writing " + unfinished.string()};
   auto facts = write_and_verify(unfinished, write);
   if (!facts)
     return facts.error();
-  const auto file = path_ / saved_name(datacenter_, unix_now_s, facts->index());
-  if (::rename(unfinished.c_str(), file.c_str()) != 0)
-    return file_failure(errno, "writing", file);
+  const auto name = saved_name(datacenter, unix_now_s, facts->index());
+  fs::rename(unfinished, path_ / name, error);
+  if (error) {
+    ::unlink(unfinished.c_str());
+    return folder_failure(error.value(), "writing", path_ / name);
+  }
   if (auto synced = storage::sync_directory(path_); !synced)
     return synced.error();
-  remove_old(unix_now_s);
-  return saved{file.string(), *std::move(facts)};
+  return saved{name, *std::move(facts)};
 }
 
-result<std::optional<std::int64_t>> snapshot_folder::newest() const {
-  return newest_of(names(), datacenter_);
-}
-
-std::vector<std::string> snapshot_folder::names() const {
+result<std::vector<std::string>> snapshot_folder::names() {
   std::vector<std::string> all;
   std::error_code error;
-  for (const auto& entry : fs::directory_iterator(path_, error))
-    all.push_back(entry.path().filename().string());
+  fs::directory_iterator entry(path_, error);
+  if (error == std::errc::no_such_file_or_directory)
+    return all;  // the first save creates it
+  for (; !error && entry != fs::directory_iterator(); entry.increment(error)) {
+    std::error_code vanished;
+    if (fs::is_regular_file(entry->symlink_status(vanished)))
+      all.push_back(entry->path().filename().string());
+  }
+  if (error)
+    return folder_failure(error.value(), "listing", path_);
   return all;
 }
 
-void snapshot_folder::remove_old(std::int64_t unix_now_s) const {
-  std::error_code ignored;  // one that stays costs only its space, and is tried again
-  for (const auto& name : names_to_remove(names(), datacenter_, rules_, unix_now_s))
-    fs::remove(path_ / name, ignored);
+result<void> snapshot_folder::remove(const std::string& name) {
+  const auto file = path_ / name;
+  if (::unlink(file.c_str()) != 0 && errno != ENOENT)
+    return folder_failure(errno, "deleting", file);
+  return {};
 }
 
 }  // namespace troupe::actors::snapshots

@@ -3,12 +3,10 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "actors/snapshots/kept_files.hpp"
 #include "actors/snapshots/snapshot_store.hpp"
 
 namespace troupe::actors::snapshots {
@@ -20,19 +18,17 @@ messages::result<messages::ArchiveFacts> write_and_verify(const std::filesystem:
 
 class snapshot_folder final : public snapshot_store {
  public:
-  snapshot_folder(std::filesystem::path path, std::string datacenter, keeping rules)
-      : path_(std::move(path)), datacenter_(std::move(datacenter)), rules_(rules) {}
+  explicit snapshot_folder(std::filesystem::path path) : path_(std::move(path)) {}
 
-  messages::result<saved> save(const fill_file& write, std::int64_t unix_now_s) const override;
-  messages::result<std::optional<std::int64_t>> newest() const override;
+  messages::result<saved> save(const fill_file& write, const std::string& datacenter,
+                               std::int64_t unix_now_s) override;
+  // Regular files only: the schedule makes neither links nor directories.
+  messages::result<std::vector<std::string>> names() override;
+  messages::result<void> remove(const std::string& name) override;
+  std::string place_of(const std::string& name) const override { return (path_ / name).string(); }
 
  private:
-  std::vector<std::string> names() const;
-  void remove_old(std::int64_t unix_now_s) const;
-
   std::filesystem::path path_;
-  std::string datacenter_;
-  keeping rules_;
 };
 
 }  // namespace troupe::actors::snapshots

@@ -1,6 +1,6 @@
 #include "actors/snapshots/snapshot_schedule_actor.hpp"
 
-#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include <caf/stateful_actor.hpp>
@@ -17,11 +17,6 @@ namespace troupe::actors::snapshots {
 
 namespace {
 
-using std::chrono::nanoseconds;
-
-constexpr std::int64_t ns_a_second = 1'000'000'000;
-constexpr nanoseconds pause_after_failure = std::chrono::minutes{1};
-
 class snapshot_schedule_state {
  public:
   using pointer = snapshot_schedule_actor::stateful_pointer<snapshot_schedule_state>;
@@ -31,12 +26,15 @@ class snapshot_schedule_state {
 
   snapshot_schedule_actor::behavior_type start(snapshot_schedule_needs needs) {
     needs_ = std::move(needs);
-    last_good_ = &needs_.metrics->gauge(
-        {"snapshots.last_good"},
-        "When this server last saved a snapshot as scheduled, in seconds since 1970.");
-    failed_ = &needs_.metrics->counter({"snapshots.failed"},
-                                       "Scheduled snapshots that could not be saved.");
-    (void)time_left();  // for the metric
+    make_metrics();
+    runner_ = std::make_unique<schedule_runner>(
+        needs_.schedule,
+        schedule_host{.now = [this] { return now(); },
+                      .is_stopping = [this] { return needs_.end->was_rung(); },
+                      .report = [this](schedule_event event,
+                                       const std::string& text) { on_event(event, text); }});
+    runner_->survey(needs_.datacenter);  // followers show the metrics, too
+    publish();
     self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
     return {
         // From the raft_peer.
@@ -48,59 +46,62 @@ class snapshot_schedule_state {
 
  private:
   void on_leadership(bool leads) {
-    if (!std::exchange(leads_, leads) && leads)
+    leads_ = leads;
+    if (leads)
       wait_for_next();
   }
 
-  // Until the next one is due: how long ago the last one was is for the store to say.
-  m::result<nanoseconds> time_left() const {
-    const auto newest = needs_.store->newest();
-    if (!newest)
-      return newest.error();
-    if (!*newest)
-      return nanoseconds{0};
-    last_good_->set(static_cast<double>(**newest));
-    const nanoseconds since{needs_.unix_now_ns() - **newest * ns_a_second};
-    return needs_.interval - std::max(since, nanoseconds{0});
+  void on_tick() {
+    constexpr std::chrono::minutes read_index_timeout{1};
+    tick_.came(self_->clock().now());
+    if (!leads_ || is_confirming_)
+      return;
+    if (!runner_->is_due(needs_.datacenter))
+      return wait_for_next();
+    // The state must hold every committed write, and this server must still lead.
+    is_confirming_ = true;
+    self_->request(needs_.raft_peer, read_index_timeout, m::ReadIndexQuery{})
+        .then(
+            [this](const m::ReadIndexReply&) {
+              is_confirming_ = false;
+              runner_->save(needs_.datacenter, [this](int file) { return write_state(file); });
+              wait_for_next();
+            },
+            [this](const caf::error& why) {
+              is_confirming_ = false;
+              runner_->fail(text_of(why));
+              wait_for_next();
+            });
+  }
+
+  void on_event(schedule_event event, const std::string& text) {
+    switch (event) {
+      case schedule_event::saved:
+        publish();
+        return log::info("snapshots: saved and verified {}", text);
+      case schedule_event::save_failed:
+        failed_->add();
+        return log::error("snapshots: the scheduled one is not saved: {}", text);
+      case schedule_event::retention_failed:
+        retention_failed_->add();
+        return log::warn("snapshots: {}", text);
+      case schedule_event::warning:
+        return log::warn("snapshots: {}", text);
+    }
   }
 
   void wait_for_next() {
-    if (const auto left = time_left())
-      wait(*left);
-    else
-      on_failed(left.error().detail);
-  }
-  void wait(nanoseconds time) { tick_.send_at(self_, self_->clock().now() + time); }
-
-  void on_tick() {
-    tick_.came(self_->clock().now());
-    if (!leads_)
-      return;
-    const auto left = time_left();
-    if (!left)
-      return on_failed(left.error().detail);
-    if (left->count() > 0)
-      return wait(*left);
-    self_->request(needs_.raft_peer, caf::infinite, m::ReadIndexQuery{})
-        .then([this](const m::ReadIndexReply&) { save(); },
-              [this](const caf::error& why) { on_failed(text_of(why)); });
+    publish();
+    tick_.send_at(self_, self_->clock().now() + runner_->next_wait());
   }
 
-  void save() {
-    const auto saved = needs_.store->save(
-        [this](int file) -> m::result<void> {
-          const auto state = storage::read_transaction::open(needs_.machine->state());
-          if (!state)
-            return state.error();
-          const auto made = storage::write_archive(*state, file, needs_.unix_now_ns(),
-                                                   [this, file] { return may_go_on(file); });
-          return made ? m::result<void>() : made.error();
-        },
-        needs_.unix_now_ns() / ns_a_second);
-    if (!saved)
-      return on_failed(saved.error().detail);
-    log::info("snapshots: saved and verified {}", saved->place);
-    wait_for_next();
+  m::result<void> write_state(int file) const {
+    const auto state = storage::read_transaction::open(needs_.machine->state());
+    if (!state)
+      return state.error();
+    const auto made = storage::write_archive(*state, file, needs_.unix_now_ns(),
+                                             [this, file] { return may_go_on(file); });
+    return made ? m::result<void>() : made.error();
   }
 
   m::result<void> may_go_on(int file) const {
@@ -109,17 +110,38 @@ class snapshot_schedule_state {
     return check_space(file);
   }
 
-  void on_failed(const std::string& why) {
-    failed_->add();
-    log::error("snapshots: the scheduled one is not saved: {}", why);
-    wait(std::min(pause_after_failure, needs_.interval));
+  schedule_time now() const {
+    const std::chrono::nanoseconds wall{needs_.unix_now_ns()};
+    return {self_->clock().now().time_since_epoch(),
+            std::chrono::floor<std::chrono::seconds>(wall).count()};
+  }
+
+  void make_metrics() {
+    auto& all = *needs_.metrics;
+    last_good_ =
+        &all.gauge({"snapshots.last_good"},
+                   "Unix time of the latest scheduled snapshot that this server knows of.");
+    future_dated_ = &all.gauge({"snapshots.future_dated"},
+                               "Snapshots in the store that are dated in the future.");
+    failed_ = &all.counter({"snapshots.failed"}, "Scheduled snapshots that could not be saved.");
+    retention_failed_ = &all.counter({"snapshots.retention_failed"},
+                                     "Times that old snapshots could not be listed or deleted.");
+  }
+
+  void publish() {
+    last_good_->set(static_cast<double>(runner_->core().last_good_unix_s()));
+    future_dated_->set(static_cast<double>(runner_->core().future_dated()));
   }
 
   pointer self_;
   snapshot_schedule_needs needs_;
+  std::unique_ptr<schedule_runner> runner_;
   bool leads_ = false;
+  bool is_confirming_ = false;
   gauge_metric* last_good_ = nullptr;
+  gauge_metric* future_dated_ = nullptr;
   counter_metric* failed_ = nullptr;
+  counter_metric* retention_failed_ = nullptr;
   next_tick<m::ScheduleTick> tick_;
 };
 

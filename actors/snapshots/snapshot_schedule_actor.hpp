@@ -1,26 +1,25 @@
-// The actor `snapshot_schedule` of a server: while it leads, it saves the state to a store every so
-// often. What is in the store says when the next one is due, so neither a restart nor another
-// leader with the same store saves one too many.
+// The actor `snapshot_schedule` of a server: while it leads, it drives a schedule_runner and
+// reports to the log and the metrics.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 
 #include <caf/actor_system.hpp>
 
 #include "actors/interfaces.hpp"
 #include "actors/runtime/bell.hpp"
 #include "actors/runtime/metrics.hpp"
-#include "actors/snapshots/snapshot_store.hpp"
+#include "actors/snapshots/schedule_runner.hpp"
 #include "storage/state_machine.hpp"
 
 namespace troupe::actors::snapshots {
 
 struct snapshot_schedule_needs {
-  std::shared_ptr<const snapshot_store> store;
-  std::chrono::nanoseconds interval{0};
+  schedule_settings schedule;
+  std::string datacenter;
   std::shared_ptr<storage::state_machine> machine;
   raft_peer_actor raft_peer;
   std::function<std::int64_t()> unix_now_ns;

@@ -1,7 +1,6 @@
 #include "deploy/agent/agent_snapshots.hpp"
 
 #include <cstdlib>
-#include <utility>
 
 #include "deploy/agent/agent_config_take.hpp"
 
@@ -12,15 +11,8 @@ using messages::failure;
 
 actors::snapshots::s3_settings s3_settings_of_environment() {
   actors::snapshots::s3_settings found;
-  const std::pair<const char*, std::string*> places[] = {
-      {"AWS_ACCESS_KEY_ID", &found.credentials.key_id},
-      {"AWS_SECRET_ACCESS_KEY", &found.credentials.secret},
-      {"AWS_SESSION_TOKEN", &found.credentials.session_token},
-      {"AWS_REGION", &found.region}};
-  for (const auto& [name, place] : places) {
-    if (const char* value = std::getenv(name); value != nullptr && *value != '\0')
-      *place = value;
-  }
+  if (const char* region = std::getenv("AWS_REGION"); region != nullptr && *region != '\0')
+    found.region = region;
   return found;
 }
 

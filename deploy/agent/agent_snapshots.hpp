@@ -21,8 +21,7 @@ struct saved_snapshot_options {
   bool are_wanted() const { return !path.empty() || !s3.bucket.empty(); }
 };
 
-// As Amazon's own tools find them: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN,
-// AWS_REGION.
+// The defaults, with AWS_REGION. Credentials are looked up when they are needed.
 actors::snapshots::s3_settings s3_settings_of_environment();
 
 messages::result<void> take_snapshots(const messages::SnapshotsConfig& from,

@@ -1,11 +1,10 @@
 // snapshot save, restore, agent. What looks at a file alone: snapshot_inspect.cpp.
-#include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstring>
-#include <ctime>
 #include <filesystem>
-#include <optional>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,11 +12,14 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "actors/runtime/outside.hpp"
+#include "actors/snapshots/aws_credential_sources.hpp"
 #include "actors/snapshots/snapshot_folder.hpp"
 #include "deploy/agent/commands.hpp"
 #include "deploy/agent/snapshot_inspect.hpp"
 #include "deploy/agent/snapshot_stores.hpp"
 #include "gateway/cli/api_client.hpp"
+#include "gateway/cli/attention.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/own_agent.hpp"
 #include "storage/archive/archive.hpp"
@@ -28,7 +30,7 @@ namespace troupe::agent {
 namespace {
 
 namespace fs = std::filesystem;
-using actors::snapshots::snapshot_store;
+using actors::snapshots::schedule_event;
 using gateway::cli::api_client;
 using gateway::cli::failed_request;
 using gateway::cli::object_at;
@@ -40,11 +42,14 @@ using messages::errc;
 using messages::failure;
 using messages::result;
 
-result<void> fetch(const api_client& client, int into) {
+result<void> fetch(const api_client& client, int into,
+                   const std::function<void()>& on_progress = nullptr) {
   std::string broken;
   const auto done = client.download("/v1/snapshot", [&](std::string_view piece) {
     if (broken.empty() && !storage::write_all(into, piece))
       broken = std::strerror(errno);
+    if (on_progress)
+      on_progress();
   });
   if (done && !broken.empty())
     return failure{errc::io, "write: " + broken};
@@ -133,43 +138,64 @@ int restore_snapshot(const command& self, const std::vector<std::string>& args,
 
 // -- agent ---------------------------------------------------------------------------------
 
-// False: a signal came. One that comes while a snapshot is saved ends that, too.
-bool wait_until(std::int64_t unix_s) {
-  ::sigset_t ends{};
-  ::sigemptyset(&ends);
-  ::sigaddset(&ends, SIGINT);
-  ::sigaddset(&ends, SIGTERM);
-  ::sigprocmask(SIG_BLOCK, &ends, nullptr);
-  const ::timespec left{std::max<std::int64_t>(unix_s - std::time(nullptr), 0), 0};
-  const bool was_ended = ::sigtimedwait(&ends, nullptr, &left) > 0;
-  ::sigprocmask(SIG_UNBLOCK, &ends, nullptr);
-  return !was_ended;
+// The agent builds the whole archive before it sends the first byte.
+constexpr std::chrono::minutes download_stall_timeout{15};
+constexpr std::chrono::minutes agent_lookup_timeout{1};
+
+// The datacenter whose state the client fetches. Files are named after it.
+result<std::string> saved_datacenter(const api_client& client) {
+  if (!client.datacenter().empty())
+    return client.datacenter();
+  const auto own = gateway::cli::find_own_agent(client);
+  if (!own)
+    return own.error();
+  if (own->datacenter.empty())
+    return failure{errc::failed, "the response to /v1/agent/self names no datacenter"};
+  return own->datacenter;
 }
 
-struct turn {
-  std::optional<snapshot_store::saved> saved;
-  std::int64_t next = 0;  // when the next one is due, in Unix time
-};
+void print_schedule_event(const terminal& with, schedule_event event, const std::string& text) {
+  if (event == schedule_event::saved)
+    with.out(fmt::format("Saved and verified {}\n", text));
+  else if (event == schedule_event::save_failed)
+    with.err(fmt::format("Error saving snapshot: {}\n", text));
+  else
+    with.err(fmt::format("Warning: {}\n", text));
+}
 
-// Saves one unless the store has one that is new enough.
-result<turn> save_if_due(const api_client& client, const saved_snapshot_options& wanted) {
-  const auto asked = gateway::cli::find_own_agent(client);
-  if (!asked)
-    return asked.error();
-  const auto store = open_store(wanted, asked->datacenter, fs::temp_directory_path());
-  if (!store)
-    return store.error();
-  const auto newest = (*store)->newest();
-  if (!newest)
-    return newest.error();
-  const auto interval = std::chrono::duration_cast<std::chrono::seconds>(wanted.interval).count();
-  const auto now = std::time(nullptr);
-  if (*newest && now < **newest + interval)
-    return turn{{}, **newest + interval};
-  auto saved = (*store)->save([&](int file) { return fetch(client, file); }, now);
-  if (!saved)
-    return saved.error();
-  return turn{std::move(*saved), now + interval};
+// Until `stop_descriptor` is readable, which also cancels a snapshot in progress.
+void run_schedule(api_client client, actors::snapshots::schedule_settings settings,
+                  int stop_descriptor, const terminal& with) {
+  gateway::cli::attention waiting{.descriptors = {stop_descriptor}};
+  client.mind(&waiting);
+  actors::snapshots::schedule_runner runner(
+      std::move(settings),
+      {.now =
+           [] {
+             return actors::snapshots::schedule_time{actors::steady_now().time_since_epoch(),
+                                                     actors::unix_now_ns() / 1'000'000'000};
+           },
+       .is_stopping = [&waiting] { return waiting.is_called(); },
+       .report = [&with](schedule_event event,
+                         const std::string& text) { print_schedule_event(with, event, text); }});
+  const auto download = [&](int file) {
+    const auto extend = [&waiting] { waiting.wait_at_most(download_stall_timeout); };
+    extend();
+    return fetch(client, file, extend);
+  };
+  for (;;) {
+    waiting.wait_at_most(runner.next_wait());
+    if (gateway::cli::wait_for(-1, 0, waiting) == gateway::cli::end_of_wait::called)
+      return;
+    if (runner.next_wait().count() > 0)
+      continue;
+    waiting.wait_at_most(agent_lookup_timeout);
+    const auto datacenter = saved_datacenter(client);
+    if (!datacenter)
+      runner.fail(datacenter.error().detail);
+    else if (runner.is_due(*datacenter))
+      runner.save(*datacenter, download);
+  }
 }
 
 int run_snapshot_agent(const command& self, const std::vector<std::string>& args,
@@ -182,9 +208,11 @@ int run_snapshot_agent(const command& self, const std::vector<std::string>& args
       .add("aws-s3-region", &wanted.s3.region, "The bucket's region; AWS_REGION.")
       .add("aws-s3-key-prefix", &wanted.s3.key_prefix, "What stands before the files' names.")
       .add("aws-s3-endpoint", &wanted.s3.endpoint, "URL of a store that is not Amazon's.")
-      .add("aws-access-key-id", &wanted.s3.credentials.key_id, "Who asks; AWS_ACCESS_KEY_ID.")
+      .add("aws-access-key-id", &wanted.s3.credentials.key_id,
+           "Access key ID. Without it, credentials are found as the AWS SDKs find them.")
       .add("aws-secret-access-key", &wanted.s3.credentials.secret,
-           "Its secret, which others of this machine see here; AWS_SECRET_ACCESS_KEY.")
+           "Its secret. Other users can see flags: prefer AWS_ACCESS_KEY_ID and "
+           "AWS_SECRET_ACCESS_KEY, or a role.")
       .add("interval", &wanted.interval, "How often one is saved.")
       .add("keep", &wanted.keep, "How many are kept; 0: all.")
       .add("keep-for", &wanted.keep_for,
@@ -196,18 +224,22 @@ int run_snapshot_agent(const command& self, const std::vector<std::string>& args
     return wrong_words(self, flags, "either -path or -aws-s3-bucket is wanted", with);
   if (wanted.interval < std::chrono::seconds{1} || wanted.keep_for.count() < 0)
     return wrong_words(self, flags, "-interval or -keep-for is too short", with);
-  if (const auto store = open_store(wanted, {}, fs::temp_directory_path()); !store)
-    return wrong_words(self, flags, store.error().detail, with);
-  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(wanted.interval).count();
-  constexpr std::int64_t pause_after_failure_s = 60;
-  for (std::int64_t next = 0; wait_until(next);) {
-    const auto done = save_if_due(client, wanted);
-    if (done && done->saved)
-      with.out(fmt::format("Saved and verified {}\n", done->saved->place));
-    if (!done)
-      with.err(fmt::format("Error saving snapshot: {}\n", done.error().detail));
-    next = done ? done->next : std::time(nullptr) + std::min(seconds, pause_after_failure_s);
+  fs::path scratch;
+  if (!wanted.s3.bucket.empty()) {
+    const auto sources =
+        actors::snapshots::credential_sources(wanted.s3, actors::snapshots::process_environment);
+    if (!sources)
+      return wrong_words(self, flags, sources.error().detail, with);
+    std::error_code error;
+    scratch = fs::temp_directory_path(error);
+    if (error)
+      return failed_request(with, "Error finding TMPDIR", {errc::io, error.message()});
   }
+  const gateway::cli::caught_signals stop{SIGINT, SIGTERM};
+  auto schedule = open_schedule(wanted, scratch, stop.descriptor());
+  if (!schedule)
+    return wrong_words(self, flags, schedule.error().detail, with);
+  run_schedule(client, std::move(*schedule), stop.descriptor(), with);
   return 0;
 }
 

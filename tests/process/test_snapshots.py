@@ -15,6 +15,7 @@ import threading
 import pytest
 
 from support.agent import BINARY, wait_for
+from support.aws import isolated_aws  # noqa: F401
 from support.s3_store import KEY_ID, REGION, SECRET, s3_store
 from support.sites import site
 

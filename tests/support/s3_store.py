@@ -1,91 +1,82 @@
-"""A store that speaks like Amazon's S3 as far as snapshots need it, and believes nobody without a right signature."""
+"""A mock of S3 as far as snapshots need it. It checks signatures and checksums, and fails on demand."""
 
+import base64
 import hashlib
 import hmac
-import http.server
 import re
-import threading
 import urllib.parse
 from xml.sax.saxutils import escape
 
+from support.aws import mock_server
+
 KEY_ID, SECRET, REGION = "AKIDEXAMPLE", "s3cr3t/with+signs", "eu-test-1"
-PAGE = 2  # names in one answer
+PAGE = 2  # names in one response
 
 
-def signature(method, path, query, headers, signed, scope):
-    lines = "".join(f"{name}:{headers[name].strip()}\n" for name in signed)
-    parameters = sorted(urllib.parse.parse_qsl(query, keep_blank_values=True))
-    asked = "&".join("=".join(urllib.parse.quote(part, safe="-_.~") for part in each) for each in parameters)
-    whole = "\n".join([method, path, asked, lines, ";".join(signed), headers["x-amz-content-sha256"]])
-    key = ("AWS4" + SECRET).encode()
+def signature(request, secret, signed, scope):
+    lines = "".join(f"{name}:{request.headers[name].strip()}\n" for name in signed)
+    parameters = sorted(urllib.parse.parse_qsl(request.query, keep_blank_values=True))
+    query = "&".join("=".join(urllib.parse.quote(part, safe="-_.~") for part in each) for each in parameters)
+    whole = "\n".join([request.method, request.path, query, lines, ";".join(signed), request.headers["x-amz-content-sha256"]])
+    key = ("AWS4" + secret).encode()
     for part in scope:
         key = hmac.digest(key, part.encode(), "sha256")
-    text = "\n".join(["AWS4-HMAC-SHA256", headers["x-amz-date"], "/".join(scope), hashlib.sha256(whole.encode()).hexdigest()])
+    text = "\n".join(["AWS4-HMAC-SHA256", request.headers["x-amz-date"], "/".join(scope), hashlib.sha256(whole.encode()).hexdigest()])
     return hmac.new(key, text.encode(), "sha256").hexdigest()
 
 
-class handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
+def refusal(status, code, text):
+    return status, f"<?xml version='1.0'?><Error><Code>{code}</Code><Message>{text}</Message></Error>"
 
-    def log_message(self, *_):
-        pass
 
-    def answer(self, status, body=b""):
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
+class s3_store(mock_server):
+    """`files`: its objects by key. `keys`: (secret, session token) by access key ID. `uploaders`: the key ID of each stored upload.
+    `intercept(request)` may return a response in the store's place."""
 
-    def refuse(self, status, code, text):
-        self.answer(status, f"<?xml version='1.0'?><Error><Code>{code}</Code><Message>{text}</Message></Error>".encode())
+    def __init__(self, bucket, path="", tls=None):
+        self.bucket, self.path = bucket, path
+        self.files, self.uploaders = {}, []
+        self.keys = {KEY_ID: (SECRET, None)}
+        self.allows_anonymous = False
+        self.intercept = lambda request: None
+        super().__init__(tls)
 
-    def handle_any(self):
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        headers = {name.lower(): value for name, value in self.headers.items()}
-        path, _, query = self.path.partition("?")
+    def respond(self, request):
+        if response := self.intercept(request):
+            return response
         form = r"AWS4-HMAC-SHA256 Credential=([^/]+)/([^,]+),SignedHeaders=([^,]+),Signature=(\w+)"
-        given = re.fullmatch(form, headers.get("authorization", ""))
-        if not given or given[1] != KEY_ID:
-            return self.refuse(403, "InvalidAccessKeyId", "The key is not known.")
-        if signature(self.command, path, query, headers, given[3].split(";"), given[2].split("/")) != given[4]:
-            return self.refuse(403, "SignatureDoesNotMatch", "The signature is another one.")
-        if hashlib.sha256(body).hexdigest() != headers["x-amz-content-sha256"]:
-            return self.refuse(400, "XAmzContentSHA256Mismatch", "The body is another one.")
-        bucket, _, key = urllib.parse.unquote(path)[1:].partition("/")
-        if bucket != self.server.bucket:
-            return self.refuse(404, "NoSuchBucket", "The bucket is not there.")
-        return self.carry_out(key, body, dict(urllib.parse.parse_qsl(query)))
+        given = re.fullmatch(form, request.headers.get("authorization", ""))
+        if "authorization" not in request.headers and self.allows_anonymous:
+            return self.carry_out(request, None)
+        secret, token = self.keys.get(given and given[1], (None, None))
+        if not secret or token != request.headers.get("x-amz-security-token"):
+            return refusal(403, "InvalidAccessKeyId", "The key is not known.")
+        if signature(request, secret, given[3].split(";"), given[2].split("/")) != given[4]:
+            return refusal(403, "SignatureDoesNotMatch", "The signature is another one.")
+        if hashlib.sha256(request.body).hexdigest() != request.headers["x-amz-content-sha256"]:
+            return refusal(400, "XAmzContentSHA256Mismatch", "The body is another one.")
+        return self.carry_out(request, given[1])
 
-    def carry_out(self, key, body, query):
-        files = self.server.files
-        if self.command == "PUT":
-            files[key] = body
-            self.answer(200)
-        elif self.command == "DELETE":
-            files.pop(key, None)
-            self.answer(204)
-        else:
-            names = [name for name in sorted(files) if name.startswith(query["prefix"]) and name > query.get("continuation-token", "")]
-            listed = "".join(f"<Contents><Key>{escape(name)}</Key></Contents>" for name in names[:PAGE])
-            if names[PAGE:]:
-                next_one = escape(names[PAGE - 1])
-                listed += f"<IsTruncated>true</IsTruncated><NextContinuationToken>{next_one}</NextContinuationToken>"
-            space = "http://s3.amazonaws.com/doc/2006-03-01/"
-            self.answer(200, f'<?xml version="1.0"?><ListBucketResult xmlns="{space}">{listed}</ListBucketResult>'.encode())
+    def carry_out(self, request, key_id):
+        bucket, _, key = urllib.parse.unquote(request.path).removeprefix(self.path + "/").partition("/")
+        if bucket != self.bucket or not request.path.startswith(self.path):
+            return refusal(404, "NoSuchBucket", "The bucket is not there.")
+        if request.method == "PUT":
+            digest = hashlib.md5(request.body)
+            # Like a bucket with Object Lock, it insists on the header.
+            if request.headers.get("content-md5") != base64.b64encode(digest.digest()).decode():
+                return refusal(400, "BadDigest", "Content-MD5 is missing or does not match.")
+            self.files[key] = request.body
+            self.uploaders.append(key_id)
+            return 200, "", {"ETag": f'"{digest.hexdigest()}"'}
+        if request.method == "DELETE":
+            self.files.pop(key, None)
+            return 204, ""
+        return 200, self.listing(dict(urllib.parse.parse_qsl(request.query, keep_blank_values=True)))
 
-    do_GET = do_PUT = do_DELETE = handle_any
-
-
-class s3_store:
-    """`files`: what it holds, by name."""
-
-    def __init__(self, bucket):
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
-        self.server.bucket, self.server.files = bucket, {}
-        self.files = self.server.files
-        self.endpoint = f"http://127.0.0.1:{self.server.server_port}"
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
-
-    def close(self):
-        self.server.shutdown()
-        self.server.server_close()
+    def listing(self, query):
+        names = [name for name in sorted(self.files) if name.startswith(query["prefix"]) and name > query.get("continuation-token", "")]
+        listed = "".join(f"<Contents><Key>{escape(name)}</Key></Contents>" for name in names[:PAGE])
+        if names[PAGE:]:
+            listed += f"<IsTruncated>true</IsTruncated><NextContinuationToken>{escape(names[PAGE - 1])}</NextContinuationToken>"
+        return f'<?xml version="1.0"?><ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">{listed}</ListBucketResult>'

@@ -19,7 +19,14 @@ TEST(kept_files, are_named_after_datacenter_time_and_index) {
 TEST(kept_files, of_others_are_none) {
   for (const auto* name :
        {"troupe-dc2-20261221T120000Z-1234.snap", "troupe-dc1-20261221T120000Z-1234.snap.part",
-        "troupe-dc1-2026-1234.snap", "troupe-dc1-.snap", "backup.snap", ""})
+        "troupe-dc1-2026-1234.snap", "troupe-dc1-.snap", "backup.snap", "",
+        "troupe-dc1-20190101T000000Z-1-keep-before-upgrade.snap",
+        "troupe-dc1-20190101T000000Z.snap", "troupe-dc1-20190101T000000Z-.snap",
+        "troupe-dc1-20190101T000000Z-01.snap", "troupe-dc1-20190101T000000Z-1 (copy).snap",
+        "troupe-dc1-20190101T000000Z_1.snap", "troupe-dc1-20190231T000000Z-1.snap",
+        "troupe-dc1-20190101T000000Z-1.snap.snap",
+        "troupe-dc1-20190101T000000Z-99999999999999999999999.snap",
+        "troupe-dc1-20190101T000000Z-20261221T120000Z-1.snap"})
     EXPECT_FALSE(saved_at(name, "dc1")) << name;
 }
 
@@ -40,6 +47,7 @@ TEST(kept_files, go_by_count_and_age_but_for_the_newest) {
   EXPECT_EQ(gone({.age = 2h}), (ages{3, 4}));
   EXPECT_EQ(gone({.count = 4, .age = 1h}), (ages{2, 3, 4}));
   EXPECT_EQ(gone({.age = 1h}, noon + 1000 * hour), (ages{1, 2, 3, 4}));
+  EXPECT_EQ(gone({.count = 2}, noon - 2 * hour), ages{4});  // two are in the future
 }
 
 }  // namespace
