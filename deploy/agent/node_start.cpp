@@ -197,12 +197,12 @@ result<void> node::parts::start_snapshot_schedule() {
   const auto& wanted = config.saved_snapshots;
   if (!wanted.are_wanted())
     return {};
-  auto store = open_store(wanted, config.datacenter, directory->path(), ends);
-  if (!store)
-    return store.error();
+  auto schedule = open_schedule(wanted, directory->path(), ends->descriptor());
+  if (!schedule)
+    return schedule.error();
   snapshot_schedule =
-      actors::snapshots::spawn_snapshot_schedule(*system, {.store = std::move(*store),
-                                                           .interval = wanted.interval,
+      actors::snapshots::spawn_snapshot_schedule(*system, {.schedule = std::move(*schedule),
+                                                           .datacenter = config.datacenter,
                                                            .machine = storage.machine,
                                                            .raft_peer = raft.peer,
                                                            .unix_now_ns = actors::unix_now_ns,
