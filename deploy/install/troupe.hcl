@@ -25,6 +25,11 @@ ui_config {
 # The key that members of the pool share, from `troupe keygen`. Without one, packets are not encrypted.
 # encrypt = ""
 
+# Hourly snapshots of a server's state. The systemd unit allows writing to this directory.
+# snapshots {
+#   path = "/var/backups/troupe"
+# }
+
 # Checks that run programs on this machine, as the agent's user.
 # enable_local_script_checks = true
 

@@ -64,9 +64,15 @@ result<void> give_rights(const std::string& path, const socket_file_rights& righ
     if (::chmod(path.c_str(), *mode) != 0)
       return refused("chmod");
   }
-  if ((*user != unchanged || *group != unchanged) && ::chown(path.c_str(), *user, *group) != 0)
-    return refused("chown");
-  return {};
+  if ((*user == unchanged && *group == unchanged) || ::chown(path.c_str(), *user, *group) == 0)
+    return {};
+  const bool is_forbidden = errno == EPERM;
+  auto why = refused("chown");
+  if (is_forbidden)
+    why.detail +=
+        " (without CAP_CHOWN, unix_sockets can name only the agent's own user and its groups; "
+        "under systemd, add the group with SupplementaryGroups=)";
+  return why;
 }
 
 }  // namespace troupe::gateway

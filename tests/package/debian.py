@@ -8,7 +8,7 @@ from support.agent import wait_for
 
 BOOT_SECONDS = 60
 # Known to apt and downloaded, not installed: no test waits for a mirror.
-DOWNLOAD = 'APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get -qq --yes --download-only install {package}'
+DOWNLOAD = 'APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get -qq --yes --install-recommends --download-only install {package}'
 
 
 class cannot_boot(Exception):

@@ -12,7 +12,7 @@ import pytest
 from support.agent import wait_for
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "deploy"
-SIZE_MAX = 50_000_000
+SIZE_MAX = 60_000_000  # 11 MB of it are libcurl and the libraries that it links
 
 
 def children_of(process):

@@ -2,6 +2,8 @@
 import pathlib
 import re
 
+from support.agent import wait_for
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
@@ -45,3 +47,38 @@ def test_an_installed_server_is_sealed_in_one_step(machine):
     assert "Permission denied" in machine.run("troupe kv get a").stdout
     assert succeeds(machine, "stat -c '%a %G' /etc/troupe/troupe.secure.hcl").strip() == "640 troupe"
     succeeds(machine, f"CONSUL_HTTP_TOKEN={token} troupe secure token")
+
+
+def test_the_unit_allows_scheduled_snapshots_and_a_socket_group(machine):
+    succeeds(machine, "apt-get purge -y troupe || true; " + installation(), input="y\n")
+    succeeds(machine, "groupadd web; mkdir -p /etc/systemd/system/troupe.service.d; install -d -o troupe /srv/snapshots")
+
+    def restart(path, drop_in):
+        config = f'''snapshots {{ path = "{path}" }}
+                     addresses {{ http = "127.0.0.1 unix:///run/troupe/http.sock" }}
+                     unix_sockets {{ group = "web"  mode = "0660" }}'''
+        succeeds(machine, "cat >/etc/troupe/more.hcl; chmod a+r /etc/troupe/more.hcl", input=config)
+        succeeds(machine, "cat >/etc/systemd/system/troupe.service.d/more.conf", input=f"[Service]\nSupplementaryGroups=web\n{drop_in}")
+        succeeds(machine, "systemctl daemon-reload; systemctl restart troupe")
+
+    def wait_for_journal(text):
+        wait_for(lambda: text in succeeds(machine, "journalctl -u troupe"), 60, every=0.2, what=text)
+
+    restart("/var/backups/troupe", "")
+    wait_for_journal("saved and verified /var/backups/troupe/troupe-dc1-")
+    assert succeeds(machine, "stat -c '%a %U' /var/backups/troupe").strip() == "700 troupe"
+    assert succeeds(machine, "stat -c '%a %G' /run/troupe/http.sock").strip() == "660 web"
+
+    restart("/srv/snapshots", "")
+    wait_for_journal("add the directory to the unit's ReadWritePaths=")
+    restart("/srv/snapshots", "ReadWritePaths=/srv/snapshots\n")
+    wait_for_journal("saved and verified /srv/snapshots/troupe-dc1-")
+
+    # libcurl within the sandbox, with keys from the environment file. The agent's own HTTP port stands in for a store that refuses.
+    succeeds(machine, "cat >/etc/troupe/troupe.env", input="AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=secret\nAWS_EC2_METADATA_DISABLED=true\n")
+    bucket = 'snapshots { aws_storage { s3_bucket = "b"  s3_endpoint = "http://127.0.0.1:8500" } }'
+    succeeds(machine, "cat >/etc/troupe/more.hcl; systemctl restart troupe", input=bucket)
+    wait_for_journal(".snap: status 404; next attempt")
+
+    succeeds(machine, "rm -r /etc/troupe/more.hcl /etc/troupe/troupe.env /etc/systemd/system/troupe.service.d; apt-get purge -y troupe")
+    succeeds(machine, "ls /var/backups/troupe/troupe-dc1-*.snap")
