@@ -26,10 +26,7 @@ std::string value_or(std::string value, std::string fallback) {
 
 result<source_list> complete_pair(s3_credentials keys, std::string_view names) {
   if (keys.key_id.empty() || keys.secret.empty())
-    return failure{errc::bad_request,
-                   fmt::format("{} must be given together: credentials from two sources are never "
-                               "combined",
-                               names)};
+    return failure{errc::bad_request, fmt::format("{} must be given together", names)};
   return source_list{std::move(keys)};
 }
 
@@ -115,12 +112,16 @@ std::string process_environment(const char* name) {
 result<std::vector<credential_source>> credential_sources(const s3_settings& settings,
                                                           const environment_lookup& variable) {
   const auto& configured = settings.credentials;
-  if (!configured.key_id.empty() || !configured.secret.empty())
-    return complete_pair(configured, "the configured access key ID and secret access key");
-  const s3_credentials exported{variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY"),
+  if (!configured.key_id.empty() && !configured.secret.empty())
+    return source_list{configured};
+  // Operators configure the key ID, and keep the secret out of the file.
+  const s3_credentials exported{value_or(configured.key_id, variable("AWS_ACCESS_KEY_ID")),
+                                value_or(configured.secret, variable("AWS_SECRET_ACCESS_KEY")),
                                 variable("AWS_SESSION_TOKEN")};
   if (!exported.key_id.empty() || !exported.secret.empty())
-    return complete_pair(exported, "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+    return complete_pair(exported,
+                         "access_key_id (or AWS_ACCESS_KEY_ID) and secret_access_key (or "
+                         "AWS_SECRET_ACCESS_KEY)");
   if (!variable("AWS_WEB_IDENTITY_TOKEN_FILE").empty())
     return web_identity_sources(settings.region, variable);
   return ambient_sources(variable);

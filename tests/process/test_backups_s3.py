@@ -132,14 +132,20 @@ def test_configured_keys_are_not_combined_with_the_environments_session_token(ag
 
 
 def test_half_a_key_pair_is_an_error(agents, store, to_bucket):
-    environment = {"AWS_SECRET_ACCESS_KEY": SECRET}
-    command = to_bucket(store.endpoint, environment, f"-aws-access-key-id={KEY_ID}")
+    command = to_bucket(store.endpoint, {}, f"-aws-access-key-id={KEY_ID}")
     assert command.process.wait(DEADLINE) == 1 and "must be given together" in command.log_text()
     half = settings(store)
     del half["snapshots"]["aws_storage"]["secret_access_key"]
-    server = agents(config=half, environment=environment)
+    server = agents(config=half)
     wait_for_log(server, "is not saved")
     assert "must be given together" in server.log_text() and not store.requests
+
+
+def test_the_environment_supplies_the_secret_of_a_configured_key_id(agents, store):
+    half = settings(store)
+    del half["snapshots"]["aws_storage"]["secret_access_key"]
+    wait_for_saves(agents(config=half, environment={"AWS_SECRET_ACCESS_KEY": SECRET}), 1)
+    assert store.uploaders == [KEY_ID]
 
 
 def test_a_store_without_authentication_needs_no_credentials(store, to_bucket):

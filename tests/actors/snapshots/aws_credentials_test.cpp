@@ -51,8 +51,8 @@ TEST(credential_sources, the_first_that_is_named_is_the_only_one) {
 }
 
 TEST(credential_sources, an_incomplete_one_is_an_error) {
-  EXPECT_FALSE(sources_of({{"AWS_SECRET_ACCESS_KEY", "secret"}}, {"id", "", ""}));
-  EXPECT_FALSE(sources_of({{"AWS_ACCESS_KEY_ID", "id"}}, {"", "secret", ""}));
+  EXPECT_FALSE(sources_of({{"AWS_ACCESS_KEY_ID", "id"}}, {"id", "", ""}));
+  EXPECT_FALSE(sources_of({{"AWS_PROFILE", "backup"}}, {"", "secret", ""}));
   EXPECT_FALSE(sources_of({{"AWS_ACCESS_KEY_ID", "id"}, {"AWS_PROFILE", "backup"}}));
   EXPECT_FALSE(sources_of({{"AWS_WEB_IDENTITY_TOKEN_FILE", "/token"}}));
 }
