@@ -14,6 +14,7 @@
 #include "actors/leader/first_access.hpp"
 #include "actors/leader/member_reconcile.hpp"
 #include "actors/leader/node_names.hpp"
+#include "actors/leader/root_review.hpp"
 #include "actors/leader/tombstone_timetable.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
@@ -22,6 +23,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/state_changes.hpp"
 #include "messages/certificates/authority.hpp"
+#include "messages/certificates/lifecycle.hpp"
 #include "messages/check_ids.hpp"
 #include "messages/node_rows.hpp"
 
@@ -102,7 +104,7 @@ class leader_duties_state {
     authority_ = {.due = settings_.connect_enabled ? due : time_point::max()};
     access_ = {.due = settings_.access_control ? due : time_point::max()};
     first_access_done_ = 0;
-    node_trust_checked_ = false;
+    node_trust_checked_ = authority_configured_ = false;
     run_what_is_due();
   }
 
@@ -330,17 +332,25 @@ class leader_duties_state {
         [this](const m::CaRoots& roots) {
           if (roots.active_root_id().empty())
             make_authority();
-          else if (!forget_roots(roots))
-            configure_authority();
+          else
+            maintain_roots(roots);
         },
         [this](const caf::error& why) {
           failed(authority_, "whether there is a certificate authority is not known", why);
         });
   }
 
+  std::optional<m::CaRootSet> local_ca() const {
+    return needs_.local_ca ? needs_.local_ca() : std::nullopt;
+  }
+
+  // A federated secondary begins with the intermediate that the primary gave its first server.
   void make_authority() {
-    auto root = m::certificates::first_root(settings_.ca_settings, settings_.ca_cluster_id,
-                                            needs_.unix_now_s());
+    const auto local = local_ca();
+    auto root = local && !m::certificates::has_expired(local->root(), needs_.unix_now_s())
+                    ? m::result<m::CaRootSet>(*local)
+                    : m::certificates::first_root(settings_.ca_settings, settings_.ca_cluster_id,
+                                                  needs_.unix_now_s());
     if (!root) {
       log::warn("leader: connect.ca_config: the authority is made without it: {}",
                 root.error().detail);
@@ -357,28 +367,34 @@ class leader_duties_state {
         [this](const caf::error& why) { failed(authority_, "no certificate authority", why); });
   }
 
-  // False: all are still needed.
-  bool forget_roots(const m::CaRoots& roots) {
-    const auto now_ns = needs_.unix_now_s() * 1'000'000'000;
-    m::Command command;
-    auto& update = *command.mutable_ca_update();
-    update.set_expected_root_id(roots.active_root_id());
-    for (const auto& root : roots.roots()) {
-      if (!root.active() && root.kept_until() <= now_ns)
-        update.add_forgotten(root.id());
+  void maintain_roots(const m::CaRoots& roots) {
+    auto change = review_roots(
+        roots, local_ca(), {settings_.signs_nodes, settings_.is_secondary, needs_.unix_now_s()});
+    if (!change) {
+      if (const auto notice = expiry_.due(roots, needs_.unix_now_s()); notice && notice->expired)
+        log::error("connect.ca: {}", notice->text);
+      else if (notice)
+        log::warn("connect.ca: {}", notice->text);
+      return configure_authority();
     }
-    if (update.forgotten().empty())
-      return false;
-    propose(
-        std::move(command), [this](const m::CommandResult&) { configure_authority(); },
-        [this](const caf::error& why) { failed(authority_, "a former root stays", why); });
-    return true;
+    ask<m::CaConfigured>(
+        needs_.router, std::move(change->request),
+        [this, outcome = change->outcome](const m::CaConfigured&) {
+          log::info("connect.ca: {}", outcome);
+          configure_authority();
+        },
+        [this](const caf::error& why) {
+          failed(authority_, "failed to update the CA roots", why);
+        });
   }
 
   // What the configuration's file says, unless somebody has said something since.
   void configure_authority() {
-    const auto looked_at = [this] { done(authority_, now() + settings_.roots_interval); };
-    if (settings_.ca_settings.ByteSizeLong() == 0)
+    const auto looked_at = [this] {
+      authority_configured_ = true;
+      done(authority_, now() + settings_.roots_interval);
+    };
+    if (authority_configured_ || settings_.ca_settings.ByteSizeLong() == 0)
       return looked_at();
     auto configure = as_this_node<m::CaConfigure>();
     configure.set_only_first(true);
@@ -538,6 +554,8 @@ class leader_duties_state {
   duty access_;
   std::size_t first_access_done_ = 0;
   bool node_trust_checked_ = false;
+  bool authority_configured_ = false;
+  expiry_announcer expiry_;
   round round_;
   std::map<std::string, time_point> removed_;  // who left, and when that was written
   std::optional<heard_members> heard_;

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include <caf/actor_system.hpp>
@@ -18,14 +19,16 @@
 namespace troupe::actors {
 
 struct leader_duties_settings {
-  m::Node self;                    // this server as the catalog is to show it
-  bool connect_enabled = true;     // else there is no certificate authority
-  std::string ca_cluster_id;       // connect.ca_config.cluster_id; empty: a random one
-  m::CaSettings ca_settings;       // of connect.ca_config; what an operator says later counts
+  m::Node self;                 // this server as the catalog is to show it
+  bool connect_enabled = true;  // else there is no certificate authority
+  std::string ca_cluster_id;    // connect.ca_config.cluster_id; empty: a random one
+  m::CaSettings ca_settings;    // of connect.ca_config; what an operator says later counts
+  bool signs_nodes = false;     // agents have certificates of the CA
+  bool is_secondary = false;
   bool access_control = false;     // else there are no policies and tokens
   std::string initial_management;  // the first token's secret; empty: somebody asks for one
   std::chrono::nanoseconds expiry_interval = std::chrono::seconds{60};
-  std::chrono::nanoseconds roots_interval = std::chrono::hours{1};  // former ones are looked at
+  std::chrono::nanoseconds roots_interval = std::chrono::seconds{10};  // expiry, retired roots
   std::chrono::nanoseconds reconcile_interval = std::chrono::seconds{60};
   // Who left and writes again is back, though the pool has not told yet: no second removal so soon.
   std::chrono::nanoseconds removal_pause = std::chrono::seconds{5};
@@ -44,6 +47,8 @@ struct leader_duties_needs {
   gossip_member_actor pool = {};  // tells at once who comes and goes; none: the interval finds it
   // Tells when the state is replaced by a saved one, which lacks what was done since.
   state_machine_actor state_machine = {};
+  // The CA on this server's disk, with its key, if there is one.
+  std::function<std::optional<m::CaRootSet>()> local_ca = {};
 };
 
 leader_duties_actor spawn_leader_duties(caf::actor_system& system, leader_duties_settings settings,

@@ -56,6 +56,10 @@ std::optional<std::uint64_t> leaf_core::cancel(std::uint64_t ticket) {
 
 void leaf_core::on_signed(const order& which, LeafCertificate leaf, std::string root_id,
                           nanoseconds valid, time_point now) {
+  if (valid <= nanoseconds{0})
+    return on_refused(
+        which, {errc::failed, "the new certificate has already expired by this agent's clock"},
+        now);
   const auto found = kept_.find(which);
   if (found == kept_.end())
     return;
@@ -72,8 +76,9 @@ void leaf_core::on_signed(const order& which, LeafCertificate leaf, std::string 
   one.ends = now + valid;
   std::uniform_int_distribution<nanoseconds::rep> later(
       0, std::max<nanoseconds::rep>(valid.count(), 0) / 6);
-  one.renewed_at =
-      former_roots_.contains(one.root_id) ? now : now + valid * 2 / 3 + nanoseconds{later(random_)};
+  // Certificates get ever shorter as their CA nears its expiry.
+  const auto pause = std::max(valid * 2 / 3 + nanoseconds{later(random_)}, pause_min);
+  one.renewed_at = former_roots_.contains(one.root_id) ? now : now + pause;
   answer_all(which, one.leaf);
 }
 

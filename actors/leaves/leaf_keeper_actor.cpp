@@ -210,9 +210,19 @@ class leaf_keeper_state {
   }
 
   void refused(const order& wanted, const messages::failure& why) {
-    log::warn("certificates: none for {}: {}",
-              wanted.service == this_node ? "this node" : "the service " + wanted.service,
-              messages::text_of(why));
+    const auto cause = messages::text_of(why);
+    const bool is_own = wanted.service == this_node;
+    const bool is_locked_out = is_own && cause.find("tls: ") != std::string::npos;
+    log::warn("certificates: none for {}: {}{}",
+              is_own ? "this node" : "the service " + wanted.service, cause,
+              is_locked_out ? "; if it missed CA rotations, enroll this node again: see the "
+                              "runbook \"Expired certificates\""
+                            : "");
+    if (is_own) {
+      m::OwnCredentials none;
+      none.set_renewal_failed(true);
+      needs_.keep(std::move(none));
+    }
     core_.on_refused(wanted, why, now());
     go_on();
   }

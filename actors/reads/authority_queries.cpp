@@ -47,6 +47,14 @@ std::uint64_t query<m::CaConfigure>::run(const read_transaction& txn, const m::C
                                          const expression&, m::CaConfigured& out) {
   m::CaConfiguration current;
   const auto index = storage::read_ca_configuration(txn, current);
+  if (request.prune_roots()) {
+    m::CaRoots roots;
+    storage::read_ca_roots(txn, roots);
+    if (auto update =
+            m::certificates::plan_pruning(roots, current, request.signs_nodes(), request.now_ns()))
+      *out.mutable_update() = *std::move(update);
+    return index;
+  }
   if (request.only_first() && current.modify_index() != 0)
     return index;
   const auto root = storage::signing_root(txn);

@@ -53,7 +53,7 @@ result<certificate_ptr> self_signed(const root_options& options, EVP_PKEY* key,
       set_name(x, common_name(options)) &&
       set_times(x, options.not_before_unix_s, options.not_before_unix_s + options.valid_s) &&
       X509_set_pubkey(x, key) == 1 && set_extensions(x, options.cluster_id, id) &&
-      X509_sign(x, key, EVP_sha256()) > 0;
+      sign_certificate(x, key);
   if (!made)
     return openssl_failure("making a root certificate");
   return certificate;
@@ -116,11 +116,53 @@ result<key_ptr> new_key(const std::string& type, int bits) {
   return openssl_failure("making a key");
 }
 
+result<void> check_key_type(EVP_PKEY* key) {
+  const auto type = EVP_PKEY_get_base_id(key);
+  if (type == EVP_PKEY_RSA || type == EVP_PKEY_EC)
+    return {};
+  const auto* name = EVP_PKEY_get0_type_name(key);
+  return failure{errc::failed, std::string("the private key must be RSA or ECDSA, not ") +
+                                   (name == nullptr ? "of an unknown type" : name)};
+}
+
+// The bundle in canonical PEM, without any private key or text that stood between.
+result<std::string> checked_bundle(const std::string& pem, std::int64_t now_unix_s) {
+  const auto all = read_certificates(pem);
+  if (!all)
+    return failure{errc::failed, "RootCert: " + all.error().detail};
+  std::string bundle;
+  for (const auto& each : *all) {
+    const auto begins = unix_s(X509_get0_notBefore(each.get()));
+    const auto ends = unix_s(X509_get0_notAfter(each.get()));
+    if (ends <= now_unix_s)
+      return failure{errc::failed, "RootCert: a certificate expired at " + utc_text(ends)};
+    if (begins > now_unix_s + clock_slack_s)
+      return failure{errc::failed,
+                     "RootCert: a certificate is not valid before " + utc_text(begins)};
+    auto text = certificate_pem(each.get());
+    if (!text)
+      return text.error();
+    bundle += *text;
+  }
+  return bundle;
+}
+
+result<key_ptr> key_for(const root_options& options) {
+  if (options.private_key.empty())
+    return new_key(options.key_type, options.key_bits);
+  auto key = read_key(options.private_key);
+  if (key == nullptr)
+    return failure{errc::failed, "PrivateKey is not an unencrypted private key in PEM"};
+  if (auto usable = check_key_type(key.get()); !usable)
+    return usable.error();
+  return key;
+}
+
 }  // namespace
 
 result<CaRootSet> make_root(const root_options& options) {
   ERR_clear_error();
-  const auto key = new_key(options.key_type, options.key_bits);
+  const auto key = key_for(options);
   if (!key)
     return key.error();
   const auto id = key_id(key->get());
@@ -143,8 +185,9 @@ result<CaRootSet> first_root(const CaSettings& wished, const std::string& cluste
   auto options = random_root_options(now_unix_s);
   if (!cluster_id.empty())
     options.cluster_id = cluster_id;
-  if (!wished.private_key().empty())
+  if (!wished.private_key().empty() && !wished.root_cert().empty())
     return take_root(wished.root_cert(), wished.private_key(), options.cluster_id, now_unix_s);
+  options.private_key = wished.private_key();
   if (wished.root_cert_ttl() > 0)
     options.valid_s = wished.root_cert_ttl() / ns_a_second;
   if (!wished.private_key_type().empty())
@@ -164,11 +207,16 @@ result<CaRootSet> take_root(const std::string& certificate, const std::string& k
   auto* x = opened->certificate.get();
   if (X509_check_ca(x) != 1)
     return failure{errc::failed, "the root certificate is none of an authority"};
-  if (unix_s(X509_get0_notAfter(x)) <= now_unix_s)
-    return failure{errc::failed, "the root certificate has ended"};
+  if (auto usable = check_key_type(opened->key.get()); !usable)
+    return usable.error();
+  auto bundle = checked_bundle(certificate, now_unix_s);
+  if (!bundle)
+    return bundle.error();
   auto made = described(x, opened->key.get(), cluster_id);
-  if (made)
-    made->mutable_root()->set_private_key(key);
+  if (!made)
+    return made;
+  made->mutable_root()->set_root_cert(*std::move(bundle));
+  made->mutable_root()->set_private_key(key);
   return made;
 }
 
@@ -196,7 +244,7 @@ result<std::string> cross_sign(const CaRoot& next, const CaRoot& before, std::in
       (id == nullptr || X509_add1_ext_i2d(x, NID_subject_key_identifier,
                                           const_cast<ASN1_OCTET_STRING*>(id), 0, 0) == 1) &&
       add_extension(x, NID_authority_key_identifier, "keyid", by->certificate.get()) &&
-      X509_sign(x, by->key.get(), EVP_sha256()) > 0;
+      sign_certificate(x, by->key.get());
   return done ? certificate_pem(x) : openssl_failure("signing the next root");
 }
 

@@ -18,6 +18,7 @@ struct root_options {
   std::int64_t valid_s = std::int64_t{3650} * 86'400;
   std::string key_type = "ec";  // or "rsa"
   int key_bits = 256;
+  std::string private_key;  // PEM; empty: a new one of that type
 };
 
 // A self-signed root with its private key in PEM. Fails with errc::failed and OpenSSL's reason.
@@ -28,8 +29,8 @@ result<CaRootSet> make_root(const root_options& options);
 result<CaRootSet> first_root(const CaSettings& wished, const std::string& cluster_id,
                              std::int64_t now_unix_s);
 
-// One that somebody brings, in PEM. Fails with errc::failed for what is no authority, has ended, or
-// has another key.
+// One that somebody brings, in PEM: the certificate of `key`, then any that lead to a root. Fails
+// with errc::failed unless it is a CA that is valid now, with an RSA or ECDSA key.
 result<CaRootSet> take_root(const std::string& certificate, const std::string& key,
                             const std::string& cluster_id, std::int64_t now_unix_s);
 

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "messages/certificates/authority.hpp"
+#include "messages/certificates/lifecycle.hpp"
 #include "messages/certificates/parts.hpp"
 #include "messages/go_duration.hpp"
 
@@ -74,36 +75,47 @@ result<void> validate_provider(const std::string& provider) {
   return refusal("could not initialize provider: unknown CA provider \"" + provider + "\"");
 }
 
+result<CaRootSet> imported_root(const CaRootSet& active, const CaSettings& said,
+                                std::int64_t now_s) {
+  auto given = take_root(said.root_cert(), said.private_key(), active.cluster_id(), now_s);
+  if (!given || given->root().id() != active.root().id())
+    return given;
+  if (given->root().root_cert() == active.root().root_cert())
+    return CaRootSet();
+  // The same root with another chain behind it.
+  *given->mutable_root()->mutable_intermediate_certs() = active.root().intermediate_certs();
+  return given;
+}
+
+bool keeps_its_key(const CaRoot& active, const CaSettings& said, std::int64_t now_s) {
+  if (!said.private_key().empty())
+    return open_authority(active.root_cert(), said.private_key()) && !has_expired(active, now_s);
+  return (said.private_key_type().empty() ||
+          said.private_key_type() == active.private_key_type()) &&
+         (said.private_key_bits() == 0 || said.private_key_bits() == active.private_key_bits());
+}
+
 // Unset: the present one goes on.
 result<CaRootSet> next_root(const CaRootSet& active, const CaSettings& said,
                             const CaSettings& settings, std::int64_t now_s) {
-  if (said.private_key().empty() != said.root_cert().empty())
-    return refusal(
-        "could not initialize provider: a root certificate and its private key come "
-        "together");
-  if (!said.private_key().empty()) {
-    if (!active.root().signing_cert().empty())
-      return refusal(is_elsewhere);
-    auto given = take_root(said.root_cert(), said.private_key(), active.cluster_id(), now_s);
-    if (!given)
-      return refusal("could not initialize provider: " + given.error().detail);
-    return given->root().id() == active.root().id() ? CaRootSet() : given;
-  }
-  const auto& now_used = active.root();
-  const bool other_kind =
-      (!said.private_key_type().empty() &&
-       said.private_key_type() != now_used.private_key_type()) ||
-      (said.private_key_bits() != 0 && said.private_key_bits() != now_used.private_key_bits());
-  if (!other_kind)
+  const std::string cannot = "could not initialize provider: ";
+  const bool imports = !said.root_cert().empty();
+  if (imports && said.private_key().empty())
+    return refusal(cannot + "must provide a private key when providing a root cert");
+  if (!imports && keeps_its_key(active.root(), said, now_s))
     return CaRootSet();
-  if (!now_used.signing_cert().empty())
+  if (!active.root().signing_cert().empty())
     return refusal(is_elsewhere);
   auto options = random_root_options(now_s);
   options.cluster_id = active.cluster_id();
   options.valid_s = settings.root_cert_ttl() / ns_a_second;
   options.key_type = settings.private_key_type();
   options.key_bits = settings.private_key_bits();
-  return make_root(options);
+  options.private_key = said.private_key();
+  auto next = imports ? imported_root(active, said, now_s) : make_root(options);
+  if (!next)
+    return refusal(cannot + next.error().detail);
+  return next;
 }
 
 CaUpdate based_on(const CaRootSet& active, const CaConfiguration& current) {
@@ -119,7 +131,7 @@ result<void> put_in_place(CaRootSet next, const CaRootSet& active, const CaConfi
   update.set_kept_until(now_ns + 2 * with_defaults(current).config().leaf_cert_ttl());
   auto& root = *update.mutable_root();
   root = std::move(next);
-  if (root.root().id() == active.root().id())
+  if (root.root().id() == active.root().id() || has_expired(active.root(), now_ns / ns_a_second))
     return {};
   const auto link = cross_sign(root.root(), active.root(), now_ns / ns_a_second);
   if (!link)
@@ -136,6 +148,18 @@ result<CaUpdate> plan_brought_root(const CaRootSet& active, const CaConfiguratio
   if (auto linked = put_in_place(std::move(next), active, current, now_ns, update); !linked)
     return linked.error();
   return update;
+}
+
+std::optional<CaUpdate> plan_pruning(const CaRoots& roots, const CaConfiguration& current,
+                                     bool signs_nodes, std::int64_t now_ns) {
+  CaUpdate update;
+  update.set_expected_root_id(roots.active_root_id());
+  update.set_expected_modify_index(current.modify_index());
+  for (const auto& root : roots.roots()) {
+    if (is_unneeded(root, signs_nodes, now_ns / ns_a_second))
+      update.add_forgotten(root.id());
+  }
+  return update.forgotten().empty() ? std::nullopt : std::optional(std::move(update));
 }
 
 CaConfiguration with_defaults(CaConfiguration asked) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "messages/connect.pb.h"
 #include "messages/result.hpp"
@@ -21,5 +22,9 @@ result<CaUpdate> plan_update(const CaRootSet& active, const CaConfiguration& cur
 // then, and what is configured stays.
 result<CaUpdate> plan_brought_root(const CaRootSet& active, const CaConfiguration& current,
                                    CaRootSet next, std::int64_t now_ns);
+
+// Drops the retired roots that are no longer needed. Unset: there is none.
+std::optional<CaUpdate> plan_pruning(const CaRoots& roots, const CaConfiguration& current,
+                                     bool signs_nodes, std::int64_t now_ns);
 
 }  // namespace troupe::messages::certificates

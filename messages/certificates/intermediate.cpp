@@ -36,7 +36,7 @@ result<std::string> certificate_for(X509_REQ* asked, const authority_parts& by,
       add_extension(x, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
       add_subject_key_id(x, *id) &&
       add_extension(x, NID_authority_key_identifier, "keyid", issuer) &&
-      X509_sign(x, by.key.get(), EVP_sha256()) > 0;
+      sign_certificate(x, by.key.get());
   return done ? certificate_pem(x) : openssl_failure("signing another datacenter's authority");
 }
 
@@ -51,6 +51,8 @@ result<CaRootSet> sign_authority(const CaRootSet& root, const std::string& reque
   const auto asked = read_request(request);
   if (!by || !asked)
     return by ? asked.error() : by.error();
+  if (auto valid = check_unexpired(*by, now_unix_s); !valid)
+    return valid.error();
   auto made = certificate_for(asked->get(), *by, now_unix_s, valid_s);
   if (!made)
     return made.error();

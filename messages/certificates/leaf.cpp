@@ -104,6 +104,8 @@ result<LeafCertificate> sign_leaf(const CaRoot& root, const std::string& request
   const auto by = open_authority(signing_certificate(root), root.private_key());
   if (!by)
     return by.error();
+  if (auto valid = check_unexpired(*by, terms.now_unix_s); !valid)
+    return valid.error();
   const auto asked = read_request(request);
   if (!asked)
     return asked.error();
@@ -126,7 +128,7 @@ result<LeafCertificate> sign_leaf(const CaRoot& root, const std::string& request
       add_extension(x, NID_ext_key_usage, "clientAuth,serverAuth") &&
       add_extension(x, NID_basic_constraints, "critical,CA:FALSE") && add_subject_key_id(x, *id) &&
       add_extension(x, NID_authority_key_identifier, "keyid", issuer) && add_names(x, terms) &&
-      X509_sign(x, by->key.get(), EVP_sha256()) > 0;
+      sign_certificate(x, by->key.get());
   if (!done)
     return openssl_failure("signing a certificate");
   auto pem = certificate_pem(x);

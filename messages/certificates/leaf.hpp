@@ -30,7 +30,8 @@ struct leaf_terms {
   std::vector<std::string> more_uris = {};
 };
 // Good for both ends of a connection. Behind it stand the certificates that link its root to
-// earlier ones. Fails with errc::bad_request for a request that nobody signed with its key.
+// earlier ones. Fails with errc::bad_request for a request that nobody signed with its key, and
+// with errc::failed once the CA has expired.
 result<LeafCertificate> sign_leaf(const CaRoot& root, const std::string& request,
                                   const leaf_terms& terms);
 

@@ -89,6 +89,21 @@ result<certificate_ptr> read_certificate(const std::string& pem) {
   return certificate;
 }
 
+result<std::vector<certificate_ptr>> read_certificates(const std::string& pem) {
+  ERR_clear_error();
+  const bio_ptr from(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  std::vector<certificate_ptr> all;
+  while (auto* next =
+             from ? PEM_read_bio_X509(from.get(), nullptr, &no_password, nullptr) : nullptr)
+    all.emplace_back(next);
+  const bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+  ERR_clear_error();
+  if (all.empty() || !at_end)
+    return failure{errc::bad_request,
+                   "certificate " + std::to_string(all.size() + 1) + " is not valid PEM"};
+  return all;
+}
+
 result<request_ptr> read_request(const std::string& der) {
   const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
   request_ptr asked(d2i_X509_REQ(nullptr, &bytes, static_cast<long>(der.size())));
@@ -120,6 +135,29 @@ result<authority_parts> open_authority(const std::string& certificate, const std
   if (X509_check_private_key(opened.certificate.get(), opened.key.get()) != 1)
     return failure{errc::bad_request, "the key is not the authority's"};
   return opened;
+}
+
+result<void> check_unexpired(const authority_parts& ca, std::int64_t now_unix_s) {
+  const auto ends = unix_s(X509_get0_notAfter(ca.certificate.get()));
+  if (ends <= now_unix_s)
+    return failure{errc::failed, "the CA certificate expired at " + utc_text(ends)};
+  return {};
+}
+
+// Ed25519 takes no digest. Such roots are refused now, but an earlier release may have stored one.
+bool sign_certificate(X509* certificate, EVP_PKEY* key) {
+  const auto type = EVP_PKEY_get_base_id(key);
+  const bool is_eddsa = type == EVP_PKEY_ED25519 || type == EVP_PKEY_ED448;
+  return X509_sign(certificate, key, is_eddsa ? nullptr : EVP_sha256()) > 0;
+}
+
+std::string utc_text(std::int64_t unix_s) {
+  const std::time_t time = unix_s;
+  std::tm parts{};
+  std::array<char, 32> text{};
+  if (gmtime_r(&time, &parts) != nullptr)
+    std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts);
+  return text.data();
 }
 
 bool set_times(X509* certificate, std::int64_t from_unix_s, std::int64_t until_unix_s) {

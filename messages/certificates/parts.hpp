@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <openssl/bio.h>
 #include <openssl/bn.h>
@@ -46,6 +47,8 @@ result<std::uint64_t> random_serial();
 // From PEM, as is the next. Fails with errc::bad_request for what cannot be read, or a key that is
 // not its own.
 result<certificate_ptr> read_certificate(const std::string& pem);
+// Every certificate of a PEM bundle, in order. Fails if one is malformed, or if there is none.
+result<std::vector<certificate_ptr>> read_certificates(const std::string& pem);
 // Null: it cannot be read.
 key_ptr read_key(const std::string& pem);
 
@@ -62,6 +65,14 @@ struct authority_parts {
   key_ptr key;
 };
 result<authority_parts> open_authority(const std::string& certificate, const std::string& key);
+
+// Fails with errc::failed once the CA certificate has expired: nothing it signs would be valid.
+result<void> check_unexpired(const authority_parts& ca, std::int64_t now_unix_s);
+// With the digest that the key type requires.
+bool sign_certificate(X509* certificate, EVP_PKEY* key);
+
+// RFC 3339, in UTC.
+std::string utc_text(std::int64_t unix_s);
 
 inline constexpr std::int64_t ns_a_second = 1'000'000'000;
 

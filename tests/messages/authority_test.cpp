@@ -12,6 +12,7 @@
 #include "messages/certificates/authority_update.hpp"
 #include "messages/certificates/intermediate.hpp"
 #include "messages/certificates/leaf.hpp"
+#include "messages/certificates/lifecycle.hpp"
 #include "messages/json_codec.hpp"
 
 namespace troupe::messages::certificates {
@@ -279,6 +280,63 @@ TEST_F(certificate_authority_test, who_knows_a_datacenters_first_root_trusts_the
   const auto refused = plan_update(next, {}, wanted, now_s * 1'000'000'000);
   ASSERT_FALSE(refused);
   EXPECT_NE(refused.error().detail.find("the primary datacenter's"), std::string::npos);
+}
+
+TEST_F(certificate_authority_test, a_retired_root_is_dropped_when_its_last_certificate_expires) {
+  constexpr std::int64_t second = 1'000'000'000;
+  CaRoots roots;
+  roots.set_active_root_id(made.root().id());
+  *roots.add_roots() = made.root();
+  auto& retired = *roots.add_roots();
+  retired.set_id("old");
+  retired.set_kept_until(now_s * second);
+  retired.set_not_after((now_s + 1000 * day_s) * second);
+  CaConfiguration stored;
+  stored.set_modify_index(7);
+  EXPECT_FALSE(plan_pruning(roots, stored, false, (now_s - 1) * second));
+  EXPECT_TRUE(plan_pruning(roots, stored, false, now_s * second));
+  EXPECT_FALSE(plan_pruning(roots, stored, true, (now_s + 90 * day_s - 1) * second));
+  const auto update = plan_pruning(roots, stored, true, (now_s + 9000 * day_s) * second);
+  ASSERT_TRUE(update);
+  EXPECT_EQ(update->expected_modify_index(), 7U) << "else the state machine ignores it";
+  ASSERT_EQ(update->forgotten_size(), 1) << "never the active one";
+  EXPECT_EQ(update->forgotten(0), "old");
+  retired.set_not_after((now_s - 5) * second);
+  EXPECT_TRUE(plan_pruning(roots, stored, true, (now_s - 5) * second));
+}
+
+TEST_F(certificate_authority_test, expiry_is_announced_and_ends_all_signing) {
+  const auto end = signing_end_unix_s(made.root());
+  EXPECT_FALSE(notice_of_expiry(made.root(), end - 30 * day_s));
+  EXPECT_FALSE(notice_of_expiry(made.root(), end - 1).value().expired);
+  EXPECT_TRUE(notice_of_expiry(made.root(), end).value().expired);
+  const auto own = make_leaf_request();
+  EXPECT_TRUE(sign_leaf(made.root(), own->request, {.uri = "a:b", .now_unix_s = end - 1}));
+  EXPECT_FALSE(sign_leaf(made.root(), own->request, {.uri = "a:b", .now_unix_s = end}));
+  EXPECT_FALSE(sign_authority(made, own->request, end, day_s));
+  const auto brief = sign_authority(made, own->request, now_s, 10 * day_s)->root();
+  EXPECT_EQ(signing_end_unix_s(brief), now_s + 10 * day_s);
+  EXPECT_FALSE(notice_of_expiry(brief, now_s + 4 * day_s)) << "not yet due for renewal";
+  EXPECT_TRUE(notice_of_expiry(brief, now_s + 6 * day_s).value().text.starts_with("the interm"));
+}
+
+TEST_F(certificate_authority_test, only_a_newer_local_ca_replaces_the_stored_one) {
+  auto options = random_root_options(now_s + day_s);
+  options.valid_s = 3 * day_s;
+  const auto brief = make_root(options)->root();
+  const auto later = make_root(random_root_options(now_s + 2 * day_s))->root();
+  EXPECT_FALSE(supersedes(later, brief, false, now_s + 2 * day_s)) << "that one still signs";
+  EXPECT_TRUE(supersedes(later, brief, false, now_s + 5 * day_s));
+  EXPECT_FALSE(supersedes(made.root(), brief, false, now_s + 5 * day_s)) << "it was retired";
+  const auto request = make_leaf_request()->request;
+  const auto first = sign_authority(made, request, now_s, 300 * day_s)->root();
+  const auto sibling = sign_authority(made, request, now_s + 1, 300 * day_s)->root();
+  EXPECT_FALSE(supersedes(sibling, first, true, now_s + 1)) << "each server gets its own";
+  const auto rotated = *make_root(random_root_options(now_s));
+  const auto second = sign_authority(rotated, request, now_s + 1, 300 * day_s)->root();
+  EXPECT_TRUE(supersedes(second, first, true, now_s + 1));
+  EXPECT_FALSE(supersedes(first, second, true, now_s + 1));
+  EXPECT_FALSE(supersedes(second, first, false, now_s + 1));
 }
 
 }  // namespace

@@ -181,5 +181,17 @@ TEST_F(leaf_core_test, more_services_than_an_agent_may_have_are_refused) {
   EXPECT_EQ(told().size(), 1U);
 }
 
+TEST_F(leaf_core_test, a_certificate_at_its_end_causes_no_loop_of_renewals) {
+  ask("web");
+  EXPECT_EQ(ordered().size(), 1U);
+  core.on_signed({"web", token}, {}, "a", 0s, now);
+  const auto answers = told();
+  ASSERT_EQ(answers.size(), 1U);
+  EXPECT_NE(answers[0].find("already expired"), std::string::npos);
+  ask("web");
+  core.on_signed({"web", token}, {}, "a", 3ms, now);
+  EXPECT_EQ(core.next_deadline(), now + 1s);
+}
+
 }  // namespace
 }  // namespace troupe::actors::leaves
