@@ -5,10 +5,13 @@
 #include <string_view>
 
 #include "actors/reads/identity.hpp"
+#include "actors/runtime/http_text.hpp"
 #include "actors/runtime/node_certificate.hpp"
 #include "messages/ascii.hpp"
 #include "messages/auth/selectors.hpp"
 #include "messages/certificates/join_token.hpp"
+#include "messages/certificates/leaf.hpp"
+#include "messages/certificates/lifecycle.hpp"
 #include "messages/certificates/parts.hpp"
 #include "messages/go_quote.hpp"
 #include "messages/jwt/jwt.hpp"
@@ -91,8 +94,14 @@ result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_
                                       std::optional<std::int64_t> revoked_at_ns) {
   if (revoked_at_ns && shown.issued_unix_ms <= *revoked_at_ns / 1'000'000)
     return node_revoked(asked);
-  if (shown.datacenter != asked.terms().datacenter())
-    return refused("the token is for the datacenter " + shown.datacenter);
+  const auto& issued_by = shown.federation ? shown.federation->primary : shown.datacenter;
+  if (issued_by != asked.terms().datacenter())
+    return refused("the token is for the datacenter " + issued_by);
+  if (shown.federation.has_value() != asked.federates())
+    return refused(shown.federation ? "a federation token yields no node certificate"
+                                    : "the token is not a federation token");
+  if (shown.federation && !asked.terms().has_federation())
+    return refused("this server is not in the WAN gossip pool of a primary datacenter");
   if (shown.ends_unix_s * m::certificates::ns_a_second < asked.now_ns())
     return refused("the token has ended: `troupe secure token` makes another one");
   if (asked.server() && !shown.for_servers)
@@ -104,6 +113,7 @@ result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_
   use.set_now_ns(asked.now_ns());
   auto admitted = introduced(asked, shown.services);
   admitted.use = std::move(use);
+  admitted.federation = shown.federation;
   return admitted;
 }
 
@@ -144,6 +154,14 @@ bool is_of_domain(std::string name, const std::string& domain) {
   return name == own || name.ends_with("." + own);
 }
 
+std::string agent_uri(const m::EnrollRequest& request, const std::string& cluster_id) {
+  const auto begin = "spiffe://" + cluster_id + ".consul/agent/";
+  const auto datacenter = "/dc/" + percent_encoded(request.terms().datacenter());
+  return request.server()
+             ? begin + "server" + datacenter
+             : begin + "client" + datacenter + "/id/" + percent_encoded(request.node());
+}
+
 }  // namespace
 
 result<admission> admit(const m::EnrollRequest& asked, const std::vector<std::string>& authorities,
@@ -177,6 +195,29 @@ result<std::vector<std::string>> names_of(const m::EnrollRequest& asked) {
     names.push_back(name);
   }
   return names;
+}
+
+result<m::LeafCertificate> sign_node_certificate(const m::CaRootSet& root,
+                                                 const m::EnrollRequest& request,
+                                                 const m::NodeCertificate& identity) {
+  auto names = names_of(request);
+  if (!names)
+    return names.error();
+  m::certificates::leaf_terms terms;
+  terms.uri = agent_uri(request, root.cluster_id());
+  if (!request.server())
+    terms.more_uris = identity_urns(identity);
+  terms.names = *std::move(names);
+  terms.addresses = {"127.0.0.1", "::1"};
+  terms.addresses.insert(terms.addresses.end(), request.addresses().begin(),
+                         request.addresses().end());
+  terms.now_unix_s = request.now_ns() / m::certificates::ns_a_second;
+  terms.valid_s = m::certificates::node_certificate_ttl_s;
+  terms.clock_slack_s = m::certificates::clock_slack_of_nodes_s;
+  auto leaf = m::certificates::sign_leaf(root.root(), request.request(), terms);
+  if (leaf)
+    leaf->mutable_cert_pem()->append(root.root().root_cert());
+  return leaf;
 }
 
 }  // namespace troupe::actors::reads

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/certificates/join_token.hpp"
 #include "messages/enrollment.pb.h"
 #include "messages/result.hpp"
 
@@ -17,6 +18,8 @@ struct admission {
   std::optional<messages::JoinTokenUse> use;
   std::optional<messages::AclOutsideRequest> to_ask;  // then it is not known yet
   messages::NodeCertificate identity = {};            // of a client agent's new certificate
+  // Set: the node gets an intermediate CA for its secondary datacenter instead.
+  std::optional<messages::certificates::federation_grant> federation = {};
 };
 
 // `authorities`: the public keys (PEM) of the datacenter's roots, which sign its tokens for
@@ -29,5 +32,11 @@ messages::result<admission> admit(const messages::EnrollRequest& asked,
 // "server.dc1.consul", which proves what a node is; the node's own; and those that it asked for.
 // Fails with errc::bad_request for one that would say it is somebody else.
 messages::result<std::vector<std::string>> names_of(const messages::EnrollRequest& asked);
+
+// The certificate of an admitted node. Its PEM ends with the root, which a newcomer knows by its
+// fingerprint alone.
+messages::result<messages::LeafCertificate> sign_node_certificate(
+    const messages::CaRootSet& root, const messages::EnrollRequest& request,
+    const messages::NodeCertificate& identity);
 
 }  // namespace troupe::actors::reads

@@ -1,15 +1,21 @@
 #include "actors/reads/enrollment_queries.hpp"
 
+#include <algorithm>
+
 #include "actors/reads/enrollment.hpp"
 #include "actors/reads/refusal.hpp"
 #include "actors/runtime/digest.hpp"
-#include "actors/runtime/http_text.hpp"
-#include "actors/runtime/node_certificate.hpp"
+#include "messages/ascii.hpp"
+#include "messages/certificates/authority_update.hpp"
+#include "messages/certificates/intermediate.hpp"
 #include "messages/certificates/join_token.hpp"
 #include "messages/certificates/leaf.hpp"
+#include "messages/certificates/lifecycle.hpp"
 #include "messages/certificates/parts.hpp"
 #include "messages/limits.hpp"
+#include "messages/uuid.hpp"
 #include "storage/node_trust.hpp"
+#include "storage/read_acl.hpp"
 #include "storage/read_authority.hpp"
 
 namespace troupe::actors::reads {
@@ -24,8 +30,6 @@ namespace {
 constexpr std::int64_t ttl_default = 3600 * certificates::ns_a_second;
 constexpr std::int64_t ttl_max = 30 * 24 * ttl_default;
 constexpr std::uint32_t uses_max = 10'000;
-// A node that was off for longer needs another token.
-constexpr std::int64_t node_ttl_s = std::int64_t{90} * 24 * 3600;
 
 std::vector<std::string> keys_of(const m::CaRoots& roots) {
   std::vector<std::string> keys;
@@ -34,33 +38,6 @@ std::vector<std::string> keys_of(const m::CaRoots& roots) {
       keys.push_back(*std::move(key));
   }
   return keys;
-}
-
-std::string uri_of(const m::EnrollRequest& request, const std::string& cluster_id) {
-  const auto begin = "spiffe://" + cluster_id + ".consul/agent/";
-  const auto datacenter = "/dc/" + percent_encoded(request.terms().datacenter());
-  return request.server()
-             ? begin + "server" + datacenter
-             : begin + "client" + datacenter + "/id/" + percent_encoded(request.node());
-}
-
-m::result<m::LeafCertificate> sign(const m::CaRootSet& root, const m::EnrollRequest& request,
-                                   const m::NodeCertificate& identity) {
-  auto names = names_of(request);
-  if (!names)
-    return names.error();
-  certificates::leaf_terms terms;
-  terms.uri = uri_of(request, root.cluster_id());
-  if (!request.server())
-    terms.more_uris = identity_urns(identity);
-  terms.names = *std::move(names);
-  terms.addresses = {"127.0.0.1", "::1"};
-  terms.addresses.insert(terms.addresses.end(), request.addresses().begin(),
-                         request.addresses().end());
-  terms.now_unix_s = request.now_ns() / certificates::ns_a_second;
-  terms.valid_s = node_ttl_s;
-  terms.clock_slack_s = certificates::clock_slack_of_nodes_s;
-  return certificates::sign_leaf(root.root(), request.request(), terms);
 }
 
 m::result<void> limit_services(const m::JoinTokenRequest& request,
@@ -86,6 +63,95 @@ m::result<void> limit_services(const m::JoinTokenRequest& request,
   return {};
 }
 
+bool is_datacenter_name(const std::string& name) {
+  return name == m::folded(name) && std::all_of(name.begin(), name.end(), [](char c) {
+           return m::is_alphanumeric(c) || c == '-' || c == '_';
+         });
+}
+
+m::result<void> grant_federation(const read_transaction& txn, const m::JoinTokenRequest& request,
+                                 certificates::join_token& token) {
+  const auto invalid = [](const char* why) { return m::failure{m::errc::bad_request, why}; };
+  const auto& terms = request.terms();
+  const auto& accessor = request.replication_accessor_id();
+  if (request.secondary().empty()) {
+    if (request.renew() || !accessor.empty())
+      return invalid("Renew and ReplicationAccessorID require Secondary");
+    return {};
+  }
+  if (!terms.has_federation())
+    return invalid("only a primary datacenter with WAN gossip issues federation tokens");
+  if (!is_datacenter_name(request.secondary()))
+    return invalid("a datacenter name has only lowercase letters, digits, - and _");
+  if (request.secondary() == terms.datacenter())
+    return invalid("the secondary datacenter needs another name than the primary");
+  if (token.services)
+    return invalid("a federation token cannot limit services");
+  if (!request.renew() && request.uses() > 1)
+    return invalid("only one server can create a datacenter: Uses must be 1 without Renew");
+  if (!accessor.empty() && (!m::is_uuid(accessor) || !storage::find_acl_token(txn, accessor)))
+    return invalid("ReplicationAccessorID names no ACL token");
+  token.federation = certificates::federation_grant{terms.datacenter(), accessor, !request.renew()};
+  token.datacenter = request.secondary();
+  token.for_servers = true;
+  token.servers = {terms.federation().servers().begin(), terms.federation().servers().end()};
+  return {};
+}
+
+// A join token pins the root that signed it. Showing the previous root keeps a token from before
+// the last rotation usable: that root cross-signed the active one.
+std::string previous_root_pem(const m::CaRoots& roots) {
+  const m::CaRoot* previous = nullptr;
+  for (const auto& root : roots.roots()) {
+    if (!root.active() && (previous == nullptr || root.modify_index() > previous->modify_index()))
+      previous = &root;
+  }
+  return previous == nullptr ? std::string() : previous->root_cert();
+}
+
+m::result<void> issue_node_certificate(const m::CaRootSet& root, const m::CaRoots& roots,
+                                       const m::EnrollRequest& request, const admission& admitted,
+                                       m::Enrolled& out) {
+  const auto leaf = sign_node_certificate(root, request, admitted.identity);
+  if (!leaf)
+    return leaf.error();
+  out.set_certificate(leaf->cert_pem() + (request.server() ? previous_root_pem(roots) : ""));
+  out.set_valid_after(leaf->valid_after());
+  out.set_valid_before(leaf->valid_before());
+  if (!admitted.knows_the_datacenter)
+    return {};
+  out.set_configuration(request.terms().configuration());
+  if (request.server() && request.terms().has_secondary())
+    *out.mutable_secondary() = request.terms().secondary();
+  return {};
+}
+
+m::result<void> issue_intermediate(const read_transaction& txn, const m::CaRootSet& root,
+                                   const m::EnrollRequest& request,
+                                   const certificates::federation_grant& grant, m::Enrolled& out) {
+  m::SecondarySettings settings;
+  if (!grant.replication_accessor_id.empty()) {
+    const auto token = storage::find_acl_token(txn, grant.replication_accessor_id);
+    if (!token)
+      return m::failure{m::errc::forbidden, "the replication token has been deleted"};
+    settings.set_replication_token(token->secret_id());
+    settings.set_token_replication(true);
+  }
+  m::CaConfiguration stored;
+  storage::read_ca_configuration(txn, stored);
+  const auto ttl = certificates::with_defaults(std::move(stored)).config().intermediate_cert_ttl();
+  auto intermediate = certificates::sign_authority(root, request.request(),
+                                                   request.now_ns() / certificates::ns_a_second,
+                                                   ttl / certificates::ns_a_second);
+  if (!intermediate)
+    return intermediate.error();
+  *settings.mutable_retry_join_wan() = request.terms().federation().retry_join_wan();
+  *out.mutable_intermediate() = *std::move(intermediate);
+  *out.mutable_secondary() = std::move(settings);
+  out.set_configuration(request.terms().federation().configuration());
+  return {};
+}
+
 }  // namespace
 
 std::uint64_t query<m::EnrollRequest>::run(const read_transaction& txn,
@@ -107,20 +173,16 @@ std::uint64_t query<m::EnrollRequest>::run(const read_transaction& txn,
     *out.mutable_to_ask() = *std::move(admitted->to_ask);
     return index;
   }
-  auto leaf = sign(*root, request, admitted->identity);
-  if (!leaf) {
-    refuse(leaf.error(), out);
+  const auto issued = admitted->federation
+                          ? issue_intermediate(txn, *root, request, *admitted->federation, out)
+                          : issue_node_certificate(*root, roots, request, *admitted, out);
+  if (!issued) {
+    refuse(issued.error(), out);
     return index;
   }
-  // The root, too: a newcomer knows it by its fingerprint alone.
-  out.set_certificate(leaf->cert_pem() + root->root().root_cert());
-  out.set_valid_after(leaf->valid_after());
-  out.set_valid_before(leaf->valid_before());
   out.set_root_id(root->root().id());
   for (const auto& each : roots.roots())
     out.add_authorities(each.root_cert());
-  if (admitted->knows_the_datacenter)
-    out.set_configuration(request.terms().configuration());
   if (admitted->use) {
     // With the name: a retry is free, a second identity for the same key is not.
     admitted->use->set_by(
@@ -160,6 +222,15 @@ std::uint64_t query<m::JoinTokenRequest>::run(const read_transaction& txn,
   said.uses = request.uses() == 0 ? 1 : request.uses();
   said.ends_unix_s = (request.now_ns() + ttl) / certificates::ns_a_second;
   said.servers = {request.terms().servers().begin(), request.terms().servers().end()};
+  if (auto granted = grant_federation(txn, request, said); !granted) {
+    refuse(granted.error(), out);
+    return index;
+  }
+  if (const auto now_s = request.now_ns() / certificates::ns_a_second;
+      certificates::has_expired(root->root(), now_s)) {
+    refuse({m::errc::failed, "the CA certificate has expired"}, out);
+    return index;
+  }
   auto token = certificates::sign_join_token(root->root(), said);
   if (!token) {
     refuse(token.error(), out);

@@ -17,14 +17,14 @@ namespace troupe::messages::certificates {
 namespace {
 
 constexpr std::string_view issuer = "troupe";
-// Servers up to 0.10.0 would ignore a limit on services. Another issuer makes them refuse the
-// token.
+// Releases up to 0.10.0 would ignore a limit on services, and take a federation token for an
+// ordinary one. Another issuer makes them refuse the token.
 constexpr std::string_view limited_issuer = "troupe/2";
 
 std::string claims_of(const join_token& said) {
   std::string text;
   json_writer out(text, false);
-  out.begin_object().key("iss").text(said.services ? limited_issuer : issuer);
+  out.begin_object().key("iss").text(said.services || said.federation ? limited_issuer : issuer);
   out.key("jti").text(said.id);
   out.key("dc").text(said.datacenter).key("domain").text(said.domain);
   out.key("srv").boolean(said.for_servers).key("uses").number(std::uint64_t{said.uses});
@@ -40,6 +40,11 @@ std::string claims_of(const join_token& said) {
       out.text(service);
     out.end_array();
   }
+  if (said.federation) {
+    out.key("fed").begin_object().key("primary").text(said.federation->primary);
+    out.key("acl").text(said.federation->replication_accessor_id);
+    out.key("new").boolean(said.federation->creates_datacenter).end_object();
+  }
   out.end_object();
   return text;
 }
@@ -50,6 +55,19 @@ std::vector<std::string> claim_strings(const hcl::value& list) {
   for (const auto& each : list.items)
     strings.push_back(each.text);
   return strings;
+}
+
+federation_grant grant_of(const hcl::value& claim) {
+  federation_grant grant;
+  for (const auto& [name, what] : claim.members) {
+    if (name == "primary")
+      grant.primary = what.text;
+    else if (name == "acl")
+      grant.replication_accessor_id = what.text;
+    else if (name == "new")
+      grant.creates_datacenter = what.boolean;
+  }
+  return grant;
 }
 
 failure no_join_token(const std::string& why) {
@@ -104,6 +122,8 @@ result<join_token> join_token_of(const hcl::value& claims) {
       said.servers = claim_strings(what);
     else if (name == "svc")
       said.services = claim_strings(what);
+    else if (name == "fed")
+      said.federation = grant_of(what);
   }
   if (!is_ours || said.id.empty() || said.datacenter.empty() || said.authority.empty())
     return no_join_token("somebody else has made it");

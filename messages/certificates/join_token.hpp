@@ -14,6 +14,14 @@
 
 namespace troupe::messages::certificates {
 
+// What makes a join token a federation token: the primary datacenter issues it, and gives its
+// holder an intermediate CA for `join_token::datacenter`.
+struct federation_grant {
+  std::string primary;
+  std::string replication_accessor_id;  // empty: without ACLs
+  bool creates_datacenter = true;       // false: for the servers of an existing secondary
+};
+
 struct join_token {
   std::string id;
   std::string datacenter;
@@ -26,6 +34,7 @@ struct join_token {
   // The services that an enrolled node may register without an ACL token. Unset: any.
   std::optional<std::vector<std::string>> services = {};
   std::int64_t issued_unix_ms = 0;  // 0: not recorded, as in tokens up to 0.10.0
+  std::optional<federation_grant> federation = {};
 };
 
 // Its authority is filled in. Fails for a key by which no token can be signed.

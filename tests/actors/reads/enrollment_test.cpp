@@ -86,6 +86,26 @@ TEST_F(enrollment_test, a_token_is_for_one_datacenter_and_time_and_for_servers_i
   EXPECT_NE(refusal().find("the token has ended"), std::string::npos);
 }
 
+TEST_F(enrollment_test, only_a_federation_token_of_this_primary_yields_an_intermediate) {
+  asked.set_server(true);
+  asked.set_federates(true);
+  asked.set_intro_token(token("dc1", true, 60));
+  EXPECT_EQ(refusal(), "the token is not a federation token");
+  auto said = *certificates::read_join_token(token("dc2", true, 60));
+  said.federation = certificates::federation_grant{"dc1", "accessor", false};
+  asked.set_intro_token(*certificates::sign_join_token(root.root(), said));
+  EXPECT_NE(refusal().find("WAN gossip pool"), std::string::npos);
+  asked.mutable_terms()->mutable_federation();
+  ASSERT_TRUE(outcome());
+  EXPECT_EQ(outcome()->federation.value().replication_accessor_id, "accessor");
+  EXPECT_FALSE(outcome()->federation.value().creates_datacenter);
+  asked.set_federates(false);
+  EXPECT_EQ(refusal(), "a federation token yields no node certificate");
+  asked.set_federates(true);
+  asked.mutable_terms()->set_datacenter("dc2");
+  EXPECT_EQ(refusal(), "the token is for the datacenter dc1");
+}
+
 TEST_F(enrollment_test, renewal_keeps_the_identity_and_sends_no_configuration) {
   m::NodeCertificate identity;
   identity.set_node("n1");
