@@ -12,6 +12,7 @@
 #include "deploy/agent/credential_files.hpp"
 #include "messages/ascii.hpp"
 #include "messages/auth/selectors.hpp"
+#include "messages/enrollment.pb.h"
 #include "messages/go_quote.hpp"
 #include "messages/hcl/config_text.hpp"
 
@@ -126,6 +127,25 @@ result<void> take_authorization(const fields& given, enrollment_options& to) {
   return rules ? take_static_authorizer(*rules, to) : rules.error();
 }
 
+result<void> add_secondary_settings(const std::filesystem::path& file, messages::Config& to) {
+  std::error_code ignored;
+  if (!std::filesystem::exists(file, ignored))
+    return {};
+  const auto bytes = actors::read_file(file);
+  if (!bytes)
+    return bytes.error();
+  messages::SecondarySettings settings;
+  if (!settings.ParseFromString(*bytes))
+    return failure{errc::corrupt,
+                   file.string() + " is damaged: delete it, and enroll with a new join token"};
+  if (!settings.replication_token().empty())
+    to.mutable_acl()->mutable_tokens()->set_replication(settings.replication_token());
+  if (settings.token_replication())
+    to.mutable_acl()->set_enable_token_replication(true);
+  *to.mutable_retry_join_wan() = settings.retry_join_wan();
+  return {};
+}
+
 }  // namespace
 
 result<enrollment_options> enrollment_of(const messages::Config& config) {
@@ -165,8 +185,15 @@ result<messages::Config> with_what_agents_share(messages::Config given) {
   if (!text)
     return text.error();
   auto shared = messages::hcl::parse_config_text(file.string(), *text, true);
-  if (shared)
-    shared->MergeFrom(given);
+  if (!shared)
+    return shared;
+  if (given.server()) {
+    const auto added =
+        add_secondary_settings(credential_files(given.data_dir()).secondary, *shared);
+    if (!added)
+      return added.error();
+  }
+  shared->MergeFrom(given);
   return shared;
 }
 

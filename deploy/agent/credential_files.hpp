@@ -15,7 +15,14 @@ struct credential_files {
   std::filesystem::path asking_key = folder / "asking-key.pem";  // until it has a certificate
   std::filesystem::path authorities = folder / "authorities.pem";
   std::filesystem::path configuration =
-      folder / "shared.json";  // what the datacenter's agents share
+      folder / "shared.json";                                 // what the datacenter's agents share
+  std::filesystem::path token_id = folder / "join-token-id";  // of the token it last enrolled with
+  std::filesystem::path servers = folder / "servers";         // gossip addresses, one a line
+  // Of servers only.
+  std::filesystem::path ca = folder / "ca.pb";                // CaRootSet, with its key
+  std::filesystem::path new_ca = folder / "new-ca.pem";       // from the operator, read once
+  std::filesystem::path secondary = folder / "secondary.pb";  // SecondarySettings
+  std::filesystem::path primary_servers = folder / "primary-servers";  // WAN gossip addresses
 };
 
 }  // namespace troupe::agent

@@ -8,6 +8,8 @@
 
 #include <netdb.h>
 
+#include "actors/gossip/serf/key_operations.hpp"
+#include "actors/gossip/wire/keyring.hpp"
 #include "actors/link/enrolling.hpp"
 #include "actors/net/tls_stream.hpp"
 #include "actors/runtime/log.hpp"
@@ -19,12 +21,15 @@
 #include "deploy/agent/agent_addresses.hpp"
 #include "deploy/agent/configured_tokens.hpp"
 #include "deploy/agent/credential_files.hpp"
+#include "deploy/agent/local_ca.hpp"
 #include "deploy/agent/node_identity.hpp"
 #include "messages/ascii.hpp"
+#include "messages/certificates/intermediate.hpp"
 #include "messages/certificates/join_token.hpp"
 #include "messages/certificates/leaf.hpp"
 #include "messages/certificates/parts.hpp"
 #include "messages/failure_text.hpp"
+#include "messages/hcl/config_text.hpp"
 #include "storage/data_directory.hpp"
 
 namespace troupe::agent {
@@ -43,9 +48,7 @@ constexpr std::chrono::milliseconds pause_max = 30s;
 constexpr std::chrono::seconds answer_timeout{5};
 
 bool has_ended(const fs::path& certificate) {
-  const auto pem = actors::read_text_file(certificate);
-  const auto ends = pem ? certificates::end_of(*pem) : result<std::int64_t>(pem.error());
-  return !ends || *ends * certificates::ns_a_second < actors::unix_now_ns();
+  return certificate_end_unix_s(certificate) * certificates::ns_a_second < actors::unix_now_ns();
 }
 
 // After a rename or a change of role, or with another node's credentials.
@@ -57,13 +60,13 @@ bool is_of_another_agent(const fs::path& certificate, const agent_config& config
                       messages::folded(identity->node()) != messages::folded(config.node_name));
 }
 
-// Read again for each attempt: the operator may add the token while the agent waits.
-result<std::string> current_agent_token(const agent_config& started_with) {
-  const auto current = parse_agent_command_line(started_with.arguments);
-  actors::agent_tokens tokens;
-  if (auto loaded = load_tokens(tokens, current ? *current : started_with); !loaded)
-    return loaded.error();
-  return own_token(tokens);
+// Read again for each attempt: the operator may add a token while the agent waits.
+agent_config current_config(const agent_config& started_with) {
+  auto current = parse_agent_command_line(started_with.arguments);
+  if (!current || current->enrollment.by_token != started_with.enrollment.by_token ||
+      current->data_dir != started_with.data_dir)
+    return started_with;
+  return *std::move(current);
 }
 
 // The same key for every try, also after a restart: a token counts whom it was good for.
@@ -140,15 +143,26 @@ result<std::vector<actors::link::socket_address>> lookup(const std::string& serv
   return all;
 }
 
+bool has_ca_files(const agent_config& config) {
+  return !config.tls.internal.ca_file.empty() || !config.tls.internal.ca_path.empty();
+}
+
 result<net::stream_maker> stream_of(const agent_config& config, const introduction& by) {
   auto settings = config.tls.internal;
-  if (by.said && settings.ca_file.empty() && settings.ca_path.empty())
+  if (by.said && !has_ca_files(config))
     settings.authority_fingerprint = by.said->authority;
+  // The system's roots would let any public site receive the token and configure this agent.
+  if (!by.said && config.enrollment.by_token && !has_ca_files(config))
+    return failure{errc::bad_request,
+                   "auto_config: the intro token is not a join token of `troupe secure`, so "
+                   "ca_file or ca_path must be set to verify the servers"};
   auto context = net::tls_context::make(settings, net::tls_side::dials);
   if (!context)
     return context.error();
   const bool checks_name = by.said || config.tls.checks_server_names;
-  const auto datacenter = by.said ? by.said->datacenter : config.datacenter;
+  const auto datacenter = !by.said              ? config.datacenter
+                          : by.said->federation ? by.said->federation->primary
+                                                : by.said->datacenter;
   const auto domain = by.said ? by.said->domain : config.domain;
   return net::dial_tls(std::make_shared<actors::latest<net::tls_context>>(*std::move(context)),
                        checks_name ? server_name_of(datacenter, domain) : std::string());
@@ -176,7 +190,136 @@ result<messages::Enrolled> ask_all(const agent_config& config, const introductio
   return last;
 }
 
+struct enrollment_attempt {
+  introduction by;
+  actors::link::dial_plan plan;
+  messages::EnrollRequest request;
+  std::string key;  // PEM
+};
+
+// Fails where the configuration cannot work.
+result<enrollment_attempt> prepare_attempt(const agent_config& config) {
+  const auto id = node_id(config, config.data_dir);
+  const auto by = introduction_of(config);
+  const auto stream = by ? stream_of(config, *by) : result<net::stream_maker>(by.error());
+  const auto own = request_with_kept_key(credential_files(config.data_dir));
+  if (!id || !stream || !own)
+    return !id ? id.error() : !stream ? stream.error() : own.error();
+  actors::agent_tokens tokens;
+  if (auto loaded = load_tokens(tokens, config); !loaded)
+    return loaded.error();
+  enrollment_attempt attempt{*by, {}, enrollment_request(config), own->key};
+  attempt.request.set_request(own->request);
+  attempt.request.set_intro_token(by->token);
+  attempt.request.set_federates(by->said && by->said->federation);
+  attempt.request.mutable_context()->set_token(own_token(tokens));
+  auto& plan = attempt.plan;
+  plan.own.set_node_id(*id);
+  plan.own.set_node(config.node_name);
+  plan.own.set_datacenter(config.datacenter);
+  plan.own.set_server(config.server);
+  plan.from_address = config.addresses.bind;
+  plan.time = answer_timeout;
+  plan.make_stream = *stream;
+  return attempt;
+}
+
+// A server cannot explain a failed handshake, and none may answer at an old token's addresses.
+std::string with_remedy(const failure& why, const introduction& by) {
+  if (!by.said)
+    return why.detail;
+  const std::string remedy = by.said->federation ? "`troupe secure federate` in the primary"
+                                                 : "`troupe secure token` on a server";
+  if (by.said->ends_unix_s * certificates::ns_a_second < actors::unix_now_ns())
+    return why.detail + "; the join token expired at " +
+           certificates::utc_text(by.said->ends_unix_s) + ": run " + remedy +
+           ", and the line that it prints here";
+  if (why.detail.find("failed to verify certificate") != std::string::npos)
+    return why.detail +
+           "; if the servers have certificate files of their own, set ca_file to their CA; if the "
+           "CA was rotated after the join token was created, run " +
+           remedy + ", and the line that it prints here";
+  return why.detail;
+}
+
+// A keyring on disk wins over the configuration, and is useless after a missed key rotation.
+void discard_stale_keyrings(const fs::path& data_dir, const std::string& shared_configuration) {
+  const auto shared = messages::hcl::parse_config_text("shared.json", shared_configuration, true);
+  if (!shared || shared->encrypt().empty())
+    return;
+  const auto key = actors::gossip::parse_key(shared->encrypt());
+  for (const auto* name : {"local.keyring", "remote.keyring"}) {
+    const auto file = data_dir / "serf" / name;
+    const auto text = actors::read_text_file(file);
+    if (!key || !text)
+      continue;
+    const auto keys = actors::gossip::serf::parse_key_file(*text);
+    if (!keys || std::find(keys->begin(), keys->end(), *key) != keys->end())
+      continue;
+    std::error_code ignored;
+    if (fs::remove(file, ignored))
+      actors::log::info("agent: replaced {}, which lacked the present gossip key", file.string());
+  }
+}
+
+// The server then signs its own certificate.
+result<void> keep_intermediate(const fs::path& data_dir, const messages::CaRootSet& intermediate,
+                               const std::string& key) {
+  const auto ca = certificates::take_authority(intermediate, key);
+  if (!ca)
+    return ca.error();
+  std::error_code ignored;
+  fs::remove(credential_files(data_dir).certificate, ignored);
+  return save_local_ca(data_dir, *ca);
+}
+
+result<void> keep_enrollment(const agent_config& config, const enrollment_attempt& attempt,
+                             const messages::Enrolled& enrolled) {
+  const credential_files files(config.data_dir);
+  messages::OwnCredentials credentials;
+  if (!attempt.request.federates())
+    credentials.set_certificate(attempt.key + enrolled.certificate());
+  *credentials.mutable_authorities() = enrolled.authorities();
+  auto kept = keep_credentials(config.data_dir, credentials);
+  if (kept && attempt.request.federates())
+    kept = keep_intermediate(config.data_dir, enrolled.intermediate(), attempt.key);
+  if (kept && enrolled.has_secondary())
+    kept = storage::write_durably(files.secondary, enrolled.secondary().SerializeAsString());
+  if (kept && config.enrollment.by_token)
+    kept = storage::write_durably(files.configuration, enrolled.configuration());
+  if (kept && attempt.by.said) {
+    discard_stale_keyrings(config.data_dir, enrolled.configuration());
+    kept = storage::write_durably(files.token_id, attempt.by.said->id);
+  }
+  if (!kept)
+    return kept;
+  std::error_code ignored;
+  fs::remove(files.asking_key, ignored);
+  actors::log::info("agent: it has a certificate of the datacenter's authority");
+  return {};
+}
+
 }  // namespace
+
+std::int64_t certificate_end_unix_s(const fs::path& file) {
+  const auto pem = actors::read_text_file(file);
+  const auto end = pem ? certificates::end_of(*pem) : result<std::int64_t>(pem.error());
+  return end ? *end : 0;
+}
+
+std::optional<certificates::join_token> configured_join_token(const agent_config& config) {
+  const auto by = introduction_of(config);
+  return by ? by->said : std::nullopt;
+}
+
+bool has_unused_join_token(const agent_config& config) {
+  const auto token = configured_join_token(config);
+  if (!token || token->ends_unix_s * certificates::ns_a_second < actors::unix_now_ns())
+    return false;
+  const auto used = storage::read_small_file(credential_files(config.data_dir).token_id);
+  // Releases up to 0.10.0 recorded neither the token they used nor when they issued one.
+  return used.empty() ? token->issued_unix_ms != 0 : used != token->id;
+}
 
 bool has_to_enroll(const agent_config& config) {
   const auto& given = config.enrollment;
@@ -215,55 +358,30 @@ result<void> keep_credentials(const fs::path& data_dir,
   return storage::write_durably(own.certificate, credentials.certificate());
 }
 
-result<void> enroll(const agent_config& config,
-                    const std::function<bool(std::chrono::milliseconds)>& wait) {
-  // Held while it asks: nobody else starts on the same data.
-  const auto directory = storage::data_directory::open(config.data_dir);
-  if (!directory)
-    return directory.error();
-  const auto id = node_id(config, directory->path());
-  const auto by = introduction_of(config);
-  const auto stream = by ? stream_of(config, *by) : result<net::stream_maker>(by.error());
-  const credential_files files(directory->path());
-  const auto own = request_with_kept_key(files);
-  if (!id || !stream || !own)
-    return !id ? id.error() : !stream ? stream.error() : own.error();
-  auto request = enrollment_request(config);
-  request.set_request(own->request);
-  request.set_intro_token(by->token);
-  actors::link::dial_plan plan;
-  plan.own.set_node_id(*id);
-  plan.own.set_node(config.node_name);
-  plan.own.set_datacenter(config.datacenter);
-  plan.own.set_server(config.server);
-  plan.from_address = config.addresses.bind;
-  plan.time = answer_timeout;
-  plan.make_stream = *stream;
+result<void> enroll(const agent_config& config, const enrollment_pause& wait) {
   for (auto pause = pause_min;; pause = std::min(2 * pause, pause_max)) {
-    const auto token = current_agent_token(config);
-    if (!token)
-      return token.error();
-    request.mutable_context()->set_token(*token);
-    const auto enrolled = ask_all(config, *by, plan, request);
-    if (!enrolled) {
-      actors::log::error("agent: it has no certificate yet: {}", enrolled.error().detail);
-      if (wait(pause))
-        continue;
+    const auto current = current_config(config);
+    const auto attempt = prepare_attempt(current);
+    if (!attempt)
+      return attempt.error();
+    const auto enrolled = ask_all(current, attempt->by, attempt->plan, attempt->request);
+    if (enrolled)
+      return keep_enrollment(current, *attempt, *enrolled);
+    actors::log::error("agent: it has no certificate yet: {}",
+                       with_remedy(enrolled.error(), attempt->by));
+    if (!wait(pause))
       return failure{errc::unavailable, "the agent was told to end before it had a certificate"};
-    }
-    messages::OwnCredentials credentials;
-    credentials.set_certificate(own->key + enrolled->certificate());
-    *credentials.mutable_authorities() = enrolled->authorities();
-    auto kept = keep_credentials(directory->path(), credentials);
-    if (kept && config.enrollment.by_token)
-      kept = storage::write_durably(files.configuration, enrolled->configuration());
-    if (!kept)
-      return kept;
-    std::error_code ignored;
-    fs::remove(files.asking_key, ignored);
-    actors::log::info("agent: it has a certificate of the datacenter's authority");
-    return {};
   }
+}
+
+result<void> enroll_once(const agent_config& config) {
+  const auto attempt = prepare_attempt(config);
+  if (!attempt)
+    return attempt.error();
+  const auto enrolled = ask_all(config, attempt->by, attempt->plan, attempt->request);
+  if (!enrolled)
+    return failure{enrolled.error().code, with_remedy(enrolled.error(), attempt->by)};
+  return keep_enrollment(config, *attempt, *enrolled);
 }
 
 }  // namespace troupe::agent

@@ -9,24 +9,22 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 #include <openssl/rand.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "actors/runtime/outside.hpp"
 #include "deploy/agent/address_template/local_network.hpp"
 #include "deploy/agent/agent_addresses.hpp"
 #include "deploy/agent/commands.hpp"
 #include "deploy/agent/node_identity.hpp"
+#include "deploy/agent/secure_federate.hpp"
+#include "deploy/agent/secure_files.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/json_text.hpp"
-#include "gateway/cli/owner_file.hpp"
 #include "messages/ascii.hpp"
 #include "messages/base64.hpp"
 #include "messages/certificates/authority.hpp"
 #include "messages/certificates/join_token.hpp"
 #include "messages/certificates/parts.hpp"
 #include "messages/go_duration.hpp"
-#include "messages/go_quote.hpp"
 #include "messages/host_port.hpp"
 
 namespace troupe::agent {
@@ -41,9 +39,6 @@ using messages::failure;
 using messages::result;
 using texts = std::vector<std::string>;
 
-// Behind troupe.hcl, whose settings they replace.
-constexpr std::string_view settings_file = "troupe.secure.hcl";
-constexpr std::string_view authority_file = "troupe.secure.authority.hcl";
 constexpr std::int32_t server_port = 8300;
 constexpr std::int64_t hours_a_token_lasts = 1;
 
@@ -52,40 +47,11 @@ int failed(const terminal& with, const std::string& why) {
   return 1;
 }
 
-// For its owner; in a folder of a group, which others may not look into, for that group, too: as
-// one of it a service manager starts the agent.
-result<void> write_secret(const fs::path& file, const std::string& text) {
-  if (auto written = gateway::cli::write_for_owner(file.string(), text); !written)
-    return written;
-  constexpr mode_t of_group = 050;
-  constexpr mode_t of_others = 07;
-  constexpr mode_t with_group = 0640;
-  struct stat folder {};
-  if (::stat(file.parent_path().c_str(), &folder) == 0 &&
-      (folder.st_mode & (of_group | of_others)) == of_group &&
-      ::chown(file.c_str(), static_cast<uid_t>(-1), folder.st_gid) == 0)
-    ::chmod(file.c_str(), with_group);
-  return {};
-}
-
-result<fs::path> new_file_in(const fs::path& folder) {
-  std::error_code why;
-  if (fs::create_directories(folder, why))
-    fs::permissions(folder, fs::perms::owner_all, why);
-  if (why)
-    return failure{messages::errc::io, folder.string() + ": " + why.message()};
-  auto file = folder / settings_file;
-  if (fs::exists(file, why))
-    return failure{messages::errc::conflict,
-                   file.string() + " is there already. `troupe secure token` lets others join."};
-  return file;
-}
-
 // What others reach this server at.
 result<std::string> own_address(const std::string& bind) {
   texts warnings;
   const address_source here{address_template::read_local_network(), &warnings};
-  auto address = expand_address("-bind", bind, here);
+  auto address = expand_address("-bind", bind.empty() ? "0.0.0.0" : bind, here);
   return address ? detect_advertise(*address, here) : address;
 }
 
@@ -98,101 +64,71 @@ std::string new_gossip_key() {
   return text;
 }
 
-std::string how_to_start(const terminal& with, const std::string& folder) {
+std::string how_to_start(const terminal& with, const secure_node& node) {
   return fmt::format(
       "systemctl enable troupe && systemctl restart troupe\n"
-      "    # or: {} agent -config-dir={} -data-dir=DIR",
-      with.program, folder);
+      "    # or: {} agent -config-dir={}{}",
+      with.program, node.config_dir, data_dir_of(node).empty() ? " -data-dir=DIR" : "");
+}
+
+void add_node_flags(messages::go_flags& flags, secure_node& node) {
+  flags.add("config-dir", &node.config_dir, "The agent's folder of configuration.")
+      .add("data-dir", &node.data_dir,
+           "The agent's data directory. Default: data_dir of the configuration.")
+      .add("bind", &node.bind, "The address at which other nodes reach this one.");
 }
 
 // -- the first server ---------------------------------------------------------------------
 
+result<std::string> first_join_token(const new_datacenter& made, const std::string& address,
+                                     std::int64_t uses, bool for_servers) {
+  const auto now_ns = actors::unix_now_ns();
+  certificates::join_token said;
+  said.id = certificates::random_id();
+  said.datacenter = made.name;
+  said.domain = "consul";
+  said.for_servers = for_servers;
+  said.uses = static_cast<std::uint32_t>(std::max<std::int64_t>(uses, 1));
+  said.issued_unix_ms = now_ns / 1'000'000;
+  said.ends_unix_s = now_ns / certificates::ns_a_second + hours_a_token_lasts * 3600;
+  said.servers = {messages::host_port(address, std::to_string(server_port))};
+  return certificates::sign_join_token(made.root.root(), said);
+}
+
 int secure(const command& self, const texts& args, const terminal& with) {
-  std::string folder = "/etc/troupe";
-  std::string bind = "0.0.0.0";
+  secure_node node;
+  node.server = true;
   std::string datacenter = "dc1";
   std::int64_t uses = 1;
   messages::go_flags flags;
-  flags.add("config-dir", &folder, "The agent's folder of configuration.")
-      .add("bind", &bind, "The address at which other nodes reach this one.")
-      .add("datacenter", &datacenter, "The datacenter's name.")
-      .add("uses", &uses, "How many nodes may join by the line that is printed.");
+  add_node_flags(flags, node);
+  flags.add("datacenter", &datacenter, "The datacenter's name.")
+      .add("uses", &uses, "How many nodes may join by each line that is printed.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (!flags.rest().empty())
     return wrong_words(self, flags, "secure " + flags.rest().front() + ": no such command", with);
-  datacenter = messages::folded(datacenter);  // as its agents name it
-  const auto file = new_file_in(folder);
-  const auto address = own_address(bind);
-  const auto now = actors::unix_now_ns() / certificates::ns_a_second;
-  const auto root = certificates::make_root(certificates::random_root_options(now));
-  if (!file || !address || !root)
-    return failed(with, !file      ? file.error().detail
-                        : !address ? address.error().detail
-                                   : root.error().detail);
-  certificates::join_token said;
-  said.id = certificates::random_id();
-  said.datacenter = datacenter;
-  said.domain = "consul";
-  said.for_servers = true;
-  said.uses = static_cast<std::uint32_t>(std::max<std::int64_t>(uses, 1));
-  said.ends_unix_s = now + hours_a_token_lasts * 3600;
-  said.servers = {messages::host_port(*address, std::to_string(server_port))};
-  const auto token = certificates::sign_join_token(root->root(), said);
-  if (!token)
-    return failed(with, token.error().detail);
-  const auto first_token = random_uuid();
-  const auto settings = fmt::format(
-      R"(# Written by `troupe secure`: what nodes say to each other is sealed, and whoever shows no token may
-# do nothing.
-datacenter       = {}
-server           = true
-bootstrap_expect = 1
-bind_addr        = {}
-encrypt          = "{}"
-ports {{ https = 8501 }}
-auto_encrypt {{ tls = true }}
-tls {{
-  internal_rpc {{
-    verify_incoming        = true
-    verify_outgoing        = true
-    verify_server_hostname = true
-  }}
-}}
-acl {{
-  enabled        = true
-  default_policy = "deny"
-  tokens {{ initial_management = "{}" }}
-}}
-)",
-      messages::go_quote(datacenter), messages::go_quote(bind), new_gossip_key(), first_token);
-  const auto authority = fmt::format(
-      R"(# The datacenter's certificate authority. Its servers have it once the first one runs: keep this file
-# somewhere else then.
-connect {{
-  ca_config {{
-    cluster_id  = "{}"
-    root_cert   = <<PEM
-{}PEM
-    private_key = <<PEM
-{}PEM
-  }}
-}}
-)",
-      root->cluster_id(), root->root().root_cert(), root->root().private_key());
-  const auto authority_path = file->parent_path() / authority_file;
-  for (const auto& [path, text] :
-       {std::pair(authority_path, authority), std::pair(*file, settings)}) {
-    if (auto written = write_secret(path, text); !written)
-      return failed(with, written.error().detail);
-  }
+  const auto address = own_address(node.bind);
+  const auto root = certificates::make_root(
+      certificates::random_root_options(actors::unix_now_ns() / certificates::ns_a_second));
+  if (!address || !root)
+    return failed(with, (address ? root.error() : address.error()).detail);
+  const new_datacenter made{messages::folded(datacenter), new_gossip_key(), random_uuid(), *root};
+  const auto for_clients = first_join_token(made, *address, uses, false);
+  const auto for_servers = first_join_token(made, *address, uses, true);
+  if (!for_clients || !for_servers)
+    return failed(with, (for_clients ? for_servers : for_clients).error().detail);
+  if (auto written = write_first_server(node, made); !written)
+    return failed(with, written.error().detail);
   with.out(fmt::format(
-      "==> Wrote {}\n==> Wrote {}\n\n"
-      "Start this server:\n    {}\n\n"
-      "The first token, which may do everything (CONSUL_HTTP_TOKEN):\n    {}\n\n"
-      "On the next node, within an hour (-server makes it a server):\n    {} secure join {}\n",
-      file->string(), authority_path.string(), how_to_start(with, folder), first_token,
-      with.program, *token));
+      "==> Wrote {0}\n==> Wrote {1}\n\n"
+      "Start this server:\n    {2}\n\n"
+      "The first token, which may do everything (CONSUL_HTTP_TOKEN):\n    {3}\n\n"
+      "On a client agent, within an hour:\n    {4} secure join {5}\n\n"
+      "On another server, within an hour (this token gives access to everything):\n"
+      "    {4} secure join -server {6}\n",
+      node.settings_file().string(), (fs::path(node.config_dir) / secure_authority_name).string(),
+      how_to_start(with, node), made.management_token, with.program, *for_clients, *for_servers));
   return 0;
 }
 
@@ -206,7 +142,7 @@ int make_token(const command& self, const texts& args, const terminal& with) {
   bool no_services = false;
   gateway::cli::api_client client;
   messages::go_flags flags;
-  flags.add("server", &for_servers, "For servers, too.")
+  flags.add("server", &for_servers, "For servers. Such a token gives access to everything.")
       .add("uses", &uses, "How many nodes may join by it.")
       .add("service", &services,
            "Limits the services that the node may register without an ACL token. Repeatable. "
@@ -239,13 +175,10 @@ int make_token(const command& self, const texts& args, const terminal& with) {
 }
 
 int join(const command& self, const texts& args, const terminal& with) {
-  std::string folder = "/etc/troupe";
-  std::string bind = "0.0.0.0";
-  bool as_server = false;
+  secure_node node;
   messages::go_flags flags;
-  flags.add("config-dir", &folder, "The agent's folder of configuration.")
-      .add("bind", &bind, "The address at which other nodes reach this one.")
-      .add("server", &as_server, "This node becomes a server.");
+  add_node_flags(flags, node);
+  flags.add("server", &node.server, "This node becomes a server.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (flags.rest().size() != 1)
@@ -257,30 +190,24 @@ int join(const command& self, const texts& args, const terminal& with) {
   if (said->ends_unix_s < actors::unix_now_ns() / certificates::ns_a_second)
     return failed(with,
                   "The token has ended. `troupe secure token` on a server makes another one.");
-  if (as_server && !said->for_servers)
+  if (node.server && !said->for_servers)
     return failed(with, "The token is not for servers. `troupe secure token -server` makes one.");
-  const auto file = new_file_in(folder);
-  const auto address = own_address(bind);
-  if (!file || !address)
-    return failed(with, (file ? address.error() : file.error()).detail);
-  const auto settings = fmt::format(
-      R"(# Written by `troupe secure join`: the datacenter's servers tell the rest. The token is of no use to
-# anybody once this node has joined.
-datacenter       = {}
-server           = {}
-bootstrap_expect = 0
-bind_addr        = {}
-ports {{ https = 8501 }}
-auto_config {{
-  enabled     = true
-  intro_token = "{}"
-}}
-)",
-      messages::go_quote(said->datacenter), as_server, messages::go_quote(bind), token);
-  if (auto written = write_secret(*file, settings); !written)
+  if (!node.server && said->federation)
+    return failed(with, "This is a federation token, for a server: add -server.");
+  std::error_code ignored;
+  // A configured node keeps its address.
+  if (!node.bind.empty() || !fs::exists(node.settings_file(), ignored)) {
+    if (const auto address = own_address(node.bind); !address)
+      return failed(with, address.error().detail);
+  }
+  if (auto written = write_joining_node(node, token, *said); !written)
     return failed(with, written.error().detail);
-  with.out(fmt::format("==> Wrote {}\n\nStart this node:\n    {}\n", file->string(),
-                       how_to_start(with, folder)));
+  if (!node.server && said->for_servers)
+    with.err(
+        "Warning: this token also admits servers, and stays in this client's configuration. "
+        "`troupe secure token` creates one for clients only.\n");
+  with.out(fmt::format("==> Wrote {}\n\nStart this node:\n    {}\n", node.settings_file().string(),
+                       how_to_start(with, node)));
   return 0;
 }
 
@@ -291,15 +218,17 @@ std::vector<command> secure_commands() {
       {"secure", "Makes a datacenter that is sealed from the start", "[options]",
        "On the first server: writes the configuration of a datacenter with sealed links,\n"
        "an encrypted pool, an authority of its own and access control that denies\n"
-       "everything, and prints the first token and the line by which the next node joins.\n"
-       "`secure token` prints such a line for further nodes.",
+       "everything, and prints the first token and the lines by which clients and\n"
+       "servers join. `secure token` prints such a line for further nodes.",
        "$0 secure -bind=10.0.0.1", secure},
       {"secure join", "Makes this node one of a sealed datacenter", "[options] TOKEN",
-       "Writes the configuration of a node that joins by a token.",
+       "Writes the configuration of a node that joins by a token. A node that has\n"
+       "joined before enrolls again with the new token when it next starts.",
        "$0 secure join -server eyJhbGciOi...", join},
       {"secure token", "Lets further nodes join a sealed datacenter", "[options]",
        "Prints the line by which further nodes join.", "$0 secure token -server -uses=2",
        make_token},
+      secure_federate_command(),
   };
 }
 
