@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "messages/certificates/lifecycle.hpp"
 #include "messages/service_kinds.hpp"
 
 namespace troupe::actors {
@@ -31,7 +32,7 @@ state_gauges::state_gauges(metrics_registry& metrics, std::string datacenter)
       root_lasts_(metrics.gauge({"mesh.active-root-ca.expiry"},
                                 "Seconds until the certificate of the services' authority ends.")),
       signer_lasts_(metrics.gauge({"mesh.active-signing-ca.expiry"},
-                                  "The same of the certificate that signs: here the same one.")) {
+                                  "Seconds until the CA certificate that signs expires.")) {
   root_lasts_.set_unknown();
   signer_lasts_.set_unknown();
 }
@@ -58,7 +59,10 @@ void state_gauges::set(const messages::CaRoots& roots, std::int64_t unix_now_ns)
     const std::chrono::duration<double> lasts =
         std::chrono::nanoseconds(root.not_after() - unix_now_ns);
     root_lasts_.set(lasts.count());
-    signer_lasts_.set(root_lasts_.value());
+    const std::chrono::duration<double> signs =
+        std::chrono::seconds(messages::certificates::signing_end_unix_s(root)) -
+        std::chrono::nanoseconds(unix_now_ns);
+    signer_lasts_.set(signs.count());
   }
 }
 

@@ -13,6 +13,8 @@ set(agent_tools address_program.cpp debug_commands.cpp debug_config.cpp developm
   log_file.cpp log_lines.cpp node_identity.cpp packed_folder.cpp secure_commands.cpp snapshot_commands.cpp
   snapshot_inspect.cpp snapshot_stores.cpp)
 list(APPEND agent_tools data_dir_commands.cpp peers_file.cpp restart.cpp)
+list(APPEND agent_tools bootstrap_marker.cpp enrolled_start.cpp local_ca.cpp secure_federate.cpp secure_files.cpp
+  server_addresses.cpp)
 add_library(troupe_agent_tools STATIC ${agent_tools})
 target_link_libraries(troupe_agent_tools
   PRIVATE troupe_warnings troupe_agent_config troupe_cli troupe_storage spdlog::spdlog)

@@ -14,7 +14,7 @@
 #include "deploy/agent/agent_config.hpp"
 #include "deploy/agent/agent_flags.hpp"
 #include "deploy/agent/agent_tls_contexts.hpp"
-#include "deploy/agent/enrollment.hpp"
+#include "deploy/agent/enrolled_start.hpp"
 #include "deploy/agent/log_lines.hpp"
 #include "deploy/agent/node.hpp"
 #include "deploy/agent/prober_factory.hpp"
@@ -131,19 +131,13 @@ int run_agent(const command& self, const std::vector<std::string>& args, const t
     return refuse(with, requests.error().detail);
   google::protobuf::SetLogHandler(log_of_protobuf);
 
-  if (has_to_enroll(*config)) {
-    const auto goes_on = [&](std::chrono::milliseconds pause) {
-      const auto asked = (*requests)->next_within(pause);
-      return !asked ||
-             (*asked != request_to_agent::interrupt && *asked != request_to_agent::terminate);
-    };
-    const auto enrolled = enroll(*config, goes_on);
-    // What agents share is part of the configuration from now on.
-    config = enrolled ? parse_agent_command_line(args)
-                      : messages::result<agent_config>(enrolled.error());
-    if (!config)
-      return refuse(with, config.error().detail);
-  }
+  config = prepare_enrolled_start(*std::move(config), [&](std::chrono::milliseconds pause) {
+    const auto asked = (*requests)->next_within(pause);
+    return !asked ||
+           (*asked != request_to_agent::interrupt && *asked != request_to_agent::terminate);
+  });
+  if (!config)
+    return refuse(with, config.error().detail);
   const std::string pid_file = config->pid_file;
   auto& agent_requests = **requests;
   std::atomic_flag gone;  // it has left, or ends without

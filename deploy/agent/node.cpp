@@ -131,6 +131,7 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
     return registered.error();
   made->start_keeper(std::move(tell.on_leave));
   made->start_leaves();
+  made->record_servers();
   made->start_restorer();
   if (auto opened = made->start_http(); !opened)
     return opened.error();

@@ -145,6 +145,7 @@ struct node::parts {
   messages::result<void> load_tls(const agent_config& from) const;
   void keep(const actors::m::OwnCredentials& credentials, const agent_config& current) const;
   actors::m::EnrollmentTerms enrollment_terms() const;
+  void record_servers();
   void identify_peers(actors::link::link_options& options) const;
   void seal_links(actors::link::link_options& options) const;
   // Whether policies, roles and tokens for all datacenters are written in this one.

@@ -33,6 +33,7 @@
 #include "actors/snapshots/state_restorer_actor.hpp"
 #include "deploy/agent/configured_tokens.hpp"
 #include "deploy/agent/enrollment.hpp"
+#include "deploy/agent/local_ca.hpp"
 #include "deploy/agent/node_identity.hpp"
 #include "deploy/agent/node_parts.hpp"
 #include "deploy/agent/reload.hpp"
@@ -451,6 +452,8 @@ void node::parts::start_leader_duties() {
   settings_of_it.connect_enabled = config.connect_enabled;
   settings_of_it.ca_cluster_id = config.connect_cluster_id;
   settings_of_it.ca_settings = config.connect_ca;
+  settings_of_it.signs_nodes = config.enrollment.gives_certificates();
+  settings_of_it.is_secondary = !is_primary();
   settings_of_it.access_control = config.acl.enabled;
   if (is_primary())
     settings_of_it.initial_management = config.acl.initial_management;
@@ -458,7 +461,8 @@ void node::parts::start_leader_duties() {
   duties = actors::spawn_leader_duties(
       *system, std::move(settings_of_it),
       {raft.peer, routers.front(), self, [] { return actors::unix_now_ns() / 1'000'000'000; },
-       gossip->lan(), raft.state_machine});
+       gossip->lan(), raft.state_machine,
+       [path = directory->path()] { return load_local_ca(path); }});
 }
 
 // What the configuration names is registered before the first request is answered.

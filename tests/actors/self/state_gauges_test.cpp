@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "messages/certificates/authority.hpp"
+
 namespace troupe::actors {
 namespace {
 
@@ -86,6 +88,13 @@ TEST_F(state_gauges_test, the_authority_lasts_as_its_present_root) {
   gauges_.set(roots, 40'000'000'000);
   EXPECT_EQ(shown().at("mesh.active-root-ca.expiry"), 60);
   EXPECT_EQ(shown().at("mesh.active-signing-ca.expiry"), 60);
+  auto options = messages::certificates::random_root_options(0);
+  options.not_before_unix_s = 0;
+  options.valid_s = 50;
+  active.set_signing_cert(messages::certificates::make_root(options)->root().root_cert());
+  gauges_.set(roots, 40'000'000'000);
+  EXPECT_EQ(shown().at("mesh.active-root-ca.expiry"), 60);
+  EXPECT_EQ(shown().at("mesh.active-signing-ca.expiry"), 10) << "a secondary's intermediate";
 }
 
 }  // namespace
