@@ -1,7 +1,5 @@
 """What an agent may do without a token: by its certificate, or while tokenless agents are allowed."""
 
-import shutil
-
 import pytest
 from test_secure import client_of, manual_server, says
 
@@ -113,7 +111,6 @@ def test_a_revoked_node_needs_a_new_join_token(secure):
     with_old_token = secure.start("n2", own_address(), wait=False)
     says(with_old_token, "it needs a new join token")
     with_old_token.kill()
-    shutil.rmtree(secure.folder / "n2")
     secure.join("n2", line=secure.new_line(), service={"name": "again"})
     wait_for(lambda: services(secure.first, secure.token) == {"again"}, seconds=30, what="the re-enrolled node's service")
 

@@ -35,7 +35,7 @@ def names(datacenter):
 
 
 def test_nodes_join_by_the_line_that_the_first_server_printed(sealed):
-    datacenter = sealed(uses=2)
+    datacenter = sealed()
     client = datacenter.join("client")
     server = datacenter.join("server", "-server")
     wait_for(lambda: names(datacenter) == {"first", "client", "server"}, what="all three in the catalog")
@@ -106,6 +106,7 @@ def test_a_token_has_to_be_of_this_datacenter_and_in_time(sealed, tmp_path):
     says(more, "the token was not signed by this datacenter's authority")
     other = datacenter.join("other", line=changed(ca="0" * 64), wait=False)
     says(other, "failed to verify certificate")
+    says(other, "if the CA was rotated after the join token was created, run `troupe secure token`")
     line = datacenter.new_line("-ttl=1s")
     late = datacenter.folder / "late"
     wait_for(lambda: "The token has ended" in run("secure", *line[:1], f"-config-dir={late}", line[1]).stderr, what="its end")
@@ -194,6 +195,22 @@ def test_a_clients_configuration_comes_by_a_token_that_somebody_else_signed(agen
     says(client(by="strange"), "no known key successfully validated the token signature")
     says(client(sub="n3"), "the token does not say what auto_config.authorization wants")
     says(client(aud="dc2"), "aud claim does not match")
+
+
+def test_such_a_token_is_not_sent_without_a_ca_file(agents, tmp_path):
+    subprocess.run(["openssl", "genrsa", "-out", tmp_path / "key", "2048"], check=True, capture_output=True)
+    asked = {"enabled": True, "intro_token": signed(tmp_path / "key", sub="n2"), "server_addresses": [f"127.0.0.1:{free_port()}"]}
+    client = agents(config={"auto_config": asked}, server=False, wait=False)
+    assert client.process.wait(60) == 1
+    assert "ca_file or ca_path must be set" in client.log_text()
+
+
+def test_a_join_token_of_servers_with_their_own_files_needs_a_ca_file(agents, own):
+    server = manual_server(agents, own, auto_encrypt={"allow_tls": True})
+    made = wait_for(lambda: run("secure", "token", f"-http-addr=127.0.0.1:{server.port}").stdout, what="a join token")
+    asked = {"enabled": True, "intro_token": made.split()[-1]}
+    says(client_of(agents, server, own, wait=False, auto_config=asked, tls={}), "set ca_file to their CA")
+    assert client_of(agents, server, own, auto_config=asked).put("/v1/kv/a", "1").status == 200
 
 
 def test_the_keys_of_such_a_token_are_fetched(agents, own, tmp_path):
