@@ -26,7 +26,9 @@ class server_recorder : public caf::event_based_actor {
   caf::behavior make_behavior() override {
     set_down_handler([this](caf::down_msg&) { quit(); });
     monitor(needs_.pool);
-    send(needs_.pool, messages::SubscribeToMembers{});
+    // The pool holds its subscribers. Holding it in turn would keep this actor's thread, and so
+    // the agent, from ending.
+    send(std::exchange(needs_.pool, nullptr), messages::SubscribeToMembers{});
     return {
         // From the gossip_member.
         [this](const messages::MemberEvent& event) { on_members(event); },
