@@ -56,6 +56,7 @@ def test_an_expired_root_signs_nothing_and_can_be_replaced(agents, tmp_path):
     assert agent.get("/v1/agent/connect/ca/leaf/web").status == 200
     restart([agent])
     logs(agent, "the root CA certificate expired at")
+    active(agent)
     refused = agent.get("/v1/agent/connect/ca/leaf/web")
     assert refused.status == 500 and "the CA certificate expired at" in refused.text
     gauge = "\nconsul_mesh_active_root_ca_expiry -"

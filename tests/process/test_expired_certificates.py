@@ -56,7 +56,7 @@ def test_a_stopped_server_without_a_copy_renews_from_its_state(agents, tmp_path)
     dc.wait_for_voters(2)
     wait_for_local_ca(*servers)
     for each in servers:
-        each.stop(seconds=60)
+        each.stop(seconds=30)
         (each.data_dir / "credentials" / "ca.pb").unlink()
     restart(servers)
     dc.wait_until_serving(servers[1])
@@ -68,6 +68,7 @@ def install_new_ca(folder, servers):
     for each in servers:
         runbook.run(install, {"/var/lib/troupe": each.data_dir, "-o troupe": f"-o {os.getuid()}", RESTART: "true"}, cwd=folder)
         restart([each])
+        wait_for(lambda each=each: not (each.data_dir / "credentials" / "new-ca.pem").exists(), 60, what="the import")
 
 
 def test_killed_servers_without_a_copy_elect_a_leader_with_a_temporary_ca(agents, tmp_path):
@@ -95,15 +96,14 @@ def test_a_node_that_missed_rotations(agents, tmp_path):
     client.stop(seconds=60)
     early = dc.new_line()
     dc.rotate(384)
-    dc.join("early", line=early).kill()  # a join token outlives one rotation
+    assert dc.join("early", line=early).stop(seconds=60) == 0  # a join token outlives one rotation
     dc.rotate(521)
-    old_key = dc.get(dc.first, "/v1/operator/keyring?local-only=true").json()[0]["PrimaryKeys"].popitem()[0]
+    [old_key] = dc.get(dc.first, "/v1/operator/keyring?local-only=true").json()[0]["PrimaryKeys"]
     client.start(wait=False)
     logs(client, "enroll this node again")
     client.stop(seconds=60)
 
     new_key = dc.operator("keygen").strip()
-    dc.operator("force-leave", "-prune", "early")
     for method, key in (("POST", new_key), ("PUT", new_key), ("DELETE", old_key)):
         assert dc.first.request(method, "/v1/operator/keyring", {"Key": key}, dc.headers).status == 200
     create, use = blocks("A node that is locked out")
@@ -143,6 +143,7 @@ def test_a_root_that_is_about_to_expire(agents, tmp_path):
     wait_for_local_ca(dc.first)
     restart([dc.first])
     logs(dc.first, "the root CA certificate expires at")
+    dc.wait_until_serving(dc.first)
     [before] = dc.roots()
     [rotate] = blocks("The root is about to expire")
     assert "Configuration updated!" in runbook.run(rotate, environment=dc.environment(), cwd=tmp_path)
@@ -164,7 +165,6 @@ def test_a_root_that_has_expired(agents, tmp_path):
     new_root = (tmp_path / "consul-agent-ca.pem").read_text()
     wait_for(lambda: [root["RootCert"] for root in dc.roots()] == [new_root], 60, what="the new root alone")
     assert dc.get(dc.first, "/v1/connect/ca/roots").json()["TrustDomain"] == trust_domain
-    assert not (dc.first.data_dir / "credentials" / "new-ca.pem").exists()
     dc.clock = {}
     dc.wait_until_serving(dc.join("client", line=dc.new_line()))
 
