@@ -186,7 +186,8 @@ result<messages::Config> with_what_agents_share(messages::Config given) {
     return text.error();
   auto shared = messages::hcl::parse_config_text(file.string(), *text, true);
   if (!shared)
-    return shared;
+    return failure{shared.error().code,
+                   shared.error().detail + ". Delete the file, and enroll again with a new token"};
   if (given.server()) {
     const auto added =
         add_secondary_settings(credential_files(given.data_dir()).secondary, *shared);

@@ -43,7 +43,10 @@ std::string read_enrolled_cas(const std::filesystem::path& path) {
   if (!file || file->text.empty())
     return {};
   if (const auto parsed = actors::net::parse_certificates(*file); !parsed) {
-    actors::log::warn("tls: ignoring {}", parsed.error().detail);
+    actors::log::warn(
+        "tls: ignoring {}; if this agent then trusts no server, copy the file from another agent, "
+        "or enroll again with a new token",
+        parsed.error().detail);
     return {};
   }
   return std::move(file->text);

@@ -168,6 +168,12 @@ result<messages::ArchiveFacts> write_export(const working_copy& copy, const std:
   return why;
 }
 
+bool is_inside(const std::filesystem::path& folder, const std::filesystem::path& directory) {
+  std::error_code ignored;
+  const auto way = std::filesystem::relative(folder, directory, ignored);
+  return !way.empty() && *way.begin() != "..";
+}
+
 int export_data_dir(const command& self, const std::vector<std::string>& args,
                     const terminal& with) {
   bool salvage = false;
@@ -185,6 +191,9 @@ int export_data_dir(const command& self, const std::vector<std::string>& args,
     return failed(directory.error());
   const auto& file = flags.rest().back();
   const auto folder = std::filesystem::path(file).parent_path() / ".";
+  if (is_inside(folder, directory->path()))
+    return failed(
+        {errc::bad_request, file + " is inside the data directory: choose another place"});
   std::unique_ptr<working_copy> copy;
   const auto is_complete = load_for_export(copy, *directory, folder, salvage, with);
   if (!is_complete)

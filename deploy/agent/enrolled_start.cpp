@@ -121,6 +121,10 @@ result<agent_config> prepare_enrolled_start(agent_config config, const enrollmen
   const auto bootstraps = check_first_server(config, *directory);
   if (!bootstraps)
     return bootstraps.error();
+  if (config.bootstrap && !is_first_server(config) && has_to_enroll(config))
+    actors::log::warn(
+        "agent: -bootstrap cannot rebuild a datacenter from a join token, which needs a running "
+        "server; use the first server's configuration, as \"Lost disk\" in the runbook describes");
   renew_server_certificate(config);
   const auto enrolled = enroll_if_needed(config, *directory, wait);
   if (!enrolled)

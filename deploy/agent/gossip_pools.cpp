@@ -83,7 +83,10 @@ result<std::vector<std::string>> find_keys(const agent_config& config, const fs:
       return text.error();
     auto keys = gossip::serf::parse_key_file(*text);
     if (!keys)
-      return failure{errc::corrupt, fmt::format("{}: {}", file.string(), keys.error().detail)};
+      return failure{errc::corrupt,
+                     fmt::format("{}: {}. Copy the file from another agent, or delete it and set "
+                                 "encrypt to the current gossip key",
+                                 file.string(), keys.error().detail)};
     return keys;
   }
   if (config.encryption.key.empty())

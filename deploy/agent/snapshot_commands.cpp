@@ -109,8 +109,15 @@ int save_snapshot(const command& self, const std::vector<std::string>& args, con
     return 1;
   const auto file = with_parts(client, *given, parts);
   const auto saved = file ? save_to(client, *file) : result<messages::ArchiveFacts>(file.error());
-  if (!saved)
-    return failed_request(with, "Error saving snapshot", saved.error());
+  if (!saved) {
+    auto why = saved.error();
+    // With ACLs, a server whose state is incomplete cannot even check the token.
+    if (why.detail.find("No cluster leader") != std::string::npos)
+      why.detail +=
+          "\nIf the quorum is lost and -stale fails too, stop a surviving server and run `troupe "
+          "data-dir export`.";
+    return failed_request(with, "Error saving snapshot", why);
+  }
   with.out(fmt::format("Saved and verified snapshot to index {}\n", saved->index()));
   return 0;
 }

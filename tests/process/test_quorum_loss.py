@@ -6,6 +6,7 @@ import re
 import pytest
 
 from support import runbook
+from support.access import ROOT
 from support.agent import wait_for
 from support.command import command
 from support.datacenter import voters
@@ -55,6 +56,8 @@ def test_one_crashed_survivor_is_inspected_exported_and_recovered(agents, tmp_pa
     assert ends[0] < ends[1]
     assert identity in reports[0] and "Complete:       yes" in reports[0] and node_id(ahead) in reports[0]
     follow("quorum-loss.md", "Save its data", survivor, tmp_path)
+    slip = command(survivor, "data-dir", "export", str(survivor.data_dir), str(survivor.data_dir / "cluster-id"))
+    assert slip.returncode == 1 and "inside the data directory" in slip.stderr
     assert files_of(survivor) == before
     assert [path.name for path in tmp_path.iterdir()] == ["survivor.snap"]
     assert restored(agents, tmp_path / "survivor.snap") == keys
@@ -116,6 +119,18 @@ def test_a_stale_snapshot_of_a_running_or_cleanly_stopped_survivor_is_complete(a
         assert restored(agents, tmp_path / name) == keys
         survivor.stop()
         survivor.start(wait=False)
+
+
+def test_with_acls_a_refused_stale_snapshot_names_the_remedy_too(agents, tmp_path):
+    acl = {"enabled": True, "default_policy": "allow", "tokens": {"initial_management": ROOT, "default": ROOT}}
+    three = three_servers(agents, acl=acl, performance={"raft_multiplier": 1, "rpc_hold_timeout": "1s"})
+    for server in three.servers.values():
+        server.kill()
+    survivor = three.servers["s1"]
+    survivor.start(wait=False)
+    wait_for(lambda: survivor.get("/v1/status/peers?stale").status)
+    refused = command(survivor, "snapshot", "save", "-stale", str(tmp_path / "stale.snap"))
+    assert refused.returncode == 1 and "data-dir export" in refused.stderr
 
 
 def test_a_wrong_peers_json_stops_the_start_and_changes_nothing(agents):
