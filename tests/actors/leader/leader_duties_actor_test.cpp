@@ -136,6 +136,7 @@ TEST_F(leader_duties_test, who_left_and_writes_again_is_not_removed_again_at_onc
 }
 
 TEST_F(leader_duties_test, members_are_looked_at_every_minute) {
+  script.roots.set_active_root_id("aa:bb");  // a missing root would be proposed again too
   leads(true);
   const auto before = script.proposed.size();
   world.advance(59s);

@@ -35,6 +35,7 @@ TEST_F(operator_group, without_a_command_lists_what_there_is_and_fails) {
             "Usage: troupe operator <subcommand> [options] [args]\n\nSubcommands:\n"
             "    autopilot      Shows and sets by what rules servers are looked after\n"
             "    raft           Shows and changes which servers there are\n"
+            "    replication    Shows and resumes replication between datacenters\n"
             "    usage          Shows how much there is\n"
             "    utilization    Says where usage is reported\n\n"
             "Example:\n\n  $ troupe operator raft list-peers\n");
