@@ -110,7 +110,7 @@ def test_a_restarted_client_shows_its_quiet_tokenless_services(agents):
     client = client_of(agents, server)
 
     def accepted():
-        return sum(row["Count"] for row in ask(server, "GET", "/v1/acl/refused", ROOT).json() if row["Name"] == "web")
+        return sum(row["Count"] for row in ask(server, "GET", "/v1/acl/refusals", ROOT).json() if row["Name"] == "web")
 
     assert register(client, "web") == 200
     wait_for(lambda: "web" in ask(server, "GET", "/v1/catalog/services", ROOT).json(), what="the service")

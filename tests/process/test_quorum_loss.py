@@ -122,14 +122,14 @@ def test_a_stale_snapshot_of_a_running_or_cleanly_stopped_survivor_is_complete(a
 
 
 def test_with_acls_a_refused_stale_snapshot_names_the_remedy_too(agents, tmp_path):
-    acl = {"enabled": True, "default_policy": "allow", "tokens": {"initial_management": ROOT, "default": ROOT}}
+    acl = {"enabled": True, "default_policy": "allow", "tokens": {"initial_management": ROOT}}
     three = three_servers(agents, acl=acl, performance={"raft_multiplier": 1, "rpc_hold_timeout": "1s"})
     for server in three.servers.values():
         server.kill()
     survivor = three.servers["s1"]
     survivor.start(wait=False)
     wait_for(lambda: survivor.get("/v1/status/peers?stale").status)
-    refused = command(survivor, "snapshot", "save", "-stale", str(tmp_path / "stale.snap"))
+    refused = command(survivor, "snapshot", "save", "-stale", str(tmp_path / "stale.snap"), CONSUL_HTTP_TOKEN=ROOT)
     assert refused.returncode == 1 and "data-dir export" in refused.stderr
 
 
