@@ -87,10 +87,10 @@ void schedule_runner::remove_all(const std::vector<std::string>& newest_first) {
   const auto deadline = host_.now().monotonic + retention_time_max;
   auto left = newest_first.size();
   std::string why;
-  for (auto name = newest_first.rbegin(); name != newest_first.rend(); ++name) {
+  for (auto place = newest_first.size(); place > 0; --place) {
     if (host_.is_stopping() || host_.now().monotonic >= deadline)
       break;
-    if (const auto removed = settings_.store->remove(*name))
+    if (const auto removed = settings_.store->remove(newest_first[place - 1]))
       --left;
     else if (why.empty())
       why = removed.error().detail;
