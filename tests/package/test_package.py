@@ -50,7 +50,7 @@ def test_an_installed_server_is_sealed_in_one_step(machine):
 
 
 def test_the_unit_allows_scheduled_snapshots_and_a_socket_group(machine):
-    succeeds(machine, "apt-get purge -y troupe || true; " + installation(), input="y\n")
+    succeeds(machine, "apt-get purge -y troupe; rm -rf /etc/troupe; " + installation(), input="y\n")
     succeeds(machine, "groupadd web; mkdir -p /etc/systemd/system/troupe.service.d; install -d -o troupe /srv/snapshots")
 
     def restart(path, drop_in):

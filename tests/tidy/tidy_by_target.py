@@ -11,6 +11,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 
@@ -30,12 +31,21 @@ def entries_by_target(database, files):
     return targets
 
 
-def passes_together(folder, header_pattern, entries):
-    folder.mkdir(parents=True, exist_ok=True)
+def mirror_folder(root, file):
+    """The file's folder below `root`, with the same .clang-tidy files above it."""
+    relative = pathlib.Path(file).parent.relative_to(pathlib.Path.cwd())
+    (root / relative).mkdir(parents=True, exist_ok=True)
+    for folder in (relative, *relative.parents):
+        if (folder / ".clang-tidy").exists():
+            shutil.copy(folder / ".clang-tidy", root / folder)
+    return root / relative
+
+
+def passes_together(root, header_pattern, entries):
+    folder = mirror_folder(root, entries[0]["file"])
     joined, first = folder / "joined.cpp", entries[0]
     joined.write_text("".join(f'#include "{entry["file"]}"  // NOLINT(bugprone-suspicious-include)\n' for entry in entries))
     command = {**first, "file": str(joined), "command": first["command"].replace(f"-c {first['file']}", f"-c {joined}")}
-    (folder / ".clang-tidy").write_bytes(subprocess.check_output(["clang-tidy", "--dump-config", first["file"], "--"]))
     (folder / "compile_commands.json").write_text(json.dumps([command]))
     return tidy(folder, "|".join([header_pattern, *(entry["file"] for entry in entries)]), joined).returncode == 0
 
