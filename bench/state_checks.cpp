@@ -30,7 +30,9 @@ std::string put_request(std::uint64_t n) {
 
 measured measure_puts(const std::string& binary, const std::string& interval, double seconds) {
   const scratch_directory scratch;
-  datacenter all(binary, scratch.path(), "state_check_interval = \"" + interval + "\"");
+  datacenter all(binary, scratch.path(),
+                 "telemetry { prometheus_retention_time = \"10m\" }\nstate_check_interval = \"" +
+                     interval + "\"");
   all.start_all();
   all.wait_until_all_know_the_leader();
   const int port = all.port(all.leader());
@@ -42,9 +44,10 @@ measured measure_puts(const std::string& binary, const std::string& interval, do
                         [](std::uint64_t n) { return put_request(n % keys); });
   if (result.load.errors != 0 || result.load.answers == 0)
     give_up("not every PUT succeeded");
-  const auto metrics =
-      answer_to(port, "GET /v1/agent/metrics HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-  if ((metrics.find("raft.state_check.hash") != std::string::npos) == (interval == "0s"))
+  const auto metrics = answer_to(
+      port,
+      "GET /v1/agent/metrics?format=prometheus HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+  if ((metrics.find("raft_state_check_hash") != std::string::npos) == (interval == "0s"))
     give_up("the leader did not hash its state as configured");
   return result;
 }
