@@ -13,8 +13,8 @@
 
 #include "actors/request_rules.hpp"
 #include "actors/runtime/protobuf_messages.hpp"
-#include "messages/event.pb.h"
-#include "messages/metrics.pb.h"
+#include "messages/agent/metrics.pb.h"
+#include "messages/gossip/event.pb.h"
 
 namespace troupe::actors {
 

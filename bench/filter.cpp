@@ -4,7 +4,7 @@
 
 #include <benchmark/benchmark.h>
 
-#include "messages/catalog.pb.h"
+#include "messages/catalog/catalog.pb.h"
 #include "messages/filter/expression.hpp"
 
 namespace {

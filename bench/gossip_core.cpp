@@ -9,8 +9,8 @@
 
 #include <benchmark/benchmark.h>
 
-#include "actors/gossip/gossip_pool.hpp"
-#include "actors/gossip/swim/swim_core.hpp"
+#include "actors/gossip_member/gossip_pool.hpp"
+#include "actors/gossip_member/swim/swim_core.hpp"
 #include "bench/gossip_scale/gossip_world.hpp"
 
 namespace {

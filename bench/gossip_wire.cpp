@@ -5,11 +5,11 @@
 
 #include <benchmark/benchmark.h>
 
-#include "actors/gossip/wire/lzw.hpp"
-#include "actors/gossip/wire/packet_reader.hpp"
-#include "actors/gossip/wire/packet_writer.hpp"
-#include "actors/gossip/wire/push_pull.hpp"
-#include "actors/gossip/wire/stream_frame.hpp"
+#include "actors/gossip_member/wire/lzw.hpp"
+#include "actors/gossip_member/wire/packet_reader.hpp"
+#include "actors/gossip_member/wire/packet_writer.hpp"
+#include "actors/gossip_member/wire/push_pull.hpp"
+#include "actors/gossip_member/wire/stream_frame.hpp"
 
 namespace {
 

@@ -23,9 +23,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "actors/health/check_core.hpp"
-#include "actors/health/probes/probe.hpp"
-#include "actors/health/probes/probe_environment.hpp"
+#include "actors/health_prober/check_core.hpp"
+#include "actors/health_prober/probes/probe.hpp"
+#include "actors/health_prober/probes/probe_environment.hpp"
 
 namespace troupe::bench {
 namespace {

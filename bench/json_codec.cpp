@@ -1,14 +1,14 @@
 // How long the API's messages take to be written as JSON and read from it.
-#include "messages/json_codec.hpp"
+#include "messages/json/json_codec.hpp"
 
 #include <cstdint>
 #include <string>
 
 #include <benchmark/benchmark.h>
 
-#include "messages/catalog.pb.h"
+#include "messages/catalog/catalog.pb.h"
 #include "messages/ensure.hpp"
-#include "messages/kv.pb.h"
+#include "messages/kv/kv.pb.h"
 
 namespace troupe::messages {
 namespace {

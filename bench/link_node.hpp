@@ -10,7 +10,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 
-#include "actors/link/peer_links_actor.hpp"
+#include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/io_thread.hpp"
 
 namespace troupe::bench {

@@ -11,10 +11,10 @@
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
 
-#include "actors/reads/kv_queries.hpp"
-#include "actors/reads/kv_shard_actor.hpp"
-#include "actors/reads/watch_registry.hpp"
-#include "storage/environment.hpp"
+#include "actors/blocking_query/watch_registry.hpp"
+#include "actors/kv_shard/kv_queries.hpp"
+#include "actors/kv_shard/kv_shard_actor.hpp"
+#include "storage/lmdb/environment.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::actors::reads {

@@ -19,7 +19,7 @@
 #include <caf/stateful_actor.hpp>
 #include <unistd.h>
 
-#include "actors/registry/joined_steps.hpp"
+#include "actors/agent/registry/joined_steps.hpp"
 #include "bench/child_process.hpp"
 #include "bench/datacenter_agents.hpp"
 #include "bench/link_node.hpp"

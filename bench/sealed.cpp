@@ -24,7 +24,7 @@
 #include "bench/datacenter_agents.hpp"
 #include "bench/load_client.hpp"
 #include "bench/yardsticks.hpp"
-#include "messages/certificates/issue.hpp"
+#include "messages/ca/issue.hpp"
 
 namespace troupe::bench {
 

@@ -15,9 +15,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "storage/raft_log.hpp"
-#include "storage/read_catalog.hpp"
-#include "storage/read_kv.hpp"
+#include "storage/catalog/read_catalog.hpp"
+#include "storage/kv/read_kv.hpp"
+#include "storage/log/raft_log.hpp"
 #include "storage/state_machine.hpp"
 
 namespace troupe::storage {

@@ -67,7 +67,7 @@ inline constexpr std::int64_t filter_regexp_bytes_max = 1
 
 // -- key/value store ---------------------------------------------------------
 
-// LMDB's key limit is 511 bytes; longer keys are stored under a digest (see storage/key.hpp).
+// LMDB's key limit is 511 bytes; longer keys are stored under a digest (see storage/lmdb/key.hpp).
 inline constexpr std::size_t lmdb_key_bytes_max = 511;
 inline constexpr std::size_t kv_key_bytes_max = std::size_t{16} * 1024;
 inline constexpr auto kv_ttl_min = 1s;

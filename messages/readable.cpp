@@ -12,8 +12,8 @@
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/wire_format_lite.h>
 
-#include "messages/go_quote.hpp"
-#include "messages/utf8.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::messages {
 

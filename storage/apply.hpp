@@ -12,9 +12,9 @@
 #include <string>
 
 #include "messages/command.pb.h"
-#include "storage/catalog_counts.hpp"
+#include "storage/catalog/catalog_counts.hpp"
+#include "storage/catalog/followed_catalog.hpp"
 #include "storage/change_set.hpp"
-#include "storage/followed_catalog.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {

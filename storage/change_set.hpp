@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
+#include "messages/catalog/timeline.pb.h"
 #include "messages/command.pb.h"
-#include "messages/timeline.pb.h"
-#include "storage/key.hpp"
+#include "storage/lmdb/key.hpp"
 
 namespace troupe::storage {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "messages/readable.hpp"
-#include "messages/txn_verbs.hpp"
+#include "messages/txn/txn_verbs.hpp"
 #include "messages/version.hpp"
 #include "storage/archive/table_rows.hpp"
 #include "storage/tables.hpp"

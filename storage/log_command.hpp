@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "messages/cluster/raft.pb.h"
 #include "messages/command.pb.h"
-#include "messages/raft.pb.h"
 #include "messages/result.hpp"
 
 namespace troupe::storage {

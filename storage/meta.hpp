@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 
-#include "storage/raft_log.hpp"
+#include "storage/log/raft_log.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {

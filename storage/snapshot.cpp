@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "messages/hex.hpp"
+#include "messages/text/hex.hpp"
 #include "storage/meta.hpp"
 #include "storage/tables.hpp"
 

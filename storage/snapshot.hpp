@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "messages/raft.pb.h"
-#include "storage/data_directory.hpp"
-#include "storage/raft_log.hpp"
-#include "storage/transaction.hpp"
+#include "messages/cluster/raft.pb.h"
+#include "storage/data_dir/data_directory.hpp"
+#include "storage/lmdb/transaction.hpp"
+#include "storage/log/raft_log.hpp"
 
 namespace troupe::storage {
 

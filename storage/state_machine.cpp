@@ -2,16 +2,16 @@
 
 #include <system_error>
 
+#include "storage/acl/node_trust.hpp"
 #include "storage/apply.hpp"
-#include "storage/catalog_counts.hpp"
-#include "storage/checked_file.hpp"
-#include "storage/damaged_files.hpp"
+#include "storage/catalog/catalog_counts.hpp"
+#include "storage/cluster/replication_sources.hpp"
+#include "storage/data_dir/checked_file.hpp"
+#include "storage/data_dir/damaged_files.hpp"
 #include "storage/log_command.hpp"
 #include "storage/meta.hpp"
-#include "storage/node_trust.hpp"
-#include "storage/replication_sources.hpp"
 #include "storage/state_migration.hpp"
-#include "storage/timeline_rows.hpp"
+#include "storage/timeline/timeline_rows.hpp"
 
 namespace troupe::storage {
 

@@ -15,9 +15,9 @@
 #include "messages/command.pb.h"
 #include "messages/limits.hpp"
 #include "storage/change_set.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/entry_list.hpp"
-#include "storage/raft_log.hpp"
+#include "storage/data_dir/data_directory.hpp"
+#include "storage/log/entry_list.hpp"
+#include "storage/log/raft_log.hpp"
 #include "storage/snapshot.hpp"
 
 namespace troupe::storage {

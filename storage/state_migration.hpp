@@ -3,7 +3,7 @@
 // exceptions, which is a fifth of a catalog less.
 #pragma once
 
-#include "storage/transaction.hpp"
+#include "storage/lmdb/transaction.hpp"
 
 namespace troupe::storage {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "messages/result.hpp"
-#include "storage/environment.hpp"
+#include "storage/lmdb/environment.hpp"
 
 namespace troupe::storage {
 

@@ -11,21 +11,21 @@
 #include <string>
 #include <string_view>
 
-#include "messages/acl.pb.h"
-#include "messages/autopilot.pb.h"
-#include "messages/catalog.pb.h"
-#include "messages/config_entry.pb.h"
-#include "messages/connect.pb.h"
-#include "messages/coordinate.pb.h"
-#include "messages/enrollment.pb.h"
-#include "messages/kv.pb.h"
-#include "messages/overview.pb.h"
-#include "messages/query.pb.h"
-#include "messages/raft.pb.h"
-#include "messages/session.pb.h"
-#include "messages/timeline.pb.h"
-#include "storage/key.hpp"
-#include "storage/transaction.hpp"
+#include "messages/acl/acl.pb.h"
+#include "messages/ca/connect.pb.h"
+#include "messages/ca/enrollment.pb.h"
+#include "messages/catalog/catalog.pb.h"
+#include "messages/catalog/coordinate.pb.h"
+#include "messages/catalog/overview.pb.h"
+#include "messages/catalog/timeline.pb.h"
+#include "messages/cluster/autopilot.pb.h"
+#include "messages/cluster/raft.pb.h"
+#include "messages/config_entry/config_entry.pb.h"
+#include "messages/kv/kv.pb.h"
+#include "messages/prepared_query/query.pb.h"
+#include "messages/session/session.pb.h"
+#include "storage/lmdb/key.hpp"
+#include "storage/lmdb/transaction.hpp"
 
 namespace troupe::storage {
 

@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "messages/host_port.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::actors::net {
 

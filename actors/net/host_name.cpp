@@ -5,7 +5,7 @@
 
 #include <arpa/inet.h>
 
-#include "messages/ascii.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::actors::net {
 

@@ -14,8 +14,8 @@
 #include <openssl/x509.h>
 
 #include "actors/runtime/text_file.hpp"
-#include "messages/ascii.hpp"
-#include "messages/base64.hpp"
+#include "messages/text/ascii.hpp"
+#include "messages/text/base64.hpp"
 
 namespace troupe::actors::net {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "messages/certificates/parts.hpp"
+#include "messages/ca/parts.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::net {

@@ -12,7 +12,7 @@
 #include "actors/net/pem_files.hpp"
 #include "actors/net/tls_tickets.hpp"
 #include "actors/net/tls_verify.hpp"
-#include "messages/ascii.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::actors::net {
 

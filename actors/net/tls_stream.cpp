@@ -13,8 +13,8 @@
 #include <sys/socket.h>
 
 #include "actors/net/tls_verify.hpp"
-#include "actors/runtime/log.hpp"
-#include "actors/runtime/log_limit.hpp"
+#include "actors/telemetry/log.hpp"
+#include "actors/telemetry/log_limit.hpp"
 
 namespace troupe::actors::net {
 

@@ -9,7 +9,7 @@
 #include <openssl/ssl.h>
 
 #include "actors/runtime/outside.hpp"
-#include "messages/certificates/parts.hpp"
+#include "messages/ca/parts.hpp"
 
 namespace troupe::actors::net {
 

@@ -18,7 +18,7 @@
 
 #include "actors/net/host_name.hpp"
 #include "actors/runtime/outside.hpp"
-#include "messages/certificates/parts.hpp"
+#include "messages/ca/parts.hpp"
 
 namespace troupe::actors::net {
 

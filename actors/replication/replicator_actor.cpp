@@ -8,12 +8,12 @@
 #include <fmt/core.h>
 
 #include "actors/runtime/exceptions.hpp"
-#include "actors/runtime/log.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/runtime/state_changes.hpp"
-#include "messages/cluster_id.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/cluster/cluster_id.hpp"
 #include "messages/failure_text.hpp"
-#include "messages/go_quote.hpp"
+#include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::actors::replication {
 

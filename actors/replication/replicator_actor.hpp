@@ -20,9 +20,9 @@
 #include "actors/replication/lag_clock.hpp"
 #include "actors/replication/replicators.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/metrics.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/telemetry/metrics.hpp"
 
 namespace troupe::actors::replication {
 

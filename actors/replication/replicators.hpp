@@ -12,7 +12,7 @@
 #include "actors/interfaces.hpp"
 #include "actors/replication/status_board.hpp"
 #include "actors/runtime/latest.hpp"
-#include "messages/link.pb.h"
+#include "messages/cluster/link.pb.h"
 
 namespace troupe::actors::replication {
 

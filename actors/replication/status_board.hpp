@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "actors/runtime/latest.hpp"
-#include "messages/replication.pb.h"
+#include "messages/cluster/replication.pb.h"
 
 namespace troupe::actors::replication {
 

@@ -6,8 +6,8 @@
 #include "actors/runtime/digest.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/explanation.hpp"
-#include "messages/config_entries/definition.hpp"
-#include "messages/go_quote.hpp"
+#include "messages/config_entry/definition.hpp"
+#include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::actors {
 

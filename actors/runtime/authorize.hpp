@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "actors/runtime/change_listeners.hpp"
-#include "messages/acl.pb.h"
+#include "messages/acl/acl.pb.h"
 #include "messages/acl/permissions.hpp"
 #include "messages/common.pb.h"
 #include "messages/result.hpp"

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "actors/runtime/authorize.hpp"
-#include "messages/ascii.hpp"
-#include "messages/catalog.pb.h"
-#include "messages/check_ids.hpp"
+#include "messages/catalog/catalog.pb.h"
+#include "messages/catalog/check_ids.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::actors {
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <tuple>
 
-#include "messages/acl.pb.h"
+#include "messages/acl/acl.pb.h"
 
 namespace troupe::actors {
 

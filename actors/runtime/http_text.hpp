@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/ascii.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::actors {
 

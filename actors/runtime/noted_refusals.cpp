@@ -1,7 +1,7 @@
 #include "actors/runtime/noted_refusals.hpp"
 
-#include "actors/runtime/log.hpp"
-#include "messages/go_quote.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::actors {
 

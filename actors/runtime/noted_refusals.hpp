@@ -9,7 +9,7 @@
 #include <string_view>
 #include <tuple>
 
-#include "messages/acl.pb.h"
+#include "messages/acl/acl.pb.h"
 #include "messages/acl/rules.hpp"
 
 namespace troupe::actors {

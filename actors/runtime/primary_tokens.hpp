@@ -12,7 +12,7 @@
 #include <unordered_map>
 
 #include "actors/runtime/change_listeners.hpp"
-#include "messages/acl.pb.h"
+#include "messages/acl/acl.pb.h"
 #include "messages/limits.hpp"
 
 namespace troupe::actors {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "actors/runtime/log.hpp"
+#include "actors/telemetry/log.hpp"
 
 namespace troupe::actors {
 

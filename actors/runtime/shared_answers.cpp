@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "actors/runtime/metrics.hpp"
+#include "actors/telemetry/metrics.hpp"
 
 namespace troupe::actors {
 

@@ -12,8 +12,8 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "messages/utf8.hpp"
-#include "storage/owned_descriptor.hpp"
+#include "messages/text/utf8.hpp"
+#include "storage/data_dir/owned_descriptor.hpp"
 
 namespace troupe::actors {
 

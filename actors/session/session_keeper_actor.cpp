@@ -12,16 +12,16 @@
 
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
-#include "actors/runtime/log.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/session/session_core.hpp"
 #include "actors/session/session_validation.hpp"
-#include "messages/go_duration.hpp"
-#include "messages/go_quote.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/go_compat/go_duration.hpp"
+#include "messages/go_compat/go_quote.hpp"
 #include "storage/change_set.hpp"
-#include "storage/read_session.hpp"
-#include "storage/read_txn.hpp"
+#include "storage/session/read_session.hpp"
+#include "storage/txn/read_txn.hpp"
 
 namespace troupe::actors::session {
 

@@ -13,9 +13,9 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/interfaces.hpp"
-#include "actors/runtime/metrics.hpp"
+#include "actors/telemetry/metrics.hpp"
 #include "messages/limits.hpp"
-#include "storage/environment.hpp"
+#include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors::session {
 

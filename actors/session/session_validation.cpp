@@ -1,6 +1,6 @@
 #include "actors/session/session_validation.hpp"
 
-#include "messages/go_duration.hpp"
+#include "messages/go_compat/go_duration.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::session {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "actors/gossip/wire/coordinate_payload.hpp"
+#include "actors/gossip_member/wire/coordinate_payload.hpp"
 
 namespace troupe::gossip_scale {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "actors/gossip/wire/tags.hpp"
+#include "actors/gossip_member/wire/tags.hpp"
 
 namespace troupe::gossip_scale {
 

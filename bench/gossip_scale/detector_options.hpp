@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/gossip/swim/swim_settings.hpp"
-#include "messages/go_flags.hpp"
+#include "actors/gossip_member/swim/swim_settings.hpp"
+#include "messages/go_compat/go_flags.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::gossip_scale {

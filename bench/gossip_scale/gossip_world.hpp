@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "actors/gossip/swim/swim_core.hpp"
+#include "actors/gossip_member/swim/swim_core.hpp"
 #include "bench/gossip_scale/agent_words.hpp"
 #include "bench/gossip_scale/event_queue.hpp"
 #include "bench/gossip_scale/network_model.hpp"

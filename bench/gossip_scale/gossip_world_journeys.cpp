@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/gossip/swim/encoded_size.hpp"
+#include "actors/gossip_member/swim/encoded_size.hpp"
 #include "bench/gossip_scale/gossip_world.hpp"
 #include "bench/gossip_scale/gossip_world_parts.hpp"
 #include "bench/gossip_scale/wire_scale.hpp"

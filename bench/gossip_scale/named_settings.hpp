@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "actors/gossip/swim/swim_settings.hpp"
+#include "actors/gossip_member/swim/swim_settings.hpp"
 
 namespace troupe::gossip_scale {
 

@@ -9,7 +9,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "actors/gossip/swim/swim_types.hpp"
+#include "actors/gossip_member/swim/swim_types.hpp"
 
 namespace troupe::gossip_scale {
 

@@ -10,7 +10,7 @@
 #include "bench/gossip_scale/progress_line.hpp"
 #include "bench/gossip_scale/svg_plot.hpp"
 #include "bench/gossip_scale/write_file.hpp"
-#include "messages/go_flags.hpp"
+#include "messages/go_compat/go_flags.hpp"
 
 namespace troupe::gossip_scale {
 

@@ -8,7 +8,7 @@
 
 #include "bench/gossip_scale/detector_options.hpp"
 #include "bench/gossip_scale/named_settings.hpp"
-#include "messages/go_flags.hpp"
+#include "messages/go_compat/go_flags.hpp"
 
 namespace troupe::gossip_scale {
 

@@ -1,7 +1,7 @@
 #include "bench/gossip_scale/wire_scale.hpp"
 
-#include "actors/gossip/wire/push_pull.hpp"
-#include "actors/gossip/wire/stream_frame.hpp"
+#include "actors/gossip_member/wire/push_pull.hpp"
+#include "actors/gossip_member/wire/stream_frame.hpp"
 #include "bench/gossip_scale/agent_words.hpp"
 
 namespace troupe::gossip_scale {

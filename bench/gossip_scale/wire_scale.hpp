@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/gossip/packet_messages.hpp"
-#include "actors/gossip/swim/swim_core.hpp"
+#include "actors/gossip_member/packet_messages.hpp"
+#include "actors/gossip_member/swim/swim_core.hpp"
 
 namespace troupe::gossip_scale {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "deploy/agent/commands.hpp"
+#include "deploy/agent/commands/commands.hpp"
 #include "gateway/cli/cli.hpp"
 #include "gateway/cli/completion.hpp"
 

@@ -9,7 +9,7 @@
 #include "actors/runtime/text_file.hpp"
 #include "gateway/cli/conversation.hpp"
 #include "gateway/cli/environment.hpp"
-#include "messages/base64.hpp"
+#include "messages/text/base64.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::gateway::cli {

@@ -8,7 +8,7 @@
 
 #include "actors/runtime/target_url.hpp"
 #include "gateway/cli/conversation.hpp"
-#include "messages/go_flags.hpp"
+#include "messages/go_compat/go_flags.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::gateway::cli {

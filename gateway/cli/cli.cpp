@@ -9,8 +9,8 @@
 #include "gateway/cli/command_table.hpp"
 #include "gateway/cli/completion_setup.hpp"
 #include "gateway/cli/help.hpp"
-#include "messages/go_quote.hpp"
-#include "messages/nearest_word.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/text/nearest_word.hpp"
 
 namespace troupe::gateway::cli {
 

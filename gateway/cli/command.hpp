@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/go_flags.hpp"
+#include "messages/go_compat/go_flags.hpp"
 
 namespace troupe::gateway::cli {
 

@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "gateway/cli/command_table.hpp"
-#include "messages/utf8.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::gateway::cli {
 

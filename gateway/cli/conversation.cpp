@@ -18,8 +18,8 @@
 #include "actors/net/tls_stream.hpp"
 #include "actors/runtime/go_words.hpp"
 #include "gateway/cli/blocking_stream.hpp"
-#include "messages/host_port.hpp"
 #include "messages/limits.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::gateway::cli {
 

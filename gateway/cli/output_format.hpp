@@ -9,7 +9,7 @@
 #include <boost/json.hpp>
 
 #include "gateway/cli/command.hpp"
-#include "messages/go_flags.hpp"
+#include "messages/go_compat/go_flags.hpp"
 
 namespace troupe::gateway::cli {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "messages/utf8.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::gateway::dns {
 

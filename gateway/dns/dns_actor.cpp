@@ -10,10 +10,10 @@
 #include "gateway/dns/names.hpp"
 #include "gateway/dns/pointer_search.hpp"
 #include "gateway/dns/wire_message.hpp"
-#include "messages/ascii.hpp"
+#include "messages/catalog/wan_addresses.hpp"
 #include "messages/ensure.hpp"
 #include "messages/limits.hpp"
-#include "messages/wan_addresses.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::dns {
 

@@ -20,7 +20,7 @@
 
 #include "actors/interfaces.hpp"
 #include "actors/runtime/io_actor.hpp"
-#include "actors/runtime/metrics.hpp"
+#include "actors/telemetry/metrics.hpp"
 #include "gateway/dns/answer.hpp"
 #include "gateway/dns/client_rate.hpp"
 #include "gateway/dns/entry.hpp"

@@ -3,7 +3,7 @@
 #include <charconv>
 
 #include "gateway/dns/names.hpp"
-#include "messages/host_port.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::gateway::dns {
 

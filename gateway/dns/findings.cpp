@@ -6,8 +6,8 @@
 
 #include "gateway/dns/names.hpp"
 #include "gateway/dns/wire.hpp"
-#include "messages/ascii.hpp"
-#include "messages/go_duration.hpp"
+#include "messages/go_compat/go_duration.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::dns {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "gateway/dns/asked_name.hpp"
-#include "messages/catalog.pb.h"
-#include "messages/query.pb.h"
+#include "messages/catalog/catalog.pb.h"
+#include "messages/prepared_query/query.pb.h"
 
 namespace troupe::gateway::dns {
 

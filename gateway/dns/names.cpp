@@ -7,7 +7,7 @@
 #include <arpa/inet.h>
 
 #include "gateway/dns/wire.hpp"
-#include "messages/ip_address.hpp"
+#include "messages/network/ip_address.hpp"
 
 namespace troupe::gateway::dns {
 

@@ -5,9 +5,9 @@
 #include <charconv>
 #include <utility>
 
-#include "gateway/http/list_changes.hpp"
+#include "gateway/http/streams/list_changes.hpp"
 #include "messages/failure_text.hpp"
-#include "messages/json_codec.hpp"
+#include "messages/json/json_codec.hpp"
 
 namespace troupe::gateway {
 

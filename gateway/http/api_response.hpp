@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "messages/common.pb.h"
-#include "messages/json_writer.hpp"
+#include "messages/json/json_writer.hpp"
 #include "messages/result.hpp"
 
 namespace google::protobuf {

@@ -11,9 +11,9 @@
 
 #include "gateway/http/api_request.hpp"
 #include "gateway/http/api_response.hpp"
-#include "gateway/http/body_file.hpp"
 #include "gateway/http/body_stream.hpp"
 #include "gateway/http/routes.hpp"
+#include "gateway/http/server/body_file.hpp"
 #include "gateway/http/target.hpp"
 
 namespace troupe::gateway {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "gateway/http/url.hpp"
-#include "messages/utf8.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::gateway {
 

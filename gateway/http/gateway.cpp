@@ -7,10 +7,10 @@
 
 #include "gateway/http/askers.hpp"
 #include "gateway/http/audit/record.hpp"
-#include "gateway/http/endpoints/overview.hpp"
+#include "gateway/http/catalog/overview.hpp"
 #include "gateway/http/front_door.hpp"
-#include "gateway/http/gzip.hpp"
 #include "gateway/http/request_log.hpp"
+#include "gateway/http/server/gzip.hpp"
 #include "gateway/http/ui_files.hpp"
 
 namespace troupe::gateway {

@@ -21,7 +21,7 @@
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/request_limits.hpp"
 #include "actors/runtime/shared_answers.hpp"
-#include "gateway/http/endpoints/endpoint.hpp"
+#include "gateway/http/endpoint.hpp"
 #include "gateway/http/exchange.hpp"
 #include "gateway/http/gateway_options.hpp"
 #include "gateway/http/request_times.hpp"

@@ -11,8 +11,8 @@
 
 #include "actors/runtime/agent_tokens.hpp"
 #include "actors/runtime/shared_number.hpp"
-#include "messages/allowed_networks.hpp"
 #include "messages/limits.hpp"
+#include "messages/network/allowed_networks.hpp"
 
 namespace troupe::gateway {
 

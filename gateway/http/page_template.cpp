@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "actors/runtime/http_text.hpp"
-#include "messages/json_writer.hpp"
+#include "messages/json/json_writer.hpp"
 
 namespace troupe::gateway {
 

@@ -7,11 +7,11 @@
 #include <strings.h>
 
 #include "actors/runtime/http_text.hpp"
-#include "gateway/http/list_changes.hpp"
-#include "messages/ascii.hpp"
-#include "messages/go_duration.hpp"
-#include "messages/go_quote.hpp"
-#include "messages/utf8.hpp"
+#include "gateway/http/streams/list_changes.hpp"
+#include "messages/go_compat/go_duration.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::gateway {
 

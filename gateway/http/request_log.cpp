@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
-#include "actors/runtime/log.hpp"
+#include "actors/telemetry/log.hpp"
 #include "gateway/http/url.hpp"
-#include "messages/ascii.hpp"
-#include "messages/go_duration.hpp"
-#include "messages/uuid.hpp"
+#include "messages/go_compat/go_duration.hpp"
+#include "messages/text/ascii.hpp"
+#include "messages/text/uuid.hpp"
 
 namespace troupe::gateway {
 

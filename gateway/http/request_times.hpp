@@ -6,7 +6,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "actors/runtime/metrics.hpp"
+#include "actors/telemetry/metrics.hpp"
 #include "gateway/http/routes.hpp"
 
 namespace troupe::gateway {

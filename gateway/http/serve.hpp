@@ -12,12 +12,12 @@
 #include "actors/runtime/patience.hpp"
 #include "gateway/http/api_request.hpp"
 #include "gateway/http/api_response.hpp"
-#include "gateway/http/endpoints/endpoint.hpp"
+#include "gateway/http/endpoint.hpp"
 #include "gateway/http/exchange.hpp"
 #include "gateway/http/gateway_options.hpp"
-#include "gateway/http/row_names.hpp"
+#include "gateway/http/streams/row_names.hpp"
+#include "messages/catalog/wan_addresses.hpp"
 #include "messages/limits.hpp"
-#include "messages/wan_addresses.hpp"
 
 namespace troupe::gateway {
 

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "gateway/http/gzip.hpp"
-#include "gateway/http/list_changes.hpp"
+#include "gateway/http/server/gzip.hpp"
+#include "gateway/http/streams/list_changes.hpp"
 
 namespace troupe::gateway {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "messages/ascii.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::messages::acl {
 

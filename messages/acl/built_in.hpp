@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/acl.pb.h"
+#include "messages/acl/acl.pb.h"
 #include "messages/result.hpp"
 
 namespace troupe::messages::acl {

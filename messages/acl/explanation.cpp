@@ -1,6 +1,6 @@
 #include "messages/acl/explanation.hpp"
 
-#include "messages/go_quote.hpp"
+#include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::messages::acl {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "messages/acl.pb.h"
+#include "messages/acl/acl.pb.h"
 #include "messages/acl/built_in.hpp"
 
 namespace troupe::messages::acl {

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "messages/acl/rules.hpp"
-#include "messages/ascii.hpp"
-#include "messages/go_quote.hpp"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/hcl/parse_options.hpp"
-#include "messages/nearest_word.hpp"
+#include "messages/text/ascii.hpp"
+#include "messages/text/nearest_word.hpp"
 
 namespace troupe::messages::acl {
 

@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "messages/go_quote.hpp"
+#include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::messages::acl {
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "messages/acl/built_in.hpp"
-#include "messages/ascii.hpp"
 #include "messages/auth/selectors.hpp"
 #include "messages/auth/variables.hpp"
-#include "messages/go_quote.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::messages::auth {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "messages/acl.pb.h"
+#include "messages/acl/acl.pb.h"
 #include "messages/auth/method_config.hpp"
 
 namespace troupe::messages::auth {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <span>
 
-#include "messages/json_writer.hpp"
+#include "messages/json/json_writer.hpp"
 #include "messages/jwt/json.hpp"
 
 namespace troupe::messages::auth {

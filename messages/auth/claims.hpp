@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "messages/acl.pb.h"
+#include "messages/acl/acl.pb.h"
 #include "messages/auth/method_config.hpp"
 #include "messages/hcl/value.hpp"
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cmath>
 
-#include "messages/ascii.hpp"
-#include "messages/go_duration.hpp"
-#include "messages/go_quote.hpp"
-#include "messages/json_writer.hpp"
+#include "messages/go_compat/go_duration.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/json/json_writer.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::messages::auth {
 

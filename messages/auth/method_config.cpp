@@ -6,8 +6,8 @@
 #include <openssl/err.h>
 #include <re2/re2.h>
 
-#include "messages/certificates/parts.hpp"
-#include "messages/go_quote.hpp"
+#include "messages/ca/parts.hpp"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/jwt/json.hpp"
 
 namespace troupe::messages::auth {

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "messages/ascii.hpp"
 #include "messages/auth/variables.hpp"
 #include "messages/filter/bind.hpp"
 #include "messages/filter/expression.hpp"
 #include "messages/filter/syntax.hpp"
-#include "messages/go_quote.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::messages::auth {
 

@@ -2,7 +2,7 @@
 
 #include "messages/auth/binding_rules.hpp"
 #include "messages/auth/method_config.hpp"
-#include "messages/go_quote.hpp"
+#include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::messages::auth {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "messages/acl.pb.h"
+#include "messages/acl/acl.pb.h"
 
 namespace troupe::messages::auth {
 

@@ -6,12 +6,12 @@
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
 
-#include "messages/acl.pb.h"
-#include "messages/catalog.pb.h"
+#include "messages/acl/acl.pb.h"
+#include "messages/catalog/catalog.pb.h"
 #include "messages/filter/go_regexp.hpp"
 #include "messages/filter/go_text.hpp"
-#include "messages/go_quote.hpp"
-#include "messages/json_options.pb.h"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/json/json_options.pb.h"
 #include "messages/limits.hpp"
 
 namespace troupe::messages::filter {

@@ -4,9 +4,9 @@
 #include <charconv>
 #include <limits>
 
-#include "messages/go_flags.hpp"
-#include "messages/go_quote.hpp"
-#include "messages/utf8.hpp"
+#include "messages/go_compat/go_flags.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::messages::filter {
 

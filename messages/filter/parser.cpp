@@ -8,7 +8,7 @@
 #include "messages/filter/scanner.hpp"
 #include "messages/filter/syntax.hpp"
 #include "messages/limits.hpp"
-#include "messages/utf8.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::messages::filter {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "messages/filter/go_text.hpp"
-#include "messages/go_quote.hpp"
+#include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::messages::filter {
 

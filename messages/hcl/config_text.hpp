@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/config.pb.h"
+#include "messages/agent/config.pb.h"
 #include "messages/result.hpp"
 
 namespace troupe::messages::hcl {

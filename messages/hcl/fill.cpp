@@ -10,11 +10,11 @@
 #include <google/protobuf/message.h>
 #include <google/protobuf/struct.pb.h>
 
-#include "messages/catalog.pb.h"
-#include "messages/error_list.hpp"
-#include "messages/go_duration.hpp"
-#include "messages/go_quote.hpp"
-#include "messages/json_options.pb.h"
+#include "messages/catalog/catalog.pb.h"
+#include "messages/go_compat/go_duration.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/json/json_options.pb.h"
+#include "messages/text/error_list.hpp"
 
 namespace troupe::messages::hcl {
 

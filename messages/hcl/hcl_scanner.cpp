@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "messages/ascii.hpp"
-#include "messages/utf8.hpp"
+#include "messages/text/ascii.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::messages::hcl {
 

@@ -4,13 +4,13 @@
 #include <system_error>
 #include <utility>
 
-#include "messages/ascii.hpp"
-#include "messages/go_quote.hpp"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/hcl/hcl.hpp"
 #include "messages/hcl/hcl_scanner.hpp"
 #include "messages/hcl/parse_options.hpp"
 #include "messages/limits.hpp"
-#include "messages/utf8.hpp"
+#include "messages/text/ascii.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::messages::hcl {
 

@@ -4,9 +4,9 @@
 
 #include <openssl/err.h>
 
-#include "messages/base64.hpp"
 #include "messages/jwt/json.hpp"
 #include "messages/jwt/libjose.hpp"
+#include "messages/text/base64.hpp"
 
 namespace troupe::messages::jwt {
 

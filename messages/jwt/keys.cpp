@@ -6,9 +6,9 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
-#include "messages/base64.hpp"
 #include "messages/jwt/json.hpp"
 #include "messages/jwt/libjose.hpp"
+#include "messages/text/base64.hpp"
 
 namespace troupe::messages::jwt {
 

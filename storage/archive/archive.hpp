@@ -18,9 +18,9 @@
 #include <optional>
 #include <string>
 
-#include "messages/restore.pb.h"
+#include "messages/cluster/restore.pb.h"
 #include "messages/result.hpp"
-#include "storage/transaction.hpp"
+#include "storage/lmdb/transaction.hpp"
 
 namespace troupe::storage {
 

@@ -8,13 +8,13 @@
 
 #include <fcntl.h>
 
-#include "messages/json_codec.hpp"
+#include "messages/json/json_codec.hpp"
 #include "storage/archive/archive.hpp"
 #include "storage/archive/digest.hpp"
 #include "storage/archive/packed_file.hpp"
 #include "storage/archive/table_rows.hpp"
 #include "storage/archive/tar_header.hpp"
-#include "storage/owned_descriptor.hpp"
+#include "storage/data_dir/owned_descriptor.hpp"
 
 namespace troupe::storage {
 

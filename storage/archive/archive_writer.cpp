@@ -2,7 +2,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/json_codec.hpp"
+#include "messages/json/json_codec.hpp"
 #include "messages/version.hpp"
 #include "storage/archive/archive.hpp"
 #include "storage/archive/digest.hpp"

@@ -8,8 +8,8 @@
 #include <openssl/evp.h>
 
 #include "messages/ensure.hpp"
-#include "messages/hex.hpp"
-#include "storage/key.hpp"
+#include "messages/text/hex.hpp"
+#include "storage/lmdb/key.hpp"
 
 namespace troupe::storage {
 

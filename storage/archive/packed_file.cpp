@@ -8,7 +8,7 @@
 #include <zlib.h>
 
 #include "messages/ensure.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::storage {
 

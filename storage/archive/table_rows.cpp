@@ -5,8 +5,8 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
-#include "messages/json_codec.hpp"
-#include "messages/json_text.hpp"
+#include "messages/json/json_codec.hpp"
+#include "messages/json/json_text.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {

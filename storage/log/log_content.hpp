@@ -9,9 +9,9 @@
 #include <optional>
 #include <vector>
 
-#include "messages/raft.pb.h"
+#include "messages/cluster/raft.pb.h"
 #include "storage/log/log_files.hpp"
-#include "storage/log_view.hpp"
+#include "storage/log/log_view.hpp"
 
 namespace troupe::storage {
 

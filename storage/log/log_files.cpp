@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "storage/data_directory.hpp"
+#include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::storage {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "storage/data_dir/remedy.hpp"
 #include "storage/log/segment_format.hpp"
-#include "storage/remedy.hpp"
 
 namespace troupe::storage {
 

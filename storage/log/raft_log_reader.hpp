@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "storage/log/log_content.hpp"
-#include "storage/log_view.hpp"
+#include "storage/log/log_view.hpp"
 
 namespace troupe::storage {
 

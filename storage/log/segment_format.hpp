@@ -19,8 +19,8 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/raft.pb.h"
-#include "storage/log_view.hpp"
+#include "messages/cluster/raft.pb.h"
+#include "storage/log/log_view.hpp"
 
 namespace troupe::storage {
 

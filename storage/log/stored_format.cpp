@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/environment.hpp"
+#include "storage/lmdb/environment.hpp"
 #include "storage/log/log_recovery.hpp"
 #include "storage/tables.hpp"
 

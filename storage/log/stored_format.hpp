@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <memory>
 
-#include "storage/raft_log.hpp"
+#include "storage/log/raft_log.hpp"
 
 namespace troupe::storage {
 

@@ -15,11 +15,11 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
-#include "actors/gossip/gossip_member_actor.hpp"
-#include "actors/gossip/serf/key_operations.hpp"
+#include "actors/gossip_member/gossip_member_actor.hpp"
+#include "actors/gossip_member/serf/key_operations.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/log.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/telemetry/log.hpp"
 
 namespace troupe {
 namespace {

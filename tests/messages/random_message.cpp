@@ -10,7 +10,7 @@
 
 #include <google/protobuf/struct.pb.h>
 
-#include "messages/json_options.pb.h"
+#include "messages/json/json_options.pb.h"
 
 namespace troupe::tests {
 namespace {

@@ -8,7 +8,7 @@ from inputs.found import begin_anew, everything
 from inputs.seeds import seeds
 
 BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or pathlib.Path(__file__).resolve().parents[2] / "build")
-ODD_PEER = BUILD / "tests" / "actors" / "link" / "odd_peer"
+ODD_PEER = BUILD / "tests" / "odd_peer"
 ROUNDS = 3
 MESSAGES = 1000
 

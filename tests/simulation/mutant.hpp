@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-#include "actors/raft/seeded_fault.hpp"
+#include "actors/raft_peer/seeded_fault.hpp"
 
 namespace troupe::simulation {
 

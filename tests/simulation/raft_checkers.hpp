@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "actors/raft/raft_core.hpp"
-#include "messages/raft.pb.h"
+#include "actors/raft_peer/raft_core.hpp"
+#include "messages/cluster/raft.pb.h"
 
 namespace troupe::simulation {
 

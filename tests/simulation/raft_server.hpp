@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "actors/raft/raft_core.hpp"
-#include "actors/raft/raft_invariants.hpp"
-#include "storage/memory_raft_log.hpp"
+#include "actors/raft_peer/raft_core.hpp"
+#include "actors/raft_peer/raft_invariants.hpp"
+#include "storage/log/memory_raft_log.hpp"
 #include "tests/simulation/fault_plan.hpp"
 #include "tests/simulation/linearizability.hpp"
 #include "tests/simulation/mutant.hpp"

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "messages/raft.pb.h"
+#include "messages/cluster/raft.pb.h"
 #include "tests/simulation/linearizability.hpp"
 
 namespace troupe::simulation {

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/paths.hpp"
 #include "tests/simulation/linearizability.hpp"
 #include "tests/simulation/raft_cluster.hpp"
 

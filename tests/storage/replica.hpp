@@ -12,9 +12,9 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "storage/raft_log.hpp"
-#include "storage/read_catalog.hpp"
-#include "storage/read_kv.hpp"
+#include "storage/catalog/read_catalog.hpp"
+#include "storage/kv/read_kv.hpp"
+#include "storage/log/raft_log.hpp"
 #include "storage/state_machine.hpp"
 #include "storage/tables.hpp"
 #include "tests/support/temporary_directory.hpp"

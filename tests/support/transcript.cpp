@@ -6,6 +6,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/paths.hpp"
+
 namespace troupe::tests {
 
 namespace {

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Finds keys of the configuration that do nothing and do not say so. A key either has an `effect` in
-messages/config.proto, by which the agent names it at its start, or it reaches a member of agent_config that
+messages/agent/config.proto, by which the agent names it at its start, or it reaches a member of agent_config that
 something beside the configuration reads, and a test names it."""
 import pathlib
 import re
@@ -20,7 +20,7 @@ NOT_THERE = {"https", "grpc", "grpc_tls", "enable_debug"}
 
 def keys_in_use():
     """("ports.http", "http") of every key without an effect."""
-    text = re.sub(r"//.*", "", (ROOT / "messages/config.proto").read_text())
+    text = re.sub(r"//.*", "", (ROOT / "messages/agent/config.proto").read_text())
     blocks = {name: re.findall(r"(?:optional|repeated)\s+([\w.]+)\s+(\w+)\s*=\s*\d+\s*(\[[^;]*\])?;|(map)<[^>]*>\s+(\w+)\s*=\s*\d+\s*(\[[^;]*\])?;",
                                body)
               for name, body in re.findall(r"^message (\w+) \{(.*?)^\}", text, re.M | re.S)}
@@ -40,19 +40,19 @@ def keys_in_use():
 
 def members():
     """(struct, member) of everything that agent_config is made of."""
-    text = re.sub(r"//.*", "", (AGENT / "agent_config.hpp").read_text())
+    text = re.sub(r"//.*", "", (AGENT / "config/agent_config.hpp").read_text())
     for struct, body in re.findall(r"^struct (\w+) \{(.*?)^\};", text, re.M | re.S):
         for member in re.findall(r"^  [\w:][\w:<>, ]* (\w+)(?:\{[^;]*\}| = [^;]*)?;", body, re.M):
             yield struct, member
 
 
 def faults():
-    code = "\n".join(file.read_text() for file in AGENT.glob("*.cpp") if not file.name.startswith(CARRIERS))
+    code = "\n".join(file.read_text() for file in AGENT.glob("*/*.cpp") if not file.name.startswith(CARRIERS))
     code = re.sub(r"set\(shown,.*", "", code)
     for struct, member in members():
         if member not in MAKES_OTHERS | NOT_THERE and not re.search(rf"(\.|->){member}\b", code):
-            yield f"deploy/agent/agent_config.hpp: {struct}::{member}: nobody acts on it"
-    readers = [*AGENT.glob("agent_*.cpp"), ROOT / "messages/hcl/config_text.cpp"]
+            yield f"deploy/agent/config/agent_config.hpp: {struct}::{member}: nobody acts on it"
+    readers = [*AGENT.glob("config/agent_*.cpp"), ROOT / "messages/hcl/config_text.cpp"]
     config = "\n".join(file.read_text() for file in readers)
     tests = "\n".join(file.read_text() for folder in ("process", "deploy", "gossip", "faults", "clients", "support")
                       for file in (ROOT / "tests" / folder).rglob("*")
@@ -61,9 +61,9 @@ def faults():
     for key in keys_in_use():
         name = key.rsplit(".", 1)[-1]
         if not re.search(rf"\b(?:has_)?{name}_?(?:\(|_size\()", config):
-            yield f"messages/config.proto: {key}: nobody reads it; say so by its effect"
+            yield f"messages/agent/config.proto: {key}: nobody reads it; say so by its effect"
         elif not re.search(rf"\b{name}\b|-{name.replace('_', '-')}\b", tests):
-            yield f"messages/config.proto: {key}: no test sets it"
+            yield f"messages/agent/config.proto: {key}: no test sets it"
 
 
 if __name__ == "__main__":

@@ -18,13 +18,13 @@ FILE_LINES_MAX = 900
 
 BANNED = [
     # (what, where it may stand, why)
-    (r"steady_clock::now|system_clock::now", ("actors/runtime/", "bench/", "tests/", "gateway/cli/", "actors/raft/raft_peer"),
+    (r"steady_clock::now|system_clock::now", ("actors/runtime/", "bench/", "tests/", "gateway/cli/", "actors/raft_peer/raft_peer"),
      "time enters through actors/runtime"),
     (r"random_device|\brand\(", ("actors/runtime/", "bench/", "tests/"), "randomness enters through actors/runtime"),
     (r"sleep_for|sleep_until", (), "nothing sleeps: wait for a condition"),
     # A sink of spdlog takes its lock as a type; readers of the Raft log on other threads share its index.
     (r"std::thread\b(?!::hardware_concurrency)|std::mutex\b",
-     ("actors/runtime/", "bench/", "tests/", "deploy/agent/log_lines", "storage/log/raft_log_reader"),
+     ("actors/runtime/", "bench/", "tests/", "deploy/agent/logging/log_lines", "storage/log/raft_log_reader"),
      "threads belong to actors/runtime"),
     (r"caf/all\.hpp", (), "it makes every file slow to compile"),
 ]

@@ -11,8 +11,8 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
-#include "actors/gossip/gossip_member_actor.hpp"
-#include "actors/runtime/metrics.hpp"
+#include "actors/gossip_member/gossip_member_actor.hpp"
+#include "actors/telemetry/metrics.hpp"
 #include "bench/gossip_scale/agent_words.hpp"
 
 namespace troupe::gossip_scale {

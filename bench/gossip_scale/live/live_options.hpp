@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/gossip/endpoint.hpp"
-#include "actors/gossip/swim/swim_settings.hpp"
+#include "actors/gossip_member/endpoint.hpp"
+#include "actors/gossip_member/swim/swim_settings.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::gossip_scale {

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "messages/json_writer.hpp"
+#include "messages/json/json_writer.hpp"
 
 namespace troupe::gossip_scale {
 

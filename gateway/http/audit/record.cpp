@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "gateway/http/audit/redaction.hpp"
-#include "messages/acl.pb.h"
+#include "messages/acl/acl.pb.h"
 #include "messages/command.pb.h"
-#include "messages/go_time.hpp"
-#include "messages/txn.pb.h"
+#include "messages/go_compat/go_time.hpp"
+#include "messages/txn/txn.pb.h"
 
 namespace troupe::gateway {
 

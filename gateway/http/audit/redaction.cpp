@@ -6,7 +6,7 @@
 #include "actors/runtime/agent_tokens.hpp"
 #include "gateway/http/routes.hpp"
 #include "gateway/http/url.hpp"
-#include "messages/uuid.hpp"
+#include "messages/text/uuid.hpp"
 
 namespace troupe::gateway {
 

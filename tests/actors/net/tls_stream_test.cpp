@@ -11,7 +11,7 @@
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 
-#include "messages/certificates/issue.hpp"
+#include "messages/ca/issue.hpp"
 #include "tests/support/temporary_directory.hpp"
 
 namespace troupe::actors::net {

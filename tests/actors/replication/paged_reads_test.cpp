@@ -8,11 +8,11 @@
 
 #include <gtest/gtest.h>
 
-#include "actors/replication/acl_inventory.hpp"
-#include "storage/acl_copy.hpp"
+#include "actors/acl/acl_inventory.hpp"
+#include "storage/acl/acl_copy.hpp"
+#include "storage/acl/read_acl.hpp"
+#include "storage/cluster/replication_sources.hpp"
 #include "storage/log_command.hpp"
-#include "storage/read_acl.hpp"
-#include "storage/replication_sources.hpp"
 #include "tests/storage/replica.hpp"
 
 namespace troupe::actors::replication::paged_reads_cases {

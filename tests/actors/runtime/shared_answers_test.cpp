@@ -5,7 +5,7 @@
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/encoded_answer.hpp"
 #include "messages/acl/built_in.hpp"
-#include "messages/kv.pb.h"
+#include "messages/kv/kv.pb.h"
 
 namespace troupe::actors::shared_answers_cases {
 namespace {

@@ -4,14 +4,14 @@
 #include <string>
 #include <vector>
 
-#include "actors/gossip/wire/consul_event.hpp"
-#include "actors/gossip/wire/coordinate_payload.hpp"
-#include "actors/gossip/wire/lzw.hpp"
-#include "actors/gossip/wire/packet_reader.hpp"
-#include "actors/gossip/wire/push_pull.hpp"
-#include "actors/gossip/wire/serf_messages.hpp"
-#include "actors/gossip/wire/stream_frame.hpp"
-#include "actors/gossip/wire/tags.hpp"
+#include "actors/gossip_member/wire/consul_event.hpp"
+#include "actors/gossip_member/wire/coordinate_payload.hpp"
+#include "actors/gossip_member/wire/lzw.hpp"
+#include "actors/gossip_member/wire/packet_reader.hpp"
+#include "actors/gossip_member/wire/push_pull.hpp"
+#include "actors/gossip_member/wire/serf_messages.hpp"
+#include "actors/gossip_member/wire/stream_frame.hpp"
+#include "actors/gossip_member/wire/tags.hpp"
 #include "messages/ensure.hpp"
 
 namespace troupe::tests::fuzz {

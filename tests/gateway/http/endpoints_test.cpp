@@ -1,12 +1,12 @@
 #include <gtest/gtest.h>
 
-#include "gateway/http/endpoints/agent.hpp"
-#include "gateway/http/endpoints/catalog.hpp"
-#include "gateway/http/endpoints/connect.hpp"
-#include "gateway/http/endpoints/health.hpp"
-#include "gateway/http/endpoints/kv.hpp"
-#include "gateway/http/endpoints/status.hpp"
+#include "gateway/http/agent/agent.hpp"
+#include "gateway/http/ca/connect.hpp"
+#include "gateway/http/catalog/catalog.hpp"
+#include "gateway/http/catalog/health.hpp"
+#include "gateway/http/cluster/status.hpp"
 #include "gateway/http/front_door.hpp"
+#include "gateway/http/kv/kv.hpp"
 
 namespace troupe::gateway::endpoints_cases {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/http/gzip.hpp"
+#include "gateway/http/server/gzip.hpp"
 #include "gateway/http/url.hpp"
 
 namespace troupe::gateway::front_door_cases {

@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/agent.pb.h"
-#include "messages/catalog.pb.h"
+#include "messages/agent/agent.pb.h"
+#include "messages/catalog/catalog.pb.h"
 #include "messages/limits.hpp"
 
 namespace troupe::messages::filter {

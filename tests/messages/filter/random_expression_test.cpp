@@ -10,7 +10,7 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/catalog.pb.h"
+#include "messages/catalog/catalog.pb.h"
 #include "messages/filter/expression.hpp"
 #include "messages/limits.hpp"
 

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/config.pb.h"
+#include "messages/agent/config.pb.h"
 #include "messages/hcl/fill.hpp"
 #include "messages/limits.hpp"
 

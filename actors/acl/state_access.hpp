@@ -1,0 +1,67 @@
+// Access control on a server: looks tokens up in its own copy of the state.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "actors/acl/access_metrics.hpp"
+#include "actors/acl/agent_caller.hpp"
+#include "actors/acl/local_rules.hpp"
+#include "actors/runtime/caller_cache.hpp"
+#include "actors/runtime/primary_tokens.hpp"
+#include "storage/lmdb/environment.hpp"
+
+namespace troupe::actors::tokens {
+
+struct server_acl_options {
+  bool allow_tokenless_agents = false;                // as configured; the state may override it
+  std::shared_ptr<primary_tokens> from_primary = {};  // null in the primary datacenter
+  // Whether an unknown token is accepted now, because the primary is unreachable. Unset: never.
+  std::function<bool()> allows_when_cut_off = {};
+};
+
+class state_access final : public access_control {
+ public:
+  // `state` outlives it.
+  state_access(const storage::environment* state, local_rules rules,
+               server_acl_options options = {});
+
+  messages::result<caller_ptr> find(const messages::RequestContext& asked) override;
+  bool lists_need_permission() const override { return rules_.lists_need_permission; }
+  bool is_local_token(const std::string& accessor) override;
+  const storage::environment* state() const override { return state_; }
+  bool needs_resolution(const std::string& secret) override;
+  void complete(const messages::RequestContext& context, messages::AclRights& rights) override;
+  messages::AclRefusals refusals() const override;
+
+  // Whether the peer's RPC connections are rejected.
+  bool is_revoked(const messages::OtherNode& peer) const;
+  // Changes with every ACL write.
+  std::uint64_t generation() const { return tokens_.generation(); }
+
+  // Called by the state machine after an ACL write.
+  void changed();
+
+ private:
+  messages::result<caller_ptr> find_token(const std::string& presented);
+  messages::result<caller_ptr> find_agent(const messages::RequestContext& context);
+  messages::result<caller_ptr> look_up(const std::string& secret);
+  void add_primary_token(const std::string& secret, messages::AclRights& rights) const;
+  bool allows_tokenless_agents() const;
+  bool has_expired(const caller& who) const;
+
+  const storage::environment* state_;
+  local_rules rules_;
+  server_acl_options options_;
+  caller_cache tokens_;  // by secret
+  caller_cache agents_;  // by identity and secret
+  std::shared_ptr<noted_refusals> tolerated_ = std::make_shared<noted_refusals>();
+  refusal_sink note_tolerated_ = note_tolerated(tolerated_, rules_.unix_now_ns);
+  access_metrics metrics_{process_metrics()};
+  subscription primary_changes_;
+};
+
+}  // namespace troupe::actors::tokens

@@ -1,0 +1,297 @@
+// The way into the catalog: anti-entropy.
+#include <algorithm>
+#include <utility>
+
+#include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/telemetry/log.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+using m::errc;
+
+// Commands of one round under way at once: enough to hide the round trip, few enough that a node
+// with a thousand services does not crowd out the others.
+constexpr std::size_t commands_under_way_max = 32;
+
+// How long the answer to a registration waits for the catalog to have it.
+constexpr std::chrono::seconds change_answer_max{3};
+
+void mark_all_unsynced(local_state& state) {
+  state.set_node_in_sync(false);
+  for (const auto& [id, entry] : state.services())
+    state.mark_service(id, false);
+  for (const auto& [id, entry] : state.checks())
+    state.mark_check(id, false);
+}
+
+std::string items_of(const sync_step& step) {
+  std::string text;
+  for (const auto& mark : step.marks) {
+    if (mark.what == sync_item::service || mark.what == sync_item::removed_service)
+      text += " service=" + mark.id;
+    else if (mark.what != sync_item::node)
+      text += " check=" + mark.id;
+  }
+  return text;
+}
+
+// Consul's lines.
+void log_done(const sync_step& step) {
+  using item = sync_mark::item;
+  for (const auto& mark : step.marks) {
+    if (mark.what == item::service)
+      log::info("agent: Synced service: service={}", mark.id);
+    else if (mark.what == item::removed_service)
+      log::info("agent: Deregistered service: service={}", mark.id);
+    else if (mark.what == item::check)
+      log::debug("agent: Synced check: check={}", mark.id);
+    else if (mark.what == item::removed_check)
+      log::info("agent: Deregistered check: check={}", mark.id);
+  }
+}
+
+}  // namespace
+
+void local_registry_state::changed() {
+  core_->on_local_change();
+  turn();
+}
+
+caf::result<m::Done> local_registry_state::changed_by_request() {
+  const std::uint64_t round = rounds_ + 1;
+  changed();
+  // Nobody waits while there is no way to a server: the change is kept, and sent once there is.
+  if (!core_->reaches_catalog())
+    return m::Done{};
+  auto promise = self_->make_response_promise<m::Done>();
+  change_waiters_.push_back({round, now() + change_answer_max, promise});
+  answer_change_waiters();
+  schedule_tick();
+  return promise;
+}
+
+void local_registry_state::answer_change_waiters() {
+  const std::uint64_t ended = sending_now_ ? rounds_ - 1 : rounds_;
+  std::erase_if(change_waiters_, [&](change_waiter& waiter) {
+    if (waiter.round > ended && now() < waiter.deadline)
+      return false;
+    waiter.promise.deliver(m::Done{});
+    return true;
+  });
+}
+
+void local_registry_state::turn() {
+  if (!is_configured_)
+    return;
+  // A client agent may learn this from its servers at any time.
+  if (state_->acls_enabled() != acls_enabled()) {
+    state_->set_acls_enabled(acls_enabled());
+    core_->on_tokens_changed();
+    tell_aliases({});
+  }
+  const auto duties = core_->take_output(now());
+  if (duties.retry_denied)
+    state_->retry_denied();
+  if (duties.read_catalog)
+    read_catalog();
+  if (duties.send_changes)
+    send_changes();
+  if (duties.watch_catalog)
+    watch_catalog();
+  schedule_tick();
+}
+
+// The checks first: what changes between the two is news to the watch, which begins there.
+void local_registry_state::read_catalog() {
+  auto query = as_this_node<m::NodeChecksQuery>();
+  query.set_node(settings_.node.node());
+  self_->request(needs_.router, catalog_timeout, std::move(query))
+      .then([this](const m::HealthChecks& checks) { read_catalog_services(checks); },
+            [this](const caf::error& why) { catalog_unread(why); });
+}
+
+void local_registry_state::read_catalog_services(m::HealthChecks checks) {
+  auto query = as_this_node<m::NodeServicesQuery>();
+  query.set_node(settings_.node.node());
+  self_->request(needs_.router, catalog_timeout, std::move(query))
+      .then(
+          [this, checks = std::move(checks)](const m::NodeServices& services) {
+            // Else they may be for another node, which lives under this name.
+            if (services.node().id() == settings_.node.id())
+              carry_out_orders(checks);
+            compare_with_catalog(*state_, settings_.node, services, checks);
+            // An insufficient token should show now, not when a check first fails.
+            const bool uses_acls = state_->acls_enabled() || !own_token(*needs_.tokens).empty();
+            if (uses_acls && !std::exchange(tokens_are_tested_, true))
+              mark_all_unsynced(*state_);
+            name_is_taken_ =
+                !services.node().id().empty() && services.node().id() != settings_.node.id();
+            note_seen(checks);
+            watched_index_ = checks.meta().index();
+            restored_ = checks.meta().restored();
+            answer_waiters();  // tags may have been taken over
+            core_->on_catalog(true, needs_.cluster_nodes(), now());
+            turn();
+          },
+          [this](const caf::error& why) { catalog_unread(why); });
+}
+
+void local_registry_state::catalog_unread(const caf::error& why) {
+  log::warn("registry: the catalog cannot be read, tried again later: {}", text_of(why));
+  core_->on_catalog(false, needs_.cluster_nodes(), now());
+  // An invalid agent token must not hold up services that have tokens of their own.
+  if (from_caf(why).code == errc::forbidden && !name_is_taken_ &&
+      !pending_steps(*state_, settings_.node).empty())
+    core_->on_local_change();
+  turn();
+}
+
+void local_registry_state::note_seen(const m::HealthChecks& catalog) {
+  seen_checks_.clear();
+  if (!state_->acls_enabled())
+    return;
+  for (const auto& check : catalog.checks())
+    seen_checks_.insert(check.check_id());
+}
+
+// A node that goes takes all its checks with it, so they tell of that too.
+void local_registry_state::watch_catalog() {
+  auto query = as_this_node<m::NodeChecksQuery>();
+  query.set_node(settings_.node.node());
+  query.mutable_options()->set_min_index(watched_index_);
+  // The router answers in any case.
+  self_->request(needs_.router, caf::infinite, std::move(query))
+      .then(
+          [this](const m::HealthChecks& checks) {
+            watched_index_ = checks.meta().index();
+            // Of a state that was restored the services may be others, too.
+            const bool is_another = checks.meta().restored() != restored_;
+            const bool is_news = is_another || orders_.has_new(checks) ||
+                                 !shows_checks(*state_, checks, seen_checks_);
+            note_seen(checks);
+            core_->on_watched(is_news, needs_.cluster_nodes(), now());
+            turn();
+          },
+          [this](const caf::error&) {
+            core_->on_unwatched(now());
+            turn();
+          });
+}
+
+void local_registry_state::send_changes() {
+  sending_ = {};
+  sending_.steps = pending_steps(*state_, settings_.node);
+  sending_.left = join_steps(sending_.steps);
+  sending_.needs_second_round = needs_second_round(*state_);
+  sending_.with_acls = state_->acls_enabled();
+  ++rounds_;
+  sending_now_ = true;
+  send_next_steps();
+}
+
+void local_registry_state::send_next_steps() {
+  while (!sending_.left.empty() && sending_.under_way < commands_under_way_max) {
+    ++sending_.under_way;
+    auto group = std::move(sending_.left.front());
+    sending_.left.pop_front();
+    auto untried = contexts_for(sending_.steps[group.front()]);
+    propose(std::move(group), std::move(untried));
+  }
+  if (sending_.under_way > 0)
+    return;
+  sending_now_ = false;
+  if (sending_.needs_second_round && sending_.outcome == send_outcome::done) {
+    core_->on_local_change();
+    for (auto& waiter : change_waiters_)
+      waiter.round = std::max(waiter.round, rounds_ + 1);
+  }
+  answer_change_waiters();
+  core_->on_sent(sending_.outcome, now());
+  turn();
+}
+
+void local_registry_state::propose(step_group group, contexts untried) {
+  m::Propose proposal;
+  *proposal.mutable_context() = std::move(untried.front());
+  untried.erase(untried.begin());
+  *proposal.mutable_command() = command_of(sending_.steps, group);
+  self_->request(needs_.router, catalog_timeout, std::move(proposal))
+      .then([this, group](const m::CommandResult& outcome) { on_proposed(group, outcome); },
+            [this, group, untried](const caf::error& why) {
+              if (!untried.empty() && from_caf(why).code == errc::forbidden)
+                propose(group, untried);
+              else
+                on_not_proposed(why, group);
+            });
+}
+
+void local_registry_state::on_proposed(const step_group& group, const m::CommandResult& outcome) {
+  for (std::size_t i = 0; i < group.size(); ++i) {
+    const auto& step = sending_.steps[group[i]];
+    const auto& refusal =
+        outcome.refusals().empty() ? outcome.error() : outcome.refusals(static_cast<int>(i));
+    if (refusal.empty()) {
+      mark_done(*state_, step);
+      log_done(step);
+    } else {
+      log::warn("registry: the catalog refuses a change: {}{}", refusal, items_of(step));
+      sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
+    }
+  }
+  steps_ended();
+}
+
+void local_registry_state::on_not_proposed(const caf::error& why, const step_group& group) {
+  const auto failed = from_caf(why);
+  // These commands mixed items that need different tokens. The next turn starts over.
+  if (failed.code == errc::forbidden && !sending_.with_acls) {
+    was_denied_ = true;
+    return steps_ended();
+  }
+  const bool is_for_itself = failed.code == errc::forbidden || failed.code == errc::bad_request;
+  // One of them is meant, or a server of an older version does not know them together.
+  if (group.size() > 1 && (is_for_itself || failed.code == errc::unknown_request)) {
+    for (const auto step : group)
+      sending_.left.push_back({step});
+    return steps_ended();
+  }
+  if (failed.code == errc::forbidden) {
+    on_denied(sending_.steps[group.front()], failed.detail.substr(0, failed.detail.find('\n')));
+    return steps_ended();
+  }
+  log::warn("registry: a change has not reached the catalog: {}{}", text_of(why),
+            items_of(sending_.steps[group.front()]));
+  // What is refused for itself would only be refused again, and hold up other changes; the next
+  // comparison finds the item.
+  if (is_for_itself)
+    mark_done(*state_, sending_.steps[group.front()]);
+  else
+    sending_.outcome = send_outcome::failed;
+  steps_ended();
+}
+
+void local_registry_state::on_denied(const sync_step& step, const std::string& why) {
+  for (const auto& mark : step.marks) {
+    report_denied(mark, why);
+    if (mark.what != sync_item::node) {
+      state_->deny(mark.what, mark.id, mark.version);
+      core_->on_denied(needs_.cluster_nodes(), now());
+    } else if (name_is_taken_) {
+      sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
+    } else if (step.marks.size() == 1) {
+      // The leader registers every member, so services can go on. The next comparison tries again.
+      state_->set_node_in_sync(true);
+    }
+  }
+}
+
+void local_registry_state::steps_ended() {
+  --sending_.under_way;
+  send_next_steps();
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,199 @@
+// How registrations are carried out, and the probers of their checks.
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "actors/agent/registry/sidecar.hpp"
+#include "actors/runtime/authorize.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/catalog/check_ids.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+bool is_alias_of_this_node(const m::CheckDefinition& alias, const std::string& node) {
+  return (!alias.alias_service().empty() || !alias.alias_node().empty()) &&
+         (alias.alias_node().empty() || alias.alias_node() == node);
+}
+
+}  // namespace
+
+// -- registrations -----------------------------------------------------------
+
+service_plan_context local_registry_state::plan_context(definition_origin origin) const {
+  return {.node = settings_.node.node(),
+          .rules = needs_.rules,
+          .origin = origin,
+          .sidecar_port = [this](const std::string& id) { return state_->sidecar_port(id); }};
+}
+
+m::result<void> local_registry_state::check_write_allowed(const m::RequestContext& asked,
+                                                          const std::string& service_id) {
+  const auto* service = service_id.empty() ? nullptr : state_->find_service(service_id);
+  if (service == nullptr)
+    return authorize(needs_.access, asked, resource::node, settings_.node.node(), access::write);
+  return authorize(needs_.access, asked, resource::service, service->service(), access::write);
+}
+
+void local_registry_state::apply(const service_plan& plan, definition_origin origin,
+                                 token_fallback fallback, bool replace_checks) {
+  if (replace_checks) {
+    drop_other_checks(plan.main);
+    for (const auto& sidecar : plan.sidecar)
+      drop_other_checks(sidecar);
+  }
+  apply(plan.main, origin, fallback, false);
+  for (const auto& sidecar : plan.sidecar)
+    apply(sidecar, origin, fallback, true);
+  answer_waiters();
+}
+
+void local_registry_state::apply(const planned_service& planned, definition_origin origin,
+                                 token_fallback fallback, bool sidecar) {
+  state_->put_service(planned, origin, sidecar, fallback);
+  if (origin == definition_origin::configuration)
+    forget_file(&registry_store::remove_service, planned.service.id());
+  for (const auto& check : planned.checks)
+    apply(check, {planned.token, fallback}, origin);
+  if (planned.checks.empty())  // by whom aliases would have been told
+    tell_aliases(planned.service.id());
+}
+
+void local_registry_state::apply(const planned_check& planned, const sync_credential& credential,
+                                 definition_origin origin) {
+  const auto& id = planned.shown.check_id();
+  const bool is_new = state_->find_check(id) == nullptr;
+  state_->put_check(planned, credential.token, origin, credential.fallback);
+  if (origin == definition_origin::configuration)
+    forget_file(&registry_store::remove_definition, id);
+  const auto* check = state_->find_check(id);
+  if (is_new && check->shown.type() == "ttl")
+    restore_report(*check);
+  start_prober(*check);
+  tell_aliases(check->shown.service_id());
+}
+
+void local_registry_state::drop_other_checks(const planned_service& planned) {
+  std::set<std::string> wanted;
+  for (const auto& check : planned.checks)
+    wanted.insert(check.shown.check_id());
+  std::vector<std::string> others;
+  for (const auto& id : state_->checks_of(planned.service.id())) {
+    if (!wanted.contains(id) && !m::is_maintenance(id))
+      others.push_back(id);
+  }
+  for (const auto& id : others)
+    drop_check(id, planned.token);
+}
+
+void local_registry_state::drop_service(const std::string& id, const std::string& token) {
+  const auto gone = state_->remove_service(id, token);
+  // The service's file goes first: a check without its service is passed over at the next start.
+  for (const auto& service : gone.services)
+    forget_file(&registry_store::remove_service, service);
+  for (const auto& check : gone.checks) {
+    forget_file(&registry_store::remove_check, check);
+    stop_prober(check);
+  }
+  for (const auto& service : gone.services)
+    tell_aliases(service);
+  answer_waiters();
+}
+
+void local_registry_state::drop_check(const std::string& id, const std::string& token) {
+  const auto* check = state_->find_check(id);
+  if (check == nullptr)
+    return;
+  const std::string service = check->shown.service_id();
+  state_->remove_check(id, token);
+  forget_file(&registry_store::remove_check, id);
+  stop_prober(id);
+  tell_aliases(service);
+}
+
+m::result<void> local_registry_state::set_maintenance(const m::NodeService* service, bool enable,
+                                                      const std::string& reason,
+                                                      const sync_credential& credential) {
+  const auto check = maintenance_check(settings_.node.node(), service, reason);
+  const auto id = check.shown.check_id();
+  if (enable == (state_->find_check(id) != nullptr))
+    return {};
+  if (enable) {
+    if (auto kept = keep(check, credential); !kept)
+      return kept;
+    apply(check, credential, definition_origin::api);
+  } else {
+    drop_check(id, credential.token);
+  }
+  const auto* turned = enable ? "entered" : "left";
+  if (service == nullptr)
+    log::info("agent: Node {} maintenance mode", turned);
+  else
+    log::info("agent: Service {} maintenance mode: service={}", turned, service->id());
+  return {};
+}
+
+// -- probers -----------------------------------------------------------------
+
+void local_registry_state::start_prober(const local_state::check_entry& check) {
+  const auto& id = check.shown.check_id();
+  stop_prober(id);
+  if (m::is_maintenance(id))
+    return;
+  auto handle = needs_.start_prober(
+      {.definition = check.definition,
+       .type = check.shown.type(),
+       .origin = check.origin,
+       .status = check.shown.status(),
+       .output = check.shown.output(),
+       .registry = self_,
+       .alias_readers = state_->aliases().contains(id) ? alias_readers(check) : contexts()});
+  probers_.insert_or_assign(id, prober{std::move(handle), now()});
+  if (is_alias_of_this_node(check.definition, settings_.node.node()))
+    tell_alias(check);
+}
+
+void local_registry_state::stop_prober(const std::string& check_id) {
+  const auto found = probers_.find(check_id);
+  if (found == probers_.end())
+    return;
+  self_->send_exit(found->second.handle, caf::exit_reason::user_shutdown);
+  probers_.erase(found);
+}
+
+void local_registry_state::tell_aliases(const std::string& service_id) {
+  for (const auto& id : state_->aliases()) {
+    const auto& entry = *state_->find_check(id);
+    const auto& alias = entry.definition;
+    const bool concerned = service_id.empty() || alias.alias_service() == service_id;
+    if (concerned && is_alias_of_this_node(alias, settings_.node.node()))
+      tell_alias(entry);
+  }
+}
+
+void local_registry_state::tell_alias(const local_state::check_entry& alias) {
+  const auto found = probers_.find(alias.shown.check_id());
+  if (found == probers_.end())
+    return;
+  m::CheckStates states;
+  const auto& target = alias.definition.alias_service();
+  for (const auto* check : state_->checks_about(target)) {
+    if (check != &alias)
+      *states.add_checks() = check->shown;
+  }
+  const auto* service = state_->find_service(target);
+  states.set_target_missing(!target.empty() && service == nullptr);
+  if (service != nullptr)
+    states.set_service_name(service->service());
+  // The author of the agent's configuration can read all of its checks anyway.
+  if (acls_enabled() && alias.origin == definition_origin::api) {
+    if (const auto reader = alias_readers(alias).front(); reader.token_only())
+      states.set_token(reader.agent_token());
+  }
+  self_->send(found->second.handle, std::move(states));
+}
+
+}  // namespace troupe::actors

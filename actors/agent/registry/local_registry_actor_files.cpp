@@ -1,0 +1,151 @@
+// What outlives the process: definitions that came by the API, and reports of TTL checks.
+#include <utility>
+
+#include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "actors/agent/registry/sidecar.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/catalog/check_ids.hpp"
+
+namespace troupe::actors {
+
+m::KeptCheck local_registry_state::kept_check(const planned_check& planned,
+                                              const sync_credential& credential) {
+  m::KeptCheck kept;
+  kept.set_token(credential.token);
+  kept.set_token_is_recorded(credential.fallback == token_fallback::default_token);
+  *kept.mutable_check() = planned.asked;
+  return kept;
+}
+
+m::result<void> local_registry_state::keep(const service_plan& plan,
+                                           const m::RegisterService& request) {
+  if (!store_)
+    return {};
+  m::KeptService kept;
+  kept.set_token(plan.main.token);
+  kept.set_token_is_recorded(true);
+  auto& definition = *kept.mutable_service();
+  definition = request.service();
+  definition.set_id(plan.main.service.id());
+  definition.clear_token();
+  definition.clear_check();
+  definition.clear_checks();
+  if (!plan.sidecar.empty())
+    *definition.mutable_connect()->mutable_sidecar_service() =
+        whole_sidecar(plan.sidecar[0].service, plan.sidecar[0].token);
+  else if (const auto* earlier = state_->find_sidecar(definition.id()))
+    // It stays, though this registration names none.
+    *definition.mutable_connect()->mutable_sidecar_service() =
+        whole_sidecar(earlier->service, earlier->credential.token);
+  std::vector<m::KeptCheck> checks;
+  for (const auto* planned : {&plan.main, plan.sidecar.empty() ? nullptr : plan.sidecar.data()}) {
+    if (planned == nullptr)
+      continue;
+    for (const auto& check : planned->checks)
+      checks.push_back(kept_check(check, {.token = planned->token}));
+  }
+  return store_->save(kept, checks);
+}
+
+m::result<void> local_registry_state::keep(const planned_check& planned,
+                                           const sync_credential& credential) {
+  return store_ ? store_->save(kept_check(planned, credential)) : m::result<void>();
+}
+
+void local_registry_state::keep_report(const std::string& check_id) {
+  const auto* check = state_->find_check(check_id);
+  if (!store_ || check == nullptr)
+    return;
+  const stored_check_state kept{check_id, check->shown.status(), check->shown.output(),
+                                needs_.unix_now_ns() + check->definition.ttl()};
+  if (auto saved = store_->save(kept); !saved)
+    log::warn("registry: the report of a check is not kept: {}", saved.error().detail);
+}
+
+void local_registry_state::forget_file(removal remove, const std::string& id) {
+  if (!store_)
+    return;
+  if (auto removed = (*store_.*remove)(id); !removed)
+    log::warn("registry: {}", removed.error().detail);
+}
+
+// -- a start -------------------------------------------------------------------
+
+// Services only: their checks may belong to one that the configuration has yet to name.
+void local_registry_state::restore_services() {
+  if (settings_.data_dir.empty())
+    return;
+  auto opened = registry_store::open(settings_.data_dir);
+  if (!opened) {
+    log::error("registry: nothing is kept over a restart: {}", opened.error().detail);
+    return;
+  }
+  store_.emplace(*std::move(opened));
+  auto kept = store_->load();
+  for (const auto& warning : kept.warnings)
+    log::warn("registry: passed over: {}", warning);
+  for (const auto& service : kept.services)
+    restore_service(service);
+  kept_checks_ = std::move(kept.checks);
+}
+
+void local_registry_state::restore_checks() {
+  for (const auto& check : std::exchange(kept_checks_, {})) {
+    // What the configuration names as well is as it says.
+    if (state_->find_check(check.check().id()) == nullptr)
+      restore_check(check);
+  }
+}
+
+void local_registry_state::restore_service(const m::KeptService& kept) {
+  auto context = plan_context(definition_origin::api);
+  context.was_kept = true;
+  auto plan = plan_service(kept.service(), context);
+  if (!plan) {
+    log::warn("registry: service {} is not restored: {}", kept.service().id(), plan.error().detail);
+    return;
+  }
+  if (plan->main.token.empty())
+    plan->main.token = kept.token();
+  for (auto& sidecar : plan->sidecar) {
+    // A sidecar's checks have files of their own, like all others.
+    sidecar.checks.clear();
+    if (sidecar.token.empty())
+      sidecar.token = plan->main.token;
+  }
+  apply(*plan, definition_origin::api,
+        kept.token_is_recorded() ? token_fallback::default_token : token_fallback::node, false);
+}
+
+void local_registry_state::restore_check(const m::KeptCheck& kept) {
+  const auto& definition = kept.check();
+  const auto* service = state_->find_service(definition.service_id());
+  if (!definition.service_id().empty() && service == nullptr) {
+    log::warn("registry: check {} is not restored: its service {} is not there", definition.id(),
+              definition.service_id());
+    forget_file(&registry_store::remove_check, definition.id());
+    return;
+  }
+  const auto credential = kept.token_is_recorded() || !kept.token().empty()
+                              ? sync_credential{.token = kept.token()}
+                              : state_->credential_of(definition.service_id());
+  if (m::is_maintenance(definition.id())) {
+    apply(maintenance_check(settings_.node.node(), service, definition.notes()), credential,
+          definition_origin::api);
+    return;
+  }
+  auto planned = plan_lone_check(definition, service, plan_context(definition_origin::api));
+  if (!planned) {
+    log::warn("registry: check {} is not restored: {}", definition.id(), planned.error().detail);
+    return;
+  }
+  apply(*planned, credential, definition_origin::api);
+}
+
+void local_registry_state::restore_report(const local_state::check_entry& check) {
+  const auto kept = store_ ? store_->load_state(check.shown.check_id()) : std::nullopt;
+  if (kept && kept->expires_unix_ns > needs_.unix_now_ns())
+    state_->update_check(kept->check_id, kept->status, kept->output, now());
+}
+
+}  // namespace troupe::actors

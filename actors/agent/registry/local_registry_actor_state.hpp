@@ -1,0 +1,235 @@
+// The state of local_registry_actor; private to this folder. Requests are answered in
+// local_registry_actor.cpp and carried out in local_registry_actor_duties.cpp, with the probers;
+// _files has what outlives the process, _catalog anti-entropy, _configured what the configuration
+// names, _orders what nodes tell each other to do, _acl permissions and tokens.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <random>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/agent/registry/catalog_diff.hpp"
+#include "actors/agent/registry/joined_steps.hpp"
+#include "actors/agent/registry/local_registry_actor.hpp"
+#include "actors/agent/registry/local_state.hpp"
+#include "actors/agent/registry/orders.hpp"
+#include "actors/agent/registry/registry_store.hpp"
+#include "actors/runtime/next_tick.hpp"
+
+namespace troupe::actors {
+
+// Above limits::rpc_hold_timeout, after which a request without a leader is answered.
+constexpr auto catalog_timeout = m::limits::rpc_hold_timeout + std::chrono::seconds{8};
+
+class local_registry_state {
+ public:
+  using pointer = local_registry_actor::stateful_pointer<local_registry_state>;
+  using time_point = std::chrono::steady_clock::time_point;
+  static constexpr const char* name = "local_registry";
+
+  explicit local_registry_state(pointer self);
+  ~local_registry_state();
+
+  local_registry_actor::behavior_type start(local_registry_settings settings,
+                                            local_registry_needs needs);
+
+  // What a configuration names, by id.
+  struct named_ids {
+    std::map<std::string, m::NodeService> services;
+    std::set<std::string> checks;
+  };
+
+ private:
+  struct prober {
+    health_prober_actor handle;
+    time_point reported;  // of a TTL check: its last report, else its start
+  };
+  // A request that waits until a service looks different.
+  struct hash_waiter {
+    std::string service_id;
+    std::string hash;
+    m::RequestContext context;
+    time_point deadline;
+    caf::typed_response_promise<m::LocalService> promise;
+    time_point token_expires = time_point::max();
+  };
+  // A registration whose answer waits until its change was sent, so that its client finds in the
+  // catalog what it registered.
+  struct change_waiter {
+    std::uint64_t round = 0;  // of commands; this one or a later one carries the change
+    time_point deadline;
+    caf::typed_response_promise<m::Done> promise;
+  };
+  // One round of commands to the catalog: at most so many are under way.
+  struct sending {
+    std::vector<sync_step> steps;
+    std::deque<step_group> left;
+    std::size_t under_way = 0;
+    send_outcome outcome = send_outcome::done;
+    bool with_acls = false;
+    bool needs_second_round = false;
+  };
+  using contexts = std::vector<m::RequestContext>;
+
+  // -- requests ------------------------------------------------------------
+
+  caf::result<m::Done> on_register_service(const m::RegisterService& request);
+  caf::result<m::Done> on_deregister_service(const m::DeregisterService& request);
+  caf::result<m::Done> on_register_check(const m::RegisterCheck& request);
+  caf::result<m::Done> on_deregister_check(const m::DeregisterCheck& request);
+  caf::result<m::Done> on_ttl_report(const m::UpdateTtlCheck& report);
+  caf::result<m::Done> on_maintenance(const m::SetMaintenance& request);
+  caf::result<m::Done> on_configured(const m::ConfiguredDefinitions& all);
+  caf::result<m::LocalServices> on_services(const m::LocalServicesQuery& query);
+  caf::result<m::LocalService> on_service(const m::LocalServiceQuery& query);
+  caf::result<m::LocalChecks> on_checks(const m::LocalChecksQuery& query);
+  caf::result<m::LocalHealth> on_health(const m::LocalHealthQuery& query);
+  void on_cancel(const m::CancelQuery& cancel);
+
+  // -- from probers and from its own timer -----------------------------------
+
+  void on_check_update(const m::CheckUpdate& update);
+  void on_tick(const m::RegistryTick& tick);
+  // What a check's own run or a report of it says: shown, told on and, when the check turned,
+  // logged.
+  void take_result(const local_state::check_entry& check, const std::string& status,
+                   const std::string& output);
+
+  // -- permissions and tokens ------------------------------------------------------
+
+  bool acls_enabled() const { return was_denied_ || (needs_.access && needs_.access->enabled()); }
+  void subscribe_to_acl_changes();
+  void on_acl_change(const m::RegistryTick& change);
+  m::result<caller_ptr> find_caller(const m::RequestContext& context) const;
+  // The new definition, and those that it replaces.
+  m::result<void> permit(const m::RegisterService& request, const service_plan& plan) const;
+  m::result<void> permit(const caller& who, const planned_service& planned) const;
+  m::result<void> permit(const caller& who, const m::HealthCheck& check) const;
+  // In the order in which they are tried; never empty.
+  contexts contexts_for(const sync_credential& credential) const;
+  contexts contexts_for(const sync_step& step) const;
+  contexts alias_readers(const local_state::check_entry& alias) const;
+  void report_denied(const sync_mark& mark, const std::string& why);
+
+  // -- registrations -----------------------------------------------------------
+
+  service_plan_context plan_context(definition_origin origin) const;
+  m::result<void> check_write_allowed(const m::RequestContext& asked,
+                                      const std::string& service_id);
+  void apply(const service_plan& plan, definition_origin origin, token_fallback fallback,
+             bool replace_checks);
+  void apply(const planned_service& planned, definition_origin origin, token_fallback fallback,
+             bool sidecar);
+  void apply(const planned_check& planned, const sync_credential& credential,
+             definition_origin origin);
+  void drop_other_checks(const planned_service& planned);
+  void drop_service(const std::string& id, const std::string& token = {});
+  void drop_check(const std::string& id, const std::string& token = {});
+  // Of a service, or of the node (null). What is so already is no change.
+  m::result<void> set_maintenance(const m::NodeService* service, bool enable,
+                                  const std::string& reason, const sync_credential& credential);
+
+  // -- orders from node to node --------------------------------------------------
+
+  bool is_elsewhere(const m::RequestContext& asked, const std::string& node) const;
+  caf::result<m::Done> give_order(const m::RequestContext& asked, const std::string& node,
+                                  agent_order given);
+  void carry_out_orders(const m::HealthChecks& catalog);
+
+  // -- what the configuration names -----------------------------------------------
+
+  m::result<named_ids> plan_configured(const m::ConfiguredDefinitions& all) const;
+  const m::NodeService* service_after_reload(const std::string& id, const named_ids& named) const;
+  void drop_unnamed(const named_ids& named);
+
+  // -- files ---------------------------------------------------------------------
+
+  m::result<void> keep(const service_plan& plan, const m::RegisterService& request);
+  m::result<void> keep(const planned_check& planned, const sync_credential& credential);
+  static m::KeptCheck kept_check(const planned_check& planned, const sync_credential& credential);
+  void keep_report(const std::string& check_id);
+  using removal = m::result<void> (registry_store::*)(std::string_view id) const;
+  void forget_file(removal remove, const std::string& id);
+  void restore_services();
+  void restore_checks();
+  void restore_service(const m::KeptService& kept);
+  void restore_check(const m::KeptCheck& kept);
+  void restore_report(const local_state::check_entry& check);
+
+  // -- probers ---------------------------------------------------------------------
+
+  void start_prober(const local_state::check_entry& check);
+  void stop_prober(const std::string& check_id);
+  // A check of that service (empty: of the node) is new, gone or different.
+  void tell_aliases(const std::string& service_id);
+  void tell_alias(const local_state::check_entry& alias);
+
+  // -- anti-entropy ------------------------------------------------------------------
+
+  void changed();
+  // changed(), and the answer to who asked for it.
+  caf::result<m::Done> changed_by_request();
+  void answer_change_waiters();
+  void turn();
+  void read_catalog();
+  void read_catalog_services(m::HealthChecks checks);
+  void catalog_unread(const caf::error& why);
+  void watch_catalog();
+  void send_changes();
+  void send_next_steps();
+  void propose(step_group group, contexts untried);
+  void on_proposed(const step_group& group, const m::CommandResult& outcome);
+  void on_not_proposed(const caf::error& why, const step_group& group);
+  void on_denied(const sync_step& step, const std::string& why);
+  void note_seen(const m::HealthChecks& catalog);
+  void steps_ended();
+
+  // -- time ------------------------------------------------------------------------
+
+  time_point now() const;
+  void reap();
+  void answer_waiters();
+  bool answer_if_due(hash_waiter& waiter);
+  void schedule_tick();
+  time_point next_deadline() const;
+
+  pointer self_;
+  local_registry_settings settings_;
+  local_registry_needs needs_;
+  std::mt19937_64 random_;
+  std::optional<local_state> state_;
+  std::optional<anti_entropy_core> core_;
+  std::optional<registry_store> store_;
+  std::vector<m::KeptCheck> kept_checks_;  // until the configuration is known
+  bool is_configured_ = false;
+  order_book orders_;
+  std::map<std::string, prober> probers_;  // by check
+  std::vector<hash_waiter> waiters_;
+  std::vector<change_waiter> change_waiters_;  // rounds ascend
+  std::uint64_t watched_index_ = 0;
+  std::uint64_t restored_ = 0;  // as the state that was read last says of itself
+  sending sending_;
+  std::uint64_t rounds_ = 0;  // of commands, begun so far
+  bool sending_now_ = false;
+  time_point reap_due_ = time_point::max();
+  next_tick<m::RegistryTick> tick_;
+  std::set<std::string> seen_checks_;   // with ACLs: those in the last answer of the catalog
+  bool tokens_are_tested_ = false;      // everything was sent with the present tokens
+  bool was_denied_ = false;             // so the servers have ACLs, whatever this agent was told
+  bool name_is_taken_ = false;          // the catalog has this name under another node ID
+  std::set<std::string> labelled_ids_;  // those with their own series in the metrics of denials
+  std::atomic<bool> permissions_changed_{false};  // a tick that says so is under way
+  std::vector<change_listeners::subscription> subscriptions_;
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,351 @@
+#include "actors/agent/self/agent_self_actor.hpp"
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/runtime/authorize.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/telemetry/host_facts.hpp"
+#include "actors/telemetry/host_gauges.hpp"
+#include "actors/telemetry/metrics_intervals.hpp"
+#include "actors/telemetry/process_gauges.hpp"
+#include "actors/telemetry/process_report.hpp"
+#include "actors/telemetry/state_gauges.hpp"
+#include "messages/cluster/cluster_id.hpp"
+#include "messages/filter/expression.hpp"
+#include "messages/limits.hpp"
+#include "storage/state_size.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+// Raft and the registry live on this node; one that takes longer than this is stuck.
+constexpr std::chrono::seconds counters_timeout{5};
+
+std::string yes_or_no(bool value) {
+  return value ? "true" : "false";
+}
+
+void add_raft_counters(const m::RaftStatus& raft, m::AgentSelf& self) {
+  auto& consul = *(*self.mutable_stats())["consul"].mutable_values();
+  consul["leader"] = yes_or_no(raft.is_leader());
+  consul["leader_addr"] = raft.leader_address();
+  auto& values = *(*self.mutable_stats())["raft"].mutable_values();
+  values["state"] = raft.role();
+  values["term"] = std::to_string(raft.term());
+  values["commit_index"] = std::to_string(raft.commit_index());
+  values["applied_index"] = std::to_string(raft.applied_index());
+  values["last_log_index"] = std::to_string(raft.last_log_index());
+  values["last_log_term"] = std::to_string(raft.last_log_term());
+  values["last_snapshot_index"] = std::to_string(raft.snapshot_index());
+  values["last_snapshot_term"] = std::to_string(raft.snapshot_term());
+  values["last_contact"] = raft.is_leader() ? "0" : std::to_string(raft.last_contact_ms()) + "ms";
+  values["num_peers"] = std::to_string(std::max(0, raft.configuration().servers_size() - 1));
+  values["cluster_id"] = m::cluster_id_text(raft.cluster_id());
+  values["latest_configuration_index"] = std::to_string(raft.configuration_index());
+}
+
+void add_check_counters(const m::LocalChecks& checks, m::AgentSelf& self) {
+  int ttls = 0;
+  int monitors = 0;
+  for (const auto& [id, check] : checks.checks()) {
+    if (check.type() == "ttl")
+      ++ttls;
+    else if (!check.type().empty() && check.type() != "maintenance")
+      ++monitors;
+  }
+  auto& agent = *(*self.mutable_stats())["agent"].mutable_values();
+  agent["checks"] = std::to_string(checks.checks_size());
+  agent["check_ttls"] = std::to_string(ttls);
+  agent["check_monitors"] = std::to_string(monitors);
+}
+
+// An actor of its own: what the pool tells is no question about this node.
+caf::behavior count_members(caf::event_based_actor* self, const gossip_member_actor& pool,
+                            const std::shared_ptr<member_gauges>& gauges) {
+  exceptions_are_fatal(*self);
+  self->send(pool, m::SubscribeToMembers{});
+  return {[gauges](const m::MemberEvent& event) { gauges->take(event); }};
+}
+
+class agent_self_state {
+ public:
+  using pointer = agent_self_actor::stateful_pointer<agent_self_state>;
+  static constexpr const char* name = "agent_self";
+
+  explicit agent_self_state(pointer self) : self_(self) {}
+
+  agent_self_actor::behavior_type start(agent_self_needs needs) {
+    needs_ = std::move(needs);
+    start_metrics();
+    return {
+        // From the gateway.
+        [this](const m::AgentSelfQuery& query) { return on_self(query); },
+        [this](const m::MembersQuery& query) { return on_members(query); },
+        [this](const m::AgentMetricsQuery& query) { return on_metrics(query); },
+        [this](const m::AgentHostQuery& query) { return on_host(query); },
+        // From itself.
+        [this](const m::MetricsTick&) { on_metrics_tick(); },
+    };
+  }
+
+ private:
+  caf::result<m::AgentSelf> on_self(const m::AgentSelfQuery& query) {
+    if (auto allowed = authorize(needs_.access, query.context(), resource::agent,
+                                 needs_.facts.member().name(), access::read);
+        !allowed)
+      return to_caf(allowed.error());
+    auto promise = self_->make_response_promise<m::AgentSelf>();
+    add_services(needs_.facts, promise);
+    return promise;
+  }
+
+  using promise_type = caf::typed_response_promise<m::AgentSelf>;
+
+  void add_services(m::AgentSelf answer, promise_type promise) {
+    self_->request(needs_.registry, counters_timeout, as_this_node<m::LocalServicesQuery>())
+        .then(
+            [this, answer, promise](const m::LocalServices& services) mutable {
+              auto& agent = *(*answer.mutable_stats())["agent"].mutable_values();
+              agent["services"] = std::to_string(services.services_size());
+              add_checks(std::move(answer), promise);
+            },
+            [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  }
+
+  void add_checks(m::AgentSelf answer, promise_type promise) {
+    self_->request(needs_.registry, counters_timeout, as_this_node<m::LocalChecksQuery>())
+        .then(
+            [this, answer, promise](const m::LocalChecks& checks) mutable {
+              add_check_counters(checks, answer);
+              add_raft(std::move(answer), promise);
+            },
+            [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  }
+
+  void add_raft(m::AgentSelf answer, promise_type promise) {
+    if (!needs_.raft_peer) {
+      add_coordinate(std::move(answer), promise);
+      return;
+    }
+    self_->request(needs_.raft_peer, counters_timeout, as_this_node<m::RaftStatusQuery>())
+        .then(
+            [this, answer, promise](const m::RaftStatus& raft) mutable {
+              add_raft_counters(raft, answer);
+              add_coordinate(std::move(answer), promise);
+            },
+            [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  }
+
+  void add_coordinate(m::AgentSelf answer, promise_type promise) {
+    if (!needs_.lan) {
+      promise.deliver(std::move(answer));
+      return;
+    }
+    self_->request(needs_.lan, counters_timeout, m::OwnCoordinateQuery{})
+        .then(
+            [this, answer, promise](const m::CoordinateEntry& own) mutable {
+              if (own.has_coord())
+                *answer.mutable_coord() = own.coord();
+              add_pool("serf_lan", needs_.lan, std::move(answer), promise);
+            },
+            [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  }
+
+  void add_pool(const std::string& section, const gossip_member_actor& pool, m::AgentSelf answer,
+                promise_type promise) {
+    self_->request(pool, counters_timeout, m::PoolStatsQuery{})
+        .then(
+            [this, section, answer, promise](const m::PoolStats& stats) mutable {
+              *(*answer.mutable_stats())[section].mutable_values() = stats.values();
+              if (section == "serf_lan" && needs_.wan)
+                add_pool("serf_wan", needs_.wan, std::move(answer), promise);
+              else
+                promise.deliver(std::move(answer));
+            },
+            [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  }
+
+  caf::result<m::Members> on_members(const m::MembersQuery& query) {
+    const auto found =
+        needs_.access ? needs_.access->find(query.context()) : m::result<caller_ptr>(nullptr);
+    if (!found)
+      return to_caf(found.error());
+    auto filter = m::filter::expression::compile(query.filter(), *m::Member::descriptor());
+    if (!filter)
+      return to_caf(filter.error());
+    auto promise = self_->make_response_promise<m::Members>();
+    const auto show = [who = *found, filter = std::move(*filter),
+                       promise](const m::Members& all) mutable {
+      m::Members answer;
+      for (const auto& each : all.members()) {
+        if (who && !who->may.allow(resource::node, each.name(), access::read))
+          answer.set_filtered(is_named(*who));
+        else if (filter.matches(each))
+          *answer.add_members() = each;
+      }
+      promise.deliver(std::move(answer));
+    };
+    const auto& pool = query.wan() ? needs_.wan : needs_.lan;
+    if (!pool) {
+      auto nobody = show;
+      nobody({});
+    } else {
+      self_->request(pool, counters_timeout, as_this_node<m::MembersQuery>())
+          .then(show, [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+    }
+    return promise;
+  }
+
+  // -- metrics and host ------------------------------------------------------------------
+
+  void start_metrics() {
+    process_.emplace(*needs_.metrics);
+    process_->update();
+    if (!needs_.host_metrics_of.empty())
+      host_.emplace(*needs_.metrics, needs_.host_metrics_of).update();
+    intervals_.emplace(*needs_.metrics, needs_.unix_now_ns);
+    if (needs_.state != nullptr) {
+      const auto& datacenter = needs_.facts.config().datacenter();
+      state_.emplace(*needs_.metrics, datacenter);
+      self_->spawn<caf::linked>(count_members, needs_.lan,
+                                std::make_shared<member_gauges>(*needs_.metrics, datacenter));
+      count_state([] {});
+    }
+    tick_at_interval_end();
+  }
+
+  caf::result<m::AgentMetrics> on_metrics(const m::AgentMetricsQuery& query) {
+    if (auto allowed = authorize(needs_.access, query.context(), resource::agent,
+                                 needs_.facts.member().name(), access::read);
+        !allowed)
+      return to_caf(allowed.error());
+    if (query.prometheus() && !needs_.prometheus) {
+      m::AgentMetrics answer;
+      answer.set_prometheus_is_off(true);
+      return answer;
+    }
+    if (!query.prometheus())
+      return to_report(needs_.metrics->last_interval(), *needs_.naming->load());
+    auto promise = self_->make_response_promise<m::AgentMetrics>();
+    count_state([this, promise]() mutable { promise.deliver(present_values()); });
+    return promise;
+  }
+
+  m::AgentMetrics present_values() {
+    process_->update();
+    m::AgentMetrics answer;
+    answer.set_prometheus(to_prometheus(needs_.metrics->totals(), *needs_.naming->load()) +
+                          to_prometheus(read_process_facts(needs_.unix_now_ns())));
+    return answer;
+  }
+
+  // Nodes and services are counted only where the catalog has changed since.
+  void count_state(std::function<void()> then) {
+    if (!state_)
+      return then();
+    const auto size = storage::size_of(*needs_.state);
+    if (!size)
+      return then();
+    state_->set_keys(size->kv_entries);
+    if (size->catalog_index == counted_at_)
+      return look_at_authority(std::move(then));
+    auto query = as_this_node<m::UsageQuery>();
+    query.mutable_options()->set_consistency(m::STALE);
+    self_->request(needs_.catalog, counters_timeout, std::move(query))
+        .then(
+            [this, counted_at = size->catalog_index, then](const m::Usage& usage) {
+              counted_at_ = counted_at;
+              for (const auto& [datacenter, own] : usage.usage())
+                state_->set(own);
+              look_at_authority(then);
+            },
+            [then](const caf::error&) { then(); });
+  }
+
+  void look_at_authority(std::function<void()> then) {
+    auto query = as_this_node<m::CaRootsQuery>();
+    query.mutable_options()->set_consistency(m::STALE);
+    self_->request(needs_.catalog, counters_timeout, std::move(query))
+        .then(
+            [this, then](const m::CaRoots& roots) {
+              state_->set(roots, needs_.unix_now_ns());
+              then();
+            },
+            [then](const caf::error&) { then(); });
+  }
+
+  void on_metrics_tick() {
+    if (intervals_->is_over())
+      count_state([this] { end_interval(); });
+    else
+      tick_at_interval_end();
+  }
+
+  void end_interval() {
+    process_->update();
+    if (host_)
+      host_->update();
+    look_at_certificate();
+    intervals_->end();
+    if (!needs_.sinks.empty()) {
+      const auto interval = needs_.metrics->last_interval();
+      for (const auto& sink : needs_.sinks)
+        sink(interval);
+    }
+    tick_at_interval_end();
+  }
+
+  void look_at_certificate() const {
+    const auto ends = needs_.certificate_ends ? needs_.certificate_ends() : std::nullopt;
+    if (!ends)
+      return;
+    const auto now =
+        std::chrono::floor<std::chrono::seconds>(std::chrono::nanoseconds(needs_.unix_now_ns()));
+    needs_.metrics->gauge({"agent.tls.cert.expiry"}, "Seconds until this agent's certificate ends.")
+        .set(static_cast<double>(*ends - now.count()));
+  }
+
+  caf::result<m::AgentHost> on_host(const m::AgentHostQuery& query) {
+    if (auto allowed =
+            authorize(needs_.access, query.context(), resource::operator_, {}, access::read);
+        !allowed)
+      return to_caf(allowed.error());
+    return read_host_facts(needs_.unix_now_ns());
+  }
+
+  void tick_at_interval_end() {
+    self_->delayed_send(self_, intervals_->until_end(), m::MetricsTick{});
+  }
+
+  pointer self_;
+  agent_self_needs needs_;
+  std::optional<process_gauges> process_;
+  std::optional<host_gauges> host_;
+  std::optional<state_gauges> state_;  // of a server
+  std::uint64_t counted_at_ = 0;       // the catalog's index
+  std::optional<metrics_intervals> intervals_;
+};
+
+}  // namespace
+
+agent_self_actor spawn_agent_self(caf::actor_system& system, agent_self_needs needs) {
+  return system.spawn([needs = std::move(needs)](agent_self_state::pointer self) mutable {
+    exceptions_are_fatal(*self);
+    return self->state.start(std::move(needs));
+  });
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,47 @@
+// What this node says of itself: /v1/agent/self, members, metrics and host. It asks Raft, the
+// registry and the gossip pools for what they know, cuts the metrics' time into intervals, and
+// hands each one on; it never changes anything else.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/actor_system.hpp>
+
+#include "actors/interfaces.hpp"
+#include "actors/runtime/latest.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/telemetry/metrics.hpp"
+#include "actors/telemetry/metrics_report.hpp"
+#include "storage/lmdb/environment.hpp"
+
+namespace troupe::actors {
+
+struct agent_self_needs {
+  m::AgentSelf facts;         // all of it but what the others know: counters, members, coordinate
+  raft_peer_actor raft_peer;  // none on a client agent
+  local_registry_actor registry;
+  gossip_member_actor lan = {};  // none: this node is the only member
+  gossip_member_actor wan = {};  // none: no server
+  std::shared_ptr<const latest<metrics_naming>> naming =
+      std::make_shared<latest<metrics_naming>>(std::make_shared<metrics_naming>());
+  bool prometheus = false;  // its format may be asked for
+  metrics_registry* metrics = &process_metrics();
+  // Of a server: what it holds, which outlives the actor, and who counts what is in it.
+  const storage::environment* state = nullptr;
+  catalog_actor catalog = {};
+  std::string host_metrics_of = {};  // the data directory; empty: no metrics of the machine
+  // When the certificate ends that this node shows others, in seconds since 1970; unset: none.
+  std::function<std::optional<std::int64_t>()> certificate_ends = {};
+  // Are handed each interval that is over; must not wait.
+  std::vector<std::function<void(const metrics_reading& interval)>> sinks = {};
+  std::function<std::int64_t()> unix_now_ns = actors::unix_now_ns;
+  access_rules access = {};  // null: everybody may do everything
+};
+
+agent_self_actor spawn_agent_self(caf::actor_system& system, agent_self_needs needs);
+
+}  // namespace troupe::actors

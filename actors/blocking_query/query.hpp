@@ -1,0 +1,42 @@
+// What a reader must know of one kind of query. A specialisation of query<Request> says:
+//
+//   static const Descriptor* filter_root();     // what ?filter= is about; null: it takes none
+//   static std::uint64_t run(const read_transaction&, const Request&, const expression& filter,
+//                            answer_to<Request>& out);  // fills it; the index of its result
+//   static watch_interest interest(const read_transaction&, const Request&);  // what may change it
+//
+// The reader filters that result by ACL. A run() that selects, folds, limits or counts rows takes
+// an `acl_view&` after the filter instead, and must apply it itself before anything else.
+//
+// and, where many may ask the same:
+//
+//   // Cheap, and no smaller than the index of the last change to the answer.
+//   static std::uint64_t version(const read_transaction&, const Request&);
+//   static bool depends_on_index(const Request&);  // only if ?index= may change the answer itself
+//
+// and, where streams follow it change by change:
+//
+//   static std::string followed_topic(const read_transaction&, const Request&);  // empty: none
+//   static void add_change(const std::string& row, const Request&, const expression& filter,
+//                          acl_view&, answer_to<Request>& out);  // `row`: of a RowChange
+//
+// The answer has a field `meta`. Everything else (consistency, waiting, deadlines, cancelling) is
+// reader_actor.hpp's, once for all.
+#pragma once
+
+#include <cstdint>
+
+#include <google/protobuf/descriptor.h>
+
+#include "actors/blocking_query/watch_registry.hpp"
+#include "messages/filter/expression.hpp"
+#include "storage/lmdb/transaction.hpp"
+
+namespace troupe::actors::reads {
+
+class acl_view;
+
+template <class Request>
+struct query;
+
+}  // namespace troupe::actors::reads

@@ -1,0 +1,35 @@
+// What a reader is given. All of it outlives the reader.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "actors/blocking_query/recent_changes.hpp"
+#include "actors/catalog/kept_overviews.hpp"
+#include "actors/interfaces.hpp"
+#include "actors/runtime/authorize.hpp"
+#include "actors/runtime/key_watchers.hpp"
+#include "actors/runtime/leadership.hpp"
+#include "actors/runtime/shared_answers.hpp"
+#include "actors/telemetry/metrics.hpp"
+#include "storage/lmdb/environment.hpp"
+
+namespace troupe::actors::reads {
+
+struct reader_needs {
+  const storage::environment* state;
+  const leadership* leads;
+  raft_peer_actor raft_peer;
+  state_machine_actor state_machine;
+  std::uint64_t jitter_seed = 0;
+  key_watchers* watchers = nullptr;  // of a kv_shard; null: it hears of every change
+  key_watchers* catalog_followers = nullptr;
+  access_rules access = {};                     // null: everybody may see everything
+  std::shared_ptr<shared_answers> shared = {};  // of its io_thread; null: each answer is its own
+  metrics_registry* metrics = &process_metrics();
+  std::shared_ptr<recent_changes> recent = {};  // each reader's own
+  // Of all readers.
+  std::shared_ptr<kept_overviews> overviews = std::make_shared<kept_overviews>();
+};
+
+}  // namespace troupe::actors::reads

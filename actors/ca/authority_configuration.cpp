@@ -1,0 +1,43 @@
+#include "actors/ca/authority_configuration.hpp"
+
+#include <utility>
+
+#include "actors/rpc/router/router_actor.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/own_request.hpp"
+
+namespace troupe::actors::router {
+
+using messages::errc;
+
+void configure_authority(router_state& router, const catalog_actor& catalog, m::CaConfigure request,
+                         caf::typed_response_promise<m::CaConfigured> answer) {
+  const auto refuse = [answer](const caf::error& why) mutable { answer.deliver(why); };
+  const auto on_written = [answer](const m::CommandResult& outcome) mutable {
+    if (!outcome.error().empty())
+      answer.deliver(to_caf({errc::failed, outcome.error()}));
+    else if (!outcome.done())
+      answer.deliver(to_caf({errc::conflict, "somebody else has just configured the authority"}));
+    else
+      answer.deliver(m::CaConfigured());
+  };
+  router.request(catalog, caf::infinite, std::move(request))
+      .then(
+          [&router, refuse, on_written, answer](m::CaConfigured& planned) mutable {
+            if (planned.refused_with() != 0) {
+              answer.deliver(to_caf({static_cast<errc>(planned.refused_with()), planned.why()}));
+            } else if (!planned.has_update()) {
+              answer.deliver(m::CaConfigured());
+            } else {
+              auto proposal = as_this_node<m::Propose>();
+              proposal.mutable_command()->mutable_ca_update()->Swap(planned.mutable_update());
+              router
+                  .request(caf::actor_cast<router_actor>(&router), caf::infinite,
+                           std::move(proposal))
+                  .then(on_written, refuse);
+            }
+          },
+          refuse);
+}
+
+}  // namespace troupe::actors::router

@@ -1,0 +1,70 @@
+#include "actors/ca/enrollment_flow.hpp"
+
+#include <utility>
+
+#include "actors/rpc/router/router_actor.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/own_request.hpp"
+
+namespace troupe::actors::router {
+
+using messages::errc;
+
+enrollment::enrollment(router_state& router, caf::strong_actor_ptr keep, m::EnrollRequest request,
+                       promise answer)
+    : router_(router),
+      keep_(std::move(keep)),
+      request_(std::move(request)),
+      promise_(std::move(answer)) {}
+
+void enrollment::start(catalog_actor catalog, outside_asker ask_outside) {
+  catalog_ = std::move(catalog);
+  ask_outside_ = std::move(ask_outside);
+  look();
+}
+
+void enrollment::look() {
+  router_.request(catalog_, caf::infinite, request_)
+      .then([self = shared_from_this()](m::Enrolled& found) { self->on_found(found); },
+            [self = shared_from_this()](const caf::error& why) { self->refuse(why); });
+}
+
+void enrollment::on_found(m::Enrolled& found) {
+  if (found.refused_with() != 0)
+    return refuse(to_caf({static_cast<errc>(found.refused_with()), found.why()}));
+  if (found.has_use())
+    return write_use(std::move(found));
+  if (!found.has_to_ask()) {
+    promise_.deliver(std::move(found));
+    return;
+  }
+  if (!ask_outside_ || request_.heard_size() >= outside_questions_max)
+    return refuse(to_caf({errc::failed, "nobody can be asked who has signed the token"}));
+  ask_outside_(std::move(*found.mutable_to_ask()),
+               [self = shared_from_this()](m::AclOutsideAnswer answer) {
+                 *self->request_.add_heard() = std::move(answer);
+                 self->look();
+               });
+}
+
+void enrollment::write_use(m::Enrolled made) {
+  auto proposal = as_this_node<m::Propose>();
+  proposal.mutable_command()->mutable_join_token_use()->Swap(made.mutable_use());
+  made.clear_use();
+  router_.request(caf::actor_cast<router_actor>(&router_), caf::infinite, std::move(proposal))
+      .then(
+          [self = shared_from_this(),
+           made = std::move(made)](const m::CommandResult& outcome) mutable {
+            if (!outcome.error().empty())
+              self->refuse(to_caf({errc::failed, outcome.error()}));
+            else if (!outcome.done())
+              self->refuse(to_caf({errc::forbidden,
+                                   "the token is used up: as many nodes as it was made for have "
+                                   "come by it"}));
+            else
+              self->promise_.deliver(std::move(made));
+          },
+          [self = shared_from_this()](const caf::error& why) { self->refuse(why); });
+}
+
+}  // namespace troupe::actors::router

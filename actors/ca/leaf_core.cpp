@@ -1,0 +1,187 @@
+#include "actors/ca/leaf_core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::actors::leaves {
+
+using messages::errc;
+using messages::failure;
+using messages::LeafCertificate;
+
+namespace {
+
+constexpr nanoseconds pause_min = std::chrono::seconds{1};
+constexpr nanoseconds pause_max = std::chrono::minutes{1};
+
+bool is_for(const question& asked, const order& which) {
+  return asked.service == which.service && asked.token == which.token;
+}
+
+}  // namespace
+
+leaf_core::leaf_core(std::uint64_t random_seed)
+    : random_(static_cast<std::minstd_rand::result_type>(random_seed)) {}
+
+void leaf_core::ask(question asked, time_point now) {
+  const order which{asked.service, asked.token};
+  if (!kept_.contains(which) && kept_.size() >= services_max) {
+    answers_.push_back({asked.id, failure{errc::too_many_requests,
+                                          "too many services have certificates of this agent"}});
+    return;
+  }
+  auto& one = kept_[which];
+  one.is_asked_for = true;
+  const bool is_good = one.ends > now;
+  if (is_good && (asked.min_index == 0 || asked.min_index != one.leaf.modify_index())) {
+    answers_.push_back({asked.id, one.leaf});
+    return;
+  }
+  if (!is_good)
+    order_now(which, one);
+  const auto id = asked.id;
+  waiting_.emplace(id, std::move(asked));
+}
+
+std::optional<std::uint64_t> leaf_core::cancel(std::uint64_t ticket) {
+  const auto found = std::find_if(waiting_.begin(), waiting_.end(), [&](const auto& each) {
+    return ticket != 0 && each.second.ticket == ticket;
+  });
+  if (found == waiting_.end())
+    return std::nullopt;
+  const auto id = found->first;
+  waiting_.erase(found);
+  return id;
+}
+
+void leaf_core::on_signed(const order& which, LeafCertificate leaf, std::string root_id,
+                          nanoseconds valid, time_point now) {
+  if (valid <= nanoseconds{0})
+    return on_refused(
+        which, {errc::failed, "the new certificate has already expired by this agent's clock"},
+        now);
+  const auto found = kept_.find(which);
+  if (found == kept_.end())
+    return;
+  auto& one = found->second;
+  const auto before = one.leaf.modify_index();
+  const bool first = before == 0;
+  // An index only grows, and every other certificate has another one.
+  leaf.set_modify_index(std::max(leaf.modify_index(), before + 1));
+  leaf.set_create_index(first ? leaf.modify_index() : one.leaf.create_index());
+  one.leaf = std::move(leaf);
+  one.root_id = std::move(root_id);
+  one.is_ordered = one.is_asked_for = false;
+  one.pause = nanoseconds{0};
+  one.ends = now + valid;
+  std::uniform_int_distribution<nanoseconds::rep> later(
+      0, std::max<nanoseconds::rep>(valid.count(), 0) / 6);
+  // Certificates get ever shorter as their CA nears its expiry.
+  const auto pause = std::max(valid * 2 / 3 + nanoseconds{later(random_)}, pause_min);
+  one.renewed_at = former_roots_.contains(one.root_id) ? now : now + pause;
+  answer_all(which, one.leaf);
+}
+
+void leaf_core::on_refused(const order& which, const failure& why, time_point now) {
+  const auto found = kept_.find(which);
+  if (found == kept_.end())
+    return;
+  auto& one = found->second;
+  one.is_ordered = false;
+  if (one.ends > now && why.code != errc::forbidden) {
+    one.pause = std::clamp(one.pause * 2, pause_min, pause_max);
+    one.renewed_at = now + one.pause;
+    return;
+  }
+  kept_.erase(found);
+  answer_all(which, why);
+}
+
+void leaf_core::reauthorize(const std::function<messages::result<void>(const order&)>& check) {
+  std::erase_if(kept_, [&](const auto& each) {
+    const auto allowed = check(each.first);
+    if (!allowed)
+      answer_all(each.first, allowed.error());
+    return !allowed;
+  });
+}
+
+// What a former root signed is still good, and soon not.
+void leaf_core::on_roots(const messages::CaRoots& all) {
+  former_roots_.clear();
+  for (const auto& root : all.roots()) {
+    if (!root.active())
+      former_roots_.insert(root.id());
+  }
+  for (auto& [which, one] : kept_) {
+    if (former_roots_.contains(one.root_id))
+      one.renewed_at = time_point::min();
+  }
+}
+
+void leaf_core::on_time(time_point now) {
+  for (auto each = waiting_.begin(); each != waiting_.end();) {
+    auto& [id, asked] = *each;
+    const auto& one = kept_.at({asked.service, asked.token});
+    if (asked.deadline <= now && one.ends <= now)  // what becomes of the order is their answer
+      asked.deadline = time_point::max();
+    if (asked.deadline > now) {
+      ++each;
+      continue;
+    }
+    answers_.push_back({id, one.leaf});
+    each = waiting_.erase(each);
+  }
+  for (auto each = kept_.begin(); each != kept_.end();) {
+    auto& [which, one] = *each;
+    const bool is_due = one.renewed_at <= now && !one.is_ordered;
+    if (is_due && !one.is_asked_for && !somebody_waits(which)) {
+      each = kept_.erase(each);
+      continue;
+    }
+    if (is_due)
+      order_now(which, one);
+    ++each;
+  }
+}
+
+time_point leaf_core::next_deadline() const {
+  auto next = time_point::max();
+  for (const auto& [which, one] : kept_) {
+    if (!one.is_ordered)
+      next = std::min(next, one.renewed_at);
+  }
+  for (const auto& [id, asked] : waiting_)
+    next = std::min(next, asked.deadline);
+  return next;
+}
+
+std::vector<order> leaf_core::take_orders() {
+  return std::exchange(orders_, {});
+}
+
+std::vector<answer> leaf_core::take_answers() {
+  return std::exchange(answers_, {});
+}
+
+void leaf_core::order_now(const order& which, kept& one) {
+  if (std::exchange(one.is_ordered, true))
+    return;
+  orders_.push_back(which);
+}
+
+void leaf_core::answer_all(const order& which, const messages::result<LeafCertificate>& outcome) {
+  std::erase_if(waiting_, [&](const auto& each) {
+    if (!is_for(each.second, which))
+      return false;
+    answers_.push_back({each.first, outcome});
+    return true;
+  });
+}
+
+bool leaf_core::somebody_waits(const order& which) const {
+  return std::any_of(waiting_.begin(), waiting_.end(),
+                     [&](const auto& each) { return is_for(each.second, which); });
+}
+
+}  // namespace troupe::actors::leaves

@@ -1,0 +1,95 @@
+// Which services' certificates this node has, when each is to be made, and who is told. Pure: time
+// is what it is told, and what is to be done is taken out of it.
+#pragma once
+
+#include <chrono>
+#include <compare>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <random>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "messages/ca/connect.pb.h"
+#include "messages/result.hpp"
+
+namespace troupe::actors::leaves {
+
+using time_point = std::chrono::steady_clock::time_point;
+using nanoseconds = std::chrono::nanoseconds;
+
+struct question {
+  std::uint64_t id = 0;  // of the asker
+  std::string service;
+  std::string token;            // that allowed it, and will do so for what is asked of the servers
+  std::uint64_t min_index = 0;  // waits while the certificate's index is this one; 0: does not wait
+  std::uint64_t ticket = 0;     // 0: cannot be cancelled
+  time_point deadline = time_point::max();
+};
+
+struct answer {
+  std::uint64_t id = 0;
+  messages::result<messages::LeafCertificate> leaf;
+};
+
+// Identifies a certificate. Tokens never share one, so a private key goes only to the token that
+// the servers signed it for.
+struct order {
+  std::string service;
+  std::string token;
+
+  auto operator<=>(const order&) const = default;
+};
+
+class leaf_core {
+ public:
+  static constexpr std::size_t services_max = 10'000;
+
+  explicit leaf_core(std::uint64_t random_seed);
+
+  void ask(question asked, time_point now);
+  // The asker's id, if they waited.
+  std::optional<std::uint64_t> cancel(std::uint64_t ticket);
+
+  // What became of an order. `valid`: from now on; a certificate's own times begin in the past.
+  void on_signed(const order& which, messages::LeafCertificate leaf, std::string root_id,
+                 nanoseconds valid, time_point now);
+  void on_refused(const order& which, const messages::failure& why, time_point now);
+  void on_roots(const messages::CaRoots& all);
+  // Drops each certificate that `check` refuses, and fails the requests that wait for it.
+  void reauthorize(const std::function<messages::result<void>(const order&)>& check);
+
+  void on_time(time_point now);
+  time_point next_deadline() const;
+
+  std::vector<order> take_orders();
+  std::vector<answer> take_answers();
+  bool is_empty() const { return kept_.empty(); }
+
+ private:
+  struct kept {
+    messages::LeafCertificate leaf;  // its modify_index is 0 as long as there is none
+    std::string root_id;
+    time_point renewed_at = time_point::max();
+    time_point ends = time_point::min();
+    nanoseconds pause{0};  // after the last failure
+    bool is_ordered = false;
+    bool is_asked_for = false;  // since it was made
+  };
+
+  void order_now(const order& which, kept& one);
+  void answer_all(const order& which, const messages::result<messages::LeafCertificate>& outcome);
+  bool somebody_waits(const order& which) const;
+
+  std::map<order, kept> kept_;
+  std::map<std::uint64_t, question> waiting_;  // by id
+  std::set<std::string> former_roots_;         // ids
+  std::vector<order> orders_;
+  std::vector<answer> answers_;
+  std::minstd_rand random_;
+};
+
+}  // namespace troupe::actors::leaves

@@ -1,0 +1,277 @@
+#include "actors/ca/leaf_keeper_actor.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <random>
+#include <utility>
+
+#include <caf/actor_clock.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/ca/leaf_core.hpp"
+#include "actors/runtime/access_changes.hpp"
+#include "actors/runtime/cancelled.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/runtime/query_time.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/ca/leaf.hpp"
+#include "messages/failure_text.hpp"
+#include "messages/limits.hpp"
+
+namespace troupe::actors::leaves {
+
+namespace {
+
+constexpr auto sign_timeout = messages::limits::rpc_hold_timeout + std::chrono::seconds{3};
+constexpr std::chrono::seconds roots_pause{3};  // after a query for them that failed
+// In the core this node stands among its services, by the name that none has.
+const std::string this_node;
+constexpr std::uint64_t own_question = 0;
+constexpr nanoseconds own_pause_min = std::chrono::seconds{1};  // after it got none
+constexpr nanoseconds own_pause_max = std::chrono::minutes{1};
+
+m::OwnCredentials authorities_of(const m::CaRoots& all) {
+  m::OwnCredentials credentials;
+  for (const auto& root : all.roots())
+    credentials.add_authorities(root.root_cert());
+  return credentials;
+}
+
+nanoseconds valid_for(const m::LeafCertificate& leaf) {
+  return nanoseconds{leaf.valid_before() - unix_now_ns()};
+}
+
+class leaf_keeper_state {
+ public:
+  using pointer = leaf_keeper_actor::stateful_pointer<leaf_keeper_state>;
+  static constexpr const char* name = "leaf_keeper";
+
+  explicit leaf_keeper_state(pointer self) : self_(self), core_(0) {}
+
+  leaf_keeper_actor::behavior_type start(leaf_keeper_needs needs) {
+    needs_ = std::move(needs);
+    core_ = leaf_core(needs_.random_seed);
+    jitter_.seed(static_cast<std::minstd_rand::result_type>(needs_.random_seed));
+    if (needs_.own)
+      own_due_ = now();
+    go_on();
+    access_changes_ = send_on_change<m::LeafTick>(needs_.access, self_);
+    return {
+        // From the gateway.
+        [this](const m::LeafQuery& query) { return on_query(query); },
+        [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
+        // From its own timer, and when permissions change.
+        [this](const m::LeafTick&) { on_tick(); },
+    };
+  }
+
+ private:
+  using promise = caf::typed_response_promise<m::LeafCertificate>;
+
+  caf::result<m::LeafCertificate> on_query(const m::LeafQuery& query) {
+    const auto& context = query.context();
+    if (auto may =
+            authorize(needs_.access, context, resource::service, query.service(), access::write);
+        !may)
+      return to_caf(may.error());
+    const auto id = ++last_id_;
+    auto answer = self_->make_response_promise<m::LeafCertificate>();
+    promises_.emplace(id, answer);
+    const auto& options = query.options();
+    core_.ask(
+        {.id = id,
+         .service = query.service(),
+         .token = needs_.access ? context.token() : std::string(),
+         .min_index = options.min_index(),
+         .ticket = context.ticket(),
+         .deadline = now() + until_expiry(needs_.access, context,
+                                          with_jitter(query_time(options.wait_ms()), jitter_))},
+        now());
+    go_on();
+    return answer;
+  }
+
+  void on_cancel(std::uint64_t ticket) {
+    if (const auto id = core_.cancel(ticket))
+      deliver(*id, cancelled());
+  }
+
+  void on_tick() {
+    tick_.came(now());
+    core_.reauthorize([this](const order& which) { return still_allowed(which); });
+    core_.on_time(now());
+    go_on();
+  }
+
+  messages::result<void> still_allowed(const order& which) const {
+    if (which.service == this_node)
+      return {};
+    m::RequestContext context;
+    context.set_token(which.token);
+    return authorize(needs_.access, context, resource::service, which.service, access::write);
+  }
+
+  // What the core wants done.
+  void go_on() {
+    if (own_due_ <= now())
+      ask_for_own(0);
+    for (auto& [id, leaf] : core_.take_answers())
+      deliver(id, std::move(leaf));
+    for (const auto& wanted : core_.take_orders())
+      have_signed(wanted);
+    auto next = std::min(core_.next_deadline(), own_due_);
+    if ((needs_.keep || !core_.is_empty()) && !asks_for_roots_) {
+      if (roots_due_ <= now())
+        ask_for_roots();
+      else
+        next = std::min(next, roots_due_);
+    }
+    tick_.send_at(self_, next);
+  }
+
+  // Waits for the next one as long as the node lives.
+  void ask_for_own(std::uint64_t after) {
+    own_due_ = time_point::max();
+    core_.ask({.id = own_question, .service = this_node, .token = {}, .min_index = after}, now());
+  }
+
+  void deliver(std::uint64_t id, messages::result<m::LeafCertificate> leaf) {
+    if (id == own_question) {
+      own_pause_ = leaf ? nanoseconds{0} : std::clamp(own_pause_ * 2, own_pause_min, own_pause_max);
+      if (leaf)
+        return ask_for_own(leaf->modify_index());
+      own_due_ = now() + own_pause_;
+      return;
+    }
+    auto waiting = promises_.extract(id);
+    if (!waiting)
+      return;
+    if (leaf)
+      waiting.mapped().deliver(*std::move(leaf));
+    else
+      waiting.mapped().deliver(to_caf(leaf.error()));
+  }
+
+  void have_signed(const order& wanted) {
+    auto made = messages::certificates::make_leaf_request();
+    if (!made)
+      return refused(wanted, made.error());
+    if (wanted.service == this_node)
+      return enroll(*std::move(made));
+    m::CaSign sign;
+    sign.mutable_context()->set_token(wanted.token);
+    sign.set_service(wanted.service);
+    sign.set_request(std::move(made->request));
+    self_->request(needs_.router, sign_timeout, std::move(sign))
+        .then(
+            [this, wanted, key = std::move(made->key)](m::CaSigned& done) {
+              if (done.refused_with() != 0)
+                return refused(wanted,
+                               {static_cast<messages::errc>(done.refused_with()), done.why()});
+              if (auto allowed = still_allowed(wanted); !allowed)
+                return refused(wanted, allowed.error());
+              auto& leaf = *done.mutable_leaf();
+              leaf.set_private_key_pem(key);
+              leaf.set_modify_index(done.meta().index());
+              const auto valid = valid_for(leaf);
+              core_.on_signed(wanted, std::move(leaf), done.root_id(), valid, now());
+              go_on();
+            },
+            [this, wanted](const caf::error& why) { refused(wanted, from_caf(why)); });
+  }
+
+  void enroll(messages::certificates::leaf_request own) {
+    auto request = as_this_node(*needs_.own);
+    request.set_request(std::move(own.request));
+    self_->request(needs_.router, sign_timeout, std::move(request))
+        .then(
+            [this, key = std::move(own.key)](m::Enrolled& made) {
+              m::LeafCertificate leaf;
+              leaf.set_valid_after(made.valid_after());
+              leaf.set_valid_before(made.valid_before());
+              leaf.set_modify_index(made.meta().index());
+              m::OwnCredentials credentials;
+              credentials.set_certificate(key + made.certificate());
+              credentials.mutable_authorities()->Swap(made.mutable_authorities());
+              needs_.keep(std::move(credentials));
+              const auto valid = valid_for(leaf);
+              core_.on_signed({this_node, {}}, std::move(leaf), made.root_id(), valid, now());
+              go_on();
+            },
+            [this](const caf::error& why) {
+              refused({this_node, {}}, from_caf(why));
+            });
+  }
+
+  void refused(const order& wanted, const messages::failure& why) {
+    const auto cause = messages::text_of(why);
+    const bool is_own = wanted.service == this_node;
+    const bool is_locked_out = is_own && cause.find("tls: ") != std::string::npos;
+    log::warn("certificates: none for {}: {}{}",
+              is_own ? "this node" : "the service " + wanted.service, cause,
+              is_locked_out ? "; if it missed CA rotations, enroll this node again: see the "
+                              "runbook \"Expired certificates\""
+                            : "");
+    if (is_own) {
+      m::OwnCredentials none;
+      none.set_renewal_failed(true);
+      needs_.keep(std::move(none));
+    }
+    core_.on_refused(wanted, why, now());
+    go_on();
+  }
+
+  void ask_for_roots() {
+    asks_for_roots_ = true;
+    auto query = as_this_node<m::CaRootsQuery>();
+    query.mutable_options()->set_min_index(roots_index_);
+    self_->request(needs_.router, caf::infinite, std::move(query))
+        .then(
+            [this](const m::CaRoots& all) {
+              asks_for_roots_ = false;
+              roots_index_ = all.meta().index();
+              core_.on_roots(all);
+              if (needs_.keep)
+                needs_.keep(authorities_of(all));
+              go_on();
+            },
+            [this](const caf::error&) {
+              asks_for_roots_ = false;
+              roots_due_ = now() + roots_pause;
+              go_on();
+            });
+  }
+
+  std::chrono::steady_clock::time_point now() const { return self_->clock().now(); }
+
+  pointer self_;
+  leaf_keeper_needs needs_;
+  leaf_core core_;
+  std::map<std::uint64_t, promise> promises_;
+  std::uint64_t last_id_ = 0;
+  std::uint64_t roots_index_ = 0;
+  bool asks_for_roots_ = false;
+  time_point roots_due_ = time_point::min();
+  time_point own_due_ = time_point::max();
+  nanoseconds own_pause_{0};
+  std::minstd_rand jitter_;
+  next_tick<m::LeafTick> tick_;
+  access_control::subscription access_changes_;
+};
+
+}  // namespace
+
+leaf_keeper_actor spawn_leaf_keeper(caf::actor_system& system, leaf_keeper_needs needs) {
+  return system.spawn([needs = std::move(needs)](leaf_keeper_state::pointer self) mutable {
+    exceptions_are_fatal(*self);
+    return self->state.start(std::move(needs));
+  });
+}
+
+}  // namespace troupe::actors::leaves

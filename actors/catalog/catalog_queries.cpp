@@ -1,0 +1,424 @@
+#include "actors/catalog/catalog_queries.hpp"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "actors/blocking_query/acl_view.hpp"
+#include "actors/blocking_query/keep_if.hpp"
+#include "actors/catalog/meta_pairs.hpp"
+#include "actors/catalog/nearest_first.hpp"
+#include "storage/catalog/catalog_counts.hpp"
+#include "storage/catalog/read_catalog.hpp"
+#include "storage/change_set.hpp"
+#include "storage/cluster/read_autopilot.hpp"
+#include "storage/read_indexes.hpp"
+#include "storage/tables.hpp"
+
+namespace troupe::actors::reads {
+
+namespace m = messages;
+namespace topics = storage::topics;
+using m::filter::expression;
+using storage::read_transaction;
+
+namespace {
+
+// Checks by the meta of their nodes.
+void keep_checks(const read_transaction& txn, const m::ReadOptions& options,
+                 const expression& filter, m::HealthChecks& out) {
+  std::map<std::string, bool> nodes_wanted;
+  const auto node_wanted = [&](const std::string& node) {
+    if (options.node_meta().empty())
+      return true;
+    auto known = nodes_wanted.find(node);
+    if (known == nodes_wanted.end()) {
+      const bool wanted = has_pairs(storage::read_node(txn, node).meta(), options.node_meta());
+      known = nodes_wanted.emplace(node, wanted).first;
+    }
+    return known->second;
+  };
+  keep_if(*out.mutable_checks(), [&](const m::HealthCheck& check) {
+    return node_wanted(check.node()) && filter.matches(check);
+  });
+  nearest_first(txn, options.near(), *out.mutable_checks(),
+                [](const m::HealthCheck& check) { return check.node(); });
+}
+
+watch_interest in_topics(std::vector<std::string> all) {
+  return {.topics = std::move(all), .prefixes = {}};
+}
+
+// A query that looks at nodes too once it is told ?node-meta=.
+watch_interest in_topic(const std::string& topic, const m::ReadOptions& options) {
+  if (options.node_meta().empty())
+    return in_topics({topic});
+  return in_topics({topic, topics::nodes});
+}
+
+// What is not there has the index of all others, and so their changes wake who waits for it, as in
+// Consul.
+watch_interest in_selection(const read_transaction& txn, const m::ServiceSelection& selection) {
+  const bool by_name = selection.by() == m::ServiceSelection::NAME;
+  auto own = by_name ? topics::service(selection.service()) : topics::connect(selection.service());
+  if (storage::has_instances(txn, selection))
+    return in_topics({std::move(own)});
+  return in_topics({std::move(own), topics::services});
+}
+
+bool is_passing(const m::CheckServiceNode& instance) {
+  return std::all_of(instance.checks().begin(), instance.checks().end(),
+                     [](const auto& check) { return check.status() == "passing"; });
+}
+
+bool is_wanted(const m::CheckServiceNode& instance, const m::ServiceHealthQuery& request,
+               const expression& filter) {
+  return has_pairs(instance.node().meta(), request.options().node_meta()) &&
+         (!request.only_passing() || is_passing(instance)) && filter.matches(instance);
+}
+
+// The filter of a list of services speaks of instances: a service stays if one of its instances
+// does, with the tags of those that do.
+void keep_services(const read_transaction& txn, const m::ReadOptions& options,
+                   const expression& filter, acl_view& view, m::Services& out) {
+  m::Services kept;
+  for (const auto& [name, unfiltered] : out.services()) {
+    m::ServiceSelection selection;
+    selection.set_service(name);
+    m::ServiceNodes instances;
+    storage::read_service_nodes(txn, selection, instances);
+    view.filter(instances);
+    std::set<std::string> tags;
+    bool any = false;
+    for (const auto& row : instances.nodes()) {
+      // Names that differ in case alone are found together, and are two services here.
+      if (row.service_name() != name || !has_pairs(row.node_meta(), options.node_meta()) ||
+          !filter.matches(row))
+        continue;
+      any = true;
+      tags.insert(row.service_tags().begin(), row.service_tags().end());
+    }
+    if (any)
+      (*kept.mutable_services())[name].mutable_tags()->Assign(tags.begin(), tags.end());
+  }
+  out = std::move(kept);
+}
+
+const auto& tags_in(const m::ServiceNode& row) {
+  return row.service_tags();
+}
+const auto& tags_in(const m::CheckServiceNode& row) {
+  return row.service().tags();
+}
+
+// Reads the visible instances of a selection into `out`, whose list is `rows`.
+template <class Answer, class Rows, class Read>
+std::uint64_t read_visible(const m::ServiceSelection& selection, const Read& read, acl_view& view,
+                           Answer& out, Rows& rows) {
+  const bool by_name = selection.by() == m::ServiceSelection::NAME;
+  const bool tags_last =
+      !selection.tags().empty() && view.reports_filtering() &&
+      !(view.may_read_all(resource::node) && view.may_read_all(resource::service));
+  std::uint64_t found_at = 0;
+  if (tags_last) {  // or the filtered header would reveal the tags of hidden instances
+    auto untagged = selection;
+    untagged.clear_tags();
+    found_at = read(untagged);
+  } else {
+    found_at = read(selection);
+  }
+  // A proxy has its own name, but reveals where its destination runs.
+  if (!by_name && !view.may_read(resource::service, selection.service()))
+    rows.Clear();
+  view.filter(out);
+  if (tags_last)
+    keep_if(rows,
+            [&](const auto& row) { return storage::has_selected_tags(tags_in(row), selection); });
+  return found_at;
+}
+
+}  // namespace
+
+// -- nodes ----------------------------------------------------------------------
+
+std::uint64_t query<m::NodesQuery>::run(const read_transaction& txn, const m::NodesQuery& request,
+                                        const expression& filter, acl_view& view, m::Nodes& out) {
+  const auto found_at = request.at_address().empty()
+                            ? storage::read_nodes(txn, out)
+                            : storage::read_nodes_at(txn, request.at_address(), out);
+  view.filter(out);
+  keep_if(*out.mutable_nodes(), [&](const m::Node& node) {
+    return has_pairs(node.meta(), request.options().node_meta()) && filter.matches(node);
+  });
+  nearest_first(txn, request.options().near(), *out.mutable_nodes(),
+                [](const m::Node& node) { return node.node(); });
+  return found_at;
+}
+
+watch_interest query<m::NodesQuery>::interest(const read_transaction&, const m::NodesQuery&) {
+  return in_topics({topics::nodes});
+}
+
+std::uint64_t query<m::NodeServicesQuery>::run(const read_transaction& txn,
+                                               const m::NodeServicesQuery& request,
+                                               const expression& filter, acl_view& view,
+                                               m::NodeServices& out) {
+  const auto found_at = storage::read_node_services(txn, request.node(), out);
+  // A name that is not registered may match the ID of another node.
+  if (!view.is_own_node(request.node()) ||
+      storage::folded(out.node().node()) != storage::folded(request.node()))
+    view.filter(out);
+  keep_if(*out.mutable_services(),
+          [&](const m::NodeService& service) { return filter.matches(service); });
+  return found_at;
+}
+
+watch_interest query<m::NodeServicesQuery>::interest(const read_transaction& txn,
+                                                     const m::NodeServicesQuery& request) {
+  if (!storage::read_node(txn, request.node()).node().empty())
+    return in_topics({topics::node(request.node())});
+  // Not known by this name: found, or still to be found, by its id, under whatever name.
+  return in_topics({topics::node(request.node()), topics::nodes, topics::services});
+}
+
+// -- services -----------------------------------------------------------------------
+
+std::uint64_t query<m::ServicesQuery>::run(const read_transaction& txn,
+                                           const m::ServicesQuery& request,
+                                           const expression& filter, acl_view& view,
+                                           m::Services& out) {
+  const auto& options = request.options();
+  if (!request.at_address().empty()) {
+    const auto found_at = storage::read_services_at(txn, request.at_address(), out);
+    view.filter(out);
+    return found_at;
+  }
+  const bool by_meta = !options.node_meta().empty();
+  const bool reads_services = view.may_read_all(resource::service);
+  if (request.as_text() && reads_services && !by_meta && options.filter().empty())
+    return storage::read_services_text(txn, out);
+  const bool meta_last = by_meta && !(reads_services && view.may_read_all(resource::node));
+  const auto found_at = meta_last
+                            ? std::max(storage::read_services(txn, {}, out),
+                                       storage::largest_index(txn, {storage::index_names::nodes}))
+                            : storage::read_services(txn, options.node_meta(), out);
+  view.filter(out);
+  if (meta_last || !options.filter().empty())
+    keep_services(txn, options, filter, view, out);
+  return found_at;
+}
+
+watch_interest query<m::ServicesQuery>::interest(const read_transaction&,
+                                                 const m::ServicesQuery& request) {
+  return in_topic(topics::services, request.options());
+}
+
+std::uint64_t query<m::ServiceNodesQuery>::run(const read_transaction& txn,
+                                               const m::ServiceNodesQuery& request,
+                                               const expression& filter, acl_view& view,
+                                               m::ServiceNodes& out) {
+  const auto read = [&](const auto& selection) {
+    return storage::read_service_nodes(txn, selection, out);
+  };
+  const auto found_at = read_visible(request.selection(), read, view, out, *out.mutable_nodes());
+  keep_if(*out.mutable_nodes(), [&](const m::ServiceNode& row) {
+    return has_pairs(row.node_meta(), request.options().node_meta()) && filter.matches(row);
+  });
+  nearest_first(txn, request.options().near(), *out.mutable_nodes(),
+                [](const m::ServiceNode& row) { return row.node(); });
+  return found_at;
+}
+
+watch_interest query<m::ServiceNodesQuery>::interest(const read_transaction& txn,
+                                                     const m::ServiceNodesQuery& request) {
+  return in_selection(txn, request.selection());
+}
+
+// -- health ---------------------------------------------------------------------------
+
+std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
+                                                const m::ServiceHealthQuery& request,
+                                                const expression& filter, acl_view& view,
+                                                m::ServiceHealth& out) {
+  const auto read = [&](const auto& selection) {
+    return storage::read_service_health(txn, selection, out);
+  };
+  const auto found_at =
+      read_visible(request.selection(), read, view, out, *out.mutable_instances());
+  keep_if(*out.mutable_instances(), [&](const m::CheckServiceNode& instance) {
+    return is_wanted(instance, request, filter);
+  });
+  nearest_first(txn, request.options().near(), *out.mutable_instances(),
+                [](const m::CheckServiceNode& instance) { return instance.node().node(); });
+  if (request.or_elsewhere())
+    out.set_elsewhere(storage::read_elsewhere(txn, request.selection().service()));
+  return found_at;
+}
+
+watch_interest query<m::ServiceHealthQuery>::interest(const read_transaction& txn,
+                                                      const m::ServiceHealthQuery& request) {
+  return in_selection(txn, request.selection());
+}
+
+std::uint64_t query<m::NodeChecksQuery>::run(const read_transaction& txn,
+                                             const m::NodeChecksQuery& request,
+                                             const expression& filter, acl_view& view,
+                                             m::HealthChecks& out) {
+  const auto found_at = storage::read_node_checks(txn, request.node(), out);
+  if (!view.is_own_node(request.node()))
+    view.filter(out);
+  keep_if(*out.mutable_checks(), [&](const auto& check) { return filter.matches(check); });
+  return found_at;
+}
+
+watch_interest query<m::NodeChecksQuery>::interest(const read_transaction&,
+                                                   const m::NodeChecksQuery& request) {
+  return in_topics({topics::node(request.node())});
+}
+
+std::uint64_t query<m::ServiceChecksQuery>::run(const read_transaction& txn,
+                                                const m::ServiceChecksQuery& request,
+                                                const expression& filter, acl_view& view,
+                                                m::HealthChecks& out) {
+  const auto found_at = storage::read_service_checks(txn, request.service(), out);
+  if (!request.peer().empty())
+    out.clear_checks();  // nothing is imported from a peer
+  view.filter(out);
+  keep_checks(txn, request.options(), filter, out);
+  return found_at;
+}
+
+watch_interest query<m::ServiceChecksQuery>::interest(const read_transaction& txn,
+                                                      const m::ServiceChecksQuery& request) {
+  const bool has_any = storage::has_checks(txn, request.service());
+  return in_topic(has_any ? topics::service(request.service()) : topics::checks, request.options());
+}
+
+std::uint64_t query<m::ChecksInStateQuery>::run(const read_transaction& txn,
+                                                const m::ChecksInStateQuery& request,
+                                                const expression& filter, acl_view& view,
+                                                m::HealthChecks& out) {
+  const auto found_at = request.check_id().empty()
+                            ? storage::read_checks_in_state(txn, request.state(), out)
+                            : storage::read_checks_with_id(txn, request.check_id(), out);
+  view.filter(out);
+  keep_checks(txn, request.options(), filter, out);
+  return found_at;
+}
+
+watch_interest query<m::ChecksInStateQuery>::interest(const read_transaction&,
+                                                      const m::ChecksInStateQuery& request) {
+  return in_topic(topics::checks, request.options());
+}
+
+// -- whether anything has changed -----------------------------------------------------------
+
+using storage::index_names::checks;
+using storage::index_names::nodes;
+using storage::index_names::services;
+
+std::uint64_t query<m::NodesQuery>::version(const read_transaction& txn, const m::NodesQuery&) {
+  return storage::largest_index(txn, {nodes});
+}
+std::uint64_t query<m::ServicesQuery>::version(const read_transaction& txn,
+                                               const m::ServicesQuery& request) {
+  // A filter may speak of nodes.
+  return request.options().filter().empty() ? storage::largest_index(txn, {services})
+                                            : storage::largest_index(txn, {services, nodes});
+}
+std::uint64_t query<m::ServiceNodesQuery>::version(const read_transaction& txn,
+                                                   const m::ServiceNodesQuery& request) {
+  return storage::selection_index(txn, request.selection());
+}
+std::uint64_t query<m::ServiceHealthQuery>::version(const read_transaction& txn,
+                                                    const m::ServiceHealthQuery& request) {
+  return storage::selection_index(txn, request.selection());
+}
+std::uint64_t query<m::ServiceChecksQuery>::version(const read_transaction& txn,
+                                                    const m::ServiceChecksQuery&) {
+  return storage::largest_index(txn, {checks});
+}
+std::uint64_t query<m::ChecksInStateQuery>::version(const read_transaction& txn,
+                                                    const m::ChecksInStateQuery&) {
+  return storage::largest_index(txn, {checks});
+}
+
+std::uint64_t query<m::NodeServicesQuery>::version(const read_transaction& txn,
+                                                   const m::NodeServicesQuery&) {
+  return storage::largest_index(txn, {nodes, services});
+}
+
+std::uint64_t query<m::NodeChecksQuery>::version(const read_transaction& txn,
+                                                 const m::NodeChecksQuery&) {
+  return storage::largest_index(txn, {checks});
+}
+
+// -- change by change -------------------------------------------------------------------
+
+std::string query<m::ServicesQuery>::followed_topic(const read_transaction&,
+                                                    const m::ServicesQuery& request) {
+  const auto& options = request.options();
+  return options.filter().empty() && options.node_meta().empty() ? topics::services : std::string();
+}
+
+void query<m::ServicesQuery>::add_change(const std::string& row, const m::ServicesQuery&,
+                                         const expression&, acl_view& view, m::Services& out) {
+  auto& change = *out.add_changes();
+  change.ParseFromString(row);
+  if (!view.shows(resource::service, change.name()))
+    out.mutable_changes()->RemoveLast();
+}
+
+// Whether another datacenter answers depends on the whole list.
+std::string query<m::ServiceHealthQuery>::followed_topic(const read_transaction& txn,
+                                                         const m::ServiceHealthQuery& request) {
+  const auto& selection = request.selection();
+  if (selection.by() != m::ServiceSelection::NAME || !selection.peer().empty() ||
+      (request.or_elsewhere() && !storage::read_elsewhere(txn, selection.service()).empty()))
+    return {};
+  return topics::service(selection.service());
+}
+
+void query<m::ServiceHealthQuery>::add_change(const std::string& row,
+                                              const m::ServiceHealthQuery& request,
+                                              const expression& filter, acl_view& view,
+                                              m::ServiceHealth& out) {
+  auto& instance = *out.add_instances();
+  instance.ParseFromString(row);
+  if (!view.shows_instance(instance.node().node(), instance.service().service()))
+    out.mutable_instances()->RemoveLast();
+  else if (!storage::has_selected_tags(tags_in(instance), request.selection()) ||
+           !is_wanted(instance, request, filter))
+    instance.set_is_gone(true);
+}
+
+// -- how much there is ------------------------------------------------------------------
+
+std::uint64_t query<m::UsageQuery>::run(const read_transaction& txn, const m::UsageQuery&,
+                                        const expression&, m::Usage& out) {
+  auto rows = txn.scan<storage::node_table>();
+  const auto datacenter = rows.next() ? rows.value().datacenter() : std::string();
+  storage::read_usage(txn, (*out.mutable_usage())[datacenter]);
+  return storage::largest_index(txn, {nodes, services});
+}
+
+watch_interest query<m::UsageQuery>::interest(const read_transaction&, const m::UsageQuery&) {
+  return in_topics({topics::nodes, topics::services});
+}
+
+// -- autopilot -------------------------------------------------------------------------
+
+std::uint64_t query<m::AutopilotConfigurationQuery>::run(const read_transaction& txn,
+                                                         const m::AutopilotConfigurationQuery&,
+                                                         const expression&,
+                                                         m::AutopilotConfigurations& out) {
+  return storage::read_autopilot(txn, out);
+}
+
+watch_interest query<m::AutopilotConfigurationQuery>::interest(
+    const read_transaction&, const m::AutopilotConfigurationQuery&) {
+  return in_topics({topics::autopilot});
+}
+
+}  // namespace troupe::actors::reads

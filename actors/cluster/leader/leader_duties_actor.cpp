@@ -1,0 +1,579 @@
+#include "actors/cluster/leader/leader_duties_actor.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <caf/actor_clock.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/acl/acl_review.hpp"
+#include "actors/acl/first_access.hpp"
+#include "actors/ca/root_review.hpp"
+#include "actors/cluster/leader/member_reconcile.hpp"
+#include "actors/cluster/leader/node_names.hpp"
+#include "actors/cluster/leader/tombstone_timetable.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/runtime/state_changes.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/ca/authority.hpp"
+#include "messages/ca/lifecycle.hpp"
+#include "messages/catalog/check_ids.hpp"
+#include "messages/catalog/node_rows.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+// Above limits::rpc_hold_timeout, after which a request without a leader is answered.
+constexpr auto request_timeout = m::limits::rpc_hold_timeout + std::chrono::seconds{3};
+
+// Members looked at side by side; the catalog answers each in well under a millisecond.
+constexpr std::size_t members_under_way_max = 16;
+
+class leader_duties_state {
+ public:
+  using pointer = leader_duties_actor::stateful_pointer<leader_duties_state>;
+  using time_point = std::chrono::steady_clock::time_point;
+  static constexpr const char* name = "leader_duties";
+
+  explicit leader_duties_state(pointer self) : self_(self) {}
+
+  leader_duties_actor::behavior_type start(leader_duties_settings settings,
+                                           leader_duties_needs needs) {
+    settings_ = std::move(settings);
+    needs_ = std::move(needs);
+    heard_.emplace(settings_.hearing, settings_.self.node(), now());
+    self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
+    if (needs_.pool)
+      self_->send(needs_.pool, m::SubscribeToMembers{});
+    if (needs_.state_machine)
+      self_->send(needs_.state_machine, subscription_to_everything());
+    return {
+        // From the raft_peer.
+        [this](const m::LeadershipChanged& change) { on_leadership(change); },
+        // From the gossip_member.
+        [this](const m::MemberEvent& event) { on_member_event(event); },
+        // From the state machine.
+        [this](const m::ChangeSet&) {
+          if (leads_)  // a follower's state is also replaced when it only catches up
+            heard_->on_restore(now());
+          begin_anew();
+        },
+        // From its own timer.
+        [this](const m::DutyTick&) { on_tick(); },
+    };
+  }
+
+ private:
+  struct duty {
+    time_point due = time_point::max();
+    std::chrono::nanoseconds backoff{0};
+    bool under_way = false;
+  };
+  // Members being brought into the catalog.
+  struct round {
+    std::vector<m::Member> members;
+    node_names names = {};
+    std::size_t next = 0;
+    std::size_t under_way = 0;
+    bool failed = false;
+  };
+
+  void on_leadership(const m::LeadershipChanged& change) {
+    const bool same = change.is_leader() == leads_ && change.term() == term_;
+    if (same)
+      return;
+    term_ = change.term();
+    leads_ = change.is_leader();
+    begin_anew();
+  }
+
+  void begin_anew() {
+    // Answers to what an earlier leadership asked no longer count.
+    ++leadership_;
+    timetable_ = {};
+    const auto due = leads_ ? now() : time_point::max();
+    members_ = tombstones_ = {.due = due};
+    authority_ = {.due = settings_.connect_enabled ? due : time_point::max()};
+    access_ = {.due = settings_.access_control ? due : time_point::max()};
+    first_access_done_ = 0;
+    node_trust_checked_ = authority_configured_ = false;
+    run_what_is_due();
+  }
+
+  void on_member_event(const m::MemberEvent& event) {
+    heard_->take(event, now());
+    for (const auto& member : event.members()) {
+      if (heard_->is_present(member.name()))
+        removed_.erase(member.name());
+    }
+    members_changed_ = members_changed_ || members_.under_way;
+    members_.due = now();
+    run_what_is_due();
+  }
+
+  void on_tick() {
+    tick_.came(now());
+    run_what_is_due();
+  }
+
+  void run_what_is_due() {
+    if (!leads_)
+      return;
+    if (begin(members_))
+      reconcile_members();
+    if (begin(authority_))
+      ensure_authority();
+    if (begin(tombstones_))
+      look_at_tombstones();
+    if (begin(access_))
+      look_after_access();
+    schedule_tick();
+  }
+
+  bool begin(duty& what) {
+    if (what.under_way || what.due > now())
+      return false;
+    what.under_way = true;
+    return true;
+  }
+
+  // `next`: when it is due again; max(): never under this leadership.
+  void done(duty& what, time_point next) {
+    what = {.due = next};
+    run_what_is_due();
+  }
+
+  void failed(duty& what, const char* name_of_duty, const caf::error& why) {
+    log::warn("leader: {}: {}", name_of_duty, text_of(why));
+    what.under_way = false;
+    what.backoff = std::clamp(what.backoff * 2, settings_.retry_min, settings_.retry_max);
+    what.due = now() + what.backoff;
+    run_what_is_due();
+  }
+
+  // Asks, and goes on only under the leadership that asked.
+  template <class Answer, class Target, class Request, class Then, class Otherwise>
+  void ask(const Target& target, Request query, Then then, Otherwise otherwise) {
+    self_->request(target, request_timeout, as_this_node(std::move(query)))
+        .then(
+            [this, asked_in = leadership_, then](const Answer& answer) {
+              if (asked_in == leadership_)
+                then(answer);
+            },
+            [this, asked_in = leadership_, otherwise](const caf::error& why) {
+              if (asked_in == leadership_)
+                otherwise(why);
+            });
+  }
+
+  template <class Then, class Otherwise>
+  void propose(m::Command command, Then then, Otherwise otherwise) {
+    m::Propose proposal;
+    *proposal.mutable_command() = std::move(command);
+    ask<m::CommandResult>(
+        needs_.router, std::move(proposal),
+        [then, otherwise](const m::CommandResult& outcome) {
+          if (outcome.error().empty())
+            then(outcome);
+          else
+            otherwise(to_caf({m::errc::failed, outcome.error()}));
+        },
+        otherwise);
+  }
+
+  // -- members -----------------------------------------------------------------
+
+  void reconcile_members() {
+    ask<m::Members>(
+        needs_.agent_self, m::MembersQuery{},
+        [this](const m::Members& answer) {
+          round_ = {.members = {answer.members().begin(), answer.members().end()}};
+          round_.names = node_names(round_.members);
+          add_forgotten();
+        },
+        [this](const caf::error& why) { failed(members_, "the members are not known", why); });
+  }
+
+  // Whoever has a serfHealth was a member, also if the pool does not know it any more.
+  void add_forgotten() {
+    m::ChecksInStateQuery query;
+    query.set_state("any");
+    query.set_check_id(std::string(m::serf_health_id));
+    ask<m::HealthChecks>(
+        needs_.router, std::move(query),
+        [this](const m::HealthChecks& checks) {
+          for (const auto& forgotten : forgotten_members(round_.members, checks))
+            add_forgotten_member(forgotten);
+          next_members();
+        },
+        [this](const caf::error& why) { failed(members_, "the catalog does not answer", why); });
+  }
+
+  void add_forgotten_member(const std::string& node) {
+    switch (heard_->of(node, now())) {
+      case hearsay::gone:
+        round_.members.push_back(left_member(node));
+        break;
+      case hearsay::failed:
+        round_.members.push_back(silent_member(node));
+        break;
+      case hearsay::present:  // since the pool was asked; the next round has it
+      case hearsay::too_early:
+        break;
+    }
+  }
+
+  void next_members() {
+    while (round_.next < round_.members.size() && round_.under_way < members_under_way_max) {
+      ++round_.under_way;
+      read_services(round_.members[round_.next++]);
+    }
+    if (round_.under_way > 0)
+      return;
+    if (round_.failed)
+      failed(members_, "a member is not in the catalog as it should be", last_error_);
+    else
+      done(members_, std::exchange(members_changed_, false)
+                         ? now()
+                         : std::min({now() + settings_.reconcile_interval,
+                                     heard_->next_change(now()), end_of_removal_pauses()}));
+  }
+
+  void member_ended() {
+    --round_.under_way;
+    next_members();
+  }
+
+  void member_failed(const caf::error& why) {
+    round_.failed = true;
+    last_error_ = why;
+    member_ended();
+  }
+
+  void read_services(const m::Member& member) {
+    m::NodeServicesQuery query;
+    query.set_node(member.name());
+    ask<m::NodeServices>(
+        needs_.router, std::move(query),
+        [this, member](const m::NodeServices& services) {
+          read_checks(member,
+                      m::is_of_node(services, member.name()) ? services : m::NodeServices());
+        },
+        [this](const caf::error& why) { member_failed(why); });
+  }
+
+  void read_checks(const m::Member& member, const m::NodeServices& services) {
+    m::NodeChecksQuery query;
+    query.set_node(member.name());
+    ask<m::HealthChecks>(
+        needs_.router, std::move(query),
+        [this, member, services](const m::HealthChecks& checks) {
+          bring_in_line(member, {services, checks});
+        },
+        [this](const caf::error& why) { member_failed(why); });
+  }
+
+  void bring_in_line(const m::Member& member, const member_rows& rows) {
+    // Who left may have come back since the pool was asked.
+    const bool is_back = member.status() == m::Member::LEFT && heard_->is_present(member.name());
+    auto command = is_back || round_.names.has_another(member, rows)
+                       ? std::nullopt
+                       : reconcile_member(member, rows, settings_.self);
+    if (!command || (member.status() == m::Member::LEFT && !may_remove(member.name())))
+      return member_ended();
+    auto before = free_name(member, rows);
+    if (!before)
+      return propose_member(*std::move(command));
+    propose(
+        *std::move(before),
+        [this, next = *std::move(command)](const m::CommandResult&) { propose_member(next); },
+        [this](const caf::error& why) { member_failed(why); });
+  }
+
+  bool may_remove(const std::string& node) {
+    const auto [last, is_first] = removed_.try_emplace(node, now());
+    if (is_first || last->second + settings_.removal_pause <= now()) {
+      last->second = now();
+      return true;
+    }
+    return false;
+  }
+
+  time_point end_of_removal_pauses() {
+    auto first = time_point::max();
+    std::erase_if(removed_, [&](const auto& each) {
+      const auto end = each.second + settings_.removal_pause;
+      if (end > now())
+        first = std::min(first, end);
+      return end <= now();
+    });
+    return first;
+  }
+
+  void propose_member(m::Command command) {
+    propose(
+        std::move(command), [this](const m::CommandResult&) { member_ended(); },
+        [this](const caf::error& why) { member_failed(why); });
+  }
+
+  // -- the certificate authority --------------------------------------------------
+
+  void ensure_authority() {
+    ask<m::CaRoots>(
+        needs_.router, m::CaRootsQuery{},
+        [this](const m::CaRoots& roots) {
+          if (roots.active_root_id().empty())
+            make_authority();
+          else
+            maintain_roots(roots);
+        },
+        [this](const caf::error& why) {
+          failed(authority_, "whether there is a certificate authority is not known", why);
+        });
+  }
+
+  std::optional<m::CaRootSet> local_ca() const {
+    return needs_.local_ca ? needs_.local_ca() : std::nullopt;
+  }
+
+  // A federated secondary begins with the intermediate that the primary gave its first server.
+  void make_authority() {
+    const auto local = local_ca();
+    auto root = local && !m::certificates::has_expired(local->root(), needs_.unix_now_s())
+                    ? m::result<m::CaRootSet>(*local)
+                    : m::certificates::first_root(settings_.ca_settings, settings_.ca_cluster_id,
+                                                  needs_.unix_now_s());
+    if (!root) {
+      log::warn("leader: connect.ca_config: the authority is made without it: {}",
+                root.error().detail);
+      root = m::certificates::first_root({}, settings_.ca_cluster_id, needs_.unix_now_s());
+    }
+    if (!root) {
+      failed(authority_, "no certificate authority", to_caf(root.error()));
+      return;
+    }
+    m::Command command;
+    *command.mutable_ca_root() = *std::move(root);
+    propose(
+        std::move(command), [this](const m::CommandResult&) { configure_authority(); },
+        [this](const caf::error& why) { failed(authority_, "no certificate authority", why); });
+  }
+
+  void maintain_roots(const m::CaRoots& roots) {
+    auto change = review_roots(
+        roots, local_ca(), {settings_.signs_nodes, settings_.is_secondary, needs_.unix_now_s()});
+    if (!change) {
+      if (const auto notice = expiry_.due(roots, needs_.unix_now_s()); notice && notice->expired)
+        log::error("connect.ca: {}", notice->text);
+      else if (notice)
+        log::warn("connect.ca: {}", notice->text);
+      return configure_authority();
+    }
+    ask<m::CaConfigured>(
+        needs_.router, std::move(change->request),
+        [this, outcome = change->outcome](const m::CaConfigured&) {
+          log::info("connect.ca: {}", outcome);
+          configure_authority();
+        },
+        [this](const caf::error& why) {
+          failed(authority_, "failed to update the CA roots", why);
+        });
+  }
+
+  // What the configuration's file says, unless somebody has said something since.
+  void configure_authority() {
+    const auto looked_at = [this] {
+      authority_configured_ = true;
+      done(authority_, now() + settings_.roots_interval);
+    };
+    if (authority_configured_ || settings_.ca_settings.ByteSizeLong() == 0)
+      return looked_at();
+    auto configure = as_this_node<m::CaConfigure>();
+    configure.set_only_first(true);
+    *configure.mutable_wanted()->mutable_config() = settings_.ca_settings;
+    ask<m::CaConfigured>(
+        needs_.router, std::move(configure), [looked_at](const m::CaConfigured&) { looked_at(); },
+        [this, looked_at](const caf::error& why) {
+          if (from_caf(why).code != m::errc::failed)
+            return failed(authority_, "connect.ca_config", why);
+          log::warn("leader: connect.ca_config: {}", text_of(why));  // it would be refused again
+          looked_at();
+        });
+  }
+
+  // -- access control --------------------------------------------------------------
+
+  // One after the other what is there from the beginning, then now and then tokens whose time is
+  // over: they are good for nothing already.
+  void look_after_access() {
+    if (!node_trust_checked_)
+      return check_node_trust();
+    const auto first = first_access(settings_.initial_management);
+    if (first_access_done_ < first.size())
+      return propose_access(first[first_access_done_]);
+    ask<m::AclTokens>(
+        needs_.router, m::AclTokensQuery{},
+        [this](const m::AclTokens& all) {
+          const auto now_ns = needs_.unix_now_s() * 1'000'000'000;
+          const bool any_over =
+              std::any_of(all.tokens().begin(), all.tokens().end(), [&](const auto& token) {
+                return token.expiration_time() != 0 && token.expiration_time() <= now_ns;
+              });
+          if (!any_over)
+            return done(access_, now() + settings_.expiry_interval);
+          m::Command command;
+          command.mutable_acl()->set_expire_before_ns(now_ns);
+          propose_access(std::move(command));
+        },
+        [this](const caf::error& why) { failed(access_, "the tokens are not known", why); });
+  }
+
+  // A new datacenter is marked as such before its anonymous token exists: see
+  // storage/acl/node_trust.
+  void check_node_trust() {
+    const auto checked = [this] {
+      node_trust_checked_ = true;
+      review_stored_acls();
+      done(access_, now());
+    };
+    const auto retry = [this, checked](const caf::error& why) {
+      if (from_caf(why).code == m::errc::unknown_request)
+        return checked();  // beside a server of 0.10.0 it is an upgraded datacenter
+      failed(access_, "failed to set up ACLs", why);
+    };
+    ask<m::AclNodeTrust>(
+        needs_.router, m::AclNodeTrustQuery{},
+        [this, checked, retry](const m::AclNodeTrust& trust) {
+          warn_of(acl_warnings(trust));
+          if (trust.has_settings())
+            return checked();
+          m::Command command;
+          command.mutable_node_trust()->set_initialize(true);
+          propose(
+              std::move(command), [checked](const m::CommandResult&) { checked(); }, retry);
+        },
+        retry);
+  }
+
+  void review_stored_acls() {
+    const auto skipped = [](const caf::error& why) {
+      log::warn("acl: failed to check stored definitions: {}", text_of(why));
+    };
+    ask<m::AclPolicies>(
+        needs_.router, m::AclPoliciesQuery{},
+        [](const m::AclPolicies& all) { warn_of(acl_warnings(all)); }, skipped);
+    ask<m::AclAuthMethods>(
+        needs_.router, m::AclAuthMethodsQuery{},
+        [this, skipped](const m::AclAuthMethods& methods) {
+          ask<m::AclBindingRules>(
+              needs_.router, m::AclBindingRulesQuery{},
+              [methods](const m::AclBindingRules& rules) { warn_of(acl_warnings(methods, rules)); },
+              skipped);
+        },
+        skipped);
+  }
+
+  static void warn_of(const std::vector<std::string>& warnings) {
+    for (const auto& warning : warnings)
+      log::warn("acl: {}", warning);
+  }
+
+  // A refusal says that it was done before.
+  void propose_access(m::Command command) {
+    m::Propose proposal;
+    *proposal.mutable_command() = std::move(command);
+    ask<m::CommandResult>(
+        needs_.router, std::move(proposal),
+        [this](const m::CommandResult&) {
+          ++first_access_done_;
+          done(access_, now());
+        },
+        [this](const caf::error& why) { failed(access_, "access control is not set up", why); });
+  }
+
+  // -- tombstones ------------------------------------------------------------------
+
+  void look_at_tombstones() {
+    ask<m::RaftStatus>(
+        needs_.raft_peer, m::RaftStatusQuery{},
+        [this](const m::RaftStatus& status) { reap_tombstones(status.applied_index()); },
+        [this](const caf::error& why) {
+          failed(tombstones_, "the applied index is not known", why);
+        });
+  }
+
+  void reap_tombstones(std::uint64_t applied_index) {
+    timetable_.note(applied_index, now());
+    const auto up_to = timetable_.due(now());
+    if (!up_to) {
+      done(tombstones_, now() + settings_.tombstone_interval);
+      return;
+    }
+    m::Command command;
+    command.mutable_reap_tombstones()->set_up_to_index(*up_to);
+    propose(
+        std::move(command),
+        [this](const m::CommandResult& outcome) {
+          timetable_.on_reaped(outcome.index());
+          done(tombstones_, now() + settings_.tombstone_interval);
+        },
+        // The next round covers what this one did not.
+        [this](const caf::error& why) { failed(tombstones_, "tombstones stay", why); });
+  }
+
+  // -- time ----------------------------------------------------------------------
+
+  time_point now() const { return self_->clock().now(); }
+
+  void schedule_tick() {
+    auto next = time_point::max();
+    for (const auto* what : {&members_, &authority_, &tombstones_, &access_}) {
+      if (!what->under_way)
+        next = std::min(next, what->due);
+    }
+    tick_.send_at(self_, next);
+  }
+
+  pointer self_;
+  leader_duties_settings settings_;
+  leader_duties_needs needs_;
+  bool leads_ = false;
+  std::uint64_t term_ = 0;
+  std::uint64_t leadership_ = 0;  // counts its changes
+  bool members_changed_ = false;  // since the round under way asked who is there
+  duty members_;
+  duty authority_;
+  duty tombstones_;
+  duty access_;
+  std::size_t first_access_done_ = 0;
+  bool node_trust_checked_ = false;
+  bool authority_configured_ = false;
+  expiry_announcer expiry_;
+  round round_;
+  std::map<std::string, time_point> removed_;  // who left, and when that was written
+  std::optional<heard_members> heard_;
+  caf::error last_error_;
+  tombstone_timetable timetable_;
+  next_tick<m::DutyTick> tick_;
+};
+
+}  // namespace
+
+leader_duties_actor spawn_leader_duties(caf::actor_system& system, leader_duties_settings settings,
+                                        leader_duties_needs needs) {
+  return system.spawn([settings = std::move(settings),
+                       needs = std::move(needs)](leader_duties_state::pointer self) mutable {
+    exceptions_are_fatal(*self);
+    return self->state.start(std::move(settings), std::move(needs));
+  });
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,111 @@
+#include "actors/cluster/servers/server_list.hpp"
+
+#include <utility>
+
+#include "messages/cluster/server_tags.hpp"
+#include "messages/network/host_port.hpp"
+
+namespace troupe::actors::servers {
+
+using messages::MemberEvent;
+using messages::number_in_tag;
+using messages::tag_of;
+
+messages::RaftServer server_member::as_raft_server() const {
+  messages::RaftServer server;
+  server.set_id(id);
+  server.set_node(node);
+  server.set_address(messages::host_port(address, port));
+  server.set_non_voter(non_voter);
+  return server;
+}
+
+std::optional<server_member> read_server(const messages::Member& member,
+                                         const std::string& datacenter) {
+  const auto tags = messages::read_server_tags(member);
+  if (!tags || tags->datacenter != datacenter)
+    return std::nullopt;
+  server_member server;
+  server.id = tags->id;
+  server.node = member.name();
+  server.address = member.addr();
+  server.port = tags->port;
+  server.expect = number_in_tag(member, "expect").value_or(0);
+  server.bootstrap = tag_of(member, "bootstrap") == "1";
+  server.non_voter = tag_of(member, "read_replica") == "1" || tag_of(member, "nonvoter") == "1";
+  return server;
+}
+
+bool server_list::take(const MemberEvent& event) {
+  bool changed = false;
+  for (const auto& member : event.members()) {
+    auto server = read_server(member, datacenter_);
+    if (!server)
+      continue;
+    changed = true;
+    server->is_alive = event.kind() != MemberEvent::FAILED;
+    if (event.kind() == MemberEvent::LEFT || event.kind() == MemberEvent::REAPED)
+      take_absent(*server);
+    else
+      take_present(*server);
+  }
+  return changed;
+}
+
+void server_list::take_present(const server_member& server) {
+  auto& known = names_[server.node];
+  const auto before = std::exchange(known.server, server);
+  const bool is_another = before.id != server.id;
+  if (server.is_alive && (is_another || !before.is_alive))
+    known.alive_since = ++came_alive_;
+  choose_name(server.id);
+  // A node that was wiped comes back with another id.
+  if (is_another && !before.id.empty() && !choose_name(before.id))
+    gone_.insert_or_assign(before.id, before);
+}
+
+void server_list::take_absent(const server_member& server) {
+  names_.erase(server.node);
+  const auto known = servers_.find(server.id);
+  if (known != servers_.end() && known->second.node != server.node)
+    return;
+  std::erase_if(names_, [&](const auto& one) {
+    return one.second.server.id == server.id && !one.second.server.is_alive;
+  });
+  if (!choose_name(server.id))
+    gone_.insert_or_assign(server.id, server);
+}
+
+bool server_list::choose_name(const std::string& id) {
+  const auto rank = [](const named& one) {
+    return std::pair(one.server.is_alive, one.alive_since);
+  };
+  const named* chosen = nullptr;
+  for (const auto& [name, one] : names_) {
+    if (one.server.id == id && (!chosen || rank(one) > rank(*chosen)))
+      chosen = &one;
+  }
+  if (!chosen) {
+    servers_.erase(id);
+    return false;
+  }
+  servers_.insert_or_assign(id, chosen->server);
+  gone_.erase(id);
+  return true;
+}
+
+messages::KnownServers server_list::known(const std::string& source) const {
+  messages::KnownServers all;
+  all.set_source(source);
+  for (const auto& [id, server] : servers_) {
+    auto& one = *all.add_servers();
+    one.set_id(id);
+    one.set_node(server.node);
+    one.set_datacenter(datacenter_);
+    one.set_address(server.address);
+    one.set_port(server.port);
+  }
+  return all;
+}
+
+}  // namespace troupe::actors::servers

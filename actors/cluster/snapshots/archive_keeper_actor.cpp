@@ -1,0 +1,185 @@
+#include "actors/cluster/snapshots/archive_keeper_actor.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <map>
+#include <utility>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <unistd.h>
+
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/nameless_file.hpp"
+#include "messages/limits.hpp"
+#include "storage/archive/archive.hpp"
+
+namespace troupe::actors::snapshots {
+
+using messages::errc;
+namespace limits = messages::limits;
+
+namespace {
+
+// Writes files one after the other, beside the keeper's own work.
+using archive_maker_actor =
+    caf::typed_actor<caf::replies_to<m::MakeArchive>::with<m::ArchiveFacts>>;
+
+archive_maker_actor::behavior_type archive_maker(archive_maker_actor::pointer self,
+                                                 std::shared_ptr<storage::state_machine> machine,
+                                                 std::function<std::int64_t()> unix_now_ns) {
+  exceptions_are_fatal(*self);
+  return {[machine = std::move(machine), unix_now_ns = std::move(unix_now_ns)](
+              const m::MakeArchive& request) -> caf::result<m::ArchiveFacts> {
+    const auto state = storage::read_transaction::open(machine->state());
+    if (!state)
+      return to_caf(state.error());
+    const int file = request.file();
+    auto made =
+        storage::write_archive(*state, file, unix_now_ns(), [file] { return check_space(file); });
+    if (!made)
+      return to_caf(made.error());
+    return *std::move(made);
+  }};
+}
+
+class archive_keeper_state {
+ public:
+  using pointer = archive_keeper_actor::stateful_pointer<archive_keeper_state>;
+  using time_point = std::chrono::steady_clock::time_point;
+  static constexpr const char* name = "archive_keeper";
+
+  explicit archive_keeper_state(pointer self) : self_(self) {}
+
+  archive_keeper_actor::behavior_type start(archive_keeper_needs needs) {
+    needs_ = std::move(needs);
+    maker_ = self_->spawn<caf::detached + caf::linked>(archive_maker, needs_.machine,
+                                                       needs_.unix_now_ns);
+    return {
+        // From a router.
+        [this](const m::ReadArchive& request) { return on_read(request); },
+        // From itself.
+        [this](const m::ArchiveTick&) { on_tick(); },
+    };
+  }
+
+ private:
+  struct archive {
+    nameless_file file;
+    m::QueryMeta meta;
+    time_point used;
+    bool is_whole = false;
+  };
+  using promise = caf::typed_response_promise<m::ArchivePiece>;
+
+  caf::result<m::ArchivePiece> on_read(const m::ReadArchive& request) {
+    if (!request.archive().empty()) {
+      auto piece = read_piece(request.archive(), request.offset());
+      return piece ? caf::result<m::ArchivePiece>(*std::move(piece)) : to_caf(piece.error());
+    }
+    if (archives_.size() >= limits::snapshots_under_way_max)
+      return to_caf({errc::unavailable, "too many snapshots are being saved: try again"});
+    auto file = nameless_file::make(needs_.folder);
+    if (!file)
+      return to_caf(file.error());
+    const auto id = needs_.new_id();
+    archives_.emplace(id, archive{*std::move(file), {}, now(), false});
+    auto answer = self_->make_response_promise<m::ArchivePiece>();
+    const bool is_stale = request.stale();
+    m::ReadIndexQuery complete;
+    complete.set_local(is_stale);
+    self_->request(needs_.raft_peer, caf::infinite, std::move(complete))
+        .then(
+            [this, id, is_stale, answer](const m::ReadIndexReply&) { make(id, is_stale, answer); },
+            [this, id, answer](const caf::error& why) { drop(id, why, answer); });
+    return answer;
+  }
+
+  void make(const std::string& id, bool is_stale, promise answer) {
+    m::MakeArchive order;
+    order.set_file(archives_.at(id).file.descriptor());
+    self_->request(maker_, caf::infinite, std::move(order))
+        .then(
+            [this, id, is_stale, answer](const m::ArchiveFacts& facts) mutable {
+              auto& made = archives_.at(id);
+              made.is_whole = true;
+              made.meta.set_index(facts.index());
+              made.meta.set_known_leader(needs_.leads->leader_known());
+              if (is_stale)
+                made.meta.set_last_contact_ms(static_cast<std::uint64_t>(
+                    std::max<std::int64_t>(needs_.leads->last_contact().count(), 0)));
+              made.meta.set_consistency(is_stale ? m::STALE : m::LEADER);
+              auto first = read_piece(id, 0);
+              if (first)
+                answer.deliver(*std::move(first));
+              else
+                answer.deliver(to_caf(first.error()));
+            },
+            [this, id, answer](const caf::error& why) { drop(id, why, answer); });
+  }
+
+  void drop(const std::string& id, const caf::error& why, promise answer) {
+    archives_.erase(id);
+    answer.deliver(why);
+  }
+
+  m::result<m::ArchivePiece> read_piece(const std::string& id, std::uint64_t offset) {
+    const auto found = archives_.find(id);
+    if (found == archives_.end() || !found->second.is_whole)
+      return m::failure{errc::failed, "the snapshot is not here any more: save it again"};
+    auto& from = found->second;
+    m::ArchivePiece piece;
+    auto& data = *piece.mutable_data();
+    data.resize(limits::snapshot_piece_bytes_max);
+    const auto count =
+        ::pread(from.file.descriptor(), data.data(), data.size(), static_cast<off_t>(offset));
+    if (count < 0)
+      return m::failure{errc::io, std::string("reading a snapshot: ") + std::strerror(errno)};
+    piece.set_is_last(static_cast<std::size_t>(count) < data.size());
+    data.resize(static_cast<std::size_t>(count));
+    piece.set_archive(id);
+    *piece.mutable_meta() = from.meta;
+    from.used = now();
+    if (piece.is_last())
+      archives_.erase(found);
+    else
+      tick_later();
+    return piece;
+  }
+
+  void on_tick() {
+    ticks_ = false;
+    std::erase_if(archives_, [this](const auto& one) {
+      return one.second.is_whole && now() - one.second.used >= limits::snapshot_unused_max;
+    });
+    if (!archives_.empty())
+      tick_later();
+  }
+
+  void tick_later() {
+    if (!std::exchange(ticks_, true))
+      self_->delayed_send(self_, limits::snapshot_unused_max, m::ArchiveTick{});
+  }
+
+  time_point now() const { return self_->clock().now(); }
+
+  pointer self_;
+  archive_keeper_needs needs_;
+  archive_maker_actor maker_;
+  std::map<std::string, archive> archives_;
+  bool ticks_ = false;
+};
+
+}  // namespace
+
+archive_keeper_actor spawn_archive_keeper(caf::actor_system& system, archive_keeper_needs needs) {
+  return system.spawn<caf::detached>(
+      [needs = std::move(needs)](archive_keeper_state::pointer self) mutable {
+        exceptions_are_fatal(*self);
+        return self->state.start(std::move(needs));
+      });
+}
+
+}  // namespace troupe::actors::snapshots

@@ -1,0 +1,57 @@
+// Where S3 credentials come from, decided as the AWS SDKs do. Pure: nothing is read or fetched.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "actors/cluster/snapshots/s3_settings.hpp"
+#include "messages/result.hpp"
+
+namespace troupe::actors::snapshots {
+
+// Returns "" for a variable that is not set.
+using environment_lookup = std::function<std::string(const char* name)>;
+std::string process_environment(const char* name);
+
+struct web_identity_source {
+  std::string endpoint;  // of STS
+  std::string role_arn;
+  std::string session_name;
+  std::string token_file;
+};
+
+struct shared_file_source {
+  std::string path;
+  std::string profile;
+  bool is_required = false;  // the environment names the file or the profile
+};
+
+struct container_source {
+  std::string url;
+  std::string token;
+  std::string token_file;  // wins over `token`
+};
+
+struct instance_source {
+  std::string endpoint;  // of IMDSv2
+};
+
+using credential_source = std::variant<s3_credentials, web_identity_source, shared_file_source,
+                                       container_source, instance_source>;
+
+// The sources to try, in order. One that the operator has asked for ends the list, so that its
+// failure is never covered by another identity. Fails with errc::bad_request if one is incomplete.
+messages::result<std::vector<credential_source>> credential_sources(
+    const s3_settings& settings, const environment_lookup& variable);
+
+// Of a shared credentials file. Unset: it has no such profile.
+std::optional<s3_credentials> profile_credentials(std::string_view text, std::string_view profile);
+
+// Amazon's regional endpoint of "s3" or "sts".
+std::string aws_endpoint(std::string_view service, std::string_view region);
+
+}  // namespace troupe::actors::snapshots

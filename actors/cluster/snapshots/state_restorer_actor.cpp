@@ -1,0 +1,211 @@
+#include "actors/cluster/snapshots/state_restorer_actor.hpp"
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/limits.hpp"
+#include "storage/archive/archive.hpp"
+
+namespace troupe::actors::snapshots {
+
+using messages::errc;
+namespace limits = messages::limits;
+
+namespace {
+
+constexpr std::chrono::milliseconds step_patience = std::chrono::seconds{60};
+constexpr std::chrono::milliseconds pause_between_tries{250};
+
+// Whether the same step may come through later.
+bool may_pass(errc why) {
+  switch (why) {
+    case errc::bad_request:
+    case errc::unauthorized:
+    case errc::forbidden:
+    case errc::not_found:
+    case errc::conflict:
+    case errc::too_large:
+    case errc::unknown_request:
+    case errc::no_path:
+      return false;
+    default:
+      return true;
+  }
+}
+
+class state_restorer_state {
+ public:
+  using pointer = state_restorer_actor::stateful_pointer<state_restorer_state>;
+  using time_point = std::chrono::steady_clock::time_point;
+  static constexpr const char* name = "state_restorer";
+
+  explicit state_restorer_state(pointer self) : self_(self) {}
+
+  state_restorer_actor::behavior_type start(state_restorer_needs needs) {
+    needs_ = std::move(needs);
+    return {
+        // From the gateway.
+        [this](const m::RestoreArchive& request) { return on_restore(request); },
+        // From itself.
+        [this](const m::RestoreTick&) { send(); },
+    };
+  }
+
+ private:
+  struct restore {
+    std::string id;
+    m::RequestContext context;
+    std::unique_ptr<storage::archive_reader> file;
+    caf::typed_response_promise<m::Done> promise;
+    std::uint64_t pieces = 0;
+    m::RestoreState step = {};  // under way
+    time_point since = {};      // when it was sent first
+    bool has_begun = false;     // some server may have heard of it
+    bool may_be_done = false;   // the last step was sent, and nobody said what became of it
+  };
+
+  using answer = caf::typed_response_promise<m::Done>;
+
+  // Another datacenter may not be there, or refuse it, which is told before what is wrong with the
+  // file: it is asked to give up what it has not begun.
+  caf::result<m::Done> on_restore(const m::RestoreArchive& request) {
+    auto promise = self_->make_response_promise<m::Done>();
+    if (request.context().datacenter().empty()) {
+      begin(request, promise);
+      return promise;
+    }
+    self_->request(needs_.router, caf::infinite, giving_up(needs_.new_id(), request.context()))
+        .then([this, request, promise](const m::CommandResult&) { begin(request, promise); },
+              [promise](const caf::error& why) mutable { promise.deliver(why); });
+    return promise;
+  }
+
+  void begin(const m::RestoreArchive& request, answer promise) {
+    auto file = open(request.path());
+    if (!file) {
+      promise.deliver(to_caf(file.error()));
+      return;
+    }
+    now_.emplace(restore{needs_.new_id(), request.context(), *std::move(file), promise});
+    now_->context.clear_ticket();
+    now_->context.set_patience_ms(step_patience.count());
+    log::info("snapshots: the state of index {} is being restored", now_->file->facts().index());
+    m::RestoreState first;
+    first.mutable_begin();
+    take_step(std::move(first));
+  }
+
+  m::result<std::unique_ptr<storage::archive_reader>> open(const std::string& path) const {
+    if (now_)
+      return m::failure{errc::unavailable, "this agent is restoring another snapshot: try again"};
+    if (const auto whole = storage::verify_archive(path); !whole)
+      return whole.error();
+    return storage::archive_reader::open(path);
+  }
+
+  void take_step(m::RestoreState step) {
+    step.set_id(now_->id);
+    now_->step = std::move(step);
+    now_->since = self_->clock().now();
+    send();
+  }
+
+  void send() {
+    m::Propose proposal;
+    *proposal.mutable_context() = now_->context;
+    *proposal.mutable_command()->mutable_restore() = now_->step;
+    self_->request(needs_.router, caf::infinite, std::move(proposal))
+        .then(
+            [this](const m::CommandResult& outcome) {
+              if (outcome.error().empty())
+                on_taken();
+              else
+                end(m::failure{errc::failed, outcome.error()});
+            },
+            [this](const caf::error& why) { on_failed(from_caf(why)); });
+  }
+
+  // Without a leader from the beginning nothing is lost if it is told.
+  void on_failed(const m::failure& why) {
+    const bool is_late = self_->clock().now() - now_->since >= limits::snapshot_restore_patience;
+    if (!may_pass(why.code) || is_late || (!now_->has_begun && why.code == errc::no_leader))
+      return end(why);
+    now_->has_begun = now_->has_begun || why.code != errc::no_leader;
+    now_->may_be_done = now_->step.has_finish();
+    self_->delayed_send(self_, pause_between_tries, m::RestoreTick{});
+  }
+
+  void on_taken() {
+    now_->has_begun = true;
+    if (now_->step.has_finish()) {
+      log::info("snapshots: the state of index {} is restored", now_->file->facts().index());
+      return end({});
+    }
+    auto rows = now_->file->next(limits::snapshot_piece_bytes_max / 2);
+    if (!rows)
+      return end(rows.error());
+    m::RestoreState next;
+    if (*rows) {
+      next.mutable_rows()->set_number(now_->pieces++);
+      *next.mutable_rows()->mutable_rows() = **std::move(rows);
+    } else {
+      next.mutable_finish()->set_pieces(now_->pieces);
+      next.mutable_finish()->set_index(now_->file->facts().index());
+      next.mutable_finish()->set_now_ns(needs_.unix_now_ns());
+    }
+    take_step(std::move(next));
+  }
+
+  void end(const m::result<void>& outcome) {
+    auto over = *std::exchange(now_, std::nullopt);
+    if (outcome) {
+      over.promise.deliver(m::Done{});
+      return;
+    }
+    auto why = outcome.error();
+    why.detail.insert(0, over.may_be_done ? "whether the snapshot is restored is not known: " : "");
+    log::warn("snapshots: a restore has failed: {}", why.detail);
+    if (over.has_begun)
+      abandon(over);
+    over.promise.deliver(to_caf(why));
+  }
+
+  static m::Propose giving_up(const std::string& id, const m::RequestContext& by) {
+    m::Propose proposal;
+    *proposal.mutable_context() = by;
+    auto& step = *proposal.mutable_command()->mutable_restore();
+    step.set_id(id);
+    step.mutable_abandon();
+    return proposal;
+  }
+
+  // If nobody hears that, the servers forget what they have got after a while.
+  void abandon(const restore& over) {
+    self_->request(needs_.router, caf::infinite, giving_up(over.id, over.context))
+        .then([](const m::CommandResult&) {}, [](const caf::error&) {});
+  }
+
+  pointer self_;
+  state_restorer_needs needs_;
+  std::optional<restore> now_;
+};
+
+}  // namespace
+
+state_restorer_actor spawn_state_restorer(caf::actor_system& system, state_restorer_needs needs) {
+  return system.spawn<caf::detached>(
+      [needs = std::move(needs)](state_restorer_state::pointer self) mutable {
+        exceptions_are_fatal(*self);
+        return self->state.start(std::move(needs));
+      });
+}
+
+}  // namespace troupe::actors::snapshots

@@ -1,0 +1,93 @@
+#include "actors/config_entry/config_entry_queries.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "actors/blocking_query/acl_view.hpp"
+#include "actors/blocking_query/keep_if.hpp"
+#include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/discovery_chain.hpp"
+#include "messages/config_entry/entry_filter.hpp"
+#include "storage/ca/read_authority.hpp"
+#include "storage/change_set.hpp"
+#include "storage/config_entry/read_config_entry.hpp"
+
+namespace troupe::actors::reads {
+
+using messages::ConfigEntriesQuery;
+using messages::DiscoveryChainQuery;
+using messages::ExportedServicesQuery;
+namespace config_entries = messages::config_entries;
+
+// What it is about depends on the kind, so the filter is compiled here; whoever took the request
+// has refused one that is none.
+std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& txn,
+                                             const ConfigEntriesQuery& request,
+                                             const messages::filter::expression&, acl_view& view,
+                                             messages::ConfigEntries& out) {
+  const auto index = request.has_page()
+                         ? storage::read_config_entries(txn, request.page(), out)
+                         : storage::read_config_entries(txn, request.kind(), request.name(), out);
+  const auto stored = out.entries_size();
+  view.filter(out);
+  if (request.has_page() && out.entries_size() < stored) {
+    out.set_incomplete(true);
+    out.clear_last();  // it may name a hidden entry
+  }
+  if (const auto filter =
+          config_entries::entry_filter::compile(request.kind(), request.options().filter()))
+    keep_if(*out.mutable_entries(), [&](const auto& entry) { return filter->matches(entry); });
+  return index;
+}
+
+watch_interest query<ConfigEntriesQuery>::interest(const storage::read_transaction&,
+                                                   const ConfigEntriesQuery&) {
+  return {.topics = {storage::topics::config_entries}, .prefixes = {}};
+}
+
+std::uint64_t query<DiscoveryChainQuery>::run(const storage::read_transaction& txn,
+                                              const DiscoveryChainQuery& request,
+                                              const messages::filter::expression&,
+                                              messages::DiscoveryChains& out) {
+  messages::CaRoots roots;
+  const auto roots_index = storage::read_ca_roots(txn, roots);
+  std::uint64_t index = 0;
+  auto chain = config_entries::compile_chain(
+      request, roots.trust_domain(),
+      [&](const std::string& service) -> std::optional<messages::ServiceResolver> {
+        messages::ConfigEntries found;
+        index = storage::read_config_entries(txn, config_entries::kinds::service_resolver, service,
+                                             found);
+        if (found.entries().empty())
+          return std::nullopt;
+        return std::move(*found.mutable_entries(0)->mutable_service_resolver());
+      });
+  if (chain)
+    *out.mutable_chain() = *std::move(chain);
+  else
+    out.set_refused(chain.error().detail);
+  return std::max(index, roots_index);
+}
+
+watch_interest query<DiscoveryChainQuery>::interest(const storage::read_transaction&,
+                                                    const DiscoveryChainQuery&) {
+  return {.topics = {storage::topics::config_entries, storage::topics::ca_roots}, .prefixes = {}};
+}
+
+std::uint64_t query<ExportedServicesQuery>::run(const storage::read_transaction& txn,
+                                                const ExportedServicesQuery&,
+                                                const messages::filter::expression& filter,
+                                                messages::ResolvedExports& out) {
+  const auto index = storage::read_exported_services(txn, out);
+  keep_if(*out.mutable_services(), [&](const auto& row) { return filter.matches(row); });
+  return index;
+}
+
+watch_interest query<ExportedServicesQuery>::interest(const storage::read_transaction&,
+                                                      const ExportedServicesQuery&) {
+  return {.topics = {storage::topics::config_entries, storage::topics::services}, .prefixes = {}};
+}
+
+}  // namespace troupe::actors::reads

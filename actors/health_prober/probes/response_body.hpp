@@ -1,0 +1,33 @@
+// The body of an answer as a check shows it: unpacked if it came packed, only its end kept, and no
+// more of it looked at than a bound.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "actors/health_prober/probes/bounded_output.hpp"
+
+namespace troupe::actors {
+
+class response_body {
+ public:
+  explicit response_body(std::size_t kept_max) : output_(kept_max) {}
+
+  // From here on the body is packed by gzip.
+  void unpack();
+
+  // False: it has enough, or what came is not gzip's.
+  bool append(std::string_view piece);
+
+  const std::string& text() { return output_.text(); }
+
+ private:
+  struct unpacker;
+
+  bounded_output output_;
+  std::shared_ptr<unpacker> unpacker_;  // null: not packed
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,137 @@
+#include "actors/kv_shard/key_expirer_actor.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <caf/actor_clock.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/kv_shard/expiry_core.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/telemetry/log.hpp"
+#include "storage/change_set.hpp"
+#include "storage/kv/read_kv.hpp"
+
+namespace troupe::actors::expiry {
+
+namespace {
+
+// Above the hold timeout, after which the raft_peer answers a request without a leader.
+constexpr std::chrono::seconds answer_margin{3};
+
+class key_expirer_state {
+ public:
+  using pointer = key_expirer_actor::stateful_pointer<key_expirer_state>;
+  static constexpr const char* name = "key_expirer";
+
+  explicit key_expirer_state(pointer self) : self_(self) {}
+
+  key_expirer_actor::behavior_type start(key_expirer_needs needs) {
+    needs_ = std::move(needs);
+    self_->send(needs_.state_machine, m::SubscribeToChanges{});
+    self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
+    return {
+        // From the raft_peer.
+        [this](const m::LeadershipChanged& change) { on_leadership(change); },
+        // From the state machine.
+        [this](const m::ChangeSet& change) { on_change(change); },
+        // From its own timer.
+        [this](const m::ExpiryTick&) { on_tick(); },
+    };
+  }
+
+ private:
+  void on_leadership(const m::LeadershipChanged& change) {
+    if (change.is_leader() == core_.leads() && change.term() == term_)
+      return;
+    term_ = change.term();
+    if (change.is_leader())
+      core_.lead(now());
+    else
+      core_.follow();
+    look_if_due();
+  }
+
+  // Topics come sorted.
+  void on_change(const m::ChangeSet& change) {
+    if (!change.everything() && !std::binary_search(change.topics().begin(), change.topics().end(),
+                                                    storage::topics::key_ends))
+      return;
+    core_.changed(now());
+    look_if_due();
+  }
+
+  void on_tick() {
+    tick_.came(now());
+    look_if_due();
+  }
+
+  void look_if_due() {
+    if (core_.begin(now()))
+      look();
+    tick_.send_at(self_, core_.next_look());
+  }
+
+  void look() {
+    const auto unix_now = needs_.unix_now_ns();
+    storage::ended_keys ended;
+    if (const auto txn = storage::read_transaction::open(*needs_.state); txn) {
+      ended = storage::read_ended_keys(*txn, unix_now, m::limits::key_ends_at_once);
+    } else {
+      log::error("keys: {}", txn.error().detail);
+      ended.next = unix_now + nanoseconds(m::limits::key_end_retry_max).count();
+    }
+    core_.found(ended.keys.size(),
+                ended.next == 0 ? std::nullopt : std::optional(nanoseconds(ended.next - unix_now)),
+                now());
+    for (auto& each : ended.keys)
+      remove(std::move(each));
+  }
+
+  // Answers to what an earlier leadership asked no longer count.
+  void remove(storage::ended_key ended) {
+    auto proposal = as_this_node<m::Propose>();
+    auto& write = *proposal.mutable_command()->mutable_kv();
+    write.set_verb(m::KvWrite::DELETE_CAS);
+    write.mutable_entry()->set_key(std::move(ended.key));
+    write.mutable_entry()->set_modify_index(ended.modify_index);
+    self_->request(needs_.raft_peer, needs_.hold_timeout + answer_margin, std::move(proposal))
+        .then(
+            [this, asked_in = term_](const m::CommandResult&) {
+              if (asked_in == term_)
+                core_.deleted(now());
+              look_if_due();
+            },
+            [this, asked_in = term_](const caf::error& why) {
+              if (asked_in != term_)
+                return;
+              if (core_.failed(now()))
+                log::warn("keys: some whose time is over stay for now: {}", text_of(why));
+              look_if_due();
+            });
+  }
+
+  time_point now() const { return self_->clock().now(); }
+
+  pointer self_;
+  key_expirer_needs needs_;
+  expiry_core core_;
+  std::uint64_t term_ = 0;
+  next_tick<m::ExpiryTick> tick_;
+};
+
+}  // namespace
+
+key_expirer_actor spawn_key_expirer(caf::actor_system& system, key_expirer_needs needs) {
+  return system.spawn([needs = std::move(needs)](key_expirer_state::pointer self) mutable {
+    exceptions_are_fatal(*self);
+    return self->state.start(std::move(needs));
+  });
+}
+
+}  // namespace troupe::actors::expiry

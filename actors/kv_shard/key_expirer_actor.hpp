@@ -1,0 +1,27 @@
+// Deletes the keys of the store whose time is over, as the leader only (expiry_core): through the
+// log, each at the index that it had when its end had come. Whoever wrote it since keeps it.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+
+#include <caf/actor_system.hpp>
+
+#include "actors/interfaces.hpp"
+#include "messages/limits.hpp"
+#include "storage/lmdb/environment.hpp"
+
+namespace troupe::actors::expiry {
+
+struct key_expirer_needs {
+  const storage::environment* state = nullptr;  // outlives the actor
+  raft_peer_actor raft_peer;
+  state_machine_actor state_machine;
+  std::function<std::int64_t()> unix_now_ns;
+  std::chrono::nanoseconds hold_timeout = m::limits::rpc_hold_timeout;  // the raft_peer's
+};
+
+key_expirer_actor spawn_key_expirer(caf::actor_system& system, key_expirer_needs needs);
+
+}  // namespace troupe::actors::expiry

@@ -1,0 +1,48 @@
+#include "actors/net/http_client/retries.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdint>
+
+namespace troupe::actors::http_client {
+
+using messages::errc;
+using messages::failure;
+using messages::result;
+using std::chrono::milliseconds;
+
+namespace {
+
+bool is_transient(const result<response>& outcome, const retry_policy& policy) {
+  if (!outcome)
+    return outcome.error().code == errc::io;
+  constexpr std::array statuses{408, 429, 500, 502, 503, 504};
+  return std::find(statuses.begin(), statuses.end(), outcome->status) != statuses.end() ||
+         (policy.is_also_transient && policy.is_also_transient(*outcome));
+}
+
+// Zero without the header, and for its date form.
+milliseconds retry_after(const result<response>& outcome) {
+  const auto text = outcome ? outcome->header("retry-after") : std::string();
+  std::uint32_t seconds = 0;
+  std::from_chars(text.data(), text.data() + text.size(), seconds);
+  return std::chrono::seconds{seconds};
+}
+
+}  // namespace
+
+result<response> send_with_retries(const transport& over, const std::function<request()>& make,
+                                   const retry_policy& policy) {
+  auto backoff = policy.first_pause;
+  for (int attempt = 1;; ++attempt) {
+    auto outcome = over.send(make());
+    if (attempt >= policy.attempts || !is_transient(outcome, policy))
+      return outcome;
+    if (!over.pause(std::min(std::max(backoff, retry_after(outcome)), policy.pause_max)))
+      return failure{errc::unavailable, "canceled"};
+    backoff = std::min(backoff * 2, policy.pause_max);
+  }
+}
+
+}  // namespace troupe::actors::http_client

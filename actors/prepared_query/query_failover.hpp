@@ -1,0 +1,91 @@
+// A prepared query on its way: its own datacenter answers it, or else the first of those that it
+// names for that case. Lives on its router's io_thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <caf/typed_response_promise.hpp>
+
+#include "actors/interfaces.hpp"
+#include "actors/rpc/router/failover_order.hpp"
+
+namespace troupe::actors::router {
+
+template <class Router>
+class query_failover : public std::enable_shared_from_this<query_failover<Router>> {
+ public:
+  using promise = caf::typed_response_promise<m::PreparedQueryResult>;
+
+  // The router outlives it: `keep`.
+  query_failover(Router& router, caf::strong_actor_ptr keep, std::string datacenter,
+                 m::PreparedQueryExecute request, promise answer)
+      : router_(router),
+        keep_(std::move(keep)),
+        datacenter_(std::move(datacenter)),
+        request_(std::move(request)),
+        promise_(std::move(answer)) {}
+
+  // `datacenters`: this one, then the nearest first; unset: there are no others.
+  void ask_here(const catalog_actor& catalog,
+                std::function<std::vector<std::string>()> datacenters) {
+    router_.request(catalog, caf::infinite, request_)
+        .then([self = this->shared_from_this(), datacenters = std::move(datacenters)](
+                  m::PreparedQueryResult& answer) { self->on_own_answer(answer, datacenters); },
+              [self = this->shared_from_this()](const caf::error& why) {
+                self->promise_.deliver(why);
+              });
+  }
+
+ private:
+  void on_own_answer(m::PreparedQueryResult& answer,
+                     const std::function<std::vector<std::string>()>& datacenters) {
+    answer_.Swap(&answer);
+    answer_.set_datacenter(datacenter_);
+    // Whoever was asked by another datacenter leaves the choice to that.
+    if (answer_.has_definition() && datacenters && !request_.has_definition()) {
+      auto known = datacenters();
+      std::erase(known, datacenter_);
+      left_ = failover_order(answer_.definition().service().failover(), known);
+      request_.mutable_definition()->Swap(answer_.mutable_definition());
+    }
+    answer_.clear_definition();
+    ask_next();
+  }
+
+  void ask_next() {
+    if (next_ >= left_.size()) {
+      promise_.deliver(std::move(answer_));
+      return;
+    }
+    request_.mutable_context()->set_datacenter(left_[next_++]);
+    router_.request(caf::actor_cast<router_actor>(&router_), caf::infinite, request_)
+        .then(
+            [self = this->shared_from_this()](m::PreparedQueryResult& answer) {
+              self->answer_.Swap(&answer);
+              self->answer_.set_failovers(static_cast<std::int32_t>(self->next_));
+              if (!self->answer_.instances().empty())
+                self->left_.clear();
+              self->ask_next();
+            },
+            // One that cannot be reached is passed over.
+            [self = this->shared_from_this()](const caf::error&) {
+              self->answer_.set_failovers(static_cast<std::int32_t>(self->next_));
+              self->ask_next();
+            });
+  }
+
+  Router& router_;
+  caf::strong_actor_ptr keep_;
+  std::string datacenter_;  // this one
+  m::PreparedQueryExecute request_;
+  promise promise_;
+  m::PreparedQueryResult answer_;  // the latest
+  std::vector<std::string> left_;
+  std::size_t next_ = 0;
+};
+
+}  // namespace troupe::actors::router

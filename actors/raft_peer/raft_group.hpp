@@ -1,0 +1,73 @@
+// The actors of a server's agreement, put together: what a node starts.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "actors/interfaces.hpp"
+#include "actors/raft_peer/raft_options.hpp"
+#include "actors/raft_peer/snapshot_rules.hpp"
+#include "actors/runtime/actor_thread.hpp"
+#include "actors/runtime/key_watchers.hpp"
+#include "actors/runtime/leadership.hpp"
+#include "storage/data_dir/cluster_identity.hpp"
+#include "storage/data_dir/data_directory.hpp"
+#include "storage/log/raft_log.hpp"
+#include "storage/state_machine.hpp"
+
+namespace troupe::actors::raft {
+
+// What a server keeps on disk, open. Readers of the state use machine->state() for as long as they
+// hold `machine`.
+struct raft_storage {
+  std::shared_ptr<storage::raft_log> log;
+  std::shared_ptr<storage::state_machine> machine;
+};
+
+// Opens the log and then the state that belongs to it. Fails as these do; opening_report() of the
+// machine tells whether the state had to be made anew.
+messages::result<raft_storage> open_raft_storage(
+    const storage::data_directory& directory, const storage::state_machine_options& options = {});
+
+// One for each actor that waits for the disk or must not wait. To be stopped once these have ended,
+// and before the actor system.
+struct raft_threads {
+  explicit raft_threads(caf::actor_system& system);
+
+  actor_thread peer;
+  actor_thread log_writer;
+  actor_thread state_machine;
+};
+
+struct raft_group_needs {
+  raft_threads* threads = nullptr;  // outlives the actors
+  raft_storage storage;
+  // `configuration`: the servers of the first start; what the state recorded since takes its place.
+  raft_options options;
+  std::uint64_t random_seed = 0;           // differs from server to server
+  leadership* shared = nullptr;            // outlives the actors
+  const key_watchers* watchers = nullptr;  // see state_machine_needs
+  const key_watchers* catalog_followers = nullptr;
+  std::function<void()> access_changed = {};             // likewise
+  std::function<void(m::RaftMessage&&)> send_to_server;  // this and the next: see raft_peer_needs
+  std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server = {};
+  nanoseconds hold_timeout = messages::limits::rpc_hold_timeout;
+  std::shared_ptr<const current_snapshot_rules> rules = make_current();
+  storage::cluster_identity identity;  // this and the next: see raft_peer_needs
+  std::function<void(const storage::cluster_identity&)> save_identity;
+  std::function<void(const std::string& reason)> refetch;  // see state_checks
+};
+
+// Linked to each other: if one ends, all do.
+struct raft_group {
+  raft_servers_actor peer;
+  log_writer_actor log_writer;
+  state_machine_actor state_machine;
+};
+
+messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_group_needs needs);
+
+}  // namespace troupe::actors::raft

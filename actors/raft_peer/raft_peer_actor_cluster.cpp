@@ -1,0 +1,141 @@
+// The raft_peer's part in keeping clusters apart, and in telling whether its state is complete.
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/raft_peer/cluster_guard.hpp"
+#include "actors/raft_peer/raft_peer_actor.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/cluster/cluster_id.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/version.hpp"
+
+namespace troupe::actors::raft {
+
+bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
+  auto& identity = needs_->identity;
+  if (message.to() != needs_->options.self.value)
+    return true;  // the core counts and ignores it
+  switch (admit(identity, core_->status().last.index.value > 0, message)) {
+    case admission::accept:
+      break;
+    case admission::adopt:
+      identity = {.id = message.cluster_id(),
+                  .generation = message.generation(),
+                  .recovery_index = 0,
+                  .has_other_voters = true};
+      save_identity();
+      break;
+    case admission::other_cluster:
+      reject(message, "it belongs to cluster " + m::cluster_id_text(message.cluster_id()) +
+                          ", and this server to " + m::cluster_id_text(identity.id) +
+                          ". Stop the server that was bootstrapped by mistake, delete its data "
+                          "directory, and start it without bootstrap or bootstrap_expect = 1");
+      return false;
+    case admission::sender_missed_recovery:
+      reject(message, "it has missed a quorum recovery, and must refetch its data first");
+      return false;
+    case admission::missed_recovery:
+      reject(message,
+             "its cluster was recovered without this server. If peers.json lists this server, "
+             "recover it with the same file");
+      return false;
+    case admission::refetch:
+      refetch_or_reject(message,
+                        "the cluster was recovered from a quorum loss without this server");
+      return false;
+  }
+  if (!core_->contradicts_committed(message))
+    return true;
+  refetch_or_reject(message, "the leader's log contradicts entries that this server has applied");
+  return false;
+}
+
+void raft_peer_state::reject(const m::RaftMessage& message, const std::string& why) {
+  constexpr auto log_interval = std::chrono::minutes{1};
+  constexpr std::size_t senders_max = 64;
+  rejected_messages_->add();
+  const auto at = now();
+  std::erase_if(rejections_logged_,
+                [&](const auto& one) { return at - one.second >= log_interval; });
+  if (rejections_logged_.size() < senders_max &&
+      rejections_logged_.try_emplace(message.from(), at).second)
+    log::error("raft: rejected server {}: {}", m::go_quote(message.from()), why);
+}
+
+// The only voter has the only copy, whatever another server claims.
+void raft_peer_state::refetch_or_reject(const m::RaftMessage& message, const std::string& why) {
+  if (needs_->identity.has_other_voters && needs_->checks->refetch)
+    needs_->checks->refetch(why);
+  else
+    reject(message, why);
+}
+
+void raft_peer_state::send(m::RaftMessage&& message) {
+  message.set_cluster_id(needs_->identity.id);
+  message.set_generation(needs_->identity.generation);
+  needs_->send_to_server(std::move(message));
+}
+
+void raft_peer_state::update_identity() {
+  auto& identity = needs_->identity;
+  if (const auto committed = needs_->checks->committed_cluster_id.load(); committed != 0)
+    identity.id = committed;
+  needs_->shared->cluster_id_is(identity.id);
+  // Until something is committed, a crash must leave a server that can still bootstrap. The
+  // configurations that a server replays while it is refilled are out of date.
+  const auto& servers = core_->configuration().servers();
+  if (committed_.value == 0 || servers.empty() || core_->is_refilling())
+    return;
+  identity.has_other_voters = std::ranges::any_of(servers, [this](const m::RaftServer& one) {
+    return !one.non_voter() && one.id() != needs_->options.self.value;
+  });
+  save_identity();
+}
+
+void raft_peer_state::save_identity() {
+  if (saved_identity_ == needs_->identity)
+    return;
+  if (needs_->save_identity)
+    needs_->save_identity(needs_->identity);
+  saved_identity_ = needs_->identity;
+}
+
+void raft_peer_state::describe_cluster(m::RaftStatus& status) const {
+  status.set_feature_level(m::log_vocabulary);
+  status.set_version(std::string(m::troupe_version));
+  status.set_process(needs_->checks->process);
+  status.set_refilling(core_->is_refilling());
+  status.set_cluster_id(needs_->identity.id);
+  status.set_generation(needs_->identity.generation);
+  status.set_cluster_id_committed(needs_->checks->committed_cluster_id != 0);
+  if (const auto hash = needs_->checks->hash.load())
+    *status.mutable_state_hash() = *hash;
+}
+
+// The commit index is not stored, so after a crash only a leader can say how much of the log
+// counts.
+void raft_peer_state::answer_locally(read wanted) {
+  const auto status = core_->status();
+  const auto needed = std::min(needs_->replay_target, status.last.index);
+  const auto known = std::min(status.commit_index, status.durable_index);
+  if (core_->is_refilling() || known < needed || known.value == 0) {
+    wanted.promise.deliver(to_caf(
+        {m::errc::failed,
+         "this server's state is incomplete until it hears from a leader (it has applied index " +
+             std::to_string(applied_.value) + ", and its log ends at " +
+             std::to_string(status.last.index.value) +
+             "). If the quorum is lost, keep its data directory: stop the server and run `troupe "
+             "data-dir export`"}));
+    return;
+  }
+  ready_reads_.emplace(known, std::move(wanted));
+  answer_applied_reads();
+}
+
+}  // namespace troupe::actors::raft

@@ -1,0 +1,287 @@
+#include "actors/raft_peer/state_machine_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/fatal.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/telemetry/log.hpp"
+#include "storage/data_dir/remedy.hpp"
+#include "storage/log_command.hpp"
+
+namespace troupe::actors::raft {
+
+namespace {
+
+m::ChangeSet to_message(const storage::change_set& changes, std::uint64_t index) {
+  m::ChangeSet message;
+  message.set_index(index);
+  message.set_everything(changes.everything);
+  for (const auto& topic : changes.topics)
+    message.add_topics(topic);
+  for (const auto& subtree : changes.subtrees)
+    message.add_subtrees(subtree);
+  for (const auto& each : changes.lock_delays) {
+    auto& delayed = *message.add_lock_delays();
+    delayed.set_key(each.key);
+    delayed.set_delay_ns(each.delay.count());
+  }
+  message.mutable_rows()->Assign(changes.rows.begin(), changes.rows.end());
+  message.set_lacks_catalog_rows(changes.lacks_catalog_rows);
+  return message;
+}
+
+// Topics come sorted.
+bool is_of_keys_alone(const storage::change_set& changes) {
+  const auto are_keys = [](const std::set<std::string>& topics) {
+    constexpr auto prefix = storage::topics::kv_prefix;
+    return topics.empty() ||
+           (topics.begin()->starts_with(prefix) && topics.rbegin()->starts_with(prefix));
+  };
+  return !changes.everything && changes.lock_delays.empty() && are_keys(changes.topics) &&
+         are_keys(changes.subtrees);
+}
+
+snapshot_taker_actor::behavior_type snapshot_taker(snapshot_taker_actor::pointer self,
+                                                   std::shared_ptr<storage::state_machine> machine,
+                                                   log_writer_actor log_writer) {
+  exceptions_are_fatal(*self);
+  return {[machine = std::move(machine), log_writer = std::move(log_writer)](
+              const m::TakeSnapshot& request) -> caf::result<m::SnapshotTaken> {
+    auto taken = machine->take_snapshot();
+    if (!taken)
+      return to_caf(taken.error());
+    m::CompactLog cut;
+    cut.set_index(taken->position.index.value);
+    cut.set_no_trailing(request.no_trailing());
+    caf::anon_send(log_writer, std::move(cut));
+    m::SnapshotTaken report;
+    report.set_index(taken->position.index.value);
+    report.set_term(taken->position.term.value);
+    report.set_size_bytes(taken->bytes);
+    return report;
+  }};
+}
+
+}  // namespace
+
+installing_state_machine_actor::behavior_type state_machine(state_machine_state::pointer self,
+                                                            state_machine_needs needs) {
+  exceptions_are_fatal(*self);
+  return self->state.start(std::move(needs));
+}
+
+installing_state_machine_actor::behavior_type state_machine_state::start(
+    state_machine_needs needs) {
+  needs_ = std::move(needs);
+  snapshot_taker_ =
+      self_->spawn<caf::detached + caf::linked>(snapshot_taker, needs_.machine, needs_.log_writer);
+  snapshot_time_ = &needs_.metrics->sample(
+      {"raft.snapshot.takeSnapshot"}, "Time to take a snapshot of the state, in milliseconds.");
+  snapshots_failed_ =
+      &needs_.metrics->counter({"raft.snapshot.failed"}, "Snapshots that could not be taken.");
+  const auto snapshots = needs_.machine->snapshots().list();
+  if (!snapshots.empty())
+    snapshot_index_ = snapshots.front().position.index.value;
+  needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
+  if (needs_.machine->report().needs_snapshot) {
+    snapshot_begun_ = self_->clock().now();
+    take_snapshot();
+  }
+  self_->set_down_handler([this](const caf::down_msg& down) {
+    for (auto* all : {&subscribers_, &subscribers_to_everything_})
+      std::erase_if(*all, [&](const caf::actor& one) { return one == down.source; });
+  });
+  return {
+      // From the raft_peer.
+      [this](m::ApplyEntries& request) { return on_apply(request); },
+      // From whoever answers blocking queries.
+      [this](const m::SubscribeToChanges& request) { on_subscribe(request); },
+      // From the gateway, and from tests.
+      [this](const m::TakeSnapshot& request) { return on_take_snapshot(request); },
+      // From the raft_peer.
+      [this](const m::InstallReceived& request) { return on_install(request); },
+  };
+}
+
+caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) {
+  entries_.clear();
+  for (auto& entry : *request.mutable_entries())
+    entries_.push_back(std::move(entry));
+  const bool is_awaited = request.awaited_from() != 0;
+  needs_.machine->follow_catalog(needs_.catalog_followers != nullptr &&
+                                 needs_.catalog_followers->any());
+  auto batch = needs_.machine->apply(entries_, {is_awaited ? request.awaited_from() : UINT64_MAX});
+  if (!batch)
+    fatal("the state cannot follow the Raft log: " + storage::remedy_while_running(batch.error()));
+  needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
+  // The raft_peer ends a batch with it.
+  if (const auto check = entries_.empty() ? std::nullopt : storage::state_check_in(entries_.back()))
+    on_state_check(*check);
+  m::Applied applied;
+  applied.set_index(needs_.machine->applied().index.value);
+  needs_.shared->applied(applied.index());  // before anybody can ask for what was written
+  tell_of_access(batch->changes);           // likewise
+  // A lock delay must reach the session keeper before the writer's next request can.
+  const bool delays_locks = !batch->changes.lock_delays.empty();
+  if (delays_locks)
+    publish(batch->changes);
+  // Writers first: to wake whoever waits for a change takes longer than the write.
+  answer_writers(batch->results);
+  auto answer = self_->make_response_promise<m::Applied>();
+  answer.deliver(std::move(applied));
+  if (!delays_locks)
+    publish(batch->changes);
+  log_timeline(batch->changes);
+  snapshot_if_due();
+  return answer;
+}
+
+void state_machine_state::answer_writers(std::vector<m::CommandResult>& results) {
+  for (auto& one : std::exchange(*needs_.awaited, {})) {
+    if (one.measure != nullptr)
+      one.measure->add(elapsed_clock::now() - one.since);
+    caf::response_promise answer(self_->ctrl(), one.promise.source(), one.promise.stages(),
+                                 one.promise.id());
+    answer.deliver(std::move(results.at(one.place)));
+  }
+}
+
+void state_machine_state::on_subscribe(const m::SubscribeToChanges& request) {
+  const auto sender = caf::actor_cast<caf::actor>(self_->current_sender());
+  auto& all = request.of_everything() ? subscribers_to_everything_ : subscribers_;
+  if (!sender || std::find(all.begin(), all.end(), sender) != all.end())
+    return;
+  self_->monitor(sender);
+  all.push_back(sender);
+}
+
+caf::result<m::SnapshotTaken> state_machine_state::on_take_snapshot(
+    const m::TakeSnapshot& request) {
+  return self_->delegate(snapshot_taker_, request);
+}
+
+// A crash between two of the steps leaves the server before or after the whole: see
+// storage/state_machine.hpp.
+caf::result<m::SnapshotInstalled> state_machine_state::on_install(
+    const m::InstallReceived& request) {
+  const auto& snapshots = needs_.machine->snapshots();
+  const auto adopted = snapshots.adopt(snapshots.receiving_path());
+  if (!adopted)
+    return to_caf(adopted.error());
+  const storage::log_position expected{{request.index()}, {request.term()}};
+  if (adopted->position != expected)
+    return to_caf({messages::errc::corrupt, "the snapshot is not the one that was announced"});
+  m::ResetLog reset;
+  reset.set_index(request.index());
+  reset.set_term(request.term());
+  auto promise = self_->make_response_promise<m::SnapshotInstalled>();
+  self_->request(needs_.log_writer, caf::infinite, std::move(reset))
+      .then([this, promise,
+             adopted = *adopted](const m::LogReset&) mutable { promise.deliver(restore(adopted)); },
+            [](const caf::error&) { fatal("the log writer has gone"); });
+  return promise;
+}
+
+m::SnapshotInstalled state_machine_state::restore(const storage::snapshot_file& adopted) {
+  const auto changes = needs_.machine->restore(adopted);
+  if (!changes)
+    fatal("the state cannot be replaced by a snapshot: " +
+          storage::remedy_while_running(changes.error()));
+  snapshot_index_ = adopted.position.index.value;
+  needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
+  tell_of_access(*changes);
+  publish(*changes);
+  state_replaced_ = false;  // it is of a snapshot
+  m::SnapshotInstalled installed;
+  installed.set_index(adopted.position.index.value);
+  installed.set_term(adopted.position.term.value);
+  *installed.mutable_configuration() = needs_.machine->configuration();
+  installed.set_configuration_index(needs_.machine->configuration_index().value);
+  return installed;
+}
+
+void state_machine_state::tell_of_access(const storage::change_set& changes) const {
+  if (needs_.access_changed && changes.touches(storage::topics::acl))
+    needs_.access_changed();
+}
+
+void state_machine_state::log_timeline(const storage::change_set& changes) {
+  if (changes.told.empty())
+    return;
+  for (const auto& line : needs_.lines.of(changes.told, self_->clock().now(), unix_now_ns()))
+    log::info("{}", line);
+}
+
+// One message for all subscribers, made once. Of keys alone only those want to know who wait for
+// one.
+void state_machine_state::publish(const storage::change_set& changes) {
+  if (changes.everything) {
+    state_replaced_ = true;
+    for (const auto& subscriber : subscribers_to_everything_)
+      caf::anon_send(subscriber, to_message(changes, needs_.machine->shown_index()));
+  }
+  if (changes.empty() || subscribers_.empty() ||
+      (needs_.watchers != nullptr && is_of_keys_alone(changes) && !needs_.watchers->any()))
+    return;
+  const auto message = caf::make_message(to_message(changes, needs_.machine->shown_index()));
+  for (const auto& subscriber : subscribers_)
+    caf::anon_send(subscriber, message);
+}
+
+void state_machine_state::on_state_check(const m::StateCheck& check) {
+  if (!check.has_verdict())
+    return start_hashing(self_->system(), needs_.checks, needs_.machine);
+  const auto& verdict = check.verdict();
+  const auto own = needs_.checks->hash.load();
+  if (needs_.checks->must_refetch(verdict) && needs_.checks->refetch) {
+    needs_.checks->refetch("the state hash at index " + std::to_string(verdict.index()) +
+                           " differs from the majority's");
+  } else if (!verdict.no_majority() && own && own->index() == verdict.index()) {
+    // The diverged server should get this state, which is verified. An older snapshot is not, and
+    // replaying entries of another version may be what made it differ.
+    m::TakeSnapshot request;
+    request.set_no_trailing(true);
+    caf::anon_send(snapshot_taker_, std::move(request));
+  }
+}
+
+void state_machine_state::snapshot_if_due() {
+  const auto applied = needs_.machine->applied().index.value;
+  const auto now = self_->clock().now();
+  const auto rules = needs_.rules->load();
+  if (snapshot_under_way_ || (snapshot_begun_ && now < *snapshot_begun_ + rules->interval_min) ||
+      (applied < snapshot_index_ + rules->threshold_entries && !state_replaced_))
+    return;
+  snapshot_begun_ = now;
+  take_snapshot();
+}
+
+void state_machine_state::take_snapshot() {
+  snapshot_under_way_ = true;
+  state_replaced_ = false;
+  const auto applied = needs_.machine->applied().index.value;
+  self_->request(snapshot_taker_, caf::infinite, m::TakeSnapshot{})
+      .then(
+          [this, applied](const m::SnapshotTaken&) {
+            snapshot_under_way_ = false;
+            snapshot_index_ = std::max(snapshot_index_, applied);
+            snapshot_time_->add(self_->clock().now() - *snapshot_begun_);
+          },
+          // A full disk, say: the log keeps all that a snapshot would have let it forget, so the
+          // next interval's attempt is soon enough.
+          [this](const caf::error& why) {
+            snapshot_under_way_ = false;
+            snapshots_failed_->add();
+            log::warn("raft: no snapshot was taken, so the log keeps growing: {}", text_of(why));
+          });
+}
+
+}  // namespace troupe::actors::raft

@@ -1,0 +1,90 @@
+// The only writer of the replicated state: applies committed entries, one transaction a message,
+// and tells subscribers what each batch touched. Takes snapshots when enough was applied and then
+// has the log cut. Runs on a thread of its own because it waits for the disk. Decides nothing.
+//
+// An entry that cannot be applied ends the process: skipped, it would make this server differ.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include <caf/actor.hpp>
+
+#include "actors/interfaces.hpp"
+#include "actors/raft_peer/awaited_results.hpp"
+#include "actors/raft_peer/snapshot_rules.hpp"
+#include "actors/raft_peer/state_checks.hpp"
+#include "actors/raft_peer/timeline_lines.hpp"
+#include "actors/runtime/key_watchers.hpp"
+#include "actors/runtime/leadership.hpp"
+#include "actors/telemetry/metrics.hpp"
+#include "storage/state_machine.hpp"
+
+namespace troupe::actors::raft {
+
+// Copies the state into a snapshot, beside the state machine's own work. Detached.
+using snapshot_taker_actor =
+    caf::typed_actor<caf::replies_to<m::TakeSnapshot>::with<m::SnapshotTaken>>;
+
+struct state_machine_needs {
+  std::shared_ptr<storage::state_machine> machine;
+  log_writer_actor log_writer;
+  std::shared_ptr<const current_snapshot_rules> rules;
+  std::shared_ptr<awaited_results> awaited;
+  leadership* shared = nullptr;            // outlives the actor
+  const key_watchers* watchers = nullptr;  // likewise; null: subscribers hear of every change
+  const key_watchers* catalog_followers = nullptr;  // readers with streams of its changes
+  std::function<void()> access_changed = {};        // policies, roles or tokens are others now
+  timeline_lines lines = timeline_lines();
+  std::shared_ptr<state_checks> checks = std::make_shared<state_checks>();
+  metrics_registry* metrics = &process_metrics();
+};
+
+struct state_machine_state {
+  using pointer = installing_state_machine_actor::stateful_pointer<state_machine_state>;
+
+  explicit state_machine_state(pointer self) : self_(self) {}
+  ~state_machine_state() { needs_.checks->is_cancelled = true; }
+
+  installing_state_machine_actor::behavior_type start(state_machine_needs needs);
+
+  static inline const char* name = "state_machine";
+
+ private:
+  caf::result<m::Applied> on_apply(m::ApplyEntries& request);
+  void on_subscribe(const m::SubscribeToChanges& request);
+  caf::result<m::SnapshotTaken> on_take_snapshot(const m::TakeSnapshot& request);
+
+  caf::result<m::SnapshotInstalled> on_install(const m::InstallReceived& request);
+  m::SnapshotInstalled restore(const storage::snapshot_file& adopted);
+
+  void answer_writers(std::vector<m::CommandResult>& results);
+  void publish(const storage::change_set& changes);
+  void tell_of_access(const storage::change_set& changes) const;
+  void log_timeline(const storage::change_set& changes);
+  void on_state_check(const m::StateCheck& check);
+  void snapshot_if_due();
+  void take_snapshot();
+
+  pointer self_;
+  state_machine_needs needs_;
+  snapshot_taker_actor snapshot_taker_;
+  std::vector<caf::actor> subscribers_;
+  std::vector<caf::actor> subscribers_to_everything_;
+  std::vector<m::LogEntry> entries_;  // of the batch under way
+  std::uint64_t snapshot_index_ = 0;  // applied when the last one that was taken was begun
+  std::optional<std::chrono::steady_clock::time_point> snapshot_begun_;  // the last one
+  bool snapshot_under_way_ = false;
+  bool state_replaced_ = false;  // by what makes the log long: a snapshot is due
+  sample_metric* snapshot_time_ = nullptr;
+  counter_metric* snapshots_failed_ = nullptr;
+};
+
+// To be spawned on a thread of its own.
+installing_state_machine_actor::behavior_type state_machine(state_machine_state::pointer self,
+                                                            state_machine_needs needs);
+
+}  // namespace troupe::actors::raft

@@ -1,0 +1,386 @@
+#include "actors/rpc/cache/request_cache_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <caf/actor_clock.hpp>
+#include <caf/actor_system.hpp>
+#include <caf/result.hpp>
+#include <caf/send.hpp>
+
+#include "actors/rpc/cache/request_key.hpp"
+#include "actors/rpc/cache/shown_answer.hpp"
+#include "actors/runtime/cancelled.hpp"
+#include "actors/runtime/errors.hpp"
+
+namespace troupe::actors::cache {
+
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+// A timer cannot be taken back: none is set for longer, so that few are left over.
+constexpr seconds tick_interval_max{1};
+
+// The gateways' tickets begin with their lane's number, which is less than this one.
+constexpr std::uint64_t ticket_space = std::uint64_t{255} << 56;
+constexpr std::uint64_t resolver_tickets = ticket_space | (std::uint64_t{1} << 55);
+
+std::uint64_t ticket_of(fetch_id id) {
+  return ticket_space | id.value;
+}
+
+// Serialised, a message is about half of what it is in memory.
+constexpr std::size_t memory_factor = 2;
+
+void mark(m::QueryMeta& meta, const cached_answer& found, m::Consistency asked_for) {
+  meta.set_consistency(asked_for);
+  meta.set_cached(true);
+  meta.set_cache_hit(found.hit);
+  meta.set_cache_age_s(std::chrono::round<seconds>(found.age).count());
+}
+
+// No wait a client asks for is longer than max_query_time, no age longer than a year matters: both
+// are kept from overflowing.
+template <class Unit>
+duration bounded(std::int64_t count) {
+  constexpr auto most = std::chrono::duration_cast<Unit>(std::chrono::hours(24 * 365)).count();
+  return Unit(std::clamp<std::int64_t>(count, 0, most));
+}
+
+// What datacenters there are changes too rarely for a query that waits.
+template <class Request>
+constexpr bool refreshes = !std::is_same_v<Request, m::DatacentersQuery>;
+
+template <class Request>
+constexpr bool needs_no_permission = requires {
+  rule<Request>::is_for_everybody;
+};
+
+// The agent's own requests are authorized by the servers alone.
+template <class Request>
+bool is_authorized_here(const Request& query) {
+  return !needs_no_permission<Request> && !query.context().this_node();
+}
+
+std::size_t content_hash_of(const google::protobuf::Message& reply, m::QueryMeta& its_meta) {
+  auto meta = std::exchange(its_meta, {});
+  const auto hash = std::hash<std::string>()(request_key(reply));
+  its_meta = std::move(meta);
+  return hash;
+}
+
+template <class Request>
+cache_request to_core(const Request& query, const std::string& datacenter) {
+  auto asked = std::make_shared<Request>(query);
+  if constexpr (needs_no_permission<Request> && !std::is_same_v<Request, m::AclRightsQuery>)
+    asked->mutable_context()->clear_token();
+  keep_what_is_asked(*asked->mutable_context(), *asked->mutable_options(), datacenter);
+  const auto& options = query.options();
+  cache_request request;
+  request.key = request_key(*asked);
+  request.asked = std::move(asked);
+  request.refreshes = refreshes<Request>;
+  if (request.refreshes) {
+    request.in_touch = options.cache().in_touch();
+    request.min_index = options.min_index();
+    request.wait = bounded<milliseconds>(options.wait_ms());
+    request.ticket = {query.context().ticket()};
+    return request;
+  }
+  request.max_age = bounded<seconds>(options.cache().max_age_s());
+  request.must_revalidate = options.cache().must_revalidate();
+  request.stale_if_error = bounded<seconds>(options.cache().stale_if_error_s());
+  return request;
+}
+
+}  // namespace
+
+// Who is to be answered later, whatever the kind of answer.
+class request_cache_state::waiting_request {
+ public:
+  virtual ~waiting_request() = default;
+  virtual void deliver(const cached_answer& found) = 0;
+  virtual void refuse(const messages::failure& why) = 0;
+};
+
+template <class Request>
+class request_cache_state::typed_waiting_request : public waiting_request {
+ public:
+  typed_waiting_request(request_cache_state& cache, const Request& query,
+                        promise_for<Request> promise)
+      : cache_(cache), asked_for_(query.options().consistency()), promise_(std::move(promise)) {
+    *asked_.mutable_context() = query.context();
+  }
+  void deliver(const cached_answer& found) override { deliver_to(std::nullopt, found); }
+  void deliver_to(std::optional<audience> who, const cached_answer& found) {
+    // The servers have filtered it, but perhaps before a revocation, and without this agent's own
+    // default policy. Another datacenter's permissions are not known here.
+    const auto& datacenter = asked_.context().datacenter();
+    const bool is_local = datacenter.empty() || datacenter == cache_.needs_.datacenter;
+    const bool filters = is_local && cache_.has_acls() && is_authorized_here(asked_);
+    auto reply = shown_answer(cache_.shown_, filters ? cache_.needs_.access : nullptr, asked_,
+                              found.answer, std::move(who));
+    if (!reply)
+      return refuse(reply.error());
+    mark(*reply->mutable_meta(), found, asked_for_);
+    promise_.deliver(std::move(*reply));
+  }
+  void refuse(const messages::failure& why) override { promise_.deliver(to_caf(why)); }
+
+ private:
+  request_cache_state& cache_;
+  Request asked_;  // by whom
+  m::Consistency asked_for_;
+  promise_for<Request> promise_;
+};
+
+request_cache_state::request_cache_state(caf::actor_config& config, io_thread& home,
+                                         request_cache_needs needs)
+    : io_actor(config, home),
+      needs_(std::move(needs)),
+      core_(needs_.options, std::minstd_rand(static_cast<std::uint32_t>(needs_.random_seed))) {}
+
+request_cache_state::behavior_type request_cache_state::make_behavior() {
+  if (auto client = std::dynamic_pointer_cast<tokens::told_access>(needs_.access)) {
+    resolver_ = std::make_unique<tokens::token_resolver>(
+        std::move(client), resolver_tickets,
+        std::minstd_rand(static_cast<std::uint32_t>(needs_.random_seed)));
+    tick_later();
+  }
+  if (needs_.access)
+    access_changes_ =
+        needs_.access->subscribe([this, self = caf::actor_cast<request_cache_actor>(this)] {
+          if (!access_changed_.exchange(true))
+            caf::anon_send(self, m::CacheTick{});
+        });
+  return behavior_for(cached_requests{});
+}
+
+template <class... Requests>
+request_cache_state::behavior_type request_cache_state::behavior_for(request_list<Requests...>) {
+  return {
+      // From the gateways, and whoever follows an answer.
+      [this](Requests& query) { return on_query(query); }...,
+      [this](const m::CancelQuery& cancel) { on_cancel(cancel); },
+      // From itself.
+      [this](const m::CacheTick&) { on_tick(); },
+  };
+}
+
+void request_cache_state::on_exit() {
+  access_changes_.reset();
+  resolver_.reset();
+  waiting_.clear();
+  needs_.router = nullptr;
+}
+
+template <class Request>
+caf::result<answer_to<Request>> request_cache_state::on_query(Request& query) {
+  auto promise = make_response_promise<answer_to<Request>>();
+  const auto& secret = query.context().token();
+  // This is how the gateway has a token resolved; it reads the outcome from access_control.
+  const bool only_resolves =
+      std::is_same_v<Request, m::AclRightsQuery> && query.options().cache().must_revalidate();
+  if (resolver_ && only_resolves) {
+    resolver_->resolve(
+        secret, [promise]() mutable { promise.deliver(answer_to<Request>()); }, now());
+    run_resolver();
+  } else if (resolver_ && is_authorized_here(query) && needs_.access->needs_resolution(secret)) {
+    resolver_->resolve(
+        secret, [this, promise, query]() mutable { answer(query, promise); }, now());
+    run_resolver();
+  } else {
+    answer(query, promise);
+  }
+  return promise;
+}
+
+void request_cache_state::run_resolver() {
+  auto output = resolver_->take_output();
+  for (auto& query : output.queries) {
+    query.mutable_context()->set_datacenter(needs_.datacenter);
+    const auto ticket = query.context().ticket();
+    request(needs_.router, caf::infinite, std::move(query))
+        .then(
+            [this, ticket](const m::AclRights& rights) {
+              resolver_->on_response(ticket, rights, now());
+              run_resolver();
+            },
+            [this, ticket](const caf::error& why) {
+              resolver_->on_failure(ticket, from_caf(why), now());
+              run_resolver();
+            });
+  }
+  for (const auto ticket : output.cancelled) {
+    m::CancelQuery cancel;
+    cancel.set_ticket(ticket);
+    send(needs_.router, std::move(cancel));
+  }
+  for (const auto& then : output.ready)
+    then();
+}
+
+messages::result<std::string> request_cache_state::rights_of(const std::string& token) const {
+  if (!has_acls())
+    return std::string();
+  m::RequestContext context;
+  context.set_token(token);
+  const auto who = needs_.access->find(context);
+  if (!who)
+    return who.error();
+  return (*who)->rights;
+}
+
+template <class Request>
+void request_cache_state::answer(Request& query, promise_for<Request> promise) {
+  auto wanted = to_core(query, needs_.datacenter);
+  std::optional<audience> who;
+  if (needs_.access && is_authorized_here(query)) {
+    const auto& token = query.context().token();
+    if (has_acls())
+      who = audience::of(needs_.access, query.context());
+    auto rights =
+        who ? messages::result<std::string>(std::string(who->rights())) : rights_of(token);
+    // A server's router may still learn of the token, from the leader or the primary datacenter.
+    if (!resolver_ && (!rights || needs_.access->needs_resolution(token)))
+      return ask_uncached(query, promise);
+    if (!rights) {
+      promise.deliver(to_caf(rights.error()));
+      return;
+    }
+    wanted.access = {token, *std::move(rights)};
+  }
+  auto admitted = core_.ask(wanted, now());
+  if (std::holds_alternative<no_room>(admitted))
+    return ask_uncached(query, promise);
+  typed_waiting_request<Request> waiting(*this, query, promise);
+  if (const auto* found = std::get_if<cached_answer>(&admitted); found != nullptr)
+    return waiting.deliver_to(std::move(who), *found);
+  waiting_.emplace(std::get<waiter_id>(admitted).value,
+                   std::make_unique<typed_waiting_request<Request>>(std::move(waiting)));
+  carry_out(core_.take_output());
+}
+
+template <class Request>
+void request_cache_state::ask_uncached(Request& query, promise_for<Request> promise) {
+  query.mutable_options()->clear_cache();
+  request(needs_.router, caf::infinite, std::move(query))
+      .then(
+          [promise](answer_to<Request>& reply) mutable {
+            reply.mutable_meta()->set_cached(true);
+            promise.deliver(std::move(reply));
+          },
+          [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+}
+
+void request_cache_state::on_cancel(const m::CancelQuery& cancel) {
+  if (const auto gone = core_.cancel({cancel.ticket()})) {
+    if (const auto waiting = take(*gone))
+      waiting->refuse(cancelled());
+  } else {
+    send(needs_.router, cancel);  // there was no room for it here
+  }
+  tick_later();
+}
+
+void request_cache_state::on_tick() {
+  if (armed_for_ && *armed_for_ <= now())
+    armed_for_.reset();
+  const bool sweeps = next_sweep_ <= now();
+  if (sweeps)
+    next_sweep_ = now() + tick_interval_max;
+  if (sweeps && resolver_) {
+    resolver_->tick(now());
+    run_resolver();
+  }
+  if (access_changed_.exchange(false) || (sweeps && has_acls()))
+    core_.reauthorize([this](const std::string& token) { return rights_of(token); }, now());
+  core_.tick(now());
+  shown_.sweep(now());
+  carry_out(core_.take_output());
+}
+
+request_cache_state::waiting_ptr request_cache_state::take(waiter_id id) {
+  auto node = waiting_.extract(id.value);
+  return node ? std::move(node.mapped()) : nullptr;
+}
+
+void request_cache_state::carry_out(const cache_output& output) {
+  for (const auto& [id, found] : output.answers)
+    if (const auto waiting = take(id))
+      waiting->deliver(found);
+  for (const auto& [id, why] : output.refusals)
+    if (const auto waiting = take(id))
+      waiting->refuse(why);
+  for (const auto& order : output.fetches)
+    start(order, cached_requests{});
+  for (const auto id : output.cancelled) {
+    m::CancelQuery cancel;
+    cancel.set_ticket(ticket_of(id));
+    send(needs_.router, std::move(cancel));
+  }
+  tick_later();
+}
+
+template <class... Requests>
+void request_cache_state::start(const fetch_order& order, request_list<Requests...>) {
+  const auto* kind = order.asked->GetDescriptor();
+  ((kind == Requests::descriptor() ? fetch<Requests>(order) : void()), ...);
+}
+
+// The core keeps the time limit: one of CAF's for each fetch of ten minutes would pile up.
+template <class Request>
+void request_cache_state::fetch(const fetch_order& order) {
+  Request query = static_cast<const Request&>(*order.asked);
+  auto& options = *query.mutable_options();
+  options.set_min_index(order.min_index);
+  options.set_wait_ms(std::chrono::duration_cast<milliseconds>(order.wait).count());
+  query.mutable_context()->set_ticket(ticket_of(order.id));
+  options.mutable_cache()->set_use(true);  // so the router tells soon that no server is there
+  request(needs_.router, caf::infinite, std::move(query))
+      .then(
+          [this, id = order.id](answer_to<Request>& reply) {
+            fetched_answer found;
+            found.modify_index = reply.meta().index();
+            found.cluster_id = reply.meta().cluster_id();
+            if (has_acls())
+              found.content_hash = content_hash_of(reply, *reply.mutable_meta());
+            found.bytes = reply.ByteSizeLong() * memory_factor;
+            found.answer = std::make_shared<const answer_to<Request>>(std::move(reply));
+            core_.fetched(id, std::move(found), now());
+            carry_out(core_.take_output());
+          },
+          [this, id = order.id](const caf::error& why) {
+            core_.fetch_failed(id, from_caf(why), now());
+            carry_out(core_.take_output());
+          });
+}
+
+void request_cache_state::tick_later() {
+  auto next = core_.next_deadline();
+  if (resolver_)
+    next = std::min(next.value_or(next_sweep_), next_sweep_);
+  if (!next)
+    return;
+  const auto at = std::min(*next, now() + tick_interval_max);
+  if (armed_for_ && *armed_for_ <= at)
+    return;
+  armed_for_ = at;
+  home().post_after(std::max<duration>(at - now(), duration::zero()),
+                    [self = caf::actor_cast<request_cache_actor>(this)] {
+                      caf::anon_send(self, m::CacheTick{});
+                    });
+}
+
+time_point request_cache_state::now() const {
+  return system().clock().now();
+}
+
+request_cache_actor spawn_request_cache(caf::actor_system& system, io_thread& home,
+                                        request_cache_needs needs) {
+  return system.spawn<request_cache_state>(std::ref(home), std::move(needs));
+}
+
+}  // namespace troupe::actors::cache

@@ -1,0 +1,88 @@
+// The actor `request_cache`: answers of ?cached reads. One a node, on an io_thread. It owns the
+// entries and who waits for them. It fetches with the caller's token. On a client agent it also
+// sends the queries of the token_resolver.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <random>
+#include <string>
+#include <unordered_map>
+
+#include <caf/typed_response_promise.hpp>
+
+#include "actors/interfaces.hpp"
+// A parameter there has the name of a member of CAF's.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wshadow"
+#include "actors/runtime/io_actor.hpp"
+#pragma GCC diagnostic pop
+#include "actors/acl/token_resolver.hpp"
+#include "actors/rpc/cache/request_cache_core.hpp"
+#include "actors/runtime/shared_answers.hpp"
+
+namespace troupe::actors::cache {
+
+struct request_cache_needs {
+  router_actor router;     // of the same io_thread
+  std::string datacenter;  // this node's
+  std::uint64_t random_seed = 0;
+  request_cache_options options;
+  access_rules access = {};  // null: everybody may see everything
+};
+
+class request_cache_state : public io_actor<request_cache_actor> {
+ public:
+  request_cache_state(caf::actor_config& config, io_thread& home, request_cache_needs needs);
+
+  behavior_type make_behavior() override;
+  void on_exit() override;
+
+ private:
+  class waiting_request;
+  template <class Request>
+  class typed_waiting_request;
+  using waiting_ptr = std::unique_ptr<waiting_request>;
+  template <class Request>
+  using promise_for = caf::typed_response_promise<answer_to<Request>>;
+
+  template <class... Requests>
+  behavior_type behavior_for(request_list<Requests...>);
+  template <class Request>
+  caf::result<answer_to<Request>> on_query(Request& query);
+  template <class Request>
+  void answer(Request& query, promise_for<Request> promise);
+  template <class Request>
+  void ask_uncached(Request& query, promise_for<Request> promise);
+  void run_resolver();
+  bool has_acls() const { return needs_.access && needs_.access->enabled(); }
+  messages::result<std::string> rights_of(const std::string& token) const;
+  template <class... Requests>
+  void start(const fetch_order& order, request_list<Requests...>);
+  template <class Request>
+  void fetch(const fetch_order& order);
+  void on_cancel(const m::CancelQuery& cancel);
+  void on_tick();
+
+  waiting_ptr take(waiter_id id);
+  void carry_out(const cache_output& output);
+  void tick_later();
+  time_point now() const;
+
+  request_cache_needs needs_;
+  request_cache_core core_;
+  shared_answers shown_;  // what of its answers each audience sees
+  std::unordered_map<std::uint64_t, waiting_ptr> waiting_;  // by waiter_id
+  std::optional<time_point> armed_for_;
+  std::unique_ptr<tokens::token_resolver> resolver_;  // on a client agent
+  time_point next_sweep_;                             // of the resolver, and for expired tokens
+  std::atomic<bool> access_changed_{false};
+  access_control::subscription access_changes_;
+};
+
+request_cache_actor spawn_request_cache(caf::actor_system& system, io_thread& home,
+                                        request_cache_needs needs);
+
+}  // namespace troupe::actors::cache

@@ -1,0 +1,179 @@
+#include "actors/rpc/router/forwarded_request.hpp"
+
+#include "actors/rpc/router/router_actor.hpp"
+#include "actors/runtime/cancelled.hpp"
+#include "actors/runtime/errors.hpp"
+#include "messages/failure_text.hpp"
+
+namespace troupe::actors::router {
+
+using messages::errc;
+
+namespace {
+
+retry_schedule schedule_of(travelling_request& request, time_point now, nanoseconds hold) {
+  if (const auto* options = request.options())
+    return {now, hold, *options};
+  return {now, hold};
+}
+
+// There is no answer, but word that none came.
+bool is_unanswered(errc why) {
+  switch (why) {
+    case errc::no_leader:
+    case errc::not_sent:
+    case errc::overloaded:
+    case errc::maybe_done:
+    case errc::timed_out:
+      return true;
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+forwarded_request::forwarded_request(router_state& router, caf::strong_actor_ptr keep,
+                                     travelling_request request, std::uint64_t ticket,
+                                     caf::response_promise answer)
+    : router_(router),
+      keep_(std::move(keep)),
+      request_(std::move(request)),
+      ticket_(ticket),
+      promise_(std::move(answer)),
+      until_(router.now() + request_.patience()),
+      schedule_(schedule_of(request_, router.now(), router.hold_timeout())),
+      datacenter_(request_.context().datacenter()) {
+  if (const auto* options = request_.options(); options != nullptr && options->min_index() > 0)
+    cluster_id_ = router.cluster_id_of(datacenter_);
+}
+
+void forwarded_request::send() {
+  if (ended_)
+    return;
+  const auto now = router_.now();
+  schedule_.on_sent(now);
+  auto next = router_.next_hop(request_, tried_);
+  if (!next)
+    return on_nobody(next.error());
+  asked_ = std::move(*next);
+  auto& context = request_.context();
+  context.set_to_leader(asked_->to_the_leader);
+  context.set_patience_ms(
+      std::chrono::ceil<std::chrono::milliseconds>(patience_passed_on(until_ - now)).count());
+  if (auto* options = request_.options(); options != nullptr && options->min_index() > 0)
+    options->set_wait_ms(probes_ ? 1 : schedule_.wait_left(now).count());
+  router_.send_away(asked_->router, request_.content(), shared_from_this());
+}
+
+void forwarded_request::on_answer(caf::message content) {
+  if (!content.match_elements<caf::error>()) {
+    const auto* meta = request_.meta_of(content);
+    if (meta != nullptr)
+      router_.note_cluster_id(datacenter_, meta->cluster_id());
+    return meta != nullptr && must_resend(*meta) ? send() : end(std::move(content));
+  }
+  const auto by = asked_ ? asked_->id : std::string();
+  on_refused(by, from_caf(content.get_as<caf::error>(0)));
+}
+
+// In another cluster the query's index means nothing: it gets the whole current state at once.
+bool forwarded_request::must_resend(const m::QueryMeta& response) {
+  const bool was_probe = std::exchange(probes_, false);
+  if (cluster_id_ == 0)
+    return false;
+  auto& options = *request_.options();
+  if (response.cluster_id() == cluster_id_)
+    return was_probe && response.index() <= options.min_index();
+  cluster_id_ = 0;
+  options.clear_min_index();
+  if (options.has_follow())
+    options.mutable_follow()->clear_reached();
+  return true;
+}
+
+void forwarded_request::cancel() {
+  m::CancelQuery forget;
+  forget.set_ticket(request_.context().ticket());
+  if (asked_)
+    router_.send(asked_->router, forget);
+  end(cancelled());
+}
+
+void forwarded_request::end(caf::message answer) {
+  if (std::exchange(ended_, true))
+    return;
+  router_.ended(ticket_);
+  promise_.deliver(std::move(answer));
+}
+
+void forwarded_request::end(const messages::failure& why) {
+  end(caf::make_message(to_caf(why)));
+}
+
+// Whether there may be another answer to the same request.
+bool forwarded_request::may_be_repeated(errc why) const {
+  switch (why) {
+    case errc::not_leader:
+    case errc::no_leader:
+    case errc::not_sent:
+    case errc::overloaded:
+      return true;
+    case errc::unknown_request:  // another server may be newer; who leads stays the same
+      return !asked_ || !asked_->to_the_leader;
+    case errc::maybe_done:
+    case errc::timed_out:  // it is behind the others and did not catch up
+      return request_.may_be_repeated();
+    default:
+      return false;
+  }
+}
+
+void forwarded_request::on_nobody(const messages::failure& why) {
+  probes_ = cluster_id_ != 0;
+  if (why.code == errc::no_leader)
+    return router_.servers().may_find_one_soon() ? try_later(why) : end(why);
+  // Of another datacenter. If all that live were tried, word of the last one says more. Whoever
+  // passed it on to this node need not try others: they would find the same.
+  auto told = why;
+  if (!tried_.empty())
+    told.detail = messages::text_of(last_);
+  tried_.clear();
+  return was_taken_ && schedule_.waits() ? try_later(told) : end(told);
+}
+
+void forwarded_request::on_refused(const std::string& by, messages::failure why) {
+  if (ended_)
+    return;
+  probes_ = cluster_id_ != 0;
+  if (is_unanswered(why.code))
+    router_.metrics().failed.add();
+  if (why.code != errc::not_leader)
+    router_.servers().failed(by, router_.now());
+  else if (router_.servers().learned_leader(why.detail))
+    return send();
+  if (!may_be_repeated(why.code))
+    return end(why);
+  was_taken_ = was_taken_ || why.code == errc::maybe_done;
+  if (router_.asks_other_datacenter(request_) && why.code != errc::no_leader) {
+    tried_.push_back(by);
+    last_ = std::move(why);
+    return send();
+  }
+  if (why.code == errc::not_leader)
+    why = router_.servers().nobody_known();
+  try_later(why);
+}
+
+void forwarded_request::try_later(const messages::failure& why) {
+  asked_.reset();
+  const auto now = router_.now();
+  const bool waited = why.code == errc::no_leader;
+  const auto pause =
+      schedule_.on_failed(now, waited ? retry_schedule::since::sent : retry_schedule::since::now);
+  if (!pause || now + *pause >= until_)
+    return end(why);
+  router_.post_after(router_.drawn(*pause), [self = shared_from_this()] { self->send(); });
+}
+
+}  // namespace troupe::actors::router

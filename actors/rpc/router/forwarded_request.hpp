@@ -1,0 +1,113 @@
+// A request that another server answers: to the leader, or from a client agent to any server. Tried
+// again as retry_schedule says, for as long as whoever asked still waits; what may have been
+// carried out is only repeated where that changes nothing. Lives on its router's io_thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <caf/make_message.hpp>
+#include <caf/message.hpp>
+#include <caf/response_promise.hpp>
+
+#include "actors/interfaces.hpp"
+#include "actors/rpc/router/next_server.hpp"
+#include "actors/rpc/router/retry_schedule.hpp"
+#include "actors/runtime/patience.hpp"
+
+namespace troupe::actors::router {
+
+class router_state;
+
+// A request of any type, and what its way has to know of it. One class for all of them: a class for
+// each would be most of the router.
+class travelling_request {
+ public:
+  template <class Request>
+  explicit travelling_request(Request&& request)
+      : context_([](void* at) { return static_cast<Request*>(at)->mutable_context(); }),
+        options_([](void* at) -> m::ReadOptions* {
+          if constexpr (has_read_options<Request>)
+            return static_cast<Request*>(at)->mutable_options();
+          else
+            return nullptr;
+        }),
+        meta_([](const caf::message& response) -> const m::QueryMeta* {
+          using reply = answer_to<Request>;
+          if constexpr (requires(const reply& it) { it.meta().cluster_id(); }) {
+            if (response.match_elements<reply>())
+              return &response.get_as<reply>(0).meta();
+          }
+          return nullptr;
+        }),
+        is_for_the_leader_(rule<Request>::is_for_the_leader(request)),
+        may_be_repeated_(rule<Request>::again == repeat::allowed),
+        patience_(patience_of(request)),
+        content_(caf::make_message(std::forward<Request>(request))) {}
+
+  // What was sent is copied before it changes: who got it may be reading it.
+  m::RequestContext& context() { return *context_(content_.get_mutable(0)); }
+  m::ReadOptions* options() { return options_(content_.get_mutable(0)); }  // null: it has none
+  // Null: its responses have none.
+  const m::QueryMeta* meta_of(const caf::message& response) const { return meta_(response); }
+  bool is_for_the_leader() const { return is_for_the_leader_; }
+  bool may_be_repeated() const { return may_be_repeated_; }
+  std::chrono::milliseconds patience() const { return patience_; }
+  const caf::message& content() const { return content_; }
+
+ private:
+  m::RequestContext* (*context_)(void* request);
+  m::ReadOptions* (*options_)(void* request);
+  const m::QueryMeta* (*meta_)(const caf::message& response);
+  bool is_for_the_leader_;
+  bool may_be_repeated_;
+  std::chrono::milliseconds patience_;  // of whoever asked
+  caf::message content_;
+};
+
+class forwarded_request : public std::enable_shared_from_this<forwarded_request> {
+ public:
+  // The router outlives it: `keep`. `ticket`: by which the router knows it; 0: by none.
+  forwarded_request(router_state& router, caf::strong_actor_ptr keep, travelling_request request,
+                    std::uint64_t ticket, caf::response_promise answer);
+
+  void send();
+  // An answer, or the error that came in its place.
+  void on_answer(caf::message content);
+  // Whoever asked is gone.
+  void cancel();
+
+ private:
+  void end(caf::message answer);
+  void end(const messages::failure& why);
+  bool must_resend(const m::QueryMeta& response);
+  bool may_be_repeated(messages::errc why) const;
+  void on_nobody(const messages::failure& why);
+  void on_refused(const std::string& by, messages::failure why);
+  void try_later(const messages::failure& why);
+
+  router_state& router_;
+  caf::strong_actor_ptr keep_;
+  travelling_request request_;
+  std::uint64_t ticket_;
+  caf::response_promise promise_;
+  time_point until_;  // whoever asked waits no longer
+  retry_schedule schedule_;
+  std::optional<next_stop> asked_;  // none: it pauses
+  // Of another datacenter: those that failed, and how the last one did.
+  std::vector<std::string> tried_;
+  messages::failure last_;
+  std::string datacenter_;
+  // Of a blocking query: the cluster that its index belongs to; 0: unknown. After a failure it is
+  // first sent without waiting, as a probe, since the servers may have been replaced.
+  std::uint64_t cluster_id_ = 0;
+  bool probes_ = false;
+  bool was_taken_ = false;  // some server had it
+  bool ended_ = false;
+};
+
+}  // namespace troupe::actors::router

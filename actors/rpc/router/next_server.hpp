@@ -1,0 +1,63 @@
+// Which other server a request goes to next: the leader, or from a client agent any that answers.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/rpc/router/other_servers.hpp"
+#include "actors/rpc/router/server_choice.hpp"
+#include "actors/runtime/leadership.hpp"
+#include "messages/result.hpp"
+
+namespace troupe::actors::router {
+
+struct next_stop {
+  std::string id;              // of the server; empty: this node has come to lead in the meantime
+  router_actor router{};       // null with it
+  bool to_the_leader = false;  // so it is not to be passed on from there
+};
+
+class next_server {
+ public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  // `leads`: null on a client agent, and where nobody else could lead.
+  next_server(other_servers others, const leadership* leads, bool is_client, std::uint64_t seed)
+      : others_(std::move(others)), leads_(leads), is_client_(is_client), choice_(seed) {}
+
+  // Of this datacenter. Fails with errc::no_leader.
+  messages::result<next_stop> find(bool leader_only, time_point now);
+  // Of another one: the nearest that lives and is not among `tried`, those that answer first. Fails
+  // with errc::no_path or no_server.
+  messages::result<next_stop> find_in(const std::string& datacenter,
+                                      const std::vector<std::string>& tried, time_point now);
+  void failed(const std::string& id, time_point now);
+  // From whoever was believed to lead. True: this is news, and may be tried at once.
+  bool learned_leader(const std::string& id);
+
+  messages::failure nobody_known() const;
+  bool may_find_one_soon() const {
+    return !is_client_ || !others_.ever_knew_any || others_.ever_knew_any();
+  }
+  std::uint64_t random() { return choice_.random(); }
+  void clear() { others_ = {}; }
+
+ private:
+  std::optional<next_stop> find_for_client(bool leader_only, time_point now);
+
+  other_servers others_;
+  const leadership* leads_;
+  bool is_client_;
+  server_choice choice_;
+  // Of other datacenters: the pool knows much later that a server is gone.
+  std::map<std::string, time_point> avoided_until_;
+  // Of a client agent, so that what only the leader answers goes there straight away. Unset: any
+  // server is asked as if it led, and names the leader.
+  std::optional<std::string> believed_leader_;
+};
+
+}  // namespace troupe::actors::router

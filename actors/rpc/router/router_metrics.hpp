@@ -1,0 +1,40 @@
+// What a node counts of the requests that it sends to servers.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "actors/telemetry/metrics.hpp"
+
+namespace troupe::actors::router {
+
+class router_metrics {
+ public:
+  explicit router_metrics(metrics_registry& all)
+      : sent(all.counter({"client.rpc"}, "Requests that this agent sent to a server.")),
+        exceeded(all.counter({"client.rpc.exceeded"},
+                             "Requests that this agent's limits.rpc_rate kept from a server.")),
+        failed(all.counter({"client.rpc.failed"},
+                           "Times that a server was asked and did not answer.")),
+        all_(all) {}
+
+  counter_metric& sent;
+  counter_metric& exceeded;
+  counter_metric& failed;
+
+  // `datacenter` is one that this node knows.
+  void sent_to(const std::string& datacenter) {
+    auto& counter = to_others_[datacenter];
+    if (counter == nullptr)
+      counter = &all_.counter({"rpc.cross-dc", {{"datacenter", datacenter}}},
+                              "Requests that this server sent to another datacenter.");
+    counter->add();
+  }
+
+ private:
+  metrics_registry& all_;
+  std::map<std::string, counter_metric*> to_others_;
+};
+
+}  // namespace troupe::actors::router

@@ -1,0 +1,111 @@
+#include "actors/rpc/router/token_resolution.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "actors/rpc/router/router_actor.hpp"
+#include "actors/runtime/errors.hpp"
+
+namespace troupe::actors::router {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+// The primary's local tokens are valid there only.
+bool has_global_token(const m::AclTokens& response) {
+  return response.tokens_size() == 1 && !response.tokens(0).local();
+}
+
+class token_watch : public std::enable_shared_from_this<token_watch> {
+ public:
+  token_watch(router_state& router, token_resolution_options options, m::AclTokenGet query)
+      : router_(router),
+        keep_(router.ctrl()),
+        options_(std::move(options)),
+        query_(std::move(query)) {}
+
+  void start(std::function<void(bool)> done) {
+    done_ = std::move(done);
+    fetch(0);
+  }
+
+ private:
+  static constexpr milliseconds wait_min{500};
+  static constexpr milliseconds wait_max{300'000};
+  static constexpr milliseconds pause_after_failure{500};
+
+  void fetch(std::uint64_t after) {
+    const auto ttl = std::chrono::ceil<milliseconds>(options_.outage_ttl.value_or(2 * wait_max));
+    query_.mutable_options()->set_min_index(after);
+    query_.mutable_options()->set_wait_ms(std::clamp(ttl / 2, wait_min, wait_max).count());
+    query_.mutable_context()->set_patience_ms(
+        (wait_of(query_) + m::limits::acl_resolution_timeout).count());
+    router_.request(caf::actor_cast<router_actor>(&router_), caf::infinite, query_)
+        .then([self = shared_from_this()](m::AclTokens& response) { self->on_response(response); },
+              [self = shared_from_this()](const caf::error& why) {
+                self->on_failure(from_caf(why).code);
+              });
+  }
+
+  void on_response(m::AclTokens& response) {
+    options_.tokens->set_primary_reachable(true);
+    if (!has_global_token(response))
+      return give_up();
+    confirmed_ = router_.now();
+    const auto index = response.meta().index();
+    if (done_) {
+      lease_ = options_.tokens->add(query_.context().token(), std::move(response));
+      std::exchange(done_, nullptr)(true);
+    } else {
+      options_.tokens->update(lease_, std::move(response));
+    }
+    // Every ACL write at the primary wakes all watches. This holds them to 2,000 requests a second.
+    fetch_later(milliseconds(options_.tokens->size() / 2), index);
+  }
+
+  void on_failure(m::errc why) {
+    if (done_)
+      options_.tokens->set_primary_reachable(why == m::errc::forbidden);
+    const bool is_too_old =
+        options_.outage_ttl && router_.now() - confirmed_ >= *options_.outage_ttl;
+    if (done_ || why == m::errc::forbidden || is_too_old)
+      return give_up();
+    fetch_later(pause_after_failure + milliseconds(options_.tokens->size() / 2), 0);
+  }
+
+  void fetch_later(milliseconds pause, std::uint64_t after) {
+    router_.post_after(router_.drawn(pause), [self = shared_from_this(), after] {
+      if (!self->router_.has_exited() && self->options_.tokens->holds(self->lease_))
+        self->fetch(after);
+    });
+  }
+
+  void give_up() {
+    options_.tokens->remove(lease_);
+    if (done_)
+      std::exchange(done_, nullptr)(false);
+  }
+
+  router_state& router_;
+  caf::strong_actor_ptr keep_;
+  token_resolution_options options_;
+  m::AclTokenGet query_;
+  std::function<void(bool)> done_;  // unset after the first response
+  primary_tokens::lease lease_ = 0;
+  time_point confirmed_{};
+};
+
+}  // namespace
+
+void resolve_token(router_state& router, const token_resolution_options& options,
+                   const std::string& primary, const std::string& secret,
+                   std::function<void(bool)> done) {
+  m::AclTokenGet query;
+  query.mutable_context()->set_datacenter(primary);
+  query.mutable_context()->set_token(secret);
+  std::make_shared<token_watch>(router, options, std::move(query))->start(std::move(done));
+}
+
+}  // namespace troupe::actors::router

@@ -1,0 +1,268 @@
+#include "actors/rpc/transport/handshake.hpp"
+
+#include <list>
+#include <optional>
+#include <utility>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/read.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/write.hpp>
+#include <netinet/tcp.h>
+
+#include "actors/net/async_stream.hpp"
+#include "actors/net/listener.hpp"
+#include "actors/rpc/transport/greeting.hpp"
+#include "actors/runtime/go_words.hpp"
+#include "messages/network/host_port.hpp"
+
+namespace troupe::actors::link {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using boost::system::error_code;
+using messages::errc;
+using messages::failure;
+using messages::result;
+
+namespace {
+
+// The kernel notices a peer that is gone even when nobody pings over this connection.
+void watch_over(int socket) {
+  const auto set = [socket](int level, int option, int value) {
+    ::setsockopt(socket, level, option, &value, sizeof(value));
+  };
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, 15);
+  set(IPPROTO_TCP, TCP_KEEPINTVL, 5);
+  set(IPPROTO_TCP, TCP_KEEPCNT, 3);
+  set(IPPROTO_TCP, TCP_USER_TIMEOUT, 30'000);
+}
+
+// One connection until it carries frames: a greeting each way, one deadline for all of it. Ends
+// exactly once, by release() or fail().
+class exchange : public std::enable_shared_from_this<exchange> {
+ public:
+  exchange(asio::io_context& io, std::function<void(std::string why)> on_failed)
+      : io_(io), timer_(io), dialling_(io), on_failed_(std::move(on_failed)) {}
+
+  // To dial with; its owner makes a stream of it once it is connected.
+  tcp::socket& socket() { return dialling_; }
+
+  void arm(std::chrono::nanoseconds time) {
+    timer_.expires_after(time);
+    timer_.async_wait([self = shared_from_this()](const error_code& cancelled) {
+      if (!cancelled)
+        self->fail("i/o timeout");
+    });
+  }
+
+  void begin(std::unique_ptr<net::byte_stream> stream) {
+    watch_over(stream->descriptor());
+    stream_.emplace(io_, std::move(stream));
+  }
+  const net::peer_identity& peer() const { return (**stream_).peer(); }
+
+  void send(std::string frame, std::function<void()> then) {
+    outgoing_ = std::move(frame);
+    asio::async_write(
+        *stream_, asio::buffer(outgoing_),
+        [self = shared_from_this(), then = std::move(then)](const error_code& why, std::size_t) {
+          if (why)
+            self->fail(go_words(why));
+          else if (!self->over_)
+            then();
+        });
+  }
+
+  void receive(std::function<void(std::string_view body)> then) {
+    incoming_.resize(greeting_header_bytes);
+    asio::async_read(*stream_, asio::buffer(incoming_),
+                     [self = shared_from_this(), then = std::move(then)](const error_code& why,
+                                                                         std::size_t) mutable {
+                       if (why)
+                         return self->fail(go_words(why));
+                       const auto length = greeting_body_length(self->incoming_);
+                       if (!length)
+                         return self->fail(length.error().detail);
+                       self->receive_body(*length, std::move(then));
+                     });
+  }
+
+  void fail(std::string why) {
+    if (std::exchange(over_, true))
+      return;
+    error_code ignored;
+    timer_.cancel();
+    dialling_.close(ignored);
+    if (stream_)
+      stream_->close();
+    auto tell = std::exchange(on_failed_, nullptr);
+    tell(std::move(why));
+  }
+
+  connected release(messages::LinkGreeting peer) {
+    over_ = true;
+    on_failed_ = nullptr;
+    timer_.cancel();
+    return {stream_->release(), std::move(peer)};
+  }
+
+  bool is_over() const { return over_; }
+
+ private:
+  void receive_body(std::size_t length, std::function<void(std::string_view)> then) {
+    incoming_.resize(length);
+    asio::async_read(
+        *stream_, asio::buffer(incoming_),
+        [self = shared_from_this(), then = std::move(then)](const error_code& why, std::size_t) {
+          if (why)
+            self->fail(go_words(why));
+          else if (!self->over_)
+            then(self->incoming_);
+        });
+  }
+
+  asio::io_context& io_;
+  asio::steady_timer timer_;
+  tcp::socket dialling_;
+  std::function<void(std::string)> on_failed_;
+  std::optional<net::async_stream> stream_;
+  std::string outgoing_;
+  std::string incoming_;
+  bool over_ = false;
+};
+
+result<tcp::endpoint> parse_endpoint(const socket_address& one) {
+  error_code bad;
+  const auto address = asio::ip::make_address(one.address, bad);
+  if (bad)
+    return failure{errc::io, "lookup " + one.address + ": no such host"};
+  return tcp::endpoint(address, one.port);
+}
+
+// Consul dials from the address it is bound to.
+error_code open_socket(tcp::socket& socket, const tcp::endpoint& to, const std::string& from) {
+  error_code why;
+  if (socket.open(to.protocol(), why); why || from.empty())
+    return why;
+  const auto address = asio::ip::make_address(from, why);
+  if (!why && address.is_v4() == to.address().is_v4() && !address.is_unspecified())
+    socket.bind({address, 0}, why);
+  return why;
+}
+
+}  // namespace
+
+std::string to_text(const socket_address& one) {
+  return messages::host_port(one.address, one.port);
+}
+
+void dial(asio::io_context& io, const dial_plan& plan,
+          std::function<void(result<connected>)> done) {
+  auto shared_done = std::make_shared<std::function<void(result<connected>)>>(std::move(done));
+  auto attempt = std::make_shared<exchange>(io, [shared_done](std::string why) {
+    (*shared_done)(failure{errc::io, std::move(why)});
+  });
+  const auto fail_later = [&](std::string why) {
+    asio::post(io, [attempt, why = std::move(why)]() mutable { attempt->fail(std::move(why)); });
+  };
+  const auto target = parse_endpoint(plan.to);
+  if (!target)
+    return fail_later(target.error().detail);
+  if (const auto why = open_socket(attempt->socket(), *target, plan.from_address))
+    return fail_later("bind: " + go_words(why));
+  attempt->arm(plan.time);
+  const auto on_verdict = [attempt, shared_done](std::string_view body) {
+    const auto verdict = parse_verdict(body);
+    if (!verdict)
+      return attempt->fail(verdict.error().detail);
+    if (!verdict->accepted())
+      return attempt->fail("refused: " + verdict->reason());
+    (*shared_done)(attempt->release(verdict->from()));
+  };
+  attempt->socket().async_connect(
+      *target, [attempt, on_verdict, greeting = frame_greeting(plan.own),
+                make_stream = plan.make_stream](const error_code& why) {
+        if (why || attempt->is_over())
+          return attempt->fail(go_connect_words(why));
+        error_code ignored;
+        attempt->socket().set_option(tcp::no_delay(true), ignored);
+        attempt->begin(make_stream(net::connected_socket(std::move(attempt->socket()))));
+        attempt->send(greeting, [attempt, on_verdict] { attempt->receive(on_verdict); });
+      });
+}
+
+// -- listening ----------------------------------------------------------------------
+
+struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
+  parts(asio::io_context& context, greeter_needs given) : io(context), needs(std::move(given)) {}
+
+  void greet(std::unique_ptr<net::byte_stream> stream) {
+    auto self = shared_from_this();
+    auto one =
+        std::make_shared<exchange>(io, [self](const std::string&) { self->needs.on_refused(); });
+    one->begin(std::move(stream));
+    keep(one);
+    one->arm(needs.greeting_timeout);
+    one->receive([self, one](std::string_view body) {
+      auto greeting = parse_greeting(body);
+      if (!greeting)
+        return one->fail(greeting.error().detail);
+      const auto verdict = self->needs.judge(*greeting, one->peer());
+      one->send(frame_greeting(verdict), [self, one, verdict, greeting = *greeting] {
+        if (!verdict.accepted())
+          return one->fail(verdict.reason());
+        self->needs.on_connected(one->release(greeting));
+      });
+    });
+  }
+
+  void keep(const std::shared_ptr<exchange>& one) {
+    std::erase_if(pending, [](const auto& other) {
+      const auto held = other.lock();
+      return !held || held->is_over();
+    });
+    if (pending.size() >= needs.pending_max) {
+      if (const auto oldest = pending.front().lock())
+        oldest->fail("too many connections wait for a greeting");
+      pending.pop_front();
+    }
+    pending.push_back(one);
+  }
+
+  asio::io_context& io;
+  greeter_needs needs;
+  std::optional<net::listener> door;
+  std::list<std::weak_ptr<exchange>> pending;  // oldest first
+};
+
+greeter::greeter(asio::io_context& io, greeter_needs needs)
+    : parts_(std::make_shared<parts>(io, std::move(needs))) {}
+
+greeter::~greeter() {
+  parts_->door.reset();
+  for (const auto& one : std::exchange(parts_->pending, {}))
+    if (const auto held = one.lock())
+      held->fail("this node is about to end");
+}
+
+result<std::uint16_t> greeter::open(const socket_address& at) {
+  const auto endpoint = parse_endpoint(at);
+  if (!endpoint)
+    return endpoint.error();
+  auto& door = parts_->door.emplace(
+      parts_->io,
+      net::listener_settings{.make_stream = parts_->needs.make_stream,
+                             .on_connected = [weak = parts_->weak_from_this()](auto stream) {
+                               if (const auto self = weak.lock())
+                                 self->greet(std::move(stream));
+                             }});
+  if (const auto why = door.open(*endpoint))
+    return failure{errc::io, "listen tcp " + to_text(at) + ": bind: " + go_words(why)};
+  door.start();
+  return door.local().port();
+}
+
+}  // namespace troupe::actors::link

@@ -1,0 +1,163 @@
+#include "actors/rpc/transport/message_kinds.hpp"
+
+#include <typeindex>
+#include <unordered_map>
+
+#include <caf/make_message.hpp>
+
+#include "actors/interfaces.hpp"
+#include "actors/runtime/patience.hpp"
+#include "actors/runtime/signatures.hpp"
+#include "messages/cluster/link.pb.h"
+
+namespace troupe::actors::link {
+
+namespace {
+
+using kind_map = std::unordered_map<std::type_index, message_kind>;
+
+template <class T>
+nanoseconds patience(const void* at) {
+  if constexpr (says_who_asks<T>)
+    return patience_of(*static_cast<const T*>(at));
+  else
+    return nanoseconds::max();
+}
+
+template <class T>
+bool blocks(const void* at) {
+  if constexpr (has_read_options<T>)
+    return wait_of(*static_cast<const T*>(at)) > nanoseconds{0};
+  else
+    return false;
+}
+
+template <class T>
+std::uint64_t query_ticket(const void* at) {
+  if constexpr (says_who_asks<T>)
+    return static_cast<const T*>(at)->context().ticket();
+  else if constexpr (std::is_same_v<T, m::CancelQuery>)
+    return static_cast<const T*>(at)->ticket();
+  else
+    return 0;
+}
+
+// The connection identifies the caller, unless a server forwards another agent's request. A server
+// can vouch only for agents of its own datacenter.
+void name_caller(m::RequestContext& context, const link_peer& peer) {
+  context.clear_question();
+  if (context.this_node() || (context.has_other_node() && !peer.node.server())) {
+    *context.mutable_other_node() = peer.node;
+  } else if (context.has_other_node() && peer.is_remote) {
+    context.mutable_other_node()->set_datacenter(peer.node.datacenter());
+    context.mutable_other_node()->clear_certificate();
+  }
+}
+
+template <class T>
+const google::protobuf::MessageLite& as_message(const void* at) {
+  return *static_cast<const T*>(at);
+}
+
+template <class T>
+caf::message from_bytes(const std::string& bytes) {
+  T message;
+  return message.ParseFromString(bytes) ? caf::make_message(std::move(message)) : caf::message();
+}
+
+template <class T>
+caf::message asked_by(const std::string& bytes, const link_peer& peer) {
+  T message;
+  if (!message.ParseFromString(bytes))
+    return {};
+  if constexpr (says_who_asks<T>)
+    name_caller(*message.mutable_context(), peer);
+  if constexpr (std::is_same_v<T, m::EnrollRequest>) {
+    // Forwarded, it would carry the names of this server's certificate.
+    message.mutable_context()->clear_datacenter();
+    *message.mutable_proven_names() = {peer.proven_names.begin(), peer.proven_names.end()};
+  }
+  return caf::make_message(std::move(message));
+}
+
+template <class Outputs>
+struct answer_codec;
+// Of what nobody answers: that it was handled.
+template <>
+struct answer_codec<caf::detail::type_list<void>> {
+  static std::optional<std::string> write(const caf::message& answer) {
+    return answer.empty() ? std::optional<std::string>("") : std::nullopt;
+  }
+  static caf::message read(const std::string&) { return {}; }
+};
+template <class Out>
+struct answer_codec<caf::detail::type_list<Out>> {
+  static std::optional<std::string> write(const caf::message& answer) {
+    if (!answer.match_elements<Out>())
+      return std::nullopt;
+    return answer.get_as<Out>(0).SerializeAsString();
+  }
+  static caf::message read(const std::string& bytes) { return from_bytes<Out>(bytes); }
+};
+
+template <class Handle>
+void add_kinds(kind_map& kinds, bool message_kind::*accepts) {
+  for_each_signature<Handle>([&]<class Signature>() {
+    using input = typename signature_parts<Signature>::input;
+    using answer = answer_codec<typename signature_parts<Signature>::outputs>;
+    auto& kind = kinds[typeid(input)];
+    kind.name = input::descriptor()->name();
+    kind.*accepts = true;
+    kind.one_way = signature_parts<Signature>::one_way;
+    kind.query_ticket = &query_ticket<input>;
+    kind.as_message = &as_message<input>;
+    kind.patience = &patience<input>;
+    kind.blocks = &blocks<input>;
+    kind.from_bytes = &asked_by<input>;
+    kind.answer_to_bytes = &answer::write;
+    kind.answer_from_bytes = &answer::read;
+  });
+}
+
+kind_map make_kinds() {
+  kind_map kinds;
+  add_kinds<router_actor>(kinds, &message_kind::for_router);
+  add_kinds<distant_raft_peer_actor>(kinds, &message_kind::for_raft_peer);
+  return kinds;
+}
+
+const kind_map& all_kinds() {
+  static const kind_map kinds = make_kinds();
+  return kinds;
+}
+
+}  // namespace
+
+const message_kind* find_kind(const std::type_info& type) {
+  const auto found = all_kinds().find(type);
+  return found == all_kinds().end() ? nullptr : &found->second;
+}
+
+const message_kind* find_kind(const std::string& name) {
+  static const auto by_name = [] {
+    std::unordered_map<std::string_view, const message_kind*> kinds;
+    for (const auto& [type, kind] : all_kinds())
+      kinds.emplace(kind.name, &kind);
+    return kinds;
+  }();
+  const auto found = by_name.find(name);
+  return found == by_name.end() ? nullptr : found->second;
+}
+
+m::OtherNode identity_of(const m::LinkGreeting& greeting, const std::vector<std::string>& names,
+                         const certificate_scope& scope) {
+  m::OtherNode peer;
+  peer.set_name(greeting.node());
+  peer.set_server(greeting.server() && !greeting.enrolls());
+  peer.set_datacenter(greeting.datacenter());
+  if (auto certificate = node_certificate_of(names, scope))
+    *peer.mutable_certificate() = *std::move(certificate);
+  return peer;
+}
+
+}  // namespace troupe::actors::link

@@ -1,0 +1,267 @@
+#include "actors/rpc/transport/peer_links_actor.hpp"
+
+#include <algorithm>
+#include <future>
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+#include <unistd.h>
+
+#include "actors/rpc/transport/greeting.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/go_compat/go_quote.hpp"
+
+namespace troupe::actors::link {
+
+using messages::result;
+
+namespace {
+
+// The datacenter's authority signs for services, too.
+bool is_service(const net::peer_identity& peer) {
+  return std::ranges::any_of(peer.names, [](const std::string& name) {
+    return name.starts_with("spiffe://") && name.find("/svc/") != std::string::npos;
+  });
+}
+
+// Even without verify_server_hostname, such a certificate never makes a server.
+bool is_enrolled_client(const net::peer_identity& peer) {
+  return std::ranges::any_of(peer.names, [](const std::string& name) {
+    return name.starts_with("spiffe://") && name.find("/agent/client/") != std::string::npos;
+  });
+}
+
+}  // namespace
+
+peer_links::peer_links(caf::actor_config& config, io_thread& home, peer_links_needs needs)
+    : io_actor(config, home), needs_(std::move(needs)), random_(needs_.random_seed) {
+  needs_.own.set_protocol(link_protocol);
+  needs_.own.set_oldest_protocol(link_protocol_oldest);
+  needs_.own.set_process(needs_.own.node_id() + "/" + std::to_string(::getpid()) + "/" +
+                         std::to_string(random_()));
+}
+
+peer_links::behavior_type peer_links::make_behavior() {
+  set_exit_handler([this](const caf::exit_msg& why) { end(why.reason); });
+  set_down_handler([this](const caf::down_msg&) {
+    if (--children_ == 0 && closed_)
+      quit(end_reason_);
+  });
+  return {
+      [this](const m::KnownServers& known) { on_known_servers(known); },
+      [this](const m::LinkStatusQuery&) { return statuses(); },
+  };
+}
+
+result<std::optional<std::uint16_t>> peer_links::open() {
+  const bool listens = !needs_.listen.address.empty();
+  if (listens)
+    counts_ = std::make_shared<served_counts>(*needs_.metrics);
+  make_porters();
+  if (!listens)
+    return std::optional<std::uint16_t>();
+  greeter_needs greeting;
+  greeting.judge = [this](const m::LinkGreeting& said, const net::peer_identity& peer) {
+    return judge(said, peer);
+  };
+  greeting.on_connected = [this](connected made) { on_connected(std::move(made)); };
+  greeting.on_refused = [this] { ++inbound_refused_; };
+  greeting.greeting_timeout = needs_.options.greeting_timeout;
+  greeting.make_stream = needs_.options.accepted_stream;
+  greeter_ = std::make_unique<greeter>(home().context(), std::move(greeting));
+  auto port = greeter_->open(needs_.listen);
+  if (!port)
+    return port.error();
+  return std::optional(*port);
+}
+
+void peer_links::make_porters() {
+  for (auto& one : std::exchange(needs_.routers, {})) {
+    link_porter_needs needs;
+    needs.options = needs_.options;
+    needs.router = std::move(one.router);
+    needs.raft_peer = needs_.raft_peer;
+    needs.datacenter = needs_.own.datacenter();
+    needs.limits = needs_.limits;
+    needs.counts = counts_;
+    needs.on_end = [this, &thread = home(),
+                    keep = caf::strong_actor_ptr(ctrl())](inbound_number number) {
+      thread.post([this, keep, number] { inbound_.erase(number); });
+    };
+    porter made;
+    made.actor = system().spawn<link_porter>(std::ref(*one.home), std::move(needs));
+    made.direct = static_cast<link_porter*>(caf::actor_cast<caf::abstract_actor*>(made.actor));
+    monitor(made.actor);
+    ++children_;
+    porters_.push_back(std::move(made));
+  }
+}
+
+// Ends once its links and porters have ended: their threads may stop after that.
+void peer_links::end(const caf::error& why) {
+  if (std::exchange(closed_, true))
+    return;
+  end_reason_ = why;
+  greeter_.reset();
+  needs_.directory->replace({});
+  for (auto& [id, one] : links_)
+    end_link(one);
+  links_.clear();
+  inbound_.clear();
+  for (const auto& one : std::exchange(porters_, {}))
+    send_exit(one.actor, why);
+  if (children_ == 0)
+    quit(why);
+}
+
+void peer_links::end_link(const linked& one) {
+  one.direct->close();
+  send_exit(one.link, caf::exit_reason::user_shutdown);
+  send_exit(one.raft_front, caf::exit_reason::user_shutdown);
+}
+
+void peer_links::on_exit() {
+  needs_.raft_peer = nullptr;
+  needs_.directory = nullptr;
+}
+
+// -- which servers there are ---------------------------------------------------------------
+
+void peer_links::on_known_servers(const m::KnownServers& known) {
+  if (closed_)
+    return;
+  known_[known.source()] = known;
+  update_links();
+}
+
+void peer_links::update_links() {
+  std::map<messages::server_id, m::KnownServer> wanted;
+  for (const auto& [source, known] : known_)
+    for (const auto& server : known.servers())
+      if (server.id() != needs_.own.node_id() &&
+          wanted.size() < messages::limits::link_known_servers_max)
+        wanted.try_emplace({server.id()}, server);
+  std::erase_if(links_, [&](const auto& one) {
+    if (wanted.contains(one.first))
+      return false;
+    end_link(one.second);
+    return true;
+  });
+  server_links shown;
+  for (const auto& [id, server] : wanted) {
+    auto [found, added] = links_.try_emplace(id);
+    if (added)
+      found->second = make_link(server);
+    found->second.direct->move_to(server);
+    shown[id] = {server, caf::actor_cast<router_actor>(found->second.link),
+                 found->second.raft_front};
+  }
+  needs_.directory->replace(std::move(shown));
+}
+
+peer_links::linked peer_links::make_link(const m::KnownServer& server) {
+  peer_link_needs link;
+  link.options = needs_.options;
+  link.server = server;
+  link.own = needs_.own;
+  link.own_address = needs_.dial_from;
+  link.random_seed = random_();
+  const caf::actor actor = system().spawn<peer_link>(std::ref(home()), std::move(link));
+  linked made;
+  made.link = actor;
+  made.direct = static_cast<peer_link*>(caf::actor_cast<caf::abstract_actor*>(actor));
+  made.raft_front = caf::actor_cast<distant_raft_peer_actor>(spawn_raft_front(system(), actor));
+  made.server = server;
+  monitor(made.link);
+  monitor(made.raft_front);
+  children_ += 2;
+  return made;
+}
+
+m::LinkStatuses peer_links::statuses() const {
+  m::LinkStatuses all;
+  for (const auto& [id, one] : links_)
+    *all.add_links() = one.direct->status();
+  all.set_inbound(inbound_.size());
+  all.set_inbound_accepted(inbound_accepted_);
+  all.set_inbound_refused(inbound_refused_);
+  return all;
+}
+
+// -- connections of other nodes -----------------------------------------------------------
+
+m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
+                                 const net::peer_identity& peer) const {
+  m::LinkVerdict verdict;
+  *verdict.mutable_from() = needs_.own;
+  const auto from_there = static_cast<std::size_t>(std::ranges::count_if(
+      inbound_, [&](const auto& one) { return one.second.peer.address == peer.address; }));
+  if (closed_ || porters_.empty())
+    verdict.set_reason("this node is about to end");
+  else if (common_protocol(greeting, needs_.own) == 0)
+    verdict.set_reason("it speaks version " + std::to_string(greeting.protocol()) +
+                       " of the protocol between nodes, and this node " +
+                       std::to_string(link_protocol_oldest) + " to " +
+                       std::to_string(link_protocol));
+  else if (greeting.node_id() == needs_.own.node_id())
+    verdict.set_reason("this node has the same id");
+  else if (greeting.enrolls() && !(needs_.options.enrolls_others && peer.is_sealed))
+    verdict.set_reason("no certificates are given out here");
+  else if (!greeting.enrolls() && needs_.options.wants_certificate && !peer.has_certificate)
+    verdict.set_reason("it shows no certificate, and verify_incoming is set");
+  else if (!greeting.enrolls() && needs_.options.wants_certificate && is_service(peer))
+    verdict.set_reason("its certificate is that of a service, which is no node");
+  else if (!greeting.enrolls() && needs_.options.is_revoked &&
+           needs_.options.is_revoked(
+               identity_of(greeting, peer.names, needs_.options.certificates)))
+    verdict.set_reason("this node has been revoked; see `troupe acl node list-revoked`");
+  else if (greeting.server() && !greeting.enrolls() &&
+           (is_enrolled_client(peer) ||
+            (needs_.options.proves_server && !needs_.options.proves_server(greeting, peer)))) {
+    verdict.set_reason("its certificate is not that of a server of " + greeting.datacenter());
+    if (false_servers_told_.may_tell())
+      log::warn("links: {} says it is the server {}: refused, for {}", peer.text(),
+                m::go_quote(greeting.node()), verdict.reason());
+  } else if (inbound_.size() >= needs_.options.inbound_max ||
+             from_there >= needs_.options.inbound_per_address_max)
+    verdict.set_reason("too many connections");
+  else
+    verdict.set_accepted(true);
+  return verdict;
+}
+
+// A node has one link to this one and connects only if it believes to have no connection: an older
+// one of the same process is dead.
+void peer_links::on_connected(connected&& made) {
+  if (closed_)
+    return;
+  for (const auto& [number, one] : inbound_)
+    if (one.process == made.peer.process())
+      one.by->hang_up(number);
+  const inbound_number number{++last_inbound_.value};
+  auto* by = porters_[number.value % porters_.size()].direct;
+  ++inbound_accepted_;
+  counts_->connections.add();
+  inbound_[number] = {made.stream->peer(), made.peer.process(), by};
+  by->serve(number, std::move(made.stream), made.peer);
+}
+
+result<node_links> spawn_peer_links(caf::actor_system& system, io_thread& home,
+                                    peer_links_needs needs) {
+  node_links made;
+  made.actor = system.spawn<peer_links>(std::ref(home), std::move(needs));
+  auto* direct = static_cast<peer_links*>(caf::actor_cast<caf::abstract_actor*>(made.actor));
+  // The listener's state belongs to the thread.
+  std::promise<result<std::optional<std::uint16_t>>> opened;
+  home.post([&] { opened.set_value(direct->open()); });
+  auto port = opened.get_future().get();
+  if (!port) {
+    caf::anon_send_exit(made.actor, caf::exit_reason::user_shutdown);
+    return port.error();
+  }
+  made.port = *port;
+  return made;
+}
+
+}  // namespace troupe::actors::link

@@ -1,0 +1,28 @@
+#include "actors/telemetry/process_gauges.hpp"
+
+#include <string>
+
+#include "actors/runtime/process_memory.hpp"
+#include "messages/version.hpp"
+
+namespace troupe::actors {
+
+process_gauges::process_gauges(metrics_registry& metrics)
+    : allocated_(metrics.gauge({"runtime.alloc_bytes"},
+                               "Memory in use that no file stands behind, in bytes.")),
+      from_system_(metrics.gauge({"runtime.sys_bytes"}, "The same with what was swapped out.")),
+      resident_(metrics.gauge({"runtime.resident_bytes"}, "Memory of it that is resident.")) {
+  metrics
+      .gauge({"version", {{"version", std::string(messages::consul_version)}, {"pre_release", ""}}},
+             "The version of the API; always 1.")
+      .set(1);
+}
+
+void process_gauges::update() {
+  const auto memory = read_process_memory();
+  allocated_.set(static_cast<double>(memory.anonymous_bytes));
+  from_system_.set(static_cast<double>(memory.anonymous_bytes + memory.swapped_bytes));
+  resident_.set(static_cast<double>(memory.resident_bytes));
+}
+
+}  // namespace troupe::actors

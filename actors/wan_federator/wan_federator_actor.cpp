@@ -1,0 +1,132 @@
+#include "actors/wan_federator/wan_federator_actor.hpp"
+
+#include <utility>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/telemetry/log.hpp"
+
+namespace troupe::actors::wan {
+
+namespace {
+
+// How soon a new distance counts, and a new server of this datacenter is brought along.
+constexpr std::chrono::seconds look_interval{10};
+// A gossip_member answers from what it knows.
+constexpr std::chrono::seconds answer_timeout{5};
+constexpr std::chrono::minutes join_timeout{1};
+
+class wan_federator_state {
+ public:
+  using pointer = wan_federator_actor::stateful_pointer<wan_federator_state>;
+  static constexpr const char* name = "wan_federator";
+
+  explicit wan_federator_state(pointer self) : self_(self) {}
+
+  wan_federator_actor::behavior_type start(wan_federator_needs needs) {
+    needs_ = std::move(needs);
+    self_->send(needs_.wan, m::SubscribeToMembers{});
+    look();
+    return {
+        // From the gossip_member.
+        [this](const m::MemberEvent&) { look(); },
+        // From its own timer.
+        [this](const m::FederationTick&) {
+          ticking_ = false;
+          look();
+        },
+    };
+  }
+
+ private:
+  // One look at a time: what changes meanwhile calls for another.
+  void look() {
+    if (std::exchange(looking_, true)) {
+      look_again_ = true;
+      return;
+    }
+    seen_ = {.datacenter = needs_.datacenter,
+             .node = needs_.node,
+             .wan = {},
+             .lan = {},
+             .coordinates = {}};
+    ask<m::Members>(needs_.wan, as_this_node<m::MembersQuery>(), [this](m::Members& members) {
+      seen_.wan = std::move(members);
+      ask<m::Members>(needs_.lan, as_this_node<m::MembersQuery>(), [this](m::Members& near) {
+        seen_.lan = std::move(near);
+        ask<m::PoolCoordinates>(needs_.wan, m::PoolCoordinatesQuery{},
+                                [this](m::PoolCoordinates& coordinates) {
+                                  seen_.coordinates = std::move(coordinates);
+                                  act();
+                                });
+      });
+    });
+  }
+
+  template <class Answer, class Request, class Then>
+  void ask(const gossip_member_actor& pool, Request request, Then then) {
+    self_->request(pool, answer_timeout, std::move(request))
+        .then(then, [this](const caf::error& why) {
+          log::warn("wan: a pool does not answer: {}", text_of(why));
+          looked();
+        });
+  }
+
+  void act() {
+    needs_.known->store(std::make_shared<const federation>(read_federation(seen_)));
+    const auto servers = distant_servers(seen_);
+    const auto text = servers.SerializeAsString();
+    if (std::exchange(told_links_, text) != text)
+      needs_.tell_links(servers);
+    if (const auto missing = missing_in_wan(seen_); !missing.empty() && !joining_)
+      bring(missing);
+    looked();
+  }
+
+  void bring(const std::vector<std::string>& addresses) {
+    joining_ = true;
+    auto join = as_this_node<m::JoinPool>();
+    join.mutable_addresses()->Add(addresses.begin(), addresses.end());
+    join.set_wan(true);
+    self_->request(needs_.wan, join_timeout, std::move(join))
+        .then([this](const m::PoolJoined&) { joining_ = false; },
+              [this](const caf::error& why) {
+                joining_ = false;
+                log::debug("wan: the other servers of {} do not join yet: {}", needs_.datacenter,
+                           text_of(why));
+              });
+  }
+
+  void looked() {
+    looking_ = false;
+    seen_ = {};
+    if (std::exchange(look_again_, false))
+      return look();
+    if (!std::exchange(ticking_, true))
+      self_->delayed_send(self_, look_interval, m::FederationTick{});
+  }
+
+  pointer self_;
+  wan_federator_needs needs_;
+  seen_pools seen_;
+  std::string told_links_;
+  bool looking_ = false;
+  bool look_again_ = false;
+  bool ticking_ = false;
+  bool joining_ = false;
+};
+
+}  // namespace
+
+wan_federator_actor spawn_wan_federator(caf::actor_system& system, wan_federator_needs needs) {
+  return system.spawn([needs = std::move(needs)](wan_federator_state::pointer self) mutable {
+    exceptions_are_fatal(*self);
+    return self->state.start(std::move(needs));
+  });
+}
+
+}  // namespace troupe::actors::wan

@@ -1,0 +1,36 @@
+// The actor `wan_federator`: what a server knows of other datacenters. It looks at the pool of all
+// datacenters, tells the links whom to reach and the routers who is near, and brings the servers of
+// its own datacenter into that pool.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <caf/fwd.hpp>
+
+#include "actors/interfaces.hpp"
+#include "actors/runtime/latest.hpp"
+#include "actors/wan_federator/federation.hpp"
+#include "messages/cluster/link.pb.h"
+
+namespace troupe::actors::wan {
+
+using wan_federator_actor = caf::typed_actor<
+    // From the gossip_member of the WAN pool.
+    caf::reacts_to<m::MemberEvent>,
+    // INTERNAL: the pools are looked at again.
+    caf::reacts_to<m::FederationTick>>;
+
+struct wan_federator_needs {
+  std::string datacenter;
+  std::string node;  // this one's name in the LAN pool
+  gossip_member_actor lan;
+  gossip_member_actor wan;
+  std::function<void(const m::KnownServers&)> tell_links;
+  std::shared_ptr<latest<federation>> known;  // read by the routers, on any thread
+};
+
+wan_federator_actor spawn_wan_federator(caf::actor_system& system, wan_federator_needs needs);
+
+}  // namespace troupe::actors::wan

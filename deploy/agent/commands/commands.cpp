@@ -1,0 +1,255 @@
+#include "deploy/agent/commands/commands.hpp"
+
+#include <atomic>
+#include <filesystem>
+#include <fstream>
+
+#include <fmt/format.h>
+#include <google/protobuf/stubs/logging.h>
+#include <spdlog/spdlog.h>
+
+#include "actors/agent/registry/service_validation.hpp"
+#include "actors/runtime/open_files.hpp"
+#include "actors/telemetry/log.hpp"
+#include "deploy/agent/config/agent_config.hpp"
+#include "deploy/agent/config/agent_flags.hpp"
+#include "deploy/agent/config/agent_tls_contexts.hpp"
+#include "deploy/agent/enrollment/enrolled_start.hpp"
+#include "deploy/agent/logging/log_lines.hpp"
+#include "deploy/agent/node/node.hpp"
+#include "deploy/agent/node/prober_factory.hpp"
+#include "deploy/agent/node/service_manager.hpp"
+#include "deploy/agent/node/signals.hpp"
+#include "gateway/cli/help.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/version.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+using gateway::cli::command;
+using gateway::cli::terminal;
+
+int refuse(const terminal& with, const std::string& why) {
+  with.err("==> " + why + "\n");
+  return 1;
+}
+
+std::string yes_or_no(bool value) {
+  return value ? "true" : "false";
+}
+
+void greet(const node& running, const terminal& with) {
+  const auto& config = running.config();
+  const std::vector<std::pair<std::string, std::string>> lines{
+      {"Version",
+       fmt::format("'{}' (troupe {})", messages::consul_version, messages::troupe_version)},
+      {"Node ID", fmt::format("'{}'", running.id())},
+      {"Node name", fmt::format("'{}'", config.node_name)},
+      {"Datacenter",
+       fmt::format("'{}' (Segment: '{}')", config.datacenter, config.server ? "<all>" : "")},
+      {"Server",
+       fmt::format("{} (Bootstrap: {})", yes_or_no(config.server), yes_or_no(config.bootstrap))},
+      {"Client Addr", fmt::format("[{}] (HTTP: {}, HTTPS: {}, gRPC: -1, gRPC-TLS: -1, DNS: {})",
+                                  fmt::join(config.addresses.http, " "), config.ports.http,
+                                  config.ports.https, config.ports.dns)},
+      {"Cluster Addr",
+       fmt::format("{} (LAN: {}, WAN: {})", config.addresses.advertise, config.ports.serf_lan,
+                   config.server ? config.ports.serf_wan : -1)},
+      {"Gossip Encryption", yes_or_no(running.gossip_is_encrypted())},
+      {"ACL Enabled", yes_or_no(config.acl.enabled)},
+  };
+  with.out("==> Starting Consul agent...\n");
+  for (const auto& [name, value] : lines)
+    with.out(fmt::format("{:>17}: {}\n", name, value));
+  with.out("\n==> Log data will now stream in as it occurs:\n\n");
+}
+
+// Waits until the agent is to end; its exit code.
+int wait_for_the_end(node& running, signals& requests) {
+  const auto& config = running.config();
+  for (;;) {
+    switch (requests.next()) {
+      case request_to_agent::reload:
+        running.reload();
+        break;
+      case request_to_agent::metrics:
+        running.log_metrics();
+        break;
+      case request_to_agent::leave:
+        actors::log::info("agent: it was asked to leave");
+        running.stop_listening();
+        return 0;
+      case request_to_agent::give_up:
+        return 1;
+      case request_to_agent::interrupt:
+        return config.skip_leave_on_interrupt ? 1 : 0;
+      case request_to_agent::terminate:
+        return config.leave_on_terminate ? 0 : 1;
+    }
+  }
+}
+
+// Whoever cannot read or write a message says so in its own words; what ends the agent is named.
+void log_of_protobuf(google::protobuf::LogLevel level, const char* /*file*/, int /*line*/,
+                     const std::string& text) {
+  if (level == google::protobuf::LOGLEVEL_FATAL)
+    spdlog::critical("agent: {}", text);
+}
+
+messages::result<void> write_pid(const std::string& path) {
+  if (path.empty())
+    return {};
+  std::ofstream file(path);
+  file << getpid();
+  file.close();
+  if (!file)
+    return messages::failure{messages::errc::io, fmt::format("Could not write pid file {}", path)};
+  return {};
+}
+
+int run_agent(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  if (with.see_flags) {
+    see_agent_flags(with.see_flags);
+    return 0;
+  }
+  auto config = parse_agent_command_line(args);
+  if (!config) {
+    if (config.error().detail == "flag: help requested") {
+      see_agent_flags(
+          [&](const auto& flags) { with.out(gateway::cli::help_of(self, flags, with.program)); });
+      return 0;
+    }
+    return refuse(with, config.error().detail);
+  }
+  actors::allow_many_files();
+  if (auto ready = set_up_log(config->log); !ready)
+    return refuse(with, ready.error().detail);
+  auto requests = signals::take_over();
+  if (!requests)
+    return refuse(with, requests.error().detail);
+  google::protobuf::SetLogHandler(log_of_protobuf);
+
+  config = prepare_enrolled_start(*std::move(config), [&](std::chrono::milliseconds pause) {
+    const auto asked = (*requests)->next_within(pause);
+    return !asked ||
+           (*asked != request_to_agent::interrupt && *asked != request_to_agent::terminate);
+  });
+  if (!config)
+    return refuse(with, config.error().detail);
+  const std::string pid_file = config->pid_file;
+  auto& agent_requests = **requests;
+  std::atomic_flag gone;  // it has left, or ends without
+  auto running = node::start(
+      std::move(*config),
+      {.on_leave =
+           [&agent_requests, &gone] {
+             agent_requests.ask(request_to_agent::leave);
+             gone.wait(false);
+           },
+       .on_joined = tell_ready,
+       .on_give_up = [&agent_requests] { agent_requests.ask(request_to_agent::give_up); }});
+  if (!running)
+    return refuse(with, running.error().detail);
+  const auto let_go = [&gone] {
+    gone.test_and_set();
+    gone.notify_all();
+  };
+  if (auto written = write_pid(pid_file); !written) {
+    let_go();
+    return refuse(with, written.error().detail);
+  }
+  greet(**running, with);
+  for (const auto& warning : (*running)->config().warnings)
+    actors::log::warn("agent: {}", warning);
+  actors::log::info("agent: Consul agent running!");
+  const int code = wait_for_the_end(**running, agent_requests);
+  tell_stopping();
+  signals::force_the_end_if_asked_again();
+  if (code == 0)
+    (*running)->leave();
+  let_go();
+  running = std::unique_ptr<node>();
+  std::error_code ignored;
+  if (!pid_file.empty())
+    std::filesystem::remove(pid_file, ignored);
+  actors::log::info("agent: Exit code: code={}", code);
+  return code;
+}
+
+// What the registry would refuse once the agent runs.
+messages::result<void> validate_definitions(const agent_config& config) {
+  const auto rules = check_rules_of(config);
+  const actors::service_plan_context context{.node = config.node_name,
+                                             .rules = rules,
+                                             .origin = actors::definition_origin::configuration,
+                                             .sidecar_port = [](const std::string&) { return 1; }};
+  const auto refused = [](std::string_view kind, const std::string& name, const std::string& why) {
+    return messages::failure{messages::errc::bad_request,
+                             fmt::format("{} {}: {}", kind, messages::go_quote(name), why)};
+  };
+  for (const auto& each : config.services) {
+    if (const auto plan = plan_service(each, context); !plan)
+      return refused("service", each.name(), plan.error().detail);
+  }
+  for (const auto& each : config.check_definitions) {
+    if (const auto plan = plan_lone_check(each, nullptr, context); !plan)
+      return refused("check", each.name(), plan.error().detail);
+  }
+  return {};
+}
+
+int validate(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  bool quiet = false;
+  std::string format;
+  messages::go_flags flags;
+  flags.add("quiet", &quiet, "Say nothing if the configuration is valid.")
+      .add("config-format", &format, "hcl or json, for files with another ending.");
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (flags.rest().empty()) {
+    with.err("Must specify at least one config file or directory\n");
+    return 1;
+  }
+  std::vector<std::string> skipped;
+  auto given = load_config_paths(flags.rest(), format, skipped);
+  auto config = given ? make_agent_config(std::move(*given), false)
+                      : messages::result<agent_config>(given.error());
+  auto valid = config ? config->validate() : messages::result<void>(config.error());
+  if (valid)
+    valid = validate_definitions(*config);
+  if (valid)
+    valid = validate_tls_files(*config, skipped);
+  if (!valid) {
+    with.err("Config validation failed: " + valid.error().detail + "\n");
+    return 1;
+  }
+  if (quiet)
+    return 0;
+  skipped.insert(skipped.end(), config->warnings.begin(), config->warnings.end());
+  for (const auto& warning : skipped)
+    with.err(warning + "\n");
+  with.out("Configuration is valid!\n");
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> commands() {
+  std::vector<command> all{
+      {"agent", "Runs an agent", "[options]", "Starts an agent and runs until it is told to end.",
+       "$0 agent -dev\n"
+       "$0 agent -server -bootstrap-expect=1 -data-dir=/var/lib/troupe -bind=127.0.0.1",
+       run_agent},
+      {"validate", "Says whether a configuration is valid", "[options] FILE_OR_DIRECTORY...",
+       "Says whether an agent would start with this configuration.", "$0 validate /etc/troupe",
+       validate},
+  };
+  for (auto& group :
+       {secure_commands(), snapshot_commands(), debug_commands(), data_dir_commands()})
+    all.insert(all.end(), group.begin(), group.end());
+  return all;
+}
+
+}  // namespace troupe::agent

@@ -1,0 +1,312 @@
+// data-dir inspect, export, recover: they work on a stopped server's files, and need no agent.
+#include <cerrno>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "actors/cluster/snapshots/snapshot_folder.hpp"
+#include "actors/runtime/outside.hpp"
+#include "deploy/agent/commands/commands.hpp"
+#include "deploy/agent/node/peers_file.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "messages/catalog/timeline.hpp"
+#include "messages/cluster/cluster_id.hpp"
+#include "storage/archive/archive.hpp"
+#include "storage/data_dir/quorum_recovery.hpp"
+#include "storage/data_dir/working_copy.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+using gateway::cli::command;
+using gateway::cli::failed_request;
+using gateway::cli::read_flags;
+using gateway::cli::terminal;
+using gateway::cli::wrong_words;
+using messages::errc;
+using messages::failure;
+using messages::result;
+using storage::data_directory;
+using storage::working_copy;
+
+// Its lock keeps the server from starting meanwhile.
+result<data_directory> lock_stopped_server(const std::filesystem::path& path) {
+  std::error_code error;
+  if (!std::filesystem::exists(path / "log", error) &&
+      !std::filesystem::exists(path / "state", error))
+    return error ? storage::file_failure(error.value(), "reading", path)
+                 : failure{errc::bad_request, path.string() + " is not a server's data directory"};
+  auto directory = data_directory::open(path);
+  if (!directory && directory.error().code == errc::conflict)
+    return failure{errc::conflict, directory.error().detail + ": stop the server first"};
+  return directory;
+}
+
+std::string stored_node_id(const data_directory& directory) {
+  return messages::in_one_line(storage::read_small_file(directory.path() / "node-id"));
+}
+
+void print_storage_warnings(const storage::server_storage& server, const terminal& with) {
+  for (const auto& warning : server.warnings)
+    with.err("Warning: " + warning + "\n");
+}
+
+std::string server_table(const messages::RaftConfiguration& servers) {
+  std::string text = fmt::format("{:<36}  {:<21}  {:<5}  {}\n", "ID", "Address", "Voter", "Node");
+  for (const auto& one : servers.servers())
+    text += fmt::format("{:<36}  {:<21}  {:<5}  {}\n", messages::in_one_line(one.id()),
+                        messages::in_one_line(one.address()), !one.non_voter(),
+                        messages::in_one_line(one.node()));
+  return text;
+}
+
+// -- inspect -----------------------------------------------------------------------------
+
+result<std::string> describe_data_dir(const std::string& path, const terminal& with) {
+  const auto directory = lock_stopped_server(path);
+  if (!directory)
+    return directory.error();
+  std::error_code error;
+  const auto temporary = std::filesystem::temp_directory_path(error);
+  if (error)
+    return failure{errc::io, "TMPDIR is not a directory: " + error.message()};
+  const auto copy = working_copy::make(*directory, temporary);
+  if (!copy)
+    return copy.error();
+  if (auto opened = (*copy)->open(); !opened)
+    return opened.error();
+  const auto& server = (*copy)->server();
+  print_storage_warnings(server, with);
+  const auto& log = server.log->view();
+  const bool is_complete = !server.log->hard_state().refilling() && log.last_index().value > 0 &&
+                           !server.log->discarded().was_complete;
+  const std::pair<const char*, std::string> lines[] = {
+      {"Node ID:", stored_node_id(*directory)},
+      {"Cluster ID:", messages::cluster_id_text(server.identity.id)},
+      {"Recoveries:", std::to_string(server.identity.generation)},
+      {"Last term:",
+       std::to_string(log.term_at(log.last_index()).value_or(messages::term{}).value)},
+      {"Last index:", std::to_string(log.last_index().value)},
+      {"Applied index:", std::to_string(server.machine->applied().index.value)},
+      {"Complete:", is_complete ? "yes" : "no (it may lack writes that it acknowledged)"}};
+  std::string text;
+  for (const auto& [name, value] : lines)
+    text += fmt::format("{:<15} {}\n", name, value);
+  return text + "\n" + server_table(storage::latest_configuration(server));
+}
+
+int inspect_data_dir(const command& self, const std::vector<std::string>& args,
+                     const terminal& with) {
+  messages::go_flags flags;
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (flags.rest().size() != 1)
+    return wrong_words(self, flags, "Expected one argument: the data directory", with);
+  const auto text = describe_data_dir(flags.rest().front(), with);
+  if (!text)
+    return failed_request(with, "Error inspecting the data directory", text.error());
+  with.out(*text);
+  return 0;
+}
+
+// -- export ------------------------------------------------------------------------------
+
+// With `salvage`, whatever is intact; the result says whether that is everything.
+result<bool> load_for_export(std::unique_ptr<working_copy>& copy, const data_directory& directory,
+                             const std::filesystem::path& scratch, bool salvage,
+                             const terminal& with) {
+  auto made = working_copy::make(directory, scratch);
+  if (!made)
+    return made.error();
+  copy = std::move(*made);
+  if (auto opened = copy->open(); !opened) {
+    if (!salvage || opened.error().code != errc::corrupt)
+      return opened.error();
+    with.err("Warning: the Raft log is not usable; exporting the state or snapshot before it\n");
+    auto salvaged = copy->open_without_log();
+    return salvaged ? result<bool>(false) : salvaged.error();
+  }
+  const auto& log = *copy->server().log;
+  print_storage_warnings(copy->server(), with);
+  if (log.view().last_index().value == 0)
+    return failure{errc::failed, "this server has no data"};
+  const bool is_complete = !log.hard_state().refilling() && !log.discarded().was_complete;
+  if (!is_complete && !salvage)
+    return failure{errc::failed,
+                   "this server may lack writes that it acknowledged: use another server, or "
+                   "-salvage to export what it has"};
+  auto applied = copy->apply_log();
+  return applied ? result<bool>(is_complete) : applied.error();
+}
+
+result<messages::ArchiveFacts> write_export(const working_copy& copy, const std::string& file) {
+  const auto state = storage::read_transaction::open(copy.server().machine->state());
+  if (!state)
+    return state.error();
+  const auto unverified = file + ".unverified";
+  auto facts = actors::snapshots::write_and_verify(unverified, [&](int into) -> result<void> {
+    const auto written = storage::write_archive(*state, into, actors::unix_now_ns());
+    return written ? result<void>() : written.error();
+  });
+  if (!facts)
+    return facts;
+  std::error_code error;
+  std::filesystem::rename(unverified, file, error);
+  if (!error)
+    return facts;
+  const auto why = storage::file_failure(error.value(), "writing", file);
+  std::filesystem::remove(unverified, error);
+  return why;
+}
+
+bool is_inside(const std::filesystem::path& folder, const std::filesystem::path& directory) {
+  std::error_code ignored;
+  const auto way = std::filesystem::relative(folder, directory, ignored);
+  return !way.empty() && *way.begin() != "..";
+}
+
+int export_data_dir(const command& self, const std::vector<std::string>& args,
+                    const terminal& with) {
+  bool salvage = false;
+  messages::go_flags flags;
+  flags.add("salvage", &salvage, "Export what is intact from a damaged or incomplete server.");
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (flags.rest().size() != 2)
+    return wrong_words(self, flags, "Expected two arguments: the data directory and a file", with);
+  const auto failed = [&](const failure& why) {
+    return failed_request(with, "Error exporting the data directory", why);
+  };
+  const auto directory = lock_stopped_server(flags.rest().front());
+  if (!directory)
+    return failed(directory.error());
+  const auto& file = flags.rest().back();
+  const auto folder = std::filesystem::path(file).parent_path() / ".";
+  if (is_inside(folder, directory->path()))
+    return failed(
+        {errc::bad_request, file + " is inside the data directory: choose another place"});
+  std::unique_ptr<working_copy> copy;
+  const auto is_complete = load_for_export(copy, *directory, folder, salvage, with);
+  if (!is_complete)
+    return failed(is_complete.error());
+  const auto facts = write_export(*copy, file);
+  if (!facts)
+    return failed(facts.error());
+  if (auto synced = storage::sync_directory(folder); !synced)
+    return failed(synced.error());
+  with.out(*is_complete
+               ? fmt::format("Exported and verified snapshot to index {}\n", facts->index())
+               : fmt::format("Salvaged a snapshot to index {}; later writes may be lost\n",
+                             facts->index()));
+  return 0;
+}
+
+// -- recover -----------------------------------------------------------------------------
+
+// The server could not open files that another user has written.
+result<void> require_owner(const data_directory& directory) {
+  struct ::stat found {};
+  if (::stat(directory.log().c_str(), &found) != 0)
+    return storage::file_failure(errno, "reading", directory.log());
+  if (found.st_uid == ::geteuid())
+    return {};
+  return failure{errc::forbidden,
+                 fmt::format("run this as the owner of {} (user ID {}), for example with `runuser "
+                             "-u troupe --`",
+                             directory.log().string(), found.st_uid)};
+}
+
+result<messages::RaftConfiguration> only_this_server(const storage::server_storage& server,
+                                                     const std::string& id) {
+  const auto former = storage::latest_configuration(server);
+  for (const auto& one : former.servers()) {
+    if (one.id() != id)
+      continue;
+    messages::RaftConfiguration alone;
+    *alone.add_servers() = one;
+    alone.mutable_servers(0)->set_non_voter(false);
+    return alone;
+  }
+  return failure{errc::bad_request,
+                 "this server is not in its last Raft configuration: list it in a file for -peers"};
+}
+
+result<messages::RaftConfiguration> recover_stopped_server(const std::string& path,
+                                                           const std::string& peers_file,
+                                                           const terminal& with) {
+  const auto directory = lock_stopped_server(path);
+  if (!directory)
+    return directory.error();
+  if (auto owned = require_owner(*directory); !owned)
+    return owned.error();
+  auto server = storage::open_server_storage(*directory, {}, storage::on_damage::fail);
+  if (!server)
+    return server.error();
+  print_storage_warnings(*server, with);
+  const auto id = stored_node_id(*directory);
+  auto servers =
+      peers_file.empty() ? only_this_server(*server, id) : read_peers_file(peers_file, id);
+  if (!servers)
+    return servers;
+  if (auto recovered =
+          storage::recover_quorum(*directory, *server, *servers, actors::unix_now_ns() / 1'000'000);
+      !recovered)
+    return recovered.error();
+  return storage::latest_configuration(*server);
+}
+
+int recover_data_dir(const command& self, const std::vector<std::string>& args,
+                     const terminal& with) {
+  std::string peers_file;
+  bool alone = false;
+  messages::go_flags flags;
+  flags.add("alone", &alone, "Continue with this server as the only one.")
+      .add("peers", &peers_file, "Continue with the servers in this file, as in raft/peers.json.");
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (flags.rest().size() != 1 || alone == !peers_file.empty())
+    return wrong_words(self, flags, "Expected either -alone or -peers, and the data directory",
+                       with);
+  const auto servers = recover_stopped_server(flags.rest().front(), peers_file, with);
+  if (!servers)
+    return failed_request(with, "Error recovering the data directory", servers.error());
+  with.out("Recovered. The cluster now has these servers:\n\n" + server_table(*servers) +
+           (servers->servers_size() > 1
+                ? "\nRecover each of them with the same file, then start them.\n"
+                : "\nStart this server. Do not recover any other.\n"));
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> data_dir_commands() {
+  return {{"data-dir inspect", "Show a stopped server's last index, term and peers", "DIRECTORY",
+           "Verifies a stopped server's data and shows how far its Raft log reaches. The\n"
+           "best survivor has the highest last term, then the highest last index. It\n"
+           "changes nothing, and needs space for a copy of the data in TMPDIR.",
+           "$0 data-dir inspect /var/lib/troupe", inspect_data_dir},
+          {"data-dir export", "Write a snapshot from a stopped server's data",
+           "[options] DIRECTORY FILE",
+           "Writes a file for `snapshot restore` with every write in the server's log,\n"
+           "including those that were never acknowledged. It changes nothing, and needs\n"
+           "space for a copy of the data beside FILE.",
+           "$0 data-dir export /var/lib/troupe survivor.snap", export_data_dir},
+          {"data-dir recover", "Replace a stopped server's peers after a quorum loss",
+           "[options] DIRECTORY",
+           "Does what raft/peers.json does at a start. Use it only when a majority of\n"
+           "servers is lost for good: writes that reached only those servers are lost.",
+           "$0 data-dir recover -alone /var/lib/troupe\n"
+           "$0 data-dir recover -peers=peers.json /var/lib/troupe",
+           recover_data_dir}};
+}
+
+}  // namespace troupe::agent

@@ -1,0 +1,285 @@
+// snapshot save, restore, agent. What looks at a file alone: snapshot_inspect.cpp.
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <cstring>
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "actors/cluster/snapshots/aws_credential_sources.hpp"
+#include "actors/cluster/snapshots/snapshot_folder.hpp"
+#include "actors/runtime/outside.hpp"
+#include "deploy/agent/commands/commands.hpp"
+#include "deploy/agent/commands/snapshot_inspect.hpp"
+#include "deploy/agent/node/snapshot_stores.hpp"
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/attention.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/own_agent.hpp"
+#include "storage/archive/archive.hpp"
+#include "storage/data_dir/data_directory.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+namespace fs = std::filesystem;
+using actors::snapshots::schedule_event;
+using gateway::cli::api_client;
+using gateway::cli::failed_request;
+using gateway::cli::object_at;
+using gateway::cli::object_of;
+using gateway::cli::read_flags;
+using gateway::cli::text_at;
+using gateway::cli::wrong_words;
+using messages::errc;
+using messages::failure;
+using messages::result;
+
+result<void> fetch(const api_client& client, int into,
+                   const std::function<void()>& on_progress = nullptr) {
+  std::string broken;
+  const auto done = client.download("/v1/snapshot", [&](std::string_view piece) {
+    if (broken.empty() && !storage::write_all(into, piece))
+      broken = std::strerror(errno);
+    if (on_progress)
+      on_progress();
+  });
+  if (done && !broken.empty())
+    return failure{errc::io, "write: " + broken};
+  return done;
+}
+
+// -- save --------------------------------------------------------------------------------
+
+// "backup.snap" with "version,dc": "backup-1.22.7-dc1.snap".
+result<std::string> with_parts(const api_client& client, const fs::path& file,
+                               const std::string& parts) {
+  if (parts.empty())
+    return file.string();
+  const auto answer = client.expect("GET", "/v1/agent/self");
+  if (!answer)
+    return answer.error();
+  const auto self = object_of(answer->body);
+  const auto config = object_at(self, "Config");
+  const bool leads = text_at(object_at(object_at(self, "Stats"), "consul"), "leader") == "true";
+  std::string name = (file.parent_path() / file.stem()).string();
+  const auto wanted = "," + parts + ",";
+  const std::pair<const char*, std::string> known[] = {{",version,", text_at(config, "Version")},
+                                                       {",dc,", text_at(config, "Datacenter")},
+                                                       {",node,", text_at(config, "NodeName")},
+                                                       {",status,", leads ? "leader" : "follower"}};
+  for (const auto& [word, text] : known) {
+    if (wanted.find(word) != std::string::npos)
+      name += "-" + text;
+  }
+  return name + file.extension().string();
+}
+
+result<messages::ArchiveFacts> save_to(const api_client& client, const std::string& file) {
+  const std::string unverified = file + ".unverified";
+  auto facts = actors::snapshots::write_and_verify(unverified,
+                                                   [&](int into) { return fetch(client, into); });
+  if (facts && ::rename(unverified.c_str(), file.c_str()) != 0) {
+    const auto why = storage::file_failure(errno, "writing", file);
+    std::error_code ignored;
+    fs::remove(unverified, ignored);
+    return why;
+  }
+  return facts;
+}
+
+int save_snapshot(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  std::string parts;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("append-filename", &parts,
+            "What of the agent is put into the file's name: version, dc, node, status.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  const auto given = file_argument(flags.rest(), with);
+  if (!given)
+    return 1;
+  const auto file = with_parts(client, *given, parts);
+  const auto saved = file ? save_to(client, *file) : result<messages::ArchiveFacts>(file.error());
+  if (!saved) {
+    auto why = saved.error();
+    // With ACLs, a server whose state is incomplete cannot even check the token.
+    if (why.detail.find("No cluster leader") != std::string::npos)
+      why.detail +=
+          "\nIf the quorum is lost and -stale fails too, stop a surviving server and run `troupe "
+          "data-dir export`.";
+    return failed_request(with, "Error saving snapshot", why);
+  }
+  with.out(fmt::format("Saved and verified snapshot to index {}\n", saved->index()));
+  return 0;
+}
+
+// -- restore -------------------------------------------------------------------------------
+
+int restore_snapshot(const command& self, const std::vector<std::string>& args,
+                     const terminal& with) {
+  api_client client;
+  messages::go_flags flags;
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  const auto file = file_argument(flags.rest(), with);
+  if (!file)
+    return 1;
+  if (::access(file->c_str(), R_OK) != 0)
+    return failed_request(with, "Error opening snapshot file",
+                          {errc::io, "open " + *file + ": " + std::strerror(errno)});
+  if (const auto done = client.upload("/v1/snapshot", *file); !done)
+    return failed_request(with, "Error restoring snapshot", done.error());
+  with.out("Restored snapshot\n");
+  return 0;
+}
+
+// -- agent ---------------------------------------------------------------------------------
+
+// The agent builds the whole archive before it sends the first byte.
+constexpr std::chrono::minutes download_stall_timeout{15};
+constexpr std::chrono::minutes agent_lookup_timeout{1};
+
+// The datacenter whose state the client fetches. Files are named after it.
+result<std::string> saved_datacenter(const api_client& client) {
+  if (!client.datacenter().empty())
+    return client.datacenter();
+  const auto own = gateway::cli::find_own_agent(client);
+  if (!own)
+    return own.error();
+  if (own->datacenter.empty())
+    return failure{errc::failed, "the response to /v1/agent/self names no datacenter"};
+  return own->datacenter;
+}
+
+void print_schedule_event(const terminal& with, schedule_event event, const std::string& text) {
+  if (event == schedule_event::saved)
+    with.out(fmt::format("Saved and verified {}\n", text));
+  else if (event == schedule_event::save_failed)
+    with.err(fmt::format("Error saving snapshot: {}\n", text));
+  else
+    with.err(fmt::format("Warning: {}\n", text));
+}
+
+// Until `stop_descriptor` is readable, which also cancels a snapshot in progress.
+void run_schedule(api_client client, actors::snapshots::schedule_settings settings,
+                  int stop_descriptor, const terminal& with) {
+  gateway::cli::attention waiting{.descriptors = {stop_descriptor}};
+  client.mind(&waiting);
+  actors::snapshots::schedule_runner runner(
+      std::move(settings),
+      {.now =
+           [] {
+             return actors::snapshots::schedule_time{actors::steady_now().time_since_epoch(),
+                                                     actors::unix_now_ns() / 1'000'000'000};
+           },
+       .is_stopping = [&waiting] { return waiting.is_called(); },
+       .report = [&with](schedule_event event,
+                         const std::string& text) { print_schedule_event(with, event, text); }});
+  const auto download = [&](int file) {
+    const auto extend = [&waiting] { waiting.wait_at_most(download_stall_timeout); };
+    extend();
+    return fetch(client, file, extend);
+  };
+  for (;;) {
+    waiting.wait_at_most(runner.next_wait());
+    if (gateway::cli::wait_for(-1, 0, waiting) == gateway::cli::end_of_wait::called)
+      return;
+    if (runner.next_wait().count() > 0)
+      continue;
+    waiting.wait_at_most(agent_lookup_timeout);
+    const auto datacenter = saved_datacenter(client);
+    if (!datacenter)
+      runner.fail(datacenter.error().detail);
+    else if (runner.is_due(*datacenter))
+      runner.save(*datacenter, download);
+  }
+}
+
+int run_snapshot_agent(const command& self, const std::vector<std::string>& args,
+                       const terminal& with) {
+  saved_snapshot_options wanted{.path = {}, .s3 = s3_settings_of_environment(), .keep = 30};
+  api_client client;
+  messages::go_flags flags;
+  flags.add("path", &wanted.path, "Folder that the snapshots are saved in.")
+      .add("aws-s3-bucket", &wanted.s3.bucket, "Bucket of an S3 store, in place of a folder.")
+      .add("aws-s3-region", &wanted.s3.region, "The bucket's region; AWS_REGION.")
+      .add("aws-s3-key-prefix", &wanted.s3.key_prefix, "What stands before the files' names.")
+      .add("aws-s3-endpoint", &wanted.s3.endpoint, "URL of a store that is not Amazon's.")
+      .add("aws-access-key-id", &wanted.s3.credentials.key_id,
+           "Access key ID. Without it, credentials are found as the AWS SDKs find them.")
+      .add("aws-secret-access-key", &wanted.s3.credentials.secret,
+           "Its secret. Other users can see flags: prefer AWS_ACCESS_KEY_ID and "
+           "AWS_SECRET_ACCESS_KEY, or a role.")
+      .add("interval", &wanted.interval, "How often one is saved.")
+      .add("keep", &wanted.keep, "How many are kept; 0: all.")
+      .add("keep-for", &wanted.keep_for,
+           "How long one is kept; 0: for ever. The newest always stays.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (wanted.path.empty() == wanted.s3.bucket.empty())
+    return wrong_words(self, flags, "either -path or -aws-s3-bucket is wanted", with);
+  if (wanted.interval < std::chrono::seconds{1} || wanted.keep_for.count() < 0)
+    return wrong_words(self, flags, "-interval or -keep-for is too short", with);
+  fs::path scratch;
+  if (!wanted.s3.bucket.empty()) {
+    const auto sources =
+        actors::snapshots::credential_sources(wanted.s3, actors::snapshots::process_environment);
+    if (!sources)
+      return wrong_words(self, flags, sources.error().detail, with);
+    std::error_code error;
+    scratch = fs::temp_directory_path(error);
+    if (error)
+      return failed_request(with, "Error finding TMPDIR", {errc::io, error.message()});
+  }
+  const gateway::cli::caught_signals stop{SIGINT, SIGTERM};
+  auto schedule = open_schedule(wanted, scratch, stop.descriptor());
+  if (!schedule)
+    return wrong_words(self, flags, schedule.error().detail, with);
+  run_schedule(client, std::move(*schedule), stop.descriptor(), with);
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> snapshot_commands() {
+  return {
+      {"snapshot save", "Saves the whole state of the servers to a file", "[options] FILE",
+       "Saves the whole state of the servers at one moment to a file: keys, catalog,\n"
+       "sessions, prepared queries, access control and the certificate authority, with\n"
+       "their secrets. With -stale any server answers, also without a leader.",
+       "$0 snapshot save backup.snap\n$0 snapshot save -stale backup.snap", save_snapshot},
+      {"snapshot restore", "Restores the state of the servers from a file", "[options] FILE",
+       "Puts what \"$0 snapshot save\" has written in place of the state of all\n"
+       "servers. The file is checked whole before; if anything fails, the state stays\n"
+       "as it was. The servers go on serving meanwhile.",
+       "$0 snapshot restore backup.snap", restore_snapshot},
+      {"snapshot inspect", "Shows what is in a snapshot", "[options] FILE",
+       "Checks a file of \"$0 snapshot save\" whole and shows what is in it.",
+       "$0 snapshot inspect backup.snap\n$0 snapshot inspect -kvdetails -kvdepth=1 backup.snap",
+       inspect_snapshot},
+      {"snapshot decode", "Prints the rows of a snapshot as JSON", "FILE",
+       "Prints each row of a file of \"$0 snapshot save\" as a line of JSON, with the\n"
+       "secrets that are in it.",
+       "$0 snapshot decode backup.snap", decode_snapshot},
+      {"snapshot agent", "Saves the state of the servers again and again", "[options]",
+       "Saves the state of the servers to a folder or to a bucket of an S3 store every\n"
+       "so often, until it is ended, and removes old files. Servers do the same with a\n"
+       "`snapshots` block in their configuration.",
+       "$0 snapshot agent -path=/var/backups/troupe -interval=1h -keep=48\n"
+       "$0 snapshot agent -aws-s3-bucket=backups -aws-s3-region=eu-central-1",
+       run_snapshot_agent},
+  };
+}
+
+}  // namespace troupe::agent

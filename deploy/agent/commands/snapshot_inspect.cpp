@@ -1,0 +1,222 @@
+#include "deploy/agent/commands/snapshot_inspect.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include <boost/json.hpp>
+#include <fmt/format.h>
+
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/table.hpp"
+#include "messages/text/utf8.hpp"
+#include "storage/archive/archive.hpp"
+#include "storage/archive/table_rows.hpp"
+#include "storage/tables.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+namespace json = boost::json;
+using gateway::cli::failed_request;
+using gateway::cli::read_flags;
+using gateway::cli::table;
+using messages::ArchiveFacts;
+using messages::result;
+using storage::archive_reader;
+
+constexpr std::size_t piece_bytes = std::size_t{1} << 20;
+constexpr std::size_t column_gap = 6;  // Consul's
+
+struct totals {
+  std::string name;
+  std::uint64_t count = 0;
+  std::uint64_t bytes = 0;
+};
+
+struct inspect_options {
+  std::string format = "pretty";
+  bool kv_details = false;
+  std::int64_t kv_depth = 2;
+  std::string kv_filter;
+};
+
+// 12.3KB: at most one digit behind the point.
+std::string size_text(std::uint64_t bytes) {
+  constexpr std::array<const char*, 5> units = {"B", "KB", "MB", "GB", "TB"};
+  if (bytes == 0)
+    return "0";
+  std::size_t unit = 0;
+  double value = static_cast<double>(bytes);
+  for (; value >= 1024 && unit + 1 < units.size(); ++unit)
+    value /= 1024;
+  auto text = fmt::format("{:.1f}", value);
+  if (text.ends_with(".0"))
+    text.resize(text.size() - 2);
+  return text + units.at(unit);
+}
+
+// The largest first.
+std::vector<totals> sorted(std::vector<totals> all) {
+  std::erase_if(all, [](const totals& one) { return one.count == 0; });
+  std::stable_sort(all.begin(), all.end(),
+                   [](const totals& a, const totals& b) { return a.bytes > b.bytes; });
+  return all;
+}
+
+std::uint64_t sum_of(const std::vector<totals>& all) {
+  std::uint64_t sum = 0;
+  for (const auto& one : all)
+    sum += one.bytes;
+  return sum;
+}
+
+std::string totals_text(const std::vector<totals>& all, const char* title) {
+  const std::vector<std::string> line = {" ----", "----", "----"};
+  std::vector<std::vector<std::string>> rows{{std::string(" ") + title, "Count", "Size"}, line};
+  for (const auto& one : all)
+    rows.push_back({" " + one.name, std::to_string(one.count), size_text(one.bytes)});
+  rows.push_back(line);
+  rows.push_back({" Total", "", size_text(sum_of(all))});
+  return "\n" + table(rows, column_gap);
+}
+
+json::array json_of(const std::vector<totals>& all) {
+  json::array rows;
+  for (const auto& one : all)
+    rows.push_back(json::object{{"Name", one.name}, {"Sum", one.bytes}, {"Count", one.count}});
+  return rows;
+}
+
+std::string first_parts(std::string_view key, std::int64_t depth) {
+  std::size_t end = 0;
+  for (std::size_t from = 0; depth > 0 && end != std::string_view::npos; --depth) {
+    end = key.find('/', from);
+    from = end + 1;
+  }
+  return std::string(key.substr(0, end));
+}
+
+// Reads all of it, for the keys or to see that it is whole.
+result<std::vector<totals>> keys_in(archive_reader& file, const inspect_options& options) {
+  std::map<std::string, totals> found;
+  for (;;) {
+    const auto rows = file.next(piece_bytes);
+    if (!rows)
+      return rows.error();
+    if (!*rows)
+      break;
+    if (!options.kv_details || (*rows)->table() != storage::kv_table::name)
+      continue;
+    for (const auto& row : (*rows)->rows()) {
+      const auto key = storage::whole_row_of(row.key(), row.value())->key;
+      if (!key.starts_with(options.kv_filter))
+        continue;
+      auto& one = found[first_parts(key, options.kv_depth)];
+      ++one.count;
+      one.bytes += row.key().size() + row.value().size();
+    }
+  }
+  std::vector<totals> all;
+  for (auto& [name, one] : found) {
+    one.name = messages::to_valid_utf8(name);
+    all.push_back(std::move(one));
+  }
+  return sorted(std::move(all));
+}
+
+std::string pretty(const ArchiveFacts& facts, const std::vector<totals>& tables) {
+  return table({{" ID", facts.id()},
+                {" Size", std::to_string(facts.size())},
+                {" Index", std::to_string(facts.index())},
+                {" Term", std::to_string(facts.term())},
+                {" Version", std::to_string(facts.version())}},
+               column_gap) +
+         totals_text(tables, "Type");
+}
+
+std::string as_json(const ArchiveFacts& facts, const std::vector<totals>& tables,
+                    const std::vector<totals>& keys) {
+  json::object shown;
+  shown["Meta"] = json::object{{"ID", facts.id()},           {"Size", facts.size()},
+                               {"Index", facts.index()},     {"Term", facts.term()},
+                               {"Version", facts.version()}, {"WrittenBy", facts.written_by()}};
+  shown["Stats"] = json_of(tables);
+  shown["StatsKV"] = json_of(keys);
+  shown["TotalSize"] = sum_of(tables);
+  shown["TotalSizeKV"] = sum_of(keys);
+  return json::serialize(shown) + "\n";
+}
+
+}  // namespace
+
+std::optional<std::string> file_argument(const std::vector<std::string>& rest,
+                                         const terminal& with) {
+  if (rest.size() == 1)
+    return rest.front();
+  with.err(rest.empty() ? "Missing FILE argument\n"
+                        : fmt::format("Too many arguments (expected 1, got {})\n", rest.size()));
+  return std::nullopt;
+}
+
+int inspect_snapshot(const command& self, const std::vector<std::string>& args,
+                     const terminal& with) {
+  inspect_options options;
+  messages::go_flags flags;
+  flags.add("format", &options.format, "Output format {pretty|json}")
+      .add("kvdetails", &options.kv_details, "Shows what the keys of the store take, too.")
+      .add("kvdepth", &options.kv_depth, "How many parts of a key tell it from others.")
+      .add("kvfilter", &options.kv_filter, "Shows only keys that begin like this.");
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  const auto name = file_argument(flags.rest(), with);
+  if (!name)
+    return 1;
+  if (options.format != "pretty" && options.format != "json") {
+    with.err(fmt::format("Unknown format: {}\n", options.format));
+    return 1;
+  }
+  auto file = archive_reader::open(*name);
+  const auto keys = file ? keys_in(**file, options) : result<std::vector<totals>>(file.error());
+  if (!keys)
+    return failed_request(with, "Error reading snapshot", keys.error());
+  const auto& facts = (*file)->facts();
+  std::vector<totals> tables;
+  for (const auto& one : facts.tables())
+    tables.push_back({one.name(), one.count(), one.size()});
+  tables = sorted(std::move(tables));
+  if (options.format == "json")
+    with.out(as_json(facts, tables, *keys));
+  else
+    with.out(pretty(facts, tables) + (options.kv_details ? totals_text(*keys, "Key Name") : ""));
+  return 0;
+}
+
+int decode_snapshot(const command& self, const std::vector<std::string>& args,
+                    const terminal& with) {
+  messages::go_flags flags;
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  const auto name = file_argument(flags.rest(), with);
+  if (!name)
+    return 1;
+  auto file = archive_reader::open(*name);
+  if (!file)
+    return failed_request(with, "Error reading snapshot", file.error());
+  for (;;) {
+    const auto rows = (*file)->next(piece_bytes);
+    if (!rows)
+      return failed_request(with, "Error reading snapshot", rows.error());
+    if (!*rows)
+      return 0;
+    const auto slot = *storage::find_state_table((*rows)->table());
+    for (const auto& row : (*rows)->rows())
+      with.out(fmt::format("{{\"Type\":\"{}\",\"Data\":{}}}\n", (*rows)->table(),
+                           storage::json_of_row(slot, row.key(), row.value())));
+  }
+}
+
+}  // namespace troupe::agent

@@ -1,0 +1,101 @@
+#include "deploy/agent/config/agent_changes.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
+#include <google/protobuf/util/message_differencer.h>
+
+namespace troupe::agent {
+
+namespace {
+
+using google::protobuf::FieldDescriptor;
+using google::protobuf::Message;
+using google::protobuf::util::MessageDifferencer;
+
+// What a reload applies.
+constexpr std::array<std::string_view, 24> reloadable{"log_level",
+                                                      "acl.tokens.default",
+                                                      "acl.tokens.agent",
+                                                      "acl.tokens.agent_recovery",
+
+                                                      "acl.tokens.replication",
+                                                      "acl.tokens.dns",
+                                                      "acl.tokens.config_file_service_registration",
+                                                      "acl_token",
+                                                      "acl_agent_token",
+                                                      "acl_agent_master_token",
+                                                      "acl_replication_token",
+                                                      "service",
+                                                      "services",
+                                                      "check",
+                                                      "checks",
+                                                      "watches",
+                                                      "raft_snapshot_threshold",
+                                                      "raft_snapshot_interval",
+                                                      "raft_trailing_logs",
+                                                      "limits.http_max_conns_per_client",
+                                                      "limits.rpc_rate",
+                                                      "limits.rpc_max_burst",
+                                                      "limits.request_limits",
+                                                      "telemetry.prefix_filter"};
+
+bool is_block(const FieldDescriptor& field) {
+  return !field.is_repeated() && field.message_type() != nullptr &&
+         field.message_type()->file() == messages::Config::descriptor()->file();
+}
+
+bool has_no_effect(const FieldDescriptor& field) {
+  return field.options().GetExtension(messages::effect) == messages::NO_EFFECT;
+}
+
+// A reload replaces what TLS already uses. It cannot turn TLS on.
+bool is_reloadable_tls(const Message& running, const FieldDescriptor& field,
+                       const std::string& key) {
+  const auto& name = field.name();
+  if (key != name && !key.starts_with("tls."))
+    return false;
+  if (name == "cert_file" || name == "key_file")
+    return running.GetReflection()->HasField(running, &field);
+  return name == "ca_file" || name == "ca_path" || name == "tls_min_version" ||
+         name == "tls_cipher_suites" || key == "tls.https.verify_incoming" ||
+         key == "tls.dns.verify_incoming" || key == "verify_incoming_https";
+}
+
+bool is_same(const Message& running, const Message& wanted, const FieldDescriptor& field) {
+  MessageDifferencer compare;
+  return compare.CompareWithFields(running, wanted, {&field}, {&field});
+}
+
+void collect(const Message& running, const Message& wanted, const std::string& path,
+             std::vector<std::string>& out) {
+  const auto& kind = *running.GetDescriptor();
+  for (int i = 0; i < kind.field_count(); ++i) {
+    const auto& field = *kind.field(i);
+    if (has_no_effect(field) || is_same(running, wanted, field))
+      continue;
+    const auto key = path + field.name();
+    if (std::find(reloadable.begin(), reloadable.end(), key) != reloadable.end() ||
+        is_reloadable_tls(running, field, key))
+      continue;
+    if (is_block(field))
+      collect(running.GetReflection()->GetMessage(running, &field),
+              wanted.GetReflection()->GetMessage(wanted, &field), key + ".", out);
+    else
+      out.push_back(key);
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> changes_for_a_restart(const messages::Config& running,
+                                               const messages::Config& wanted) {
+  std::vector<std::string> keys;
+  collect(running, wanted, "", keys);
+  return keys;
+}
+
+}  // namespace troupe::agent

@@ -1,0 +1,387 @@
+#include "deploy/agent/enrollment/enrollment.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <optional>
+#include <utility>
+
+#include <netdb.h>
+
+#include "actors/gossip_member/serf/key_operations.hpp"
+#include "actors/gossip_member/wire/keyring.hpp"
+#include "actors/net/tls_stream.hpp"
+#include "actors/rpc/transport/enrolling.hpp"
+#include "actors/runtime/node_certificate.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/runtime/target_url.hpp"
+#include "actors/runtime/text_file.hpp"
+#include "actors/telemetry/log.hpp"
+#include "deploy/agent/config/agent_addresses.hpp"
+#include "deploy/agent/enrollment/credential_files.hpp"
+#include "deploy/agent/enrollment/local_ca.hpp"
+#include "deploy/agent/node/configured_tokens.hpp"
+#include "deploy/agent/node/node_identity.hpp"
+#include "messages/ca/intermediate.hpp"
+#include "messages/ca/join_token.hpp"
+#include "messages/ca/leaf.hpp"
+#include "messages/ca/parts.hpp"
+#include "messages/failure_text.hpp"
+#include "messages/hcl/config_text.hpp"
+#include "messages/text/ascii.hpp"
+#include "storage/data_dir/data_directory.hpp"
+
+namespace troupe::agent {
+
+namespace fs = std::filesystem;
+namespace net = actors::net;
+namespace certificates = messages::certificates;
+using messages::errc;
+using messages::failure;
+using messages::result;
+
+namespace {
+
+constexpr std::chrono::milliseconds pause_min = 1s;
+constexpr std::chrono::milliseconds pause_max = 30s;
+constexpr std::chrono::seconds answer_timeout{5};
+
+bool has_ended(const fs::path& certificate) {
+  return certificate_end_unix_s(certificate) * certificates::ns_a_second < actors::unix_now_ns();
+}
+
+// After a rename or a change of role, or with another node's credentials.
+bool is_of_another_agent(const fs::path& certificate, const agent_config& config) {
+  const auto pem = actors::read_text_file(certificate);
+  const auto identity = actors::node_certificate_of(certificates::uris_of(pem ? *pem : ""),
+                                                    {config.datacenter, config.domain});
+  return identity && (config.server ||
+                      messages::folded(identity->node()) != messages::folded(config.node_name));
+}
+
+// Read again for each attempt: the operator may add a token while the agent waits.
+agent_config current_config(const agent_config& started_with) {
+  auto current = parse_agent_command_line(started_with.arguments);
+  if (!current || current->enrollment.by_token != started_with.enrollment.by_token ||
+      current->data_dir != started_with.data_dir)
+    return started_with;
+  return *std::move(current);
+}
+
+// The same key for every try, also after a restart: a token counts whom it was good for.
+result<certificates::leaf_request> request_with_kept_key(const credential_files& own) {
+  auto made = certificates::make_leaf_request(storage::read_small_file(own.asking_key));
+  if (!made)
+    return made;
+  std::error_code ignored;
+  fs::create_directories(own.folder, ignored);
+  if (auto written = storage::write_durably(own.asking_key, made->key); !written)
+    return written.error();
+  return made;
+}
+
+std::string host_of(const std::string& place) {
+  const auto split = actors::split_host_port(place);
+  return split ? split->host : place;
+}
+
+// What it asks with, and whom it believes.
+struct introduction {
+  std::string token;
+  std::optional<certificates::join_token> said;  // of the datacenter's own authority
+  std::vector<std::string> servers;
+};
+
+result<introduction> introduction_of(const agent_config& config) {
+  const auto& given = config.enrollment;
+  introduction made;
+  made.token = given.intro_token;
+  if (made.token.empty() && !given.intro_token_file.empty()) {
+    auto text = actors::read_text_file(given.intro_token_file);
+    if (!text)
+      return text.error();
+    made.token = *std::move(text);
+    while (!made.token.empty() && std::isspace(static_cast<unsigned char>(made.token.back())))
+      made.token.pop_back();
+  }
+  if (auto said = certificates::read_join_token(made.token))
+    made.said = *std::move(said);
+  made.servers = given.servers;
+  if (made.servers.empty() && made.said)
+    made.servers = made.said->servers;
+  // Where it would join, on the port that servers have here.
+  for (const auto& each :
+       made.servers.empty() ? config.retry_join.addresses : std::vector<std::string>()) {
+    if (!each.starts_with(asks_program))
+      made.servers.push_back(host_of(each));
+  }
+  if (made.servers.empty())
+    return failure{errc::bad_request,
+                   "this agent has no certificate yet and knows no server to ask for one: set "
+                   "auto_config.server_addresses or retry_join"};
+  return made;
+}
+
+result<std::vector<actors::link::socket_address>> lookup(const std::string& server, int port) {
+  const auto split = actors::split_host_port(server);
+  const auto host = split ? split->host : server;
+  const auto given = split ? actors::port_number(split->port) : static_cast<std::uint16_t>(port);
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (const int why = getaddrinfo(host.c_str(), nullptr, &hints, &found); why != 0)
+    return failure{errc::io, "lookup " + host + ": " + gai_strerror(why)};
+  std::vector<actors::link::socket_address> all;
+  for (const auto* each = found; each != nullptr; each = each->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    if (getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), text.size(), nullptr, 0,
+                    NI_NUMERICHOST) == 0)
+      all.push_back({text.data(), given});
+  }
+  freeaddrinfo(found);
+  return all;
+}
+
+bool has_ca_files(const agent_config& config) {
+  return !config.tls.internal.ca_file.empty() || !config.tls.internal.ca_path.empty();
+}
+
+result<net::stream_maker> stream_of(const agent_config& config, const introduction& by) {
+  auto settings = config.tls.internal;
+  if (by.said && !has_ca_files(config))
+    settings.authority_fingerprint = by.said->authority;
+  // The system's roots would let any public site receive the token and configure this agent.
+  if (!by.said && config.enrollment.by_token && !has_ca_files(config))
+    return failure{errc::bad_request,
+                   "auto_config: the intro token is not a join token of `troupe secure`, so "
+                   "ca_file or ca_path must be set to verify the servers"};
+  auto context = net::tls_context::make(settings, net::tls_side::dials);
+  if (!context)
+    return context.error();
+  const bool checks_name = by.said || config.tls.checks_server_names;
+  const auto datacenter = !by.said              ? config.datacenter
+                          : by.said->federation ? by.said->federation->primary
+                                                : by.said->datacenter;
+  const auto domain = by.said ? by.said->domain : config.domain;
+  return net::dial_tls(std::make_shared<actors::latest<net::tls_context>>(*std::move(context)),
+                       checks_name ? server_name_of(datacenter, domain) : std::string());
+}
+
+// The first that answers.
+result<messages::Enrolled> ask_all(const agent_config& config, const introduction& by,
+                                   actors::link::dial_plan plan,
+                                   const messages::EnrollRequest& request) {
+  failure last{errc::io, "nobody to ask"};
+  for (const auto& server : by.servers) {
+    const auto places = lookup(server, config.ports.server);
+    if (!places) {
+      last = places.error();
+      continue;
+    }
+    for (const auto& place : *places) {
+      plan.to = place;
+      auto enrolled = actors::link::enroll_at(plan, request);
+      if (enrolled)
+        return enrolled;
+      last = {enrolled.error().code, to_text(place) + ": " + messages::text_of(enrolled.error())};
+    }
+  }
+  return last;
+}
+
+struct enrollment_attempt {
+  introduction by;
+  actors::link::dial_plan plan;
+  messages::EnrollRequest request;
+  std::string key;  // PEM
+};
+
+// Fails where the configuration cannot work.
+result<enrollment_attempt> prepare_attempt(const agent_config& config) {
+  const auto id = node_id(config, config.data_dir);
+  const auto by = introduction_of(config);
+  const auto stream = by ? stream_of(config, *by) : result<net::stream_maker>(by.error());
+  const auto own = request_with_kept_key(credential_files(config.data_dir));
+  if (!id || !stream || !own)
+    return !id ? id.error() : !stream ? stream.error() : own.error();
+  actors::agent_tokens tokens;
+  if (auto loaded = load_tokens(tokens, config); !loaded)
+    return loaded.error();
+  enrollment_attempt attempt{*by, {}, enrollment_request(config), own->key};
+  attempt.request.set_request(own->request);
+  attempt.request.set_intro_token(by->token);
+  attempt.request.set_federates(by->said && by->said->federation);
+  attempt.request.mutable_context()->set_token(own_token(tokens));
+  auto& plan = attempt.plan;
+  plan.own.set_node_id(*id);
+  plan.own.set_node(config.node_name);
+  plan.own.set_datacenter(config.datacenter);
+  plan.own.set_server(config.server);
+  plan.from_address = config.addresses.bind;
+  plan.time = answer_timeout;
+  plan.make_stream = *stream;
+  return attempt;
+}
+
+// A server cannot explain a failed handshake, and none may answer at an old token's addresses.
+std::string with_remedy(const failure& why, const introduction& by) {
+  if (!by.said)
+    return why.detail;
+  const std::string remedy = by.said->federation ? "`troupe secure federate` in the primary"
+                                                 : "`troupe secure token` on a server";
+  if (by.said->ends_unix_s * certificates::ns_a_second < actors::unix_now_ns())
+    return why.detail + "; the join token expired at " +
+           certificates::utc_text(by.said->ends_unix_s) + ": run " + remedy +
+           ", and the line that it prints here";
+  if (why.detail.find("failed to verify certificate") != std::string::npos)
+    return why.detail +
+           "; if the servers have certificate files of their own, set ca_file to their CA; if the "
+           "CA was rotated after the join token was created, run " +
+           remedy + ", and the line that it prints here";
+  return why.detail;
+}
+
+// A keyring on disk wins over the configuration, and is useless after a missed key rotation.
+void discard_stale_keyrings(const fs::path& data_dir, const std::string& shared_configuration) {
+  const auto shared = messages::hcl::parse_config_text("shared.json", shared_configuration, true);
+  if (!shared || shared->encrypt().empty())
+    return;
+  const auto key = actors::gossip::parse_key(shared->encrypt());
+  for (const auto* name : {"local.keyring", "remote.keyring"}) {
+    const auto file = data_dir / "serf" / name;
+    const auto text = actors::read_text_file(file);
+    if (!key || !text)
+      continue;
+    const auto keys = actors::gossip::serf::parse_key_file(*text);
+    if (!keys || std::find(keys->begin(), keys->end(), *key) != keys->end())
+      continue;
+    std::error_code ignored;
+    if (fs::remove(file, ignored))
+      actors::log::info("agent: replaced {}, which lacked the present gossip key", file.string());
+  }
+}
+
+// The server then signs its own certificate.
+result<void> keep_intermediate(const fs::path& data_dir, const messages::CaRootSet& intermediate,
+                               const std::string& key) {
+  const auto ca = certificates::take_authority(intermediate, key);
+  if (!ca)
+    return ca.error();
+  std::error_code ignored;
+  fs::remove(credential_files(data_dir).certificate, ignored);
+  return save_local_ca(data_dir, *ca);
+}
+
+result<void> keep_enrollment(const agent_config& config, const enrollment_attempt& attempt,
+                             const messages::Enrolled& enrolled) {
+  const credential_files files(config.data_dir);
+  messages::OwnCredentials credentials;
+  if (!attempt.request.federates())
+    credentials.set_certificate(attempt.key + enrolled.certificate());
+  *credentials.mutable_authorities() = enrolled.authorities();
+  auto kept = keep_credentials(config.data_dir, credentials);
+  if (kept && attempt.request.federates())
+    kept = keep_intermediate(config.data_dir, enrolled.intermediate(), attempt.key);
+  if (kept && enrolled.has_secondary())
+    kept = storage::write_durably(files.secondary, enrolled.secondary().SerializeAsString());
+  if (kept && config.enrollment.by_token)
+    kept = storage::write_durably(files.configuration, enrolled.configuration());
+  if (kept && attempt.by.said) {
+    discard_stale_keyrings(config.data_dir, enrolled.configuration());
+    kept = storage::write_durably(files.token_id, attempt.by.said->id);
+  }
+  if (!kept)
+    return kept;
+  std::error_code ignored;
+  fs::remove(files.asking_key, ignored);
+  actors::log::info("agent: it has a certificate of the datacenter's authority");
+  return {};
+}
+
+}  // namespace
+
+std::int64_t certificate_end_unix_s(const fs::path& file) {
+  const auto pem = actors::read_text_file(file);
+  const auto end = pem ? certificates::end_of(*pem) : result<std::int64_t>(pem.error());
+  return end ? *end : 0;
+}
+
+std::optional<certificates::join_token> configured_join_token(const agent_config& config) {
+  const auto by = introduction_of(config);
+  return by ? by->said : std::nullopt;
+}
+
+bool has_unused_join_token(const agent_config& config) {
+  const auto token = configured_join_token(config);
+  if (!token || token->ends_unix_s * certificates::ns_a_second < actors::unix_now_ns())
+    return false;
+  const auto used = storage::read_small_file(credential_files(config.data_dir).token_id);
+  // Releases up to 0.10.0 recorded neither the token they used nor when they issued one.
+  return used.empty() ? token->issued_unix_ms != 0 : used != token->id;
+}
+
+bool has_to_enroll(const agent_config& config) {
+  const auto& given = config.enrollment;
+  if (!given.wanted || config.dev || (config.server && !given.by_token))
+    return false;  // a server has the authority itself
+  const credential_files own(config.data_dir);
+  std::error_code ignored;
+  return (given.by_token && !fs::exists(own.configuration, ignored)) ||
+         has_ended(own.certificate) || is_of_another_agent(own.certificate, config);
+}
+
+messages::EnrollRequest enrollment_request(const agent_config& config) {
+  messages::EnrollRequest request;
+  request.set_node(config.node_name);
+  request.set_server(config.server);
+  for (const auto& name : config.enrollment.names)
+    request.add_names(name);
+  for (const auto& address : config.enrollment.addresses)
+    request.add_addresses(address);
+  request.add_addresses(config.addresses.advertise);
+  return request;
+}
+
+result<void> keep_credentials(const fs::path& data_dir,
+                              const messages::OwnCredentials& credentials) {
+  const credential_files own(data_dir);
+  std::error_code why;
+  fs::create_directories(own.folder, why);
+  std::string authorities;
+  for (const auto& each : credentials.authorities())
+    authorities += each;
+  if (auto written = storage::write_durably(own.authorities, authorities); !written)
+    return written;
+  if (credentials.certificate().empty())
+    return {};
+  return storage::write_durably(own.certificate, credentials.certificate());
+}
+
+result<void> enroll(const agent_config& config, const enrollment_pause& wait) {
+  for (auto pause = pause_min;; pause = std::min(2 * pause, pause_max)) {
+    const auto current = current_config(config);
+    const auto attempt = prepare_attempt(current);
+    if (!attempt)
+      return attempt.error();
+    const auto enrolled = ask_all(current, attempt->by, attempt->plan, attempt->request);
+    if (enrolled)
+      return keep_enrollment(current, *attempt, *enrolled);
+    actors::log::error("agent: it has no certificate yet: {}",
+                       with_remedy(enrolled.error(), attempt->by));
+    if (!wait(pause))
+      return failure{errc::unavailable, "the agent was told to end before it had a certificate"};
+  }
+}
+
+result<void> enroll_once(const agent_config& config) {
+  const auto attempt = prepare_attempt(config);
+  if (!attempt)
+    return attempt.error();
+  const auto enrolled = ask_all(config, attempt->by, attempt->plan, attempt->request);
+  if (!enrolled)
+    return failure{enrolled.error().code, with_remedy(enrolled.error(), attempt->by)};
+  return keep_enrollment(config, *attempt, *enrolled);
+}
+
+}  // namespace troupe::agent

@@ -1,0 +1,43 @@
+// How an agent that has no certificate yet comes by one, before it starts: it asks the servers that
+// it was told of until one answers.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <optional>
+
+#include "deploy/agent/config/agent_config.hpp"
+#include "messages/ca/enrollment.pb.h"
+#include "messages/ca/join_token.hpp"
+#include "messages/result.hpp"
+
+namespace troupe::agent {
+
+// Between two attempts. False: the agent is to end.
+using enrollment_pause = std::function<bool(std::chrono::milliseconds)>;
+
+// 0: the file holds no certificate.
+std::int64_t certificate_end_unix_s(const std::filesystem::path& file);
+
+// Unset: it has none, or a JWT of another issuer.
+std::optional<messages::certificates::join_token> configured_join_token(const agent_config& config);
+// Whether the operator has given it an unexpired join token since it last enrolled.
+bool has_unused_join_token(const agent_config& config);
+
+// Whether it has to ask before it can start.
+bool has_to_enroll(const agent_config& config);
+
+// Whose certificate it is to be; without the request for it.
+messages::EnrollRequest enrollment_request(const agent_config& config);
+
+// Writes what it was given into the data directory, which the caller has locked. Fails with a line
+// for the operator if the configuration cannot work, or if `wait` says that the agent is to end.
+messages::result<void> enroll(const agent_config& config, const enrollment_pause& wait);
+messages::result<void> enroll_once(const agent_config& config);
+
+messages::result<void> keep_credentials(const std::filesystem::path& data_dir,
+                                        const messages::OwnCredentials& credentials);
+
+}  // namespace troupe::agent

@@ -1,0 +1,179 @@
+#include "deploy/agent/node/node.hpp"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include <caf/send.hpp>
+
+#include "actors/runtime/own_request.hpp"
+#include "actors/telemetry/log.hpp"
+#include "deploy/agent/logging/log_lines.hpp"
+#include "deploy/agent/node/node_identity.hpp"
+#include "deploy/agent/node/node_parts.hpp"
+
+namespace troupe::agent {
+
+using messages::result;
+
+namespace {
+
+std::size_t io_thread_count() {
+  constexpr std::size_t most = 8;
+  return std::clamp<std::size_t>(std::thread::hardware_concurrency(), 1, most);
+}
+
+caf::actor_system_config& actor_settings(caf::actor_system_config& settings) {
+  // The stealing policy lets timers wait for seconds under load.
+  settings.set("scheduler.policy", caf::atom("sharing"));
+  settings.set("scheduler.max-threads",
+               std::max<std::size_t>(2, std::thread::hardware_concurrency()));
+  settings.set("scheduler.max-throughput", std::size_t{50});
+  return settings;
+}
+
+}  // namespace
+
+// Watches and jobs ask this node's own API.
+void node::parts::stop_listening() {
+  if (watches)
+    watches->end();
+  if (jobs)
+    jobs->end();
+  if (http)
+    http->stop_listening();
+  dns.reset();
+}
+
+// Outside first: no new requests, then nobody who asks, then those who are asked.
+void node::parts::stop() {
+  if (!system)
+    return;
+  ends->ring();
+  stop_listening();
+  http.reset();
+  const auto end = [](auto&... actors) {
+    const auto end_one = [](auto& actor) {
+      if (actor)
+        caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
+      actor = nullptr;
+    };
+    (end_one(actors), ...);
+  };
+  end(autopilot, federator, server_keeper, duties, coordinate_sender, events, leaves, self,
+      registry, keeper, cache, links);
+  for (auto& replicator : replicators)
+    end(replicator);
+  for (auto* each : {&routers, &own_routers}) {
+    for (auto& router : *each)
+      end(router);
+  }
+  for (auto& [kv_shard, catalog] : readers)
+    end(kv_shard, catalog);
+  end(pools, restorer, archives, snapshot_schedule);
+  if (gossip)
+    gossip->end();
+  end(coordinates, key_expirer, sessions, raft.peer, raft.log_writer, raft.state_machine);
+  system->await_all_actors_done();
+  for (auto& each : threads)
+    each->stop();
+  raft_threads.reset();
+  watches.reset();
+  jobs.reset();
+  probers.reset();
+  gossip.reset();
+  statistics.clear();
+  threads.clear();
+  system.reset();
+  storage = {};
+}
+
+result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
+  auto made = std::make_unique<parts>();
+  made->config = std::move(config);
+  if (auto opened = made->open_data(); !opened)
+    return opened.error();
+  if (auto loaded = made->load_tls(made->config); !loaded)
+    return loaded.error();
+  if (auto ruled = made->start_access(); !ruled)
+    return ruled.error();
+  made->system = std::make_unique<caf::actor_system>(actor_settings(made->settings));
+  for (std::size_t i = 0; i < io_thread_count(); ++i) {
+    made->threads.push_back(std::make_unique<actors::io_thread>(*made->system));
+    made->threads.back()->start();
+  }
+  if (auto started = made->start_gossip(); !started)
+    return started.error();
+  if (made->config.server) {
+    if (auto started = made->start_servers_actors(); !started)
+      return started.error();
+    made->start_readers();
+    made->start_autopilot();
+    made->start_archives();
+    if (auto started = made->start_snapshot_schedule(); !started)
+      return started.error();
+  }
+  made->start_routers();
+  if (auto started = made->start_links(); !started)
+    return started.error();
+  made->start_federator();
+  if (made->config.server)
+    made->start_replicators();
+  made->start_cache();
+  if (auto started = made->start_registry(); !started)
+    return started.error();
+  made->start_events();
+  if (auto started = made->start_self(); !started)
+    return started.error();
+  if (made->config.server)
+    made->start_leader_duties();
+  if (auto registered = made->register_configured(); !registered)
+    return registered.error();
+  made->start_keeper(std::move(tell.on_leave));
+  made->start_leaves();
+  made->record_servers();
+  made->start_restorer();
+  if (auto opened = made->start_http(); !opened)
+    return opened.error();
+  if (auto opened = made->start_dns(); !opened)
+    return opened.error();
+  made->gossip->join(made->config, tell.on_joined,
+                     [give_up = std::move(tell.on_give_up)](const std::string& why) {
+                       actors::log::error("{}", why);
+                       give_up();
+                     });
+  return std::unique_ptr<node>(new node(std::move(made)));
+}
+
+node::node(std::unique_ptr<parts> made) : parts_(std::move(made)) {}
+
+node::~node() = default;
+
+void node::reload() {
+  caf::anon_send(parts_->keeper, actors::as_this_node<actors::m::ReloadRequest>());
+}
+
+void node::stop_listening() {
+  parts_->stop_listening();
+}
+
+void node::log_metrics() const {
+  const auto report =
+      actors::to_report(actors::process_metrics().last_interval(), *parts_->naming->load());
+  for (const auto& line : actors::to_lines(report))
+    log_as_asked(line);
+}
+
+const std::string& node::id() const {
+  return parts_->id;
+}
+
+const agent_config& node::config() const {
+  return parts_->config;
+}
+
+bool node::gossip_is_encrypted() const {
+  return parts_->gossip->are_encrypted();
+}
+
+}  // namespace troupe::agent

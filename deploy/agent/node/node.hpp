@@ -1,0 +1,52 @@
+// One running agent: opens what it keeps, starts the actors in order, and ends them in order. This
+// is the only place that knows all of them.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "deploy/agent/config/agent_config.hpp"
+#include "messages/result.hpp"
+
+namespace troupe::agent {
+
+class node {
+ public:
+  struct callbacks {
+    std::function<void()> on_leave;    // a request asked this node to leave
+    std::function<void()> on_joined;   // it has joined, or there was nobody to join
+    std::function<void()> on_give_up;  // it could not join; the reason is in the log
+  };
+  // The callbacks are called on any thread. Fails with one line for the operator; what was opened
+  // until then is closed again.
+  static messages::result<std::unique_ptr<node>> start(agent_config config, callbacks tell);
+
+  // Reads the configuration again, soon; what came of it is in the log.
+  void reload();
+  // What was counted in the last interval, a line each, at whatever level the log is kept.
+  void log_metrics() const;
+
+  // Nobody new is answered; who is connected goes on, and may learn that the agent has left.
+  void stop_listening();
+
+  // Says goodbye to the gossip pools, and waits until they were told or that took too long.
+  void leave();
+
+  // Answers what is under way, ends every actor and closes the data.
+  ~node();
+  node(const node&) = delete;
+  node& operator=(const node&) = delete;
+
+  const std::string& id() const;
+  const agent_config& config() const;
+  bool gossip_is_encrypted() const;
+
+ private:
+  struct parts;
+  explicit node(std::unique_ptr<parts> made);
+
+  std::unique_ptr<parts> parts_;
+};
+
+}  // namespace troupe::agent

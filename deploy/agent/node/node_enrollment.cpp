@@ -1,0 +1,188 @@
+// A node's own certificate while it runs, and what a server tells those who come for one.
+#include <algorithm>
+
+#include "actors/runtime/outside.hpp"
+#include "actors/telemetry/log.hpp"
+#include "deploy/agent/enrollment/bootstrap_marker.hpp"
+#include "deploy/agent/enrollment/credential_files.hpp"
+#include "deploy/agent/enrollment/enrollment.hpp"
+#include "deploy/agent/enrollment/local_ca.hpp"
+#include "deploy/agent/enrollment/server_addresses.hpp"
+#include "deploy/agent/enrollment/server_recorder_actor.hpp"
+#include "deploy/agent/node/node_parts.hpp"
+#include "messages/ca/lifecycle.hpp"
+#include "messages/ca/parts.hpp"
+#include "messages/json/json_writer.hpp"
+#include "messages/network/host_port.hpp"
+#include "storage/ca/read_authority.hpp"
+
+namespace troupe::agent {
+
+namespace m = messages;
+
+namespace {
+
+std::string without_dot(std::string domain) {
+  while (domain.ends_with('.'))
+    domain.pop_back();
+  return domain;
+}
+
+void write_access(const acl_options& acl, m::json_writer& out) {
+  out.key("acl").begin_object().key("enabled").boolean(acl.enabled);
+  out.key("default_policy").text(acl.default_policy).key("down_policy").text(acl.down_policy);
+  out.key("enable_key_list_policy").boolean(acl.lists_need_permission);
+  out.key("enforce").boolean(acl.enforces).end_object();
+}
+
+// A file of configuration, in JSON.
+std::string shared_configuration(const agent_config& config, const std::string& gossip_key,
+                                 const std::string& datacenter,
+                                 const std::vector<std::string>& retry_join) {
+  std::string text;
+  m::json_writer out(text, true);
+  out.begin_object();
+  if (!datacenter.empty())
+    out.key("datacenter").text(datacenter);
+  out.key("primary_datacenter").text(config.primary_datacenter);
+  out.key("domain").text(without_dot(config.domain));
+  if (!gossip_key.empty()) {
+    out.key("encrypt").text(gossip_key);
+    out.key("encrypt_verify_incoming").boolean(config.encryption.verify_incoming);
+    out.key("encrypt_verify_outgoing").boolean(config.encryption.verify_outgoing);
+  }
+  write_access(config.acl, out);
+  out.key("tls").begin_object().key("internal_rpc").begin_object();
+  out.key("verify_incoming").boolean(config.tls.refuses_plain_links);
+  out.key("verify_outgoing").boolean(config.tls.seals_links);
+  out.key("verify_server_hostname").boolean(config.tls.checks_server_names);
+  out.end_object().end_object().key("retry_join").begin_array();
+  for (const auto& each : retry_join)
+    out.text(each);
+  out.end_array().end_object();
+  return text;
+}
+
+// This server first.
+std::vector<std::string> lan_addresses(const agent_config& config, const credential_files& files) {
+  const auto own = m::host_port(config.addresses.advertise, std::to_string(config.ports.serf_lan));
+  auto all = with_remembered_servers(config.retry_join.addresses, files.servers);
+  std::erase(all, own);
+  all.insert(all.begin(), own);
+  return all;
+}
+
+std::optional<m::CaRootSet> stored_ca(const storage::state_machine& machine) {
+  const auto txn = storage::read_transaction::open(machine.state());
+  return txn ? storage::signing_root(*txn) : std::nullopt;
+}
+
+// False: the leader has yet to install the CA that this server's certificate is of.
+bool follow_stored_ca(const agent_config& config, const m::CaRootSet& stored) {
+  const auto local = load_local_ca(config.data_dir);
+  if (local && m::certificates::supersedes(local->root(), stored.root(),
+                                           config.primary_datacenter != config.datacenter,
+                                           actors::unix_now_ns() / m::certificates::ns_a_second))
+    return false;
+  if (auto removed = remove_bootstrap_marker(config.data_dir); !removed)
+    actors::log::error("agent: {}", removed.error().detail);
+  if (auto saved = save_local_ca(config.data_dir, stored); !saved)
+    actors::log::error("agent: failed to save the local copy of the CA: {}", saved.error().detail);
+  return true;
+}
+
+// After the servers did not renew it. The state serves where a release up to 0.10.0 left no copy.
+// Returns whether there is a new certificate.
+bool renew_without_leader(const agent_config& config, const storage::state_machine& machine) {
+  auto ca = load_local_ca(config.data_dir);
+  if (!ca)
+    ca = stored_ca(machine);
+  const auto renewed = ca ? renew_with_local_ca(config, *ca)
+                          : m::failure{m::errc::failed, "this server has no copy of the CA"};
+  const auto end = certificate_end_unix_s(credential_files(config.data_dir).certificate);
+  if (!renewed && end != 0 && end * m::certificates::ns_a_second < actors::unix_now_ns())
+    actors::log::error(
+        "agent: the server certificate has expired and cannot be renewed: {}; see the runbook "
+        "\"Expired certificates\"",
+        renewed.error().detail);
+  return renewed && *renewed;
+}
+
+}  // namespace
+
+// From the node's keeper, which may wait for the disk.
+void node::parts::keep(const m::OwnCredentials& credentials, const agent_config& current) const {
+  const bool keeps_ca = config.server && config.enrollment.wanted && !config.dev;
+  if (credentials.renewal_failed()) {
+    if (!keeps_ca || !renew_without_leader(config, *storage.machine))
+      return;
+  } else {
+    const auto stored = keeps_ca ? stored_ca(*storage.machine) : std::nullopt;
+    // Without roots there is no CA yet, and a federated server must go on trusting the primary.
+    if (credentials.authorities().empty() || (stored && !follow_stored_ca(config, *stored)))
+      return;
+    if (auto kept = keep_credentials(directory->path(), credentials); !kept) {
+      actors::log::error("agent: a new certificate is not kept: {}", kept.error().detail);
+      return;
+    }
+  }
+  if (auto loaded = load_tls(current); !loaded)
+    actors::log::error("agent: the certificates stay as they are: {}", loaded.error().detail);
+}
+
+m::EnrollmentTerms node::parts::enrollment_terms() const {
+  m::EnrollmentTerms terms;
+  terms.set_datacenter(config.datacenter);
+  terms.set_domain(without_dot(config.domain));
+  terms.set_anybody(config.enrollment.anybody);
+  if (!config.enrollment.authorization.fields().empty())
+    *terms.mutable_authorization() = config.enrollment.authorization;
+  terms.set_claim_assertions(config.enrollment.claim_assertions);
+  const credential_files files(directory->path());
+  const auto gossip_key = gossip_pools::present_key(config, directory->path());
+  terms.set_configuration(
+      shared_configuration(config, gossip_key, config.datacenter, lan_addresses(config, files)));
+  terms.add_servers(m::host_port(config.addresses.advertise, std::to_string(config.ports.server)));
+  for (const auto& [server, link] : *servers->all()) {
+    if (link.server.datacenter() == config.datacenter)
+      terms.add_servers(m::host_port(link.server.address(), std::to_string(link.server.port())));
+  }
+  if (!is_primary()) {
+    auto& secondary = *terms.mutable_secondary();
+    secondary.set_replication_token(tokens->get(actors::agent_token::replication));
+    secondary.set_token_replication(config.acl.token_replication.value_or(false));
+    for (const auto& address :
+         with_remembered_servers(config.retry_join_wan.addresses, files.primary_servers))
+      secondary.add_retry_join_wan(address);
+  } else if (config.ports.serf_wan > 0) {
+    auto& federation = *terms.mutable_federation();
+    const auto& own = config.addresses.advertise_wan;
+    federation.set_configuration(shared_configuration(config, gossip_key, {}, {}));
+    federation.add_retry_join_wan(m::host_port(own, std::to_string(config.ports.serf_wan)));
+    *federation.mutable_servers() = terms.servers();
+    federation.set_servers(0, m::host_port(own, std::to_string(config.ports.server)));
+  }
+  return terms;
+}
+
+void node::parts::record_servers() {
+  if (!remembers_servers(config))
+    return;
+  const credential_files files(directory->path());
+  spawn_server_recorder(*system, {gossip->lan(), config.datacenter, id, files.servers});
+  if (gossip->wan() && !is_primary())
+    spawn_server_recorder(*system,
+                          {gossip->wan(), config.primary_datacenter, id, files.primary_servers});
+}
+
+void node::parts::identify_peers(actors::link::link_options& options) const {
+  options.certificates = {config.datacenter, without_dot(config.domain), config.enrollment.anybody};
+  if (!state_access)
+    return;
+  options.is_revoked = [acl = state_access](const m::OtherNode& peer) {
+    return acl->is_revoked(peer);
+  };
+  options.acl_generation = [acl = state_access] { return acl->generation(); };
+}
+
+}  // namespace troupe::agent

@@ -1,0 +1,175 @@
+// All that a node is made of, in the order in which it comes to life. For the sources of node only.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
+
+#include "actors/acl/state_access.hpp"
+#include "actors/agent/remote_exec/remote_executor.hpp"
+#include "actors/agent/self/agent_self_actor.hpp"
+#include "actors/raft_peer/raft_group.hpp"
+#include "actors/replication/replicators.hpp"
+#include "actors/rpc/router/router_actor.hpp"
+#include "actors/rpc/transport/link_directory.hpp"
+#include "actors/rpc/transport/peer_links_actor.hpp"
+#include "actors/runtime/bell.hpp"
+#include "actors/runtime/document_cache.hpp"
+#include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/leadership.hpp"
+#include "actors/telemetry/statsd_sink.hpp"
+#include "actors/wan_federator/wan_federator_actor.hpp"
+#include "deploy/agent/node/development_directory.hpp"
+#include "deploy/agent/node/dns_front.hpp"
+#include "deploy/agent/node/gossip_pools.hpp"
+#include "deploy/agent/node/http_front.hpp"
+#include "deploy/agent/node/node.hpp"
+#include "deploy/agent/node/prober_factory.hpp"
+#include "storage/data_dir/data_directory.hpp"
+
+namespace troupe::agent {
+
+// What reads the state for the requests of one thread.
+struct reader_pair {
+  actors::kv_shard_actor kv_shard;
+  actors::catalog_actor catalog;
+};
+
+struct node::parts {
+  agent_config config;
+  std::string id;
+  // Rung when it ends: for who waits for others, or writes for long.
+  std::shared_ptr<actors::bell> ends = std::make_shared<actors::bell>();
+  std::unique_ptr<development_directory> temporary;
+  std::optional<storage::data_directory> directory;
+  actors::raft::raft_storage storage;
+  storage::cluster_identity cluster;  // as it was at the start
+  bool is_new_server = false;
+  std::shared_ptr<actors::latest<actors::metrics_naming>> naming =
+      std::make_shared<actors::latest<actors::metrics_naming>>();
+  std::vector<std::shared_ptr<actors::statsd_sink>> statistics;
+  std::shared_ptr<actors::raft::current_snapshot_rules> snapshots = actors::raft::make_current();
+  actors::leadership leads;
+  actors::key_watchers watchers;
+  actors::key_watchers catalog_followers;
+  std::shared_ptr<actors::link::link_directory> servers =
+      std::make_shared<actors::link::link_directory>();
+  // What a server knows of other datacenters; empty until its pools were looked at.
+  std::shared_ptr<actors::latest<actors::wan::federation>> datacenters =
+      std::make_shared<actors::latest<actors::wan::federation>>(
+          std::make_shared<const actors::wan::federation>());
+  std::shared_ptr<actors::agent_tokens> tokens = std::make_shared<actors::agent_tokens>();
+  actors::access_rules access;  // null: everybody may do everything
+  std::shared_ptr<actors::document_cache> auth_documents =
+      std::make_shared<actors::document_cache>();
+  std::shared_ptr<actors::tokens::state_access> state_access;  // the same, of a server
+  actors::access_rules registry_access;  // a client agent's; see told_access::for_registry
+  std::shared_ptr<actors::primary_tokens> primary_tokens;  // of a secondary's server
+  caf::actor_system_config settings;
+  std::unique_ptr<caf::actor_system> system;
+  std::vector<std::unique_ptr<actors::io_thread>> threads;
+  std::unique_ptr<prober_factory> probers;
+  std::shared_ptr<actors::request_limits> limits = std::make_shared<actors::request_limits>(&leads);
+  std::shared_ptr<actors::rate_limit> calls = std::make_shared<actors::rate_limit>();
+  actors::shared_number connections_per_client_max = messages::limits::connections_per_client_max;
+  std::unique_ptr<actors::watches::watches> watches;
+  std::unique_ptr<actors::remote_exec::remote_executor> jobs;  // null: none is run here
+  std::unique_ptr<http_front> http;
+  std::unique_ptr<dns_front> dns;
+
+  std::unique_ptr<gossip_pools> gossip;
+  std::unique_ptr<actors::raft::raft_threads> raft_threads;
+  actors::raft::raft_group raft;  // empty on a client agent, as are the next three
+  actors::session_keeper_actor sessions;
+  actors::key_expirer_actor key_expirer;
+  actors::coordinate_batcher_actor coordinates;
+  actors::link::peer_links_actor links;
+  actors::server_keeper_actor server_keeper;
+  actors::wan::wan_federator_actor federator;
+  std::vector<actors::replication::replicator_actor> replicators;
+  std::shared_ptr<actors::replication::status_board> replication_board =
+      std::make_shared<actors::replication::status_board>();
+  // A reload replaces them; null: there is no certificate.
+  struct certificates {
+    using shared = std::shared_ptr<actors::latest<actors::net::tls_context>>;
+    shared https = std::make_shared<actors::latest<actors::net::tls_context>>();
+    shared dns = std::make_shared<actors::latest<actors::net::tls_context>>();
+    shared accepting = std::make_shared<actors::latest<actors::net::tls_context>>();
+    shared dialling = std::make_shared<actors::latest<actors::net::tls_context>>();
+    shared checks = std::make_shared<actors::latest<actors::net::tls_context>>();
+  } tls;
+  std::shared_ptr<actors::latest<actors::m::AclReplication>> acl_replication =
+      std::make_shared<actors::latest<actors::m::AclReplication>>(
+          std::make_shared<actors::m::AclReplication>());
+  actors::autopilot_actor autopilot;
+  actors::archive_keeper_actor archives;  // of a server
+  actors::state_restorer_actor restorer;
+  actors::snapshot_schedule_actor snapshot_schedule;  // none, if none is asked for
+  actors::pool_operator_actor pools;
+  actors::event_actor events;
+  actors::leaf_keeper_actor leaves;
+  actors::coordinate_sender_actor coordinate_sender;
+  std::vector<reader_pair> readers;                             // of each thread
+  std::vector<std::shared_ptr<actors::shared_answers>> shared;  // the same, of a server
+  std::vector<actors::router_actor> routers;
+  // For what the agent itself asks: it waits for a client agent's first server, too.
+  std::vector<actors::router_actor> own_routers;
+  actors::request_cache_actor cache;
+  actors::local_registry_actor registry;
+  actors::agent_self_actor self;
+  actors::leader_duties_actor duties;
+  actors::node_actor keeper;
+
+  ~parts() { stop(); }
+
+  messages::result<void> open_data();
+  messages::result<void> open_state();
+  void give_cluster(actors::raft::raft_group_needs& needs) const;
+  messages::result<void> start_access();
+  messages::result<void> start_gossip();
+  messages::result<void> start_servers_actors();
+  void start_readers();
+  void start_autopilot();
+  void start_archives();
+  messages::result<void> start_snapshot_schedule();
+  void start_routers();
+  actors::router::other_servers other_servers() const;
+  messages::result<void> start_links();
+  void start_federator();
+  void start_replicators();
+  messages::result<void> load_tls(const agent_config& from) const;
+  void keep(const actors::m::OwnCredentials& credentials, const agent_config& current) const;
+  actors::m::EnrollmentTerms enrollment_terms() const;
+  void record_servers();
+  void identify_peers(actors::link::link_options& options) const;
+  void seal_links(actors::link::link_options& options) const;
+  // Whether policies, roles and tokens for all datacenters are written in this one.
+  bool is_primary() const { return config.primary_datacenter == config.datacenter; }
+  void give_access(actors::router::router_needs& needs, actors::io_thread& home);
+  void start_cache();
+  messages::result<void> start_registry();
+  void start_events();
+  void start_leaves();
+  void start_restorer();
+  messages::result<void> start_self();
+  messages::result<void> give_telemetry(actors::agent_self_needs& needs);
+  void start_leader_duties();
+  messages::result<void> register_configured();
+  void apply(const agent_config& wanted) const;
+  void start_keeper(std::function<void()> on_leave);
+  messages::result<void> start_http();
+  messages::result<void> start_dns();
+  void hand_over();
+  void wait_until_removed();
+  void drain();
+  void stop_listening();
+  std::optional<messages::RaftStatus> raft_status(const actors::distant_raft_peer_actor& of) const;
+  void stop();
+};
+
+}  // namespace troupe::agent

@@ -1,0 +1,113 @@
+// How a node opens its data directory, and a server its log and state.
+#include <filesystem>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "actors/runtime/fatal.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/telemetry/log.hpp"
+#include "actors/telemetry/metrics.hpp"
+#include "deploy/agent/node/node_identity.hpp"
+#include "deploy/agent/node/node_parts.hpp"
+#include "deploy/agent/node/peers_file.hpp"
+#include "deploy/agent/node/restart.hpp"
+#include "storage/data_dir/damaged_files.hpp"
+#include "storage/data_dir/data_directory.hpp"
+#include "storage/data_dir/remedy.hpp"
+#include "storage/data_dir/server_storage.hpp"
+
+namespace troupe::agent {
+
+namespace fs = std::filesystem;
+using messages::failure;
+using messages::result;
+
+namespace {
+
+// Beside the state of a Consul server one of ours would start without a single key, and say
+// nothing.
+result<void> refuse_consuls_state(const fs::path& data_dir) {
+  const auto theirs = data_dir / "raft";
+  std::error_code ignored;
+  const bool is_consuls =
+      fs::exists(theirs / "raft.db", ignored) || fs::exists(theirs / "wal", ignored);
+  if (!is_consuls || fs::exists(data_dir / "log", ignored))
+    return {};
+  return failure{
+      messages::errc::conflict,
+      fmt::format("{} is the state of a Consul server, which only Consul can read: take the keys "
+                  "along with "
+                  "`consul kv export` there and `consul kv import` here, and move that folder away",
+                  theirs.string())};
+}
+
+}  // namespace
+
+result<void> node::parts::open_data() {
+  fs::path path = config.data_dir;
+  if (config.data_dir.empty()) {
+    auto made = development_directory::make();
+    if (!made)
+      return made.error();
+    temporary = std::move(*made);
+    path = temporary->path();
+  }
+  auto opened = storage::data_directory::open(path);
+  if (!opened)
+    return opened.error();
+  directory.emplace(std::move(*opened));
+  auto kept_id = node_id(config, path);
+  if (!kept_id)
+    return kept_id.error();
+  id = std::move(*kept_id);
+  return config.server ? open_state() : result<void>();
+}
+
+result<void> node::parts::open_state() {
+  if (auto empty = refuse_consuls_state(directory->path()); !empty)
+    return empty;
+  auto opened = storage::open_server_storage(*directory);
+  if (!opened)
+    return opened.error();
+  for (const auto& warning : opened->warnings)
+    actors::log::warn("storage: {}", warning);
+  const auto& report = opened->machine->report();
+  if (report.rebuilt && report.restored_from.index.value > 0)
+    actors::log::info(
+        "storage: the state is made anew from the snapshot at {} and the log after it",
+        report.restored_from.index.value);
+  if (auto recovered = recover_from_peers_file(*directory, *opened, id); !recovered)
+    return recovered;
+  actors::process_metrics()
+      .gauge({"storage.damaged_copies"}, "Folders in damaged/ of the data directory.")
+      .set(static_cast<double>(storage::count_damaged_copies(*directory)));
+  storage = {opened->log, opened->machine};
+  cluster = opened->identity;
+  is_new_server = opened->is_new;
+  return {};
+}
+
+void node::parts::give_cluster(actors::raft::raft_group_needs& needs) const {
+  needs.identity = cluster;
+  // With an ID from its first message on, no server of another cluster mistakes it for a peer.
+  if (is_new_server && config.bootstrap)
+    needs.identity.id = actors::random_seed() | 1U;
+  else if (storage.log->view().last_index().value == 0)
+    needs.options.configuration.Clear();
+  needs.save_identity = [this](const storage::cluster_identity& identity) {
+    const auto saved = storage::write_cluster_identity(directory->cluster_identity(), identity);
+    if (!saved)
+      actors::fatal("failed to save the cluster ID: " +
+                    storage::remedy_while_running(saved.error()));
+  };
+  needs.refetch = [this](const std::string& reason) {
+    actors::log::error("raft: {}; restarting to refetch the data from the leader", reason);
+    if (const auto requested = storage::request_refetch(*directory, reason); !requested)
+      actors::fatal(reason + ", and " + storage::remedy_while_running(requested.error()));
+    restart_process();
+  };
+}
+
+}  // namespace troupe::agent

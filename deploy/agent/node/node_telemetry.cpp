@@ -1,0 +1,79 @@
+// What a node's metrics are made of beside what its actors count, and whom they are sent to.
+#include <utility>
+
+#include "actors/runtime/name_lookup.hpp"
+#include "actors/runtime/target_url.hpp"
+#include "actors/telemetry/log.hpp"
+#include "actors/telemetry/statsd_lines.hpp"
+#include "deploy/agent/config/agent_tls_expiry.hpp"
+#include "deploy/agent/node/node_identity.hpp"
+#include "deploy/agent/node/node_parts.hpp"
+
+namespace troupe::agent {
+
+using messages::result;
+
+namespace {
+
+// Passes every usual network whole.
+constexpr std::size_t packet_bytes_max = 1400;
+
+using sink_ptr = std::shared_ptr<actors::statsd_sink>;
+
+// Null: the address is none, and nothing is sent there.
+result<sink_ptr> open_sink(const char* key, const std::string& address, bool wants_to_find_it,
+                           actors::io_thread& home) {
+  const auto server = actors::split_host_port(address);
+  const auto port = server ? actors::port_number(server->port) : std::uint16_t{0};
+  if (port == 0) {
+    actors::log::warn("agent: telemetry.{}: no metrics are sent: {}", key,
+                      server ? address + " has no port" : server.error().detail);
+    return sink_ptr();
+  }
+  if (wants_to_find_it) {
+    if (const auto found = actors::look_up_name(server->host); found.error)
+      return messages::failure{
+          messages::errc::bad_request,
+          std::string("telemetry.") + key + ": " + server->host + ": " + found.error.message()};
+  }
+  return std::make_shared<actors::statsd_sink>(home, server->host, port);
+}
+
+}  // namespace
+
+result<void> node::parts::give_telemetry(actors::agent_self_needs& needs) {
+  const auto& options = config.telemetry;
+  naming->store(
+      std::make_shared<actors::metrics_naming>(metrics_naming(options, options.prefix_filter)));
+  needs.naming = naming;
+  needs.prometheus = options.prometheus_retention_time.count() > 0;
+  if (config.server) {
+    needs.state = &storage.machine->state();
+    needs.catalog = readers.front().catalog;
+  }
+  if (options.enable_host_metrics)
+    needs.host_metrics_of = directory->path();
+  needs.certificate_ends = watch_certificate_expiry({tls.dialling, tls.https, tls.dns});
+  const auto add = [&](const char* key, const std::string& address, auto to_lines) {
+    if (address.empty())
+      return result<void>();
+    auto sink = open_sink(key, address, !options.retry_failed_connection, *threads.front());
+    if (!sink)
+      return result<void>(sink.error());
+    if (!*sink)
+      return result<void>();
+    statistics.push_back(*sink);
+    needs.sinks.emplace_back([names = naming, to = *sink, to_lines](const auto& interval) {
+      to->send(actors::to_packets(to_lines(interval, *names->load()), packet_bytes_max));
+    });
+    return result<void>();
+  };
+  if (auto added = add("statsd_address", options.statsd_address, actors::to_statsd); !added)
+    return added;
+  return add("dogstatsd_addr", options.dogstatsd_addr,
+             [tags = options.dogstatsd_tags](const auto& interval, const auto& names) {
+               return actors::to_dogstatsd(interval, names, tags);
+             });
+}
+
+}  // namespace troupe::agent

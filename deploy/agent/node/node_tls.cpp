@@ -1,0 +1,59 @@
+// Certificates, as a node's configuration has them: loaded at the start, and anew by each reload.
+#include <utility>
+
+#include "actors/telemetry/log.hpp"
+#include "actors/telemetry/log_limit.hpp"
+#include "deploy/agent/config/agent_tls_contexts.hpp"
+#include "deploy/agent/node/node_parts.hpp"
+
+namespace troupe::agent {
+
+namespace net = actors::net;
+
+namespace {
+
+void log_rejected_server(const net::peer_identity& server, const std::string& why) {
+  static actors::log_limit limit;
+  if (limit.may_tell())
+    actors::log::warn("tls: handshake with server {} failed: {}", server.text(), why);
+}
+
+}  // namespace
+
+// All or none of it changes.
+messages::result<void> node::parts::load_tls(const agent_config& from) const {
+  auto loaded = load_tls_contexts(config, from.tls, directory->path());
+  if (!loaded)
+    return loaded.error();
+  tls.https->store(std::move(loaded->https));
+  tls.dns->store(std::move(loaded->dns));
+  tls.accepting->store(std::move(loaded->rpc_server));
+  tls.dialling->store(std::move(loaded->rpc_client));
+  tls.checks->store(std::move(loaded->checks));
+  return {};
+}
+
+void node::parts::seal_links(actors::link::link_options& options) const {
+  const auto& given = config.tls;
+  if (config.server && (given.has_certificate() || config.enrollment.wanted))
+    options.accepted_stream = net::accept_tls_or_plain(
+        tls.accepting, [refuses = given.refuses_plain_links] { return refuses; });
+  options.wants_certificate = given.refuses_plain_links;
+  options.enrolls_others = config.server && config.enrollment.gives_certificates();
+  if (given.seals_links)
+    options.stream_to = [known = tls.dialling, checks = given.checks_server_names,
+                         domain = config.domain](const std::string& datacenter) {
+      return net::dial_tls(known, checks ? server_name_of(datacenter, domain) : std::string(),
+                           log_rejected_server);
+    };
+  if (given.checks_server_names)
+    options.proves_server = [domain = config.domain, own = config.datacenter,
+                             federation = datacenters](const actors::m::LinkGreeting& greeting,
+                                                       const net::peer_identity& peer) {
+      const auto& claimed = greeting.datacenter();
+      return names_a_server(peer.names, claimed, domain,
+                            claimed == own || federation->load()->find(claimed) != nullptr);
+    };
+}
+
+}  // namespace troupe::agent

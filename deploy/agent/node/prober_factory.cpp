@@ -1,0 +1,86 @@
+#include "deploy/agent/node/prober_factory.hpp"
+
+#include <utility>
+
+#include "actors/health_prober/check_result.hpp"
+#include "actors/health_prober/health_prober_actor.hpp"
+#include "actors/runtime/outside.hpp"
+#include "messages/text/utf8.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+actors::check_origin origin_of(actors::definition_origin origin) {
+  return origin == actors::definition_origin::api ? actors::check_origin::api
+                                                  : actors::check_origin::configuration;
+}
+
+actors::check_policy policy_of(const agent_config& config) {
+  const auto& checks = config.checks;
+  return {.output_bytes_max = checks.output_bytes_max,
+          .scripts_from_api = checks.enable_script_checks,
+          .scripts_from_configuration =
+              checks.enable_script_checks || checks.enable_local_script_checks};
+}
+
+}  // namespace
+
+actors::check_rules check_rules_of(const agent_config& config) {
+  return {
+      .validate = actors::validate_check,
+      .permit = [policy = policy_of(config)](
+                    const messages::CheckDefinition& definition,
+                    actors::definition_origin origin) -> messages::result<actors::permitted_check> {
+        auto plan = actors::plan_check(definition, policy, origin_of(origin));
+        if (!plan)
+          return plan.error();
+        return actors::permitted_check{std::string(actors::check_type_name(definition)),
+                                       std::move(plan->definition)};
+      },
+      .cut_output =
+          [](const std::string& output, std::size_t bytes_max) {
+            return actors::cut_output(messages::to_valid_utf8(output), bytes_max);
+          },
+  };
+}
+
+prober_factory::prober_factory(
+    caf::actor_system& system, const std::vector<std::unique_ptr<actors::io_thread>>& threads,
+    actors::request_cache_actor cache, const agent_config& config,
+    std::shared_ptr<const actors::latest<actors::net::tls_context>> agent_tls)
+    : system_(&system),
+      cache_(std::move(cache)),
+      own_node_(config.node_name),
+      policy_(policy_of(config)) {
+  actors::probe_settings settings;
+  if (config.checks.shows_certificate)
+    settings.agent_tls = std::move(agent_tls);
+  for (const auto& thread : threads) {
+    homes_.push_back(
+        {thread.get(), std::make_unique<actors::probe_environment>(thread->context(), settings)});
+  }
+}
+
+actors::health_prober_actor prober_factory::start(const actors::prober_order& order) {
+  auto& at = homes_[next_++ % homes_.size()];
+  // What the registry orders was permitted before: it cannot be refused now.
+  auto plan = actors::plan_check(order.definition, policy_, origin_of(order.origin));
+  messages::ensure(plan.has_value());
+  actors::health_prober_options options;
+  options.check_id = order.definition.id();
+  options.plan = std::move(*plan);
+  options.initial = {
+      actors::parse_check_status(order.status).value_or(actors::check_status::critical),
+      order.output};
+  options.alias_readers = order.alias_readers;
+  actors::health_prober_needs needs;
+  needs.registry = order.registry;
+  needs.cache = cache_;
+  needs.probes = at.probes.get();
+  needs.own_node = own_node_;
+  needs.seed = actors::random_seed();
+  return actors::spawn_health_prober(*system_, *at.thread, std::move(options), std::move(needs));
+}
+
+}  // namespace troupe::agent

@@ -1,0 +1,139 @@
+#include "deploy/agent/node/reload.hpp"
+
+#include <memory>
+#include <utility>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <fmt/format.h>
+
+#include "actors/runtime/authorize.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/telemetry/log.hpp"
+#include "deploy/agent/config/agent_changes.hpp"
+#include "deploy/agent/config/agent_tls_contexts.hpp"
+#include "deploy/agent/logging/log_lines.hpp"
+#include "deploy/agent/node/service_manager.hpp"
+#include "messages/limits.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+namespace m = messages;
+using actors::to_caf;
+
+class node_keeper {
+ public:
+  using pointer = actors::node_actor::stateful_pointer<node_keeper>;
+  static constexpr const char* name = "node";
+
+  explicit node_keeper(pointer self) : self_(self) {}
+
+  actors::node_actor::behavior_type start(node_keeper_needs needs) {
+    needs_ = std::move(needs);
+    return {
+        // From the gateway.
+        [this](const m::LeaveRequest& request) { return on_leave(request); },
+        // From the gateway, and from the node on a hangup signal.
+        [this](const m::ReloadRequest& request) { return on_reload(request); },
+        // From the leaf_keeper.
+        [this](const m::OwnCredentials& given) {
+          needs_.keep(given, latest_ ? *latest_ : needs_.config);
+        },
+    };
+  }
+
+ private:
+  caf::result<m::Done> on_leave(const m::LeaveRequest& request) {
+    if (auto allowed = authorize(needs_.access, request.context(), actors::resource::agent,
+                                 needs_.config.node_name, actors::access::write);
+        !allowed)
+      return to_caf(allowed.error());
+    needs_.on_leave();
+    return m::Done();
+  }
+
+  caf::result<m::Done> on_reload(const m::ReloadRequest& request) {
+    if (auto allowed = authorize(needs_.access, request.context(), actors::resource::agent,
+                                 needs_.config.node_name, actors::access::write);
+        !allowed)
+      return to_caf(allowed.error());
+    actors::log::info("agent: Reloading configuration...");
+    tell_reloading();
+    auto wanted = parse_agent_command_line(needs_.config.arguments);
+    if (!wanted)
+      return refused(wanted.error().detail);
+    // A trial, before the registry changes anything.
+    if (const auto tls = load_tls_contexts(needs_.config, wanted->tls, needs_.config.data_dir);
+        !tls)
+      return refused(tls.error().detail);
+    auto promise = self_->make_response_promise<m::Done>();
+    auto all = actors::as_this_node(definitions_of(*wanted));
+    self_->request(needs_.registry, m::limits::reload_timeout, std::move(all))
+        .then(
+            [this, promise, next = std::make_shared<agent_config>(*std::move(wanted))](
+                const m::Done& done) mutable {
+              // Loaded again: the enrolled certificate may have been renewed meanwhile.
+              if (const auto loaded = needs_.load_tls(*next); !loaded) {
+                promise.deliver(
+                    refused("only services and checks were applied: " + loaded.error().detail));
+                return;
+              }
+              adopt(*next);
+              promise.deliver(done);
+            },
+            [this, promise](const caf::error& why) mutable {
+              promise.deliver(refused(actors::text_of(why)));
+            });
+    return promise;
+  }
+
+  static caf::error refused(const std::string& why) {
+    actors::log::error("agent: the configuration is not reloaded: {}", why);
+    tell_reloaded();
+    return to_caf({m::errc::failed, why});
+  }
+
+  void adopt(const agent_config& wanted) {
+    for (const auto& warning : wanted.warnings)
+      actors::log::warn("agent: {}", warning);
+    // Compared with what this process was started with: said again until it is started anew.
+    const auto late = changes_for_a_restart(needs_.config.source, wanted.source);
+    if (!late.empty())
+      actors::log::warn("agent: reload: take effect at the next start only: {}",
+                        fmt::join(late, ", "));
+    latest_ = std::make_unique<agent_config>(wanted);
+    needs_.apply(wanted);
+    set_log_level(wanted.log.level);
+    actors::log::info("agent: Configuration reloaded: services={} checks={}",
+                      wanted.services.size(), wanted.check_definitions.size());
+    tell_reloaded();
+  }
+
+  pointer self_;
+  node_keeper_needs needs_;
+  std::unique_ptr<const agent_config> latest_;  // null: as the agent was started
+};
+
+}  // namespace
+
+messages::ConfiguredDefinitions definitions_of(const agent_config& config) {
+  messages::ConfiguredDefinitions all;
+  for (const auto& service : config.services)
+    *all.add_services() = service;
+  for (const auto& check : config.check_definitions)
+    *all.add_checks() = check;
+  return all;
+}
+
+actors::node_actor spawn_node_keeper(caf::actor_system& system, node_keeper_needs needs) {
+  return system.spawn<caf::detached>([needs = std::move(needs)](node_keeper::pointer self) mutable {
+    actors::exceptions_are_fatal(*self);
+    return self->state.start(std::move(needs));
+  });
+}
+
+}  // namespace troupe::agent

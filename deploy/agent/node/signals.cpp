@@ -1,0 +1,192 @@
+#include "deploy/agent/node/signals.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <exception>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "actors/runtime/fatal.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/telemetry/log.hpp"
+#include "actors/telemetry/profiles/cpu_profile.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+struct meaning {
+  int signal;
+  std::string_view name;
+  std::optional<request_to_agent> request;  // unset: it asks nothing
+};
+
+constexpr std::array meanings = {
+    meaning{SIGINT, "interrupt", request_to_agent::interrupt},
+    meaning{SIGTERM, "terminated", request_to_agent::terminate},
+    meaning{SIGHUP, "hangup", request_to_agent::reload},
+    meaning{SIGUSR1, "user defined signal 1", request_to_agent::metrics},
+    meaning{SIGUSR2, "user defined signal 2", std::nullopt},
+    meaning{SIGALRM, "alarm clock", std::nullopt},
+    meaning{SIGVTALRM, "virtual timer expired", std::nullopt},
+    meaning{SIGIO, "I/O possible", std::nullopt},
+    meaning{SIGPWR, "power failure", std::nullopt},
+    meaning{SIGSTKFLT, "stack fault", std::nullopt},
+};
+
+// Of the program itself, or asked for a picture of it: the process ends by them as ever, but leaves
+// none.
+constexpr std::array crashes = {SIGQUIT, SIGILL,  SIGTRAP, SIGABRT, SIGBUS,
+                                SIGFPE,  SIGSEGV, SIGXCPU, SIGSYS};
+
+sigset_t watched() {
+  sigset_t all;
+  sigemptyset(&all);
+  for (const auto& each : meanings)
+    sigaddset(&all, each.signal);
+  for (int each = SIGRTMIN; each <= SIGRTMAX; ++each)
+    sigaddset(&all, each);
+  return all;
+}
+
+// It would hold keys and tokens. 1 and not 0: that alone counts where a program takes the picture.
+void leave_no_core() {
+  rlimit core{};
+  if (::getrlimit(RLIMIT_CORE, &core) == 0) {
+    core.rlim_cur = std::min<rlim_t>(1, core.rlim_max);
+    ::setrlimit(RLIMIT_CORE, &core);
+  }
+}
+
+// The only kind of output that a signal handler may make.
+void say(std::string_view text) {
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text.data(), text.size());
+}
+
+void name_the_crash(int signal) {
+  const char* name = ::sigabbrev_np(signal);
+  say("==> the agent ends by signal SIG");
+  say(name != nullptr ? name : "?");
+  say("\n");
+  std::signal(signal, SIG_DFL);
+  std::raise(signal);
+}
+
+void name_what_was_thrown() {
+  std::string why = "an unknown exception";
+  try {
+    if (const auto thrown = std::current_exception())
+      std::rethrow_exception(thrown);
+  } catch (const std::exception& error) {
+    why = error.what();
+  } catch (...) {
+  }
+  actors::fatal("the agent cannot go on: " + why);
+}
+
+std::optional<request_to_agent> meaning_of(int signal) {
+  const auto known = std::find_if(meanings.begin(), meanings.end(),
+                                  [signal](const meaning& one) { return one.signal == signal; });
+  const bool is_request = known != meanings.end() && known->request;
+  actors::log::info("agent: Caught: signal={}{}",
+                    known == meanings.end() ? std::to_string(signal) : std::string(known->name),
+                    is_request ? "" : ": it asks nothing of an agent");
+  return is_request ? known->request : std::nullopt;
+}
+
+messages::failure system_failure(std::string_view what) {
+  return {messages::errc::io, std::string(what) + ": " + std::strerror(errno)};
+}
+
+}  // namespace
+
+messages::result<std::unique_ptr<signals>> signals::take_over() {
+  leave_no_core();
+  const auto all = watched();
+  pthread_sigmask(SIG_BLOCK, &all, nullptr);
+  // What they tell comes back as the error of a call.
+  std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGXFSZ, SIG_IGN);
+  for (const int each : crashes)
+    std::signal(each, name_the_crash);
+  std::set_terminate(name_what_was_thrown);
+  actors::profiles::take_over_profiling_signal();
+  const int caught = signalfd(-1, &all, SFD_CLOEXEC);
+  if (caught < 0)
+    return system_failure("cannot watch for signals");
+  std::array<int, 2> asked{};
+  if (::pipe2(asked.data(), O_CLOEXEC) != 0) {
+    const auto why = system_failure("cannot watch for requests");
+    ::close(caught);
+    return why;
+  }
+  return std::unique_ptr<signals>(new signals(caught, asked));
+}
+
+signals::~signals() {
+  for (const int each : {caught_, asked_[0], asked_[1]})
+    ::close(each);
+}
+
+void signals::ask(request_to_agent what) {
+  [[maybe_unused]] const auto written = ::write(asked_[1], &what, sizeof what);
+}
+
+request_to_agent signals::next() {
+  for (;;) {
+    if (const auto asked = take(-1))
+      return *asked;
+  }
+}
+
+std::optional<request_to_agent> signals::next_within(std::chrono::milliseconds time) {
+  const auto end = actors::steady_now() + time;
+  for (auto left = time; left.count() > 0;
+       left = std::chrono::ceil<std::chrono::milliseconds>(end - actors::steady_now())) {
+    if (const auto asked = take(static_cast<int>(left.count())))
+      return asked;
+  }
+  return std::nullopt;
+}
+
+// Nothing: what came asks nothing, or nothing came.
+std::optional<request_to_agent> signals::take(int timeout_ms) {
+  std::array<pollfd, 2> either{{{asked_[0], POLLIN, 0}, {caught_, POLLIN, 0}}};
+  if (::poll(either.data(), either.size(), timeout_ms) <= 0)
+    return std::nullopt;
+  request_to_agent asked{};
+  if ((either[0].revents & POLLIN) != 0 && ::read(asked_[0], &asked, sizeof asked) > 0)
+    return asked;
+  signalfd_siginfo info{};
+  if ((either[1].revents & POLLIN) == 0 || ::read(caught_, &info, sizeof info) != sizeof info)
+    return std::nullopt;
+  return meaning_of(static_cast<int>(info.ssi_signo));
+}
+
+void signals::force_the_end_if_asked_again() {
+  constexpr unsigned seconds_to_end_max = 45;  // two pools are told of a leave, one after the other
+  const auto force = [](int signal) {
+    say(signal == SIGALRM ? "==> the agent took too long to end\n"
+                          : "==> the agent was asked again to end, and does so at once\n");
+    _exit(1);
+  };
+  sigset_t forcing;
+  sigemptyset(&forcing);
+  for (const int each : {SIGINT, SIGTERM, SIGALRM}) {
+    std::signal(each, force);
+    sigaddset(&forcing, each);
+  }
+  pthread_sigmask(SIG_UNBLOCK, &forcing, nullptr);
+  alarm(seconds_to_end_max);
+}
+
+}  // namespace troupe::agent

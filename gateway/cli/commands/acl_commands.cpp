@@ -1,0 +1,234 @@
+// acl: policies and roles.
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/commands/acl_links.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace json = boost::json;
+
+namespace {
+
+constexpr const char* all_policies = policy_kind.list_path;
+constexpr const char* all_roles = role_kind.list_path;
+
+struct policy_given {
+  std::string id;
+  std::string name;
+  std::optional<std::string> description;
+  std::optional<std::string> rules;
+  texts datacenters;
+
+  void add_flags(messages::go_flags& flags) {
+    flags.add("name", &name, "The policy's name.")
+        .add("description", &description, "What it is for.")
+        .add("rules", &rules, "What it allows: the text, @FILE, or - for standard input.")
+        .add("valid-datacenter", &datacenters,
+             "A datacenter that it counts in; else all. May be given more than once.");
+  }
+  messages::result<void> apply_to(json::object& body, const terminal& with) const {
+    if (!name.empty())
+      body["Name"] = name;
+    if (description)
+      body["Description"] = *description;
+    if (rules) {
+      const auto text = text_argument(*rules, with);
+      if (!text)
+        return text.error();
+      body["Rules"] = *text;
+    }
+    if (!datacenters.empty())
+      body["Datacenters"] = json::array(datacenters.begin(), datacenters.end());
+    return {};
+  }
+};
+
+int create_policy(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  policy_given given;
+  given.add_flags(request.flags);
+  if (const auto done = request.read(args))
+    return *done;
+  if (given.name.empty())
+    return request.misused("Missing require '-name' flag");
+  json::object body;
+  if (auto taken = given.apply_to(body, with); !taken)
+    return request.misused("Error loading rules: " + taken.error().detail);
+  return request.send("PUT", "/v1/acl/policy", json::serialize(body), "Failed to create new policy",
+                      show_policy);
+}
+
+int update_policy(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  policy_given given;
+  given.add_flags(request.flags);
+  bool no_merge = false;
+  request.flags.add("id", &given.id, "The policy's ID or a unique prefix; needed to rename it.")
+      .add("no-merge", &no_merge, "Clears the description, rules and datacenters unless given.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (given.id.empty() && given.name.empty())
+    return request.misused("Must specify the -id or -name parameter");
+  const auto id = request.id_of(policy_kind, given.id, given.name);
+  if (!id)
+    return failed_request(with, "Error determining policy ID", id.error());
+  const auto path = "/v1/acl/policy/" + escape(*id, false);
+  auto present = request.present(path);
+  if (!present)
+    return failed_request(with, "Error when retrieving current policy", present.error());
+  auto& body = *present;
+  if (no_merge)
+    body = json::object{{"ID", *id}, {"Name", text_at(body, "Name")}};
+  if (auto taken = given.apply_to(body, with); !taken)
+    return request.misused("Error loading rules: " + taken.error().detail);
+  return request.send("PUT", path, json::serialize(body), "Error updating policy", show_policy);
+}
+
+int create_role(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  links_given links;
+  std::string name;
+  std::string description;
+  request.flags.add("name", &name, "The role's name.")
+      .add("description", &description, "What it is for.");
+  links.add_flags(request.flags, false);
+  if (const auto done = request.read(args))
+    return *done;
+  if (name.empty())
+    return request.misused("Missing require '-name' flag");
+  json::object body{{"Name", name}, {"Description", description}};
+  if (auto applied = links.apply_to(body, request); !applied)
+    return failed_request(with, "Error", applied.error());
+  return request.send("PUT", "/v1/acl/role", json::serialize(body), "Failed to create new role",
+                      show_role);
+}
+
+int update_role(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  links_given links;
+  std::string id;
+  std::string name;
+  std::optional<std::string> description;
+  bool no_merge = false;
+  request.flags.add("id", &id, "The role's ID or a unique prefix; needed to rename it.")
+      .add("name", &name, "The role's name.")
+      .add("description", &description, "What it is for.")
+      .add("no-merge", &no_merge, "What is given takes the place of all that it had.");
+  request.add_meta();
+  links.add_flags(request.flags, false);
+  links.appended.templates.add_flags(request.flags, "append-");
+  links.replacing.add_flags(request.flags, "replace-");
+  if (const auto done = request.read(args))
+    return *done;
+  if (id.empty() && name.empty())
+    return request.misused("Cannot update a role without specifying the -id or -name parameter");
+  const auto which = request.id_of(role_kind, id, name);
+  if (!which)
+    return failed_request(with, "Error determining role ID", which.error());
+  const auto path = "/v1/acl/role/" + escape(*which, false);
+  auto present = request.present(path);
+  if (!present)
+    return failed_request(with, "Error when retrieving current role", present.error());
+  auto& body = *present;
+  if (no_merge)
+    clear_links(body);
+  if (!name.empty())
+    body["Name"] = name;
+  if (description || no_merge)
+    body["Description"] = description.value_or("");
+  if (auto applied = links.apply_to(body, request); !applied)
+    return failed_request(with, "Error", applied.error());
+  return request.send("PUT", path, json::serialize(body), "Error updating role", show_role);
+}
+
+// By id or by name.
+template <bool is_policy>
+int read_named(const command& self, const texts& args, const terminal& with) {
+  constexpr const char* kind = is_policy ? "policy" : "role";
+  acl_request request(self, with);
+  request.add_meta();
+  std::string id;
+  std::string name;
+  request.flags.add("id", &id, "Which one, by its ID or a unique prefix.")
+      .add("name", &name, "Which one, by its name.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (id.empty() && name.empty())
+    return request.misused("Must specify either the -id or -name parameters");
+  auto which = "name/" + escape(name, true);
+  if (!id.empty()) {
+    const auto full = request.id_of(is_policy ? policy_kind : role_kind, id);
+    if (!full)
+      return failed_request(with, fmt::format("Error determining {} ID", kind), full.error());
+    which = escape(*full, false);
+  }
+  return request.send("GET", fmt::format("/v1/acl/{}/{}", kind, which), {},
+                      fmt::format("Error reading {}", kind), is_policy ? show_policy : show_role);
+}
+
+template <bool is_policy>
+int delete_named(const command& self, const texts& args, const terminal& with) {
+  constexpr const char* kind = is_policy ? "policy" : "role";
+  acl_request request(self, with);
+  std::string id;
+  std::string name;
+  request.flags.add("id", &id, "Which one, by its ID or a unique prefix.")
+      .add("name", &name, "Which one, by its name.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (id.empty() && name.empty())
+    return request.misused("Must specify the -id or -name parameters");
+  const auto which = request.id_of(is_policy ? policy_kind : role_kind, id, name);
+  if (!which)
+    return failed_request(with, fmt::format("Error determining {} ID", kind), which.error());
+  const auto gone =
+      request.client.expect("DELETE", fmt::format("/v1/acl/{}/{}", kind, escape(*which, false)));
+  if (!gone)
+    return failed_request(with, fmt::format("Error deleting {} \"{}\"", kind, *which),
+                          gone.error());
+  with.out(fmt::format("{} \"{}\" deleted successfully\n", is_policy ? "Policy" : "Role", *which));
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> acl_commands() {
+  return {
+      {"acl policy create", "Makes a policy", "[options]",
+       "Its rules say what whoever has it may do.",
+       "$0 acl policy create -name=reader -rules='key_prefix \"\" { policy = \"read\" }'",
+       create_policy},
+      {"acl policy read", "Shows a policy", "[options]",
+       "With its rules. Warns on standard error about doubtful ones.",
+       "$0 acl policy read -name=reader", read_named<true>},
+      {"acl policy list", "Lists all policies", "[options]",
+       "Without their rules. Warns on standard error about doubtful ones.", "$0 acl policy list",
+       list_all<&all_policies, show_policy>},
+      {"acl policy update", "Changes a policy", "[options]", "What is not given stays as it is.",
+       "$0 acl policy update -name=reader -rules=@reader.hcl", update_policy},
+      {"acl policy delete", "Deletes a policy", "[options]",
+       "Whoever had it may do without it from then on.", "$0 acl policy delete -name=reader",
+       delete_named<true>},
+      {"acl role create", "Makes a role", "[options]", "Policies and identities under one name.",
+       "$0 acl role create -name=web -policy-name=reader", create_role},
+      {"acl role read", "Shows a role", "[options]", "With what it links to.",
+       "$0 acl role read -name=web", read_named<false>},
+      {"acl role list", "Lists all roles", "[options]", "With what each links to.",
+       "$0 acl role list", list_all<&all_roles, show_role>},
+      {"acl role update", "Changes a role", "[options]",
+       "Links that are given come to those that it has.",
+       "$0 acl role update -name=web -service-identity=web", update_role},
+      {"acl role delete", "Deletes a role", "[options]",
+       "Whoever had it may do without it from then on.", "$0 acl role delete -name=web",
+       delete_named<false>},
+  };
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,112 @@
+// acl tokenless-agents and acl node: which agents the servers trust.
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/commands/acl_parts.hpp"
+#include "gateway/cli/table.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace json = boost::json;
+
+namespace {
+
+constexpr const char* tokenless_path = "/v1/acl/tokenless-agents";
+constexpr const char* revoked_nodes_path = "/v1/acl/revoked-nodes";
+
+std::string show_tokenless(const json::object& row) {
+  return fmt::format("Tokenless agents are {}\n", bool_at(row, "Allowed") ? "allowed" : "denied");
+}
+
+int read_tokenless(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  if (const auto done = request.read(args))
+    return *done;
+  return request.send("GET", tokenless_path, {}, "Error reading the setting", show_tokenless);
+}
+
+template <bool allowed>
+int set_tokenless(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  if (const auto done = request.read(args))
+    return *done;
+  if (!request.flags.rest().empty())
+    return wrong_words(self, request.flags,
+                       "Error: the setting is for the whole datacenter and takes no arguments",
+                       with);
+  const auto body = json::serialize(json::object{{"Allowed", allowed}});
+  if (const auto response = request.client.expect("PUT", tokenless_path, {}, body); !response)
+    return failed_request(with, "Error changing the setting", response.error());
+  return request.show(body, show_tokenless);
+}
+
+template <bool revoked>
+int set_revoked(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  if (const auto done = request.read(args))
+    return *done;
+  const auto& words = request.flags.rest();
+  if (words.size() != 1 || words.front().empty())
+    return wrong_words(self, request.flags, "Error: exactly one node name is required", with);
+  const auto& node = words.front();
+  const auto response = request.client.expect(
+      revoked ? "PUT" : "DELETE", fmt::format("{}/{}", revoked_nodes_path, escape(node, false)));
+  if (!response)
+    return failed_request(with, revoked ? "Error revoking node" : "Error reinstating node",
+                          response.error());
+  with.out(request.format == "json"
+               ? response->body + "\n"
+               : fmt::format("Node \"{}\" {}\n", node, revoked ? "revoked" : "reinstated"));
+  if (revoked && !bool_at(object_of(response->body), "WasInCatalog"))
+    with.err(fmt::format("Warning: node \"{}\" was not in the catalog; check the name\n", node));
+  return 0;
+}
+
+int list_revoked(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  if (const auto done = request.read(args))
+    return *done;
+  const auto response = request.client.expect("GET", revoked_nodes_path);
+  if (!response)
+    return failed_request(with, "Failed to retrieve the list", response.error());
+  std::vector<texts> rows{texts{"Node", "Revoked"}};
+  for (const auto& each : elements(response->body)) {
+    if (const auto* row = each.if_object())
+      rows.push_back({text_at(*row, "Node"), text_at(*row, "RevokeTime")});
+  }
+  with.out(request.format == "json" ? response->body + "\n" : table(rows));
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> acl_node_commands() {
+  return {
+      {"acl tokenless-agents status", "Shows whether agents need a token", "[options]",
+       "A datacenter upgraded from 0.10.0 or earlier allows tokenless agents until\n"
+       "an operator denies them.",
+       "$0 acl tokenless-agents status", read_tokenless},
+      {"acl tokenless-agents allow", "Accepts agents without a token", "[options]",
+       "Any agent that can reach the servers may then register any service, and\n"
+       "servers of other datacenters may replicate keys, without a token.",
+       "$0 acl tokenless-agents allow", set_tokenless<true>},
+      {"acl tokenless-agents deny", "Requires a token or node certificate", "[options]",
+       "Run \"$0 acl refused\" first to see which agents still need a token.",
+       "$0 acl tokenless-agents deny", set_tokenless<false>},
+      {"acl node revoke", "Revokes a node's certificates", "[options] NAME",
+       "Servers reject every certificate issued to the node until now, and its\n"
+       "services are deregistered. A new join token enrolls it again. Its ACL\n"
+       "tokens stay valid. A server cannot be revoked.",
+       "$0 acl node revoke web-3", set_revoked<true>},
+      {"acl node reinstate", "Undoes the revocation of a node", "[options] NAME",
+       "Servers accept the node's earlier certificates again.", "$0 acl node reinstate web-3",
+       set_revoked<false>},
+      {"acl node list-revoked", "Lists revoked nodes", "[options]",
+       "Certificates issued before the time shown are rejected.", "$0 acl node list-revoked",
+       list_revoked},
+  };
+}
+
+}  // namespace troupe::gateway::cli

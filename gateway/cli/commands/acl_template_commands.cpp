@@ -1,0 +1,93 @@
+// acl templated-policy
+#include <string>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/commands/acl_links.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace json = boost::json;
+
+namespace {
+
+std::string show_policy_template(const json::object& row) {
+  return fmt::format("Name:           {}\nDescription:    {}\nRaw Template:\n{}\n",
+                     text_at(row, "TemplateName"), text_at(row, "Description"),
+                     text_at(row, "Template"));
+}
+
+std::string show_template_and_schema(const json::object& row) {
+  const auto schema = text_at(row, "Schema");
+  return show_policy_template(row) + (schema.empty() ? "" : "Schema:\n" + schema + "\n");
+}
+
+std::string show_template_names(const json::object& all) {
+  std::string out;
+  for (const auto& [name, what] : all)
+    out += fmt::format("{}\n", std::string_view(name));
+  return out;
+}
+
+int list_policy_templates(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  if (const auto done = request.read(args))
+    return *done;
+  return request.send("GET", "/v1/acl/templated-policies", {},
+                      "Failed to list the templated policies", show_template_names);
+}
+
+int read_policy_template(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  std::string name;
+  bool with_schema = false;
+  request.flags.add("name", &name, "Which one, as builtin/service.")
+      .add("meta", &with_schema, "Also shows the JSON schema of its variables.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (name.empty())
+    return request.misused("Must specify the -name parameter");
+  return request.send("GET", "/v1/acl/templated-policy/name/" + escape(name, true), {},
+                      "Error reading templated policy",
+                      with_schema ? show_template_and_schema : show_policy_template);
+}
+
+int preview_policy_template(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  template_flags given;
+  texts variables;
+  request.flags.add("name", &given.names, "Which one, as builtin/service.")
+      .add("var", &variables, "Its variable, as name:web.")
+      .add("file", &given.files, "An HCL or JSON file with one TemplatedPolicy block.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (!given.any())
+    return request.misused("Cannot preview a templated policy without specifying -name or -file");
+  const auto all = given.load(variables);
+  if (!all)
+    return failed_request(with, "Error", all.error());
+  if (all->size() != 1)
+    return request.misused(fmt::format("Expected one templated policy, got {}", all->size()));
+  const auto& policy = all->front();
+  return request.send(
+      "POST", "/v1/acl/templated-policy/preview/" + escape(text_at(policy, "TemplateName"), true),
+      json::serialize(object_at(policy, "TemplateVariables")),
+      "Failed to generate the templated policy preview", show_policy);
+}
+
+}  // namespace
+
+std::vector<command> acl_template_commands() {
+  return {
+      {"acl templated-policy list", "Lists the policies that are filled in with a name",
+       "[options]", "Their names alone.", "$0 acl templated-policy list", list_policy_templates},
+      {"acl templated-policy read", "Shows a templated policy", "[options]", "As it is written.",
+       "$0 acl templated-policy read -name=builtin/service", read_policy_template},
+      {"acl templated-policy preview", "Shows what a templated policy allows", "[options]",
+       "Filled in with a name.",
+       "$0 acl templated-policy preview -name=builtin/service -var=name:web",
+       preview_policy_template},
+  };
+}
+
+}  // namespace troupe::gateway::cli

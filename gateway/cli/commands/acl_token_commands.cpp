@@ -1,0 +1,265 @@
+// acl token, acl bootstrap and acl set-agent-token.
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/commands/acl_links.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace json = boost::json;
+
+namespace {
+
+int bootstrap(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  if (const auto done = request.read(args))
+    return *done;
+  const auto& words = request.flags.rest();
+  std::string body;
+  if (!words.empty()) {
+    auto secret = data_argument(words.front(), with);
+    if (!secret)
+      return request.misused("Error reading secret: " + secret.error().detail);
+    while (!secret->empty() && (secret->back() == '\n' || secret->back() == '\r'))
+      secret->pop_back();
+    body = json::serialize(json::object{{"BootstrapSecret", *secret}});
+  }
+  return request.send("PUT", "/v1/acl/bootstrap", body, "Failed ACL bootstrapping", show_token);
+}
+
+messages::go_flags& add_accessor_flags(messages::go_flags& flags, std::string& accessor) {
+  return flags
+      .add("accessor-id", &accessor,
+           "The token's accessor ID, a unique prefix of it, or anonymous.")
+      .add("id", &accessor, "Deprecated: use -accessor-id.");
+}
+
+// Each -merge-* flag turns the plain flags of its kind into their -append-* form.
+struct merge_flags {
+  bool policies = false;
+  bool roles = false;
+  bool services = false;
+  bool nodes = false;
+
+  void add_flags(messages::go_flags& flags) {
+    flags
+        .add("merge-policies", &policies,
+             "Deprecated: use -append-policy-id or -append-policy-name.")
+        .add("merge-roles", &roles, "Deprecated: use -append-role-id or -append-role-name.")
+        .add("merge-service-identities", &services, "Deprecated: use -append-service-identity.")
+        .add("merge-node-identities", &nodes, "Deprecated: use -append-node-identity.");
+  }
+
+  // Any other plain flag replaces all links, except those of the merged kinds.
+  void drop_replaced(json::object& token, link_flags plain) const {
+    json::object merged;
+    const auto keep = [&](bool is_merged, const char* field, std::initializer_list<texts*> given) {
+      if (!is_merged)
+        return;
+      for (auto* each : given)
+        each->clear();
+      if (const auto* stored = token.if_contains(field))
+        merged[field] = *stored;
+    };
+    keep(policies, "Policies", {&plain.policy_ids, &plain.policy_names});
+    keep(roles, "Roles", {&plain.role_ids, &plain.role_names});
+    keep(services, "ServiceIdentities", {&plain.services});
+    keep(nodes, "NodeIdentities", {&plain.nodes});
+    if (!plain.any())
+      return;
+    clear_links(token);
+    for (const auto& each : merged)
+      token[each.key()] = each.value();
+  }
+};
+
+int create_token(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  links_given links;
+  std::string accessor;
+  std::string secret;
+  std::string description;
+  std::string name;
+  std::string ttl;
+  bool local = false;
+  request.flags.add("accessor", &accessor, "Its accessor ID; else one is made.")
+      .add("name", &name, "The token's name.")
+      .add("secret", &secret, "Its secret ID; else one is made.")
+      .add("description", &description, "What it is for.")
+      .add("expires-ttl", &ttl, "How long it is good for, as 30m; else for ever.")
+      .add("local", &local, "Only for this datacenter.");
+  links.add_flags(request.flags, true);
+  if (const auto done = request.read(args))
+    return *done;
+  if (!links.plain.any())
+    return request.misused(
+        "Cannot create a token without specifying -policy-name, -policy-id, -role-name, -role-id, "
+        "-service-identity, -node-identity, -templated-policy, or -templated-policy-file at least "
+        "once");
+  json::object body{{"Description", description}, {"Local", local}};
+  for (const auto& [key, value] :
+       {std::pair("AccessorID", &accessor), std::pair("SecretID", &secret),
+        std::pair("ExpirationTTL", &ttl), std::pair("Name", &name)}) {
+    if (!value->empty())
+      body[key] = *value;
+  }
+  if (auto applied = links.apply_to(body, request); !applied)
+    return failed_request(with, "Error", applied.error());
+  return request.send("PUT", "/v1/acl/token", json::serialize(body), "Failed to create new token",
+                      show_token);
+}
+
+int update_token(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  links_given links;
+  std::string accessor;
+  std::string name;
+  std::optional<std::string> description;
+  add_accessor_flags(request.flags, accessor)
+      .add("name", &name, "A new name for the token.")
+      .add("description", &description, "What it is for.");
+  links.add_flags(request.flags, true);
+  links.appended.add_flags(request.flags, true, "append-");
+  links.replacing.add_flags(request.flags, "replace-");
+  merge_flags merge;
+  merge.add_flags(request.flags);
+  if (const auto done = request.read(args))
+    return *done;
+  if (accessor.empty())
+    return request.misused("Cannot update a token without specifying the -accessor-id parameter");
+  const auto id = request.id_of(token_kind, accessor);
+  if (!id)
+    return failed_request(with, "Error determining token ID", id.error());
+  const auto path = "/v1/acl/token/" + escape(*id, false);
+  auto present = request.present(path);
+  if (!present)
+    return failed_request(with, "Error when retrieving current token", present.error());
+  auto& body = *present;
+  for (const auto* kept_by_servers : {"CreateTime", "Name", "AuthMethod"})
+    body.erase(kept_by_servers);
+  merge.drop_replaced(body, links.plain);
+  if (auto applied = links.apply_to(body, request); !applied)
+    return failed_request(with, "Error", applied.error());
+  if (!name.empty())
+    body["Name"] = name;
+  if (description)
+    body["Description"] = *description;
+  return request.send("PUT", path, json::serialize(body), "Failed to update token", show_token);
+}
+
+int read_token(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  std::string accessor;
+  bool own = false;
+  bool expanded = false;
+  add_accessor_flags(request.flags, accessor)
+      .add("expanded", &expanded, "Also shows the rules of its policies, roles and identities.")
+      .add("self", &own, "The one that is shown with the request.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (accessor.empty() && !own)
+    return request.misused("Must specify the -accessor-id parameter");
+  const auto id = own ? messages::result<std::string>("self") : request.id_of(token_kind, accessor);
+  if (!id)
+    return failed_request(with, "Error determining token ID", id.error());
+  api_client::parameters query;
+  if (expanded)
+    query.emplace_back("expanded", "true");
+  const auto response =
+      request.client.expect("GET", "/v1/acl/token/" + escape(*id, false), std::move(query));
+  if (!response)
+    return failed_request(with, "Error reading token", response.error());
+  return request.show(response->body, expanded ? show_expanded_token : show_token);
+}
+
+int clone_token(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  std::string accessor;
+  std::string description;
+  add_accessor_flags(request.flags, accessor)
+      .add("description", &description, "What the new one is for.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (accessor.empty())
+    return request.misused("Cannot clone a token without specifying the -accessor-id parameter");
+  const auto id = request.id_of(token_kind, accessor);
+  if (!id)
+    return failed_request(with, "Error determining token ID", id.error());
+  return request.send("PUT", "/v1/acl/token/" + escape(*id, false) + "/clone",
+                      json::serialize(json::object{{"Description", description}}),
+                      "Error cloning token", show_token);
+}
+
+int delete_token(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  std::string accessor;
+  add_accessor_flags(request.flags, accessor);
+  if (const auto done = request.read(args))
+    return *done;
+  if (accessor.empty())
+    return request.misused("Must specify the -accessor-id parameter");
+  const auto id = request.id_of(token_kind, accessor);
+  if (!id)
+    return failed_request(with, "Error determining token ID", id.error());
+  const auto gone = request.client.expect("DELETE", "/v1/acl/token/" + escape(*id, false));
+  if (!gone)
+    return failed_request(with, fmt::format("Error deleting token \"{}\"", *id), gone.error());
+  with.out(fmt::format("Token \"{}\" deleted successfully\n", *id));
+  return 0;
+}
+
+constexpr const char* all_tokens = token_kind.list_path;
+
+int set_agent_token(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  if (const auto done = request.read(args))
+    return *done;
+  const auto& words = request.flags.rest();
+  if (words.size() != 2)
+    return wrong_words(self, request.flags, "Error: a kind of token and a token are required",
+                       with);
+  const auto set = request.client.expect("PUT", "/v1/agent/token/" + escape(words[0], false), {},
+                                         json::serialize(json::object{{"Token", words[1]}}));
+  if (!set)
+    return failed_request(with, "Failed to set ACL token", set.error());
+  with.out(fmt::format("ACL token \"{}\" set successfully\n", words[0]));
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> acl_token_commands() {
+  return {
+      {"acl bootstrap", "Makes the first token", "[options] [SECRET]",
+       "Makes the token that may do everything. It works once; what it prints is shown\n"
+       "never again.",
+       "$0 acl bootstrap", bootstrap},
+      {"acl set-agent-token", "Gives the agent a token for its own use", "[options] KIND TOKEN",
+       "KIND is default, agent, recovery, dns, replication or\n"
+       "config_file_service_registration.",
+       "$0 acl set-agent-token default 5d2b1f0e-0d0e-4b6a-9b0b-1d5f7a3f1c11", set_agent_token},
+      {"acl token create", "Makes a token", "[options]",
+       "The token may do what its policies, roles and identities allow.",
+       "$0 acl token create -description=web -service-identity=web", create_token},
+      {"acl token read", "Shows a token", "[options]", "By its accessor ID, or one's own.",
+       "$0 acl token read -self", read_token},
+      {"acl token list", "Lists all tokens", "[options]", "With what each may do.",
+       "$0 acl token list", list_all<&all_tokens, show_token>},
+      {"acl token update", "Changes a token", "[options]",
+       "-policy-*, -role-* and the identity flags replace all of the token's links.\n"
+       "-append-* adds links. -replace-* replaces only its templated policies.",
+       "$0 acl token update -accessor-id=ID -policy-name=reader", update_token},
+      {"acl token clone", "Makes a token that may do the same", "[options]",
+       "It has ids of its own.", "$0 acl token clone -accessor-id=ID", clone_token},
+      {"acl token delete", "Ends a token", "[options]", "From then on nobody gets in by it.",
+       "$0 acl token delete -accessor-id=ID", delete_token},
+  };
+}
+
+}  // namespace troupe::gateway::cli

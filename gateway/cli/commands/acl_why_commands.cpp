@@ -1,0 +1,100 @@
+// acl why, acl refused: what may be done, and what it takes.
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/commands/acl_parts.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace json = boost::json;
+
+namespace {
+
+// key:write app/db
+int why(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  if (const auto done = request.read(args))
+    return *done;
+  const auto& words = request.flags.rest();
+  const auto split = words.empty() ? std::string::npos : words[0].find(':');
+  if (split == std::string::npos || words.size() > 2)
+    return wrong_words(self, request.flags,
+                       "Error: what is to be done is needed, as key:write app/db", with);
+  api_client::parameters query{{"resource", words[0].substr(0, split)},
+                               {"access", words[0].substr(split + 1)}};
+  if (words.size() == 2)
+    query.emplace_back("name", words[1]);
+  const auto answer = request.client.expect("GET", "/v1/acl/why", std::move(query));
+  if (!answer)
+    return failed_request(with, "Error asking what the token may do", answer.error());
+  if (request.format == "json") {
+    with.out(answer->body + "\n");
+    return 0;
+  }
+  const auto said = object_of(answer->body);
+  const auto* allowed = said.if_contains("Allowed");
+  const bool may = allowed != nullptr && allowed->is_bool() && allowed->as_bool();
+  const auto rule = text_at(said, "Rule");
+  std::string out = may ? "Allowed\n" : "Denied\n";
+  out += rule.empty()
+             ? "  No rule speaks of it: the default policy decides.\n"
+             : fmt::format("  Decided by: {}\n  In policy:  {}\n", rule, text_at(said, "Policy"));
+  if (const auto missing = text_at(said, "ToAdd"); !missing.empty())
+    out += fmt::format("  To allow it: {}\n", missing);
+  with.out(out);
+  return may ? 0 : 1;
+}
+
+std::string show_refusal(const json::object& row) {
+  const auto token = text_at(row, "AccessorID");
+  const auto agent = text_at(row, "Agent");
+  return fmt::format(
+      "{:<36}  {:<20}  {:<6}  {}{}\n", token.empty() ? "(no known token)" : token,
+      text_at(row, "Resource") + ":" + text_at(row, "Access"), number_at(row, "Count"),
+      text_at(row, "Name"),
+      agent.empty() ? "" : "  (tokenless agent " + agent + "), last " + text_at(row, "Last"));
+}
+
+int refused(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  if (const auto done = request.read(args))
+    return *done;
+  json::array all;
+  for (const auto* path : {"/v1/acl/refusals", "/v1/agent/acl-refusals"}) {
+    const auto answer = request.client.expect("GET", path);
+    if (!answer)
+      return failed_request(with, "Failed to retrieve the list", answer.error());
+    for (auto& each : elements(answer->body))
+      all.push_back(std::move(each));
+  }
+  if (request.format == "json") {
+    with.out(json::serialize(all) + "\n");
+    return 0;
+  }
+  std::string out =
+      fmt::format("{:<36}  {:<20}  {:<6}  {}\n", "Token", "Permission", "Times", "On");
+  for (const auto& each : all)
+    out += show_refusal(each.as_object());
+  with.out(out);
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> acl_why_commands() {
+  return {
+      {"acl why", "Tells why a token may do something or not", "[options] RESOURCE:ACCESS [NAME]",
+       "For the token that is shown: the rule that decides, whose it is, and what would\n"
+       "have to be added. Exits with 1 if it may not.",
+       "$0 acl why -token=SECRET key:write app/db", why},
+      {"acl refused", "Lists requests that were accepted without permission", "[options]",
+       "Shows what was accepted only because acl.enforce is false or tokenless agents are\n"
+       "allowed. Each server counts since its start.",
+       "$0 acl refused", refused},
+  };
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,210 @@
+// config read, list, write, delete: configuration entries.
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "actors/runtime/text_file.hpp"
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/entry_text.hpp"
+#include "messages/json/json_codec.hpp"
+#include "messages/limits.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+namespace config_entries = messages::config_entries;
+using messages::ConfigEntry;
+using messages::result;
+
+// Which one is meant.
+struct entry_name {
+  std::string kind;
+  std::string name;
+
+  std::string text() const { return kind + "/" + name; }
+  std::string path() const {
+    return "/v1/config/" + escape(kind, false) + "/" + escape(name, false);
+  }
+};
+
+entry_name name_of(const ConfigEntry& entry) {
+  return {config_entries::kind_of(entry), config_entries::name_of(entry)};
+}
+
+int refuse(const terminal& with, std::string_view why) {
+  with.err(fmt::format("{}\n", why));
+  return 1;
+}
+
+// Only if nobody has written it since.
+struct cas_flags {
+  bool cas = false;
+  std::int64_t modify_index = 0;
+
+  void add_to(messages::go_flags& flags) {
+    flags.add("cas", &cas, "Only if it is as it was at -modify-index.")
+        .add("modify-index", &modify_index,
+             "Its ModifyIndex as read before; 0: only if there is none.");
+  }
+  api_client::parameters query() const {
+    return cas ? api_client::parameters{{"cas", std::to_string(modify_index)}}
+               : api_client::parameters{};
+  }
+};
+
+// A file, or - for standard input; HCL, which JSON is as well.
+result<ConfigEntry> entry_in(const std::string& file, const terminal& with) {
+  const auto text = file == "-" ? actors::decode_text("standard input", with.read_input())
+                                : actors::read_text_file(
+                                      file, {.bytes_max = messages::limits::config_file_bytes_max});
+  if (!text)
+    return text.error();
+  return config_entries::read_hcl(*text);
+}
+
+int read_entry(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  entry_name wanted;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("kind", &wanted.kind, "Its kind.").add("name", &wanted.name, "Its name.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (wanted.kind.empty())
+    return refuse(with, "Must specify the -kind parameter");
+  if (wanted.name.empty())
+    return refuse(with, "Must specify the -name parameter");
+  const auto answer = client.expect("GET", wanted.path());
+  if (!answer)
+    return failed_request(with, "Error reading config entry " + wanted.text(), answer.error());
+  with.out(indented_json(answer->body, "    ") + "\n");
+  return 0;
+}
+
+int list_entries(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  std::string kind;
+  std::string filter;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("kind", &kind, "Their kind.").add("filter", &filter, "Only those that it matches.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (kind.empty())
+    return refuse(with, "Must specify the -kind parameter");
+  api_client::parameters query;
+  if (!filter.empty())
+    query.emplace_back("filter", filter);
+  const auto answer = client.expect("GET", "/v1/config/" + escape(kind, false), query);
+  if (!answer)
+    return failed_request(with, fmt::format("Error listing config entries for kind \"{}\"", kind),
+                          answer.error());
+  for (const auto& each : elements(answer->body)) {
+    if (each.is_object())
+      with.out(text_at(each.get_object(), "Name") + "\n");
+  }
+  return 0;
+}
+
+int write_entry(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  cas_flags only;
+  api_client client;
+  messages::go_flags flags;
+  only.add_to(flags);
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (flags.rest().size() != 1)
+    return refuse(with,
+                  "Must provide exactly one positional argument to specify the config entry to "
+                  "write");
+  const auto entry = entry_in(flags.rest().front(), with);
+  if (!entry)
+    return failed_request(with, "Failed to decode config entry input", entry.error());
+  std::string body;
+  config_entries::with_definition(
+      *entry, [&](const auto& definition) { body = messages::to_json(definition); });
+  const auto name = name_of(*entry).text();
+  const auto answer = client.expect("PUT", "/v1/config", only.query(), body);
+  if (!answer)
+    return failed_request(with, "Error writing config entry " + name, answer.error());
+  if (!answer->body.starts_with("true"))
+    return refuse(with, "Config entry not updated: " + name);
+  with.out("Config entry written: " + name + "\n");
+  return 0;
+}
+
+// Why the flags name no entry; empty: they do.
+std::string_view wrong_target(const std::string& file, const entry_name& given,
+                              const cas_flags& only) {
+  const bool names_one = !given.kind.empty() || !given.name.empty();
+  if (!file.empty() && names_one)
+    return "filename can't be used with kind or name";
+  if (file.empty() && given.kind.empty())
+    return names_one ? "Must specify the -kind parameter"
+                     : "Must specify the -kind or -filename parameter";
+  if (file.empty() && given.name.empty())
+    return "Must specify the -name parameter";
+  if (only.cas && only.modify_index <= 0)
+    return "Must specify a -modify-index greater than 0 with -cas";
+  if (!only.cas && only.modify_index != 0)
+    return "Cannot specify -modify-index without -cas";
+  return {};
+}
+
+int delete_entry(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  std::string file;
+  entry_name doomed;
+  cas_flags only;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("filename", &file, "A file with the entry, in place of -kind and -name.")
+      .add("kind", &doomed.kind, "Its kind.")
+      .add("name", &doomed.name, "Its name.");
+  only.add_to(flags);
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (const auto why = wrong_target(file, doomed, only); !why.empty())
+    return refuse(with, why);
+  if (!file.empty()) {
+    const auto entry = entry_in(file, with);
+    if (!entry)
+      return failed_request(with, "Failed to decode config entry input", entry.error());
+    doomed = name_of(*entry);
+  }
+  const auto answer = client.expect("DELETE", doomed.path(), only.query());
+  if (!answer)
+    return failed_request(with, "Error deleting config entry " + doomed.text(), answer.error());
+  if (only.cas && !answer->body.starts_with("true"))
+    return refuse(with, "Config entry not deleted: " + doomed.text());
+  with.out("Config entry deleted: " + doomed.text() + "\n");
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> config_commands() {
+  return {
+      {"config read", "Shows a configuration entry", "[options]",
+       "Shows a configuration entry as JSON, which \"$0 config write\" takes back.",
+       "$0 config read -kind=service-resolver -name=web", read_entry},
+      {"config list", "Lists the configuration entries of a kind", "[options]",
+       "Lists the names of the configuration entries of a kind.",
+       "$0 config list -kind=service-resolver", list_entries},
+      {"config write", "Writes a configuration entry", "[options] FILE",
+       "Writes the configuration entry that stands in a file, in HCL or JSON; - is\n"
+       "standard input. Kinds: service-resolver, exported-services.",
+       "$0 config write web.hcl\n$0 config write -cas -modify-index=123 web.hcl", write_entry},
+      {"config delete", "Deletes a configuration entry", "[options]",
+       "Deletes a configuration entry.",
+       "$0 config delete -kind=service-resolver -name=web\n$0 config delete -filename=web.hcl",
+       delete_entry},
+  };
+}
+
+}  // namespace troupe::gateway::cli

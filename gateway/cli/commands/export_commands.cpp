@@ -1,0 +1,174 @@
+// services export, exported-services: which services other clusters may use.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "gateway/cli/table.hpp"
+#include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/entry_text.hpp"
+#include "messages/json/json_codec.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+namespace config_entries = messages::config_entries;
+using messages::ExportedServices;
+using messages::ServiceConsumer;
+
+// "a,b" given once or many times.
+std::vector<std::string> names_in(const std::vector<std::string>& given) {
+  std::vector<std::string> all;
+  for (const auto& each : given) {
+    for (std::size_t at = 0; at <= each.size();) {
+      const auto end = std::min(each.find(',', at), each.size());
+      if (end > at)
+        all.push_back(each.substr(at, end - at));
+      at = end + 1;
+    }
+  }
+  return all;
+}
+
+// What is exported now; nothing yet if there is no such entry.
+messages::result<ExportedServices> find_exports(const api_client& client) {
+  const auto answer =
+      client.expect("GET", "/v1/config/exported-services/default", {}, {}, {200, 404});
+  if (!answer)
+    return answer.error();
+  ExportedServices exports;
+  exports.set_kind(config_entries::kinds::exported_services);
+  exports.set_name(config_entries::default_name);
+  if (answer->status == 200) {
+    auto entry = config_entries::read_json(answer->body);
+    if (!entry)
+      return entry.error();
+    exports = std::move(*entry->mutable_exported_services());
+  }
+  return exports;
+}
+
+messages::ExportedService& service_in(ExportedServices& exports, const std::string& name) {
+  auto& services = *exports.mutable_services();
+  const auto found =
+      std::ranges::find_if(services, [&](const auto& each) { return each.name() == name; });
+  if (found != services.end())
+    return *found;
+  auto& added = *services.Add();
+  added.set_name(name);
+  return added;
+}
+
+void add_consumer(messages::ExportedService& service, const ServiceConsumer& consumer) {
+  const auto& consumers = service.consumers();
+  if (std::ranges::none_of(consumers, [&](const auto& each) {
+        return each.peer() == consumer.peer() && each.partition() == consumer.partition();
+      }))
+    *service.add_consumers() = consumer;
+}
+
+int export_service(const command& self, const std::vector<std::string>& args,
+                   const terminal& with) {
+  std::string name;
+  std::vector<std::string> peers;
+  std::vector<std::string> partitions;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("name", &name, "Name of the service; * is each of them.")
+      .add("consumer-peers", &peers, "Names of the peers that may use it, with commas.")
+      .add("consumer-partitions", &partitions, "Partitions, which only Consul Enterprise has.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  peers = names_in(peers);
+  partitions = names_in(partitions);
+  if (name.empty())
+    return wrong_words(self, flags, "Missing the required -name flag", with);
+  if (peers.empty() && partitions.empty())
+    return wrong_words(self, flags, "Missing the required -consumer-peers flag", with);
+  auto exports = find_exports(client);
+  if (!exports)
+    return failed_request(with, "Error reading exported services", exports.error());
+  auto& service = service_in(*exports, name);
+  for (const auto& each : peers) {
+    ServiceConsumer consumer;
+    consumer.set_peer(each);
+    add_consumer(service, consumer);
+  }
+  for (const auto& each : partitions) {
+    ServiceConsumer consumer;
+    consumer.set_partition(each);
+    add_consumer(service, consumer);
+  }
+  const auto answer =
+      client.expect("PUT", "/v1/config", {{"cas", std::to_string(exports->modify_index())}},
+                    messages::to_json(*exports));
+  if (!answer)
+    return failed_request(with, fmt::format("Error exporting service \"{}\"", name),
+                          answer.error());
+  if (!answer->body.starts_with("true")) {
+    with.err("Somebody else has changed what is exported in the meantime: try again\n");
+    return 1;
+  }
+  with.out(fmt::format("Exported service \"{}\" to {}\n", name, fmt::join(peers, ", ")));
+  return 0;
+}
+
+int list_exported(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  std::string filter;
+  output_format format;
+  api_client client;
+  messages::go_flags flags;
+  format.add_flag(flags);
+  flags.add("filter", &filter, "Only those that it matches.");
+  client.add_flags(flags);
+  if (const auto done = format.read_flags(self, flags, args, with))
+    return *done;
+  api_client::parameters query;
+  if (!filter.empty())
+    query.emplace_back("filter", filter);
+  const auto answer = client.expect("GET", "/v1/exported-services", query);
+  if (!answer)
+    return failed_request(with, "Error reading exported services", answer.error());
+  if (format.is_json()) {
+    show_json(answer->body, with);
+    return 0;
+  }
+  std::vector<std::vector<std::string>> rows{{"Service", "Consumer Peers"}};
+  for (const auto& each : elements(answer->body)) {
+    if (!each.is_object())
+      continue;
+    std::string peers;
+    const auto consumers = object_at(each.get_object(), "Consumers");
+    if (const auto* list = consumers.if_contains("Peers"); list != nullptr && list->is_array()) {
+      for (const auto& peer : list->get_array()) {
+        if (peer.is_string())
+          peers.append(peers.empty() ? "" : ", ").append(peer.get_string());
+      }
+    }
+    rows.push_back({text_at(each.get_object(), "Service"), peers});
+  }
+  with.out(rows.size() > 1 ? table(rows) : "No exported services found\n");
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> export_commands() {
+  return {
+      {"services export", "Lets peers use a service", "[options]",
+       "Adds a service to what peers may use: to the configuration entry\n"
+       "exported-services. What a peer then sees is told by \"$0 services\n"
+       "exported-services\".",
+       "$0 services export -name=web -consumer-peers=east,west", export_service},
+      {"services exported-services", "Lists which services peers may use", "[options]",
+       "Lists the services that are exported, each with the peers that may use it.",
+       "$0 services exported-services -format=json", list_exported},
+  };
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,172 @@
+#include "gateway/cli/commands/kv_import.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <optional>
+
+#include <boost/json.hpp>
+#include <fmt/format.h>
+
+#include "actors/runtime/outside.hpp"
+#include "actors/runtime/text_file.hpp"
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "messages/go_compat/go_duration.hpp"
+#include "messages/json/json_codec.hpp"
+#include "messages/kv/kv.pb.h"
+#include "messages/limits.hpp"
+#include "messages/txn/txn.pb.h"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+namespace json = boost::json;
+using messages::errc;
+using messages::failure;
+using messages::KvEntry;
+using messages::result;
+
+// With the comments and commas that people add by hand.
+result<json::value> parse_data(const std::string& text) {
+  json::parse_options lenient;
+  lenient.allow_comments = true;
+  lenient.allow_trailing_commas = true;
+  json::stream_parser parser({}, lenient);
+  json::error_code malformed;
+  const auto used = parser.write_some(text, malformed);
+  if (!malformed && used == text.size())
+    parser.finish(malformed);
+  if (!malformed && used == text.size())
+    return parser.release();
+  const auto line =
+      1 + std::count(text.begin(), text.begin() + static_cast<std::ptrdiff_t>(used), '\n');
+  return failure{errc::bad_request,
+                 fmt::format("{} (line {})", malformed ? malformed.message() : "extra data", line)};
+}
+
+result<KvEntry> parse_entry(const json::value& from) {
+  KvEntry entry;
+  if (const auto read = messages::from_json(json::serialize(from), entry,
+                                            {.snake_case = true, .ignore_unknown = true});
+      !read)
+    return read.error();
+  if (entry.key().empty())
+    return failure{errc::bad_request, "it has no key"};
+  return entry;
+}
+
+// One object is a list of one.
+result<std::vector<KvEntry>> parse_entries(const std::string& text) {
+  auto data = parse_data(text);
+  if (!data)
+    return data.error();
+  if (data->is_object())
+    data = json::value(json::array{*data});
+  if (!data->is_array())
+    return failure{errc::bad_request, "not an array of entries"};
+  std::vector<KvEntry> entries;
+  for (const auto& each : data->as_array()) {
+    auto entry = parse_entry(each);
+    if (!entry)
+      return failure{errc::bad_request,
+                     fmt::format("entry {}: {}", entries.size() + 1, entry.error().detail)};
+    entries.push_back(std::move(*entry));
+  }
+  return entries;
+}
+
+// Whether the agent takes the key from a path as it is: "a//b" would become "a/b".
+bool stays_in_a_path(const std::string& key) {
+  const std::filesystem::path path("/" + key);
+  return path.lexically_normal().native() == path.native();
+}
+
+// How long the key is to be there still; 0: for good. Unset: its time is over.
+std::optional<std::chrono::nanoseconds> time_left(const KvEntry& entry) {
+  if (entry.expires_at() == 0)
+    return std::chrono::nanoseconds{0};
+  const std::chrono::nanoseconds left(entry.expires_at() - actors::unix_now_ns());
+  return left < messages::limits::kv_ttl_min ? std::nullopt : std::optional(left);
+}
+
+// A transaction takes also those keys that a path cannot hold.
+result<void> write(const api_client& client, const KvEntry& entry, std::chrono::nanoseconds ttl) {
+  if (stays_in_a_path(entry.key())) {
+    api_client::parameters query = {{"flags", std::to_string(entry.flags())}};
+    if (ttl.count() != 0)
+      query.emplace_back("ttl", messages::to_go_duration(ttl));
+    const auto answer = client.expect("PUT", key_path(entry.key()), query, entry.value());
+    if (answer)
+      return {};
+    if (answer.error().code == errc::io)
+      return answer.error();
+  }
+  messages::TxnKvOp set;
+  set.set_verb("set");
+  set.set_key(entry.key());
+  set.set_value(entry.value());
+  set.set_flags(entry.flags());
+  set.set_ttl(ttl.count());
+  const auto answer =
+      client.expect("PUT", "/v1/txn", {}, "[{\"KV\":" + messages::to_json(set) + "}]");
+  return answer ? result<void>() : answer.error();
+}
+
+int write_all(const api_client& client, const std::vector<KvEntry>& entries,
+              const std::string& prefix, const terminal& with) {
+  std::size_t written = 0;
+  for (auto entry : entries) {
+    entry.set_key(prefix + entry.key());
+    const auto ttl = time_left(entry);
+    if (!ttl) {
+      ++written;
+      with.out("Not imported, for its time is over: " + entry.key() + "\n");
+      continue;
+    }
+    const auto done = write(client, entry, *ttl);
+    if (done) {
+      ++written;
+      with.out("Imported: " + entry.key() + "\n");
+      continue;
+    }
+    failed_request(with, "Error! Failed writing data for key " + entry.key(), done.error());
+    if (done.error().code == errc::io)  // nobody is there for the others either
+      break;
+  }
+  if (written == entries.size())
+    return 0;
+  with.err(fmt::format("Error! {} of {} keys were not imported\n", entries.size() - written,
+                       entries.size()));
+  return 1;
+}
+
+}  // namespace
+
+int kv_import(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  std::string prefix;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("prefix", &prefix, "Put before every key.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  const auto& words = flags.rest();
+  if (words.empty())
+    return wrong_usage(with, "Missing DATA argument");
+  if (words.size() > 1)
+    return wrong_usage(with, fmt::format("Too many arguments (expected 1, got {})", words.size()));
+  const bool from_file = words.front().starts_with('@');
+  const auto name = from_file ? words.front().substr(1) : std::string("data");
+  auto data = data_argument(words.front(), with);
+  const auto text = data ? actors::decode_text(name, std::move(*data)) : data;
+  if (!text)
+    return wrong_usage(with, text.error().detail);
+  const auto entries = parse_entries(*text);
+  if (!entries)
+    return wrong_usage(with, fmt::format("Cannot unmarshal {}: {}", name, entries.error().detail));
+  return write_all(client, *entries, prefix, with);
+}
+
+}  // namespace troupe::gateway::cli

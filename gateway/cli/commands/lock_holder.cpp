@@ -1,0 +1,140 @@
+#include "gateway/cli/commands/lock_holder.hpp"
+
+#include <boost/json.hpp>
+#include <fmt/format.h>
+
+#include "gateway/cli/json_text.hpp"
+
+namespace troupe::gateway::cli {
+
+using namespace std::chrono_literals;
+using messages::failure;
+using messages::result;
+
+namespace {
+
+using clock = attention::clock;
+
+// A session ends between one and two of them after it was last renewed.
+constexpr auto session_ttl = 15s;
+// How long a look at the keys waits for news. It is renewed between two of them, twice within its
+// TTL.
+constexpr auto look_wait = "7s";
+constexpr auto renewal_interval = 6s;
+// An agent that says nothing for longer says nothing at all.
+constexpr auto answer_time = 10s;
+// To the next try after the lock was lost by somebody, which nobody tells, or after an error.
+constexpr auto pause = 1s;
+
+}  // namespace
+
+lock_holder::~lock_holder() {
+  if (session_.empty())
+    return;
+  attention minding;
+  minding.wait_at_most(answer_time);
+  client_->mind(&minding);
+  (void)client_->request("PUT", "/v1/session/destroy/" + session_);
+  client_->mind(nullptr);
+}
+
+result<void> lock_holder::begin_session(const std::string& name) {
+  const boost::json::object wanted{{"Name", name},
+                                   {"TTL", fmt::format("{}s", session_ttl / 1s)},
+                                   {"Behavior", claim_->session_behavior()}};
+  renewed_ = clock::now();
+  const auto made =
+      client_->expect("PUT", "/v1/session/create", {}, boost::json::serialize(wanted));
+  if (!made)
+    return failure{made.error().code, "failed to create session: " + made.error().detail};
+  session_ = text_at(object_of(made->body), "ID");
+  return {};
+}
+
+bool lock_holder::renew() {
+  const auto now = clock::now();
+  if (now - renewed_ < renewal_interval)
+    return true;
+  const auto answer = client_->expect("PUT", "/v1/session/renew/" + session_, {}, {}, {200, 404});
+  if (answer && answer->status == 200)
+    renewed_ = now;
+  return !answer || answer->status == 200;
+}
+
+result<bool> lock_holder::take(const std::string& session_name, attention& minding) {
+  using attempt = lock_claim::attempt;
+  client_->mind(&minding);
+  const auto is_over = [&minding] { return minding.is_called() || clock::now() >= minding.until; };
+  const auto unless_over = [&](const failure& why) {
+    return is_over() ? result<bool>(false) : result<bool>(why);
+  };
+  if (const auto begun = begin_session(session_name); !begun)
+    return unless_over(begun.error());
+  if (const auto announced = claim_->announce(session_); !announced)
+    return unless_over(announced.error());
+  for (std::uint64_t index = 0; !is_over();) {
+    if (!renew())
+      return failure{messages::errc::failed, "the session has ended"};
+    const auto seen = claim_->look({{"index", std::to_string(index)}, {"wait", look_wait}});
+    if (!seen)
+      return unless_over(seen.error());
+    const auto tried = claim_->try_to_take(*seen, session_);
+    if (!tried)
+      return unless_over(tried.error());
+    if (*tried == attempt::taken)
+      return true;
+    index = *tried == attempt::held_by_others ? seen->index : 0;
+    if (*tried == attempt::delayed) {
+      attention short_pause{.descriptors = minding.descriptors,
+                            .until = std::min(minding.until, clock::now() + pause)};
+      wait_for(-1, 0, short_pause);
+    }
+  }
+  return false;
+}
+
+std::string lock_holder::keep(const std::vector<int>& descriptors) {
+  attention minding{.descriptors = descriptors};
+  client_->mind(&minding);
+  std::uint64_t index = 0;
+  for (std::int64_t failures = 0; !minding.is_called();) {
+    minding.wait_at_most(answer_time);
+    if (!renew())
+      return "its session has ended";
+    if (clock::now() - renewed_ >= session_ttl)
+      return fmt::format("the agent has not renewed its session for {}s", session_ttl / 1s);
+    const auto seen =
+        claim_->look({{"index", std::to_string(index)}, {"wait", look_wait}, {"consistent", ""}});
+    if (seen && !claim_->is_held(*seen, session_))
+      return "it is not held any more";
+    index = seen ? seen->index : 0;
+    failures = seen ? 0 : failures + 1;
+    if (failures > retries_ && !minding.is_called())
+      return seen.error().detail;
+    if (!seen) {
+      minding.wait_at_most(pause);
+      wait_for(-1, 0, minding);
+    }
+  }
+  return {};
+}
+
+result<void> lock_holder::give_back() {
+  attention minding;
+  minding.wait_at_most(answer_time);
+  client_->mind(&minding);
+  auto done = claim_->give_back(session_);
+  client_->mind(nullptr);
+  return done;
+}
+
+result<bool> lock_holder::clean_up() {
+  attention minding;
+  minding.wait_at_most(answer_time);
+  client_->mind(&minding);
+  auto done = claim_->clean_up();
+  client_->mind(nullptr);
+  return done;
+}
+
+}  // namespace troupe::gateway::cli

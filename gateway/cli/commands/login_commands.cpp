@@ -1,0 +1,370 @@
+// acl auth-method, acl binding-rule, login and logout: tokens by somebody else's word.
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/commands/acl_parts.hpp"
+#include "gateway/cli/owner_file.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace json = boost::json;
+
+namespace {
+
+constexpr const char* all_auth_methods = "/v1/acl/auth-methods";
+
+struct auth_method_given {
+  std::string name;
+  std::optional<std::string> type, display_name, description, config, ttl, locality, name_format;
+  std::optional<std::string> host, ca_cert, account;
+
+  void add_flags(messages::go_flags& flags, bool is_new) {
+    flags.add("name", &name, "The method's name.")
+        .add("display-name", &display_name, "What people are shown in place of the name.")
+        .add("description", &description, "What it is for.")
+        .add("config", &config, "Its settings in JSON: the text, @FILE, or - for standard input.")
+        .add("max-token-ttl", &ttl, "How long tokens made by it are good for; else for ever.")
+        .add("token-locality", &locality, "local or global: where its tokens are good.")
+        .add("token-name-format", &name_format, "What its tokens are called.")
+        .add("kubernetes-host", &host, "The Kubernetes API server, as https://10.0.0.1:6443.")
+        .add("kubernetes-ca-cert", &ca_cert, "Its authority in PEM: the text, @FILE, or -.")
+        .add("kubernetes-service-account-jwt", &account, "The token to ask it with.");
+    if (is_new)
+      flags.add("type", &type, "Who vouches: jwt or kubernetes.");
+  }
+
+  messages::result<void> apply_to(json::object& body, const terminal& with) const {
+    for (const auto& [key, value] :
+         {std::pair("Type", &type), std::pair("DisplayName", &display_name),
+          std::pair("Description", &description), std::pair("MaxTokenTTL", &ttl),
+          std::pair("TokenLocality", &locality), std::pair("TokenNameFormat", &name_format)}) {
+      if (*value)
+        body[key] = **value;
+    }
+    if (config) {
+      const auto text = text_argument(*config, with);
+      if (!text)
+        return text.error();
+      json::error_code malformed;
+      body["Config"] = json::parse(*text, malformed);
+      if (!body["Config"].is_object())
+        return messages::failure{
+            messages::errc::bad_request,
+            "-config is not a JSON object" + (malformed ? ": " + malformed.message() : "")};
+    }
+    for (const auto& [key, value] : {std::pair("Host", &host), std::pair("CACert", &ca_cert),
+                                     std::pair("ServiceAccountJWT", &account)}) {
+      if (!*value)
+        continue;
+      auto text = data_argument(**value, with);
+      if (!text)
+        return text.error();
+      auto& settings = body["Config"];
+      if (!settings.is_object())
+        settings = json::object();
+      settings.as_object()[key] = *std::move(text);
+    }
+    return {};
+  }
+};
+
+int create_auth_method(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  auth_method_given given;
+  given.add_flags(request.flags, true);
+  if (const auto done = request.read(args))
+    return *done;
+  if (given.name.empty() || !given.type)
+    return request.misused("Missing required '-name' or '-type' flag");
+  json::object body{{"Name", given.name}};
+  if (auto taken = given.apply_to(body, with); !taken)
+    return request.misused("Error loading configuration: " + taken.error().detail);
+  return request.send("PUT", "/v1/acl/auth-method", json::serialize(body),
+                      "Failed to create new auth method", show_plain);
+}
+
+int update_auth_method(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  auth_method_given given;
+  bool no_merge = false;
+  given.add_flags(request.flags, false);
+  request.flags.add("no-merge", &no_merge, "What is not given is taken away.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (given.name.empty())
+    return request.misused("Must specify the -name parameter");
+  const auto path = "/v1/acl/auth-method/" + escape(given.name, false);
+  auto body = request.present(path);
+  if (!body)
+    return failed_request(with, "Error when retrieving current auth method", body.error());
+  if (no_merge)
+    *body = json::object{{"Name", given.name}, {"Type", text_at(*body, "Type")}};
+  if (auto taken = given.apply_to(*body, with); !taken)
+    return request.misused("Error loading configuration: " + taken.error().detail);
+  return request.send("PUT", path, json::serialize(*body), "Error updating auth method",
+                      show_plain);
+}
+
+struct binding_rule_given {
+  std::string method;
+  std::optional<std::string> kind, name, selector, description;
+  std::map<std::string, std::string> variables;
+
+  void add_flags(messages::go_flags& flags, bool is_new) {
+    flags.add("bind-type", &kind, "service (the default), node, role, policy or templated-policy.")
+        .add("bind-name", &name, "Its name; ${value.NAME} stands for what the login says.")
+        .add("bind-vars", &variables, "What a template is filled in with, as name=web.")
+        .add("selector", &selector, "Which logins, as value.team==ops; else all.")
+        .add("description", &description, "What it is for.");
+    if (is_new)
+      flags.add("method", &method, "The auth method that it is for.");
+  }
+  void apply_to(json::object& body) const {
+    for (const auto& [key, value] :
+         {std::pair("BindType", &kind), std::pair("BindName", &name),
+          std::pair("Selector", &selector), std::pair("Description", &description)}) {
+      if (*value)
+        body[key] = **value;
+    }
+    for (const auto& [key, value] : variables) {
+      if (messages::folded(key) == "name")
+        body["BindVars"] = json::object{{"Name", value}};
+    }
+    if (!body.contains("BindType"))
+      body["BindType"] = "service";
+  }
+};
+
+int create_binding_rule(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  binding_rule_given given;
+  given.add_flags(request.flags, true);
+  if (const auto done = request.read(args))
+    return *done;
+  json::object body{{"AuthMethod", given.method}};
+  given.apply_to(body);
+  return request.send("PUT", "/v1/acl/binding-rule", json::serialize(body),
+                      "Failed to create new binding rule", show_plain);
+}
+
+int update_binding_rule(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  binding_rule_given given;
+  std::string id;
+  bool no_merge = false;
+  given.add_flags(request.flags, false);
+  request.flags.add("id", &id, "Which rule.")
+      .add("no-merge", &no_merge, "What is not given is taken away.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (id.empty())
+    return request.misused("Must specify the -id parameter");
+  const auto full_id = request.id_of(binding_rule_kind, id);
+  if (!full_id)
+    return failed_request(with, "Error determining binding rule ID", full_id.error());
+  const auto path = "/v1/acl/binding-rule/" + escape(*full_id, false);
+  auto body = request.present(path);
+  if (!body)
+    return failed_request(with, "Error when retrieving current binding rule", body.error());
+  if (no_merge)
+    *body = json::object{{"ID", *full_id}, {"AuthMethod", text_at(*body, "AuthMethod")}};
+  given.apply_to(*body);
+  return request.send("PUT", path, json::serialize(*body), "Error updating binding rule",
+                      show_plain);
+}
+
+int list_binding_rules(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  std::string method;
+  request.flags.add("method", &method, "Only the rules of this auth method.");
+  if (const auto done = request.read(args))
+    return *done;
+  api_client::parameters query;
+  if (!method.empty())
+    query.emplace_back("authmethod", method);
+  const auto response = request.client.expect("GET", binding_rule_kind.list_path, std::move(query));
+  if (!response)
+    return failed_request(with, "Failed to retrieve the list", response.error());
+  return request.show(response->body, show_plain);
+}
+
+// Of auth methods by their name, of binding rules by their ID.
+struct kind_of_row {
+  const char* path;
+  const char* flag;
+  const char* what;   // "auth method"
+  const char* title;  // "Auth method"
+};
+constexpr kind_of_row auth_methods{"/v1/acl/auth-method/", "name", "auth method", "Auth method"};
+constexpr kind_of_row binding_rules{"/v1/acl/binding-rule/", "id", "binding rule", "Binding rule"};
+
+messages::result<std::string> row_key(const acl_request& request, const kind_of_row& kind,
+                                      const std::string& given) {
+  if (&kind == &binding_rules)
+    return request.id_of(binding_rule_kind, given);
+  return given;
+}
+
+template <const kind_of_row* kind>
+int read_one(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  request.add_meta();
+  std::string which;
+  request.flags.add(kind->flag, &which, "Which one.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (which.empty())
+    return request.misused(fmt::format("Must specify the -{} parameter", kind->flag));
+  const auto key = row_key(request, *kind, which);
+  if (!key)
+    return failed_request(with, fmt::format("Error determining {} ID", kind->what), key.error());
+  return request.send("GET", kind->path + escape(*key, false), {},
+                      fmt::format("Error reading {}", kind->what), show_plain);
+}
+
+template <const kind_of_row* kind>
+int delete_one(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  std::string which;
+  request.flags.add(kind->flag, &which, "Which one.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (which.empty())
+    return request.misused(fmt::format("Must specify the -{} parameter", kind->flag));
+  const auto key = row_key(request, *kind, which);
+  if (!key)
+    return failed_request(with, fmt::format("Error determining {} ID", kind->what), key.error());
+  const auto gone = request.client.expect("DELETE", kind->path + escape(*key, false));
+  if (!gone)
+    return failed_request(with, fmt::format("Error deleting {} \"{}\"", kind->what, *key),
+                          gone.error());
+  with.out(fmt::format("{} \"{}\" deleted successfully\n", kind->title, *key));
+  return 0;
+}
+
+// Declared so that a script which uses them gets an explanation instead of "flag not defined".
+struct aws_login_flags {
+  std::map<std::string, bool> switches;
+  std::map<std::string, std::string> values;
+
+  void add_flags(messages::go_flags& flags) {
+    const std::string unsupported = "Not supported: there is no aws-iam auth method.";
+    for (const auto* name : {"aws-auto-bearer-token", "aws-include-entity"})
+      flags.add(name, &switches[name], unsupported);
+    for (const auto* name :
+         {"aws-access-key-id", "aws-iam-endpoint", "aws-region", "aws-secret-access-key",
+          "aws-server-id-header-value", "aws-session-token", "aws-sts-endpoint"})
+      flags.add(name, &values[name], unsupported);
+  }
+  bool any() const {
+    return std::ranges::any_of(switches, [](const auto& each) { return each.second; }) ||
+           std::ranges::any_of(values, [](const auto& each) { return !each.second.empty(); });
+  }
+};
+
+int log_in(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  std::string method;
+  std::string bearer;
+  std::string sink;
+  std::string type;
+  aws_login_flags aws;
+  aws.add_flags(request.flags);
+  std::map<std::string, std::string> meta;
+  request.flags.add("method", &method, "The auth method to log in by.")
+      .add("type", &type, "The auth method's type: jwt or kubernetes. Optional.")
+      .add("bearer-token-file", &bearer, "The file with what shows who you are.")
+      .add("token-sink-file", &sink, "Where the new token's secret is to be kept.")
+      .add("meta", &meta, "What the token is to say of itself, as KEY=VALUE.");
+  if (const auto done = request.read(args))
+    return *done;
+  if (aws.any())
+    type = "aws-iam";
+  if (!type.empty() && type != "jwt" && type != "kubernetes")
+    return request.misused(
+        fmt::format("Login of type \"{}\" is not supported; use a jwt or kubernetes auth method "
+                    "with -bearer-token-file",
+                    type));
+  if (method.empty() || bearer.empty() || sink.empty())
+    return request.misused(
+        "Missing required '-method', '-bearer-token-file' or '-token-sink-file' "
+        "flag");
+  auto shown = text_argument("@" + bearer, with);
+  if (!shown)
+    return request.misused("Error reading bearer token: " + shown.error().detail);
+  while (!shown->empty() && (shown->back() == '\n' || shown->back() == '\r'))
+    shown->pop_back();
+  json::object body{{"AuthMethod", method}, {"BearerToken", *shown}};
+  json::object says;
+  for (const auto& [key, value] : meta)
+    says[key] = value;
+  body["Meta"] = std::move(says);
+  const auto made = request.client.expect("POST", "/v1/acl/login", {}, json::serialize(body));
+  if (!made)
+    return failed_request(with, "Error logging in", made.error());
+  if (auto kept = write_for_owner(sink, text_at(object_of(made->body), "SecretID")); !kept)
+    return failed_request(with, "Error writing token to file sink", kept.error());
+  return 0;
+}
+
+int log_out(const command& self, const texts& args, const terminal& with) {
+  acl_request request(self, with);
+  if (const auto done = request.read(args))
+    return *done;
+  const auto gone = request.client.expect("POST", "/v1/acl/logout");
+  return gone ? 0 : failed_request(with, "Error destroying token", gone.error());
+}
+
+}  // namespace
+
+std::vector<command> login_commands() {
+  return {
+      {"acl auth-method create", "Lets people log in by somebody else's word", "[options]",
+       "By signed JSON Web Tokens, or by what a Kubernetes cluster says of them.",
+       "$0 acl auth-method create -name=ci -type=jwt -config=@ci.json", create_auth_method},
+      {"acl auth-method read", "Shows an auth method", "[options]", "With its configuration.",
+       "$0 acl auth-method read -name=ci", read_one<&auth_methods>},
+      {"acl auth-method update", "Changes an auth method", "[options]",
+       "What is not given stays as it is.", "$0 acl auth-method update -name=ci -max-token-ttl=1h",
+       update_auth_method},
+      {"acl auth-method delete", "Deletes an auth method", "[options]",
+       "The tokens that were got by it go with it.", "$0 acl auth-method delete -name=ci",
+       delete_one<&auth_methods>},
+      {"acl auth-method list", "Lists all auth methods", "[options]",
+       "Without their configuration.", "$0 acl auth-method list",
+       list_all<&all_auth_methods, show_plain>},
+      {"acl binding-rule create", "Says what a login may do", "[options]",
+       "For those logins that the selector chooses.",
+       "$0 acl binding-rule create -method=ci -bind-type=role -bind-name=deployer",
+       create_binding_rule},
+      {"acl binding-rule read", "Shows a binding rule", "[options]", "By its ID.",
+       "$0 acl binding-rule read -id=ID", read_one<&binding_rules>},
+      {"acl binding-rule update", "Changes a binding rule", "[options]",
+       "What is not given stays as it is.",
+       "$0 acl binding-rule update -id=ID -selector=value.team==ops", update_binding_rule},
+      {"acl binding-rule delete", "Deletes a binding rule", "[options]",
+       "Tokens that were got by it stay as they are.", "$0 acl binding-rule delete -id=ID",
+       delete_one<&binding_rules>},
+      {"acl binding-rule list", "Lists all binding rules", "[options]",
+       "Of every auth method, or of the one given by -method.", "$0 acl binding-rule list",
+       list_binding_rules},
+      {"login", "Gets a token by an auth method", "[options]",
+       "Keeps the token's secret in a file that only you can read.",
+       "$0 login -method=ci -bearer-token-file=job.jwt -token-sink-file=token", log_in},
+      {"logout", "Ends a token that was got by login", "[options]", "The one that is shown.",
+       "$0 logout -token-file=token", log_out},
+  };
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,143 @@
+// maint: takes a node, or one of its services, out of use for a while.
+#include <fmt/format.h>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "messages/go_compat/go_quote.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+constexpr std::string_view node_check = "_node_maintenance";
+constexpr std::string_view service_checks = "_service_maintenance:";
+
+struct maintenance_options {
+  bool enable = false;
+  bool disable = false;
+  std::string reason;
+  std::string service;
+  std::string node;  // empty: the agent's
+  output_format format;
+};
+
+std::string misuse_of_maint(const maintenance_options& options) {
+  if (options.enable && options.disable)
+    return "Only one of -enable or -disable may be provided";
+  if (!options.enable && !options.reason.empty())
+    return "Reason may only be provided with -enable";
+  if (!options.enable && !options.disable && !options.service.empty())
+    return "Service requires either -enable or -disable";
+  return {};
+}
+
+std::string text_of(const boost::json::object& checks) {
+  std::string out;
+  for (const auto& each : checks) {
+    const auto check = object_at(checks, each.key());
+    out += std::string_view(each.key()) == node_check
+               ? fmt::format("Node:\n  Name:   {}\n", text_at(check, "Node"))
+               : fmt::format("Service:\n  ID:     {}\n", text_at(check, "ServiceID"));
+    out += fmt::format("  Reason: {}\n\n", text_at(check, "Notes"));
+  }
+  return out;
+}
+
+// By id, as the agent itself shows its own.
+boost::json::object checks_of_node(std::string_view answer) {
+  boost::json::object checks;
+  for (const auto& each : elements(answer)) {
+    const auto& check = each.as_object();
+    // One that passes is an order to end it, which the agent has yet to hear.
+    if (text_at(check, "Status") == "critical")
+      checks[text_at(check, "CheckID")] = check;
+  }
+  return checks;
+}
+
+int list_maintenance(const api_client& client, const maintenance_options& options,
+                     const terminal& with) {
+  const bool is_own = options.node.empty();
+  const auto answer = client.expect(
+      "GET", is_own ? "/v1/agent/checks" : "/v1/health/node/" + escape(options.node, false));
+  if (!answer)
+    return failed_request(with, "Error getting checks", answer.error());
+  boost::json::object found;
+  for (const auto& each : is_own ? object_of(answer->body) : checks_of_node(answer->body)) {
+    const std::string_view id = each.key();
+    if (id == node_check || id.starts_with(service_checks))
+      found[each.key()] = each.value();
+  }
+  if (options.format.is_json())
+    show_json(found, with);
+  else
+    with.out(text_of(found));
+  return 0;
+}
+
+int change_maintenance(const api_client& client, const maintenance_options& options,
+                       const terminal& with) {
+  const bool of_node = options.service.empty();
+  api_client::parameters query{{"enable", options.enable ? "true" : "false"}};
+  if (options.enable)
+    query.emplace_back("reason", options.reason);
+  if (!options.node.empty())
+    query.emplace_back("node", options.node);
+  const auto answer =
+      client.expect("PUT",
+                    of_node ? "/v1/agent/maintenance"
+                            : "/v1/agent/service/maintenance/" + escape(options.service, false),
+                    query);
+  if (!answer)
+    return failed_request(
+        with,
+        fmt::format("Error {} {} maintenance", options.enable ? "enabling" : "disabling",
+                    of_node ? "node" : "service"),
+        answer.error());
+  with.out(fmt::format("{} maintenance is now {}{}\n", of_node ? "Node" : "Service",
+                       options.enable ? "enabled" : "disabled",
+                       of_node ? "" : " for " + messages::go_quote(options.service)));
+  return 0;
+}
+
+int maint(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  maintenance_options options;
+  api_client client;
+  messages::go_flags flags;
+  options.format.add_flag(flags,
+                          "Of the list: pretty, or json: its checks as the HTTP API answers.");
+  flags.add("disable", &options.disable, "Put the node or service back into use.")
+      .add("enable", &options.enable, "Take the node or service out of use.")
+      .add("node", &options.node,
+           "Name of the node; the agent's own if not given. One that is away is told once it is "
+           "back.")
+      .add("reason", &options.reason, "Why, for whoever looks at its checks.")
+      .add("service", &options.service,
+           "ID of a service of the node; the whole node if not given.");
+  client.add_flags(flags);
+  if (const auto done = options.format.read_flags(self, flags, args, with))
+    return *done;
+  if (const auto why = misuse_of_maint(options); !why.empty()) {
+    with.err(why + "\n");
+    return 1;
+  }
+  return options.enable || options.disable ? change_maintenance(client, options, with)
+                                           : list_maintenance(client, options, with);
+}
+
+}  // namespace
+
+std::vector<command> maint_commands() {
+  return {{"maint", "Takes a node or service out of use for a while", "[options]",
+           "Takes a node, or one of its services, out of use: DNS and queries for healthy\n"
+           "services pass over it. Without -enable and -disable it lists what is out\n"
+           "of use now, and why.",
+           "$0 maint -enable -service=web -reason=\"new disk\"\n$0 maint\n"
+           "$0 maint -enable -node=app-6\n"
+           "$0 maint -disable -service=web",
+           maint}};
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,181 @@
+// operator replication: the status of a datacenter's replicators, and resuming stopped ones.
+#include <map>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "gateway/cli/table.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace json = boost::json;
+
+namespace {
+
+constexpr const char* replication_path = "/v1/operator/replication";
+
+std::vector<json::object> replicators_in(const std::string& body) {
+  std::vector<json::object> rows;
+  for (const auto& each : elements(body)) {
+    if (const auto* row = each.if_object())
+      rows.push_back(*row);
+  }
+  return rows;
+}
+
+std::string replicator_name(const json::object& row) {
+  const auto prefix = text_at(row, "Prefix");
+  return text_at(row, "Kind") + (prefix.empty() ? "" : " " + prefix);
+}
+
+std::string replicator_lag(const json::object& row) {
+  const auto* found = row.if_contains("LagSeconds");
+  boost::system::error_code ignored;
+  return fmt::format("{:.1f}s", found == nullptr ? 0.0 : found->to_number<double>(ignored));
+}
+
+// Empty: resuming removes nothing.
+std::string loss_on_resume(const json::object& row) {
+  if (!row.contains("PendingRemovals"))
+    return "what resuming removes is not known yet";
+  const auto count = number_at(row, "PendingRemovals");
+  if (count == "0")
+    return {};
+  if (text_at(row, "Kind") == "ca")
+    return "resuming changes the trust domain";
+  return fmt::format("resuming removes {} item{} from {}", count, count == "1" ? "" : "s",
+                     text_at(row, "Destination"));
+}
+
+std::string replicator_notes(const json::object& row) {
+  std::string notes;
+  const auto note = [&](const std::string& text) { notes += fmt::format("  {}\n", text); };
+  const auto reason = text_at(row, "StopReason");
+  if (!reason.empty()) {
+    const auto loss = loss_on_resume(row);
+    note(fmt::format("stopped: {}; {}", reason, loss.empty() ? "resuming removes nothing" : loss));
+  }
+  if (const auto error = text_at(row, "LastErrorMessage"); !error.empty() && error != reason)
+    note(fmt::format("latest error, at {}: {}", text_at(row, "LastError"), error));
+  if (row.contains("ShadowedKeys"))
+    note(fmt::format("keys not replicated because {} wrote its own: {}",
+                     text_at(row, "Destination"), number_at(row, "ShadowedKeys")));
+  if (notes.empty())
+    return notes;
+  return fmt::format("\n{} from {} to {}:\n{}", replicator_name(row), text_at(row, "Source"),
+                     text_at(row, "Destination"), notes);
+}
+
+int show_replication(const command& self, const std::vector<std::string>& args,
+                     const terminal& with) {
+  output_format format;
+  api_client client;
+  messages::go_flags flags;
+  format.add_flag(flags);
+  client.add_flags(flags);
+  if (const auto done = format.read_flags(self, flags, args, with))
+    return *done;
+  if (!flags.rest().empty())
+    return wrong_words(self, flags, "Error: this command takes no arguments", with);
+  const auto response = client.expect("GET", replication_path);
+  if (!response)
+    return failed_request(with, "Error reading the replication status", response.error());
+  std::vector<std::vector<std::string>> rows{
+      {"Replicator", "Source", "Destination", "State", "Lag", "Index"}};
+  std::string notes;
+  bool is_healthy = true;
+  for (const auto& row : replicators_in(response->body)) {
+    const auto state = text_at(row, "State");
+    rows.push_back({replicator_name(row), text_at(row, "Source"), text_at(row, "Destination"),
+                    state, replicator_lag(row), number_at(row, "ReplicatedIndex")});
+    notes += replicator_notes(row);
+    is_healthy = is_healthy && state == "ok";
+  }
+  if (format.is_json())
+    show_json(response->body, with);
+  else
+    with.out(rows.size() == 1 ? "This datacenter has no replicators\n" : table(rows) + notes);
+  return is_healthy ? 0 : 2;
+}
+
+// `ids`: the source's new cluster ID, by destination.
+int accept_source(const api_client& client, const std::string& source,
+                  const std::map<std::string, std::string>& ids, const terminal& with) {
+  for (const auto& [destination, id] : ids) {
+    const auto path = fmt::format("{}/source/{}", replication_path, escape(source, false));
+    const auto response = client.expect("PUT", path, {{"cluster-id", id}, {"dc", destination}});
+    if (!response)
+      return failed_request(with, "Error resuming replication to " + destination, response.error());
+    with.out(fmt::format("Replication from {} to {} resumes with cluster {}\n", source, destination,
+                         id));
+  }
+  return 0;
+}
+
+int resume_replication(const command& self, const std::vector<std::string>& args,
+                       const terminal& with) {
+  std::string source;
+  bool force = false;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("source", &source, "The datacenter that was rebuilt. Required.")
+      .add("force", &force, "Resume even if that removes data or changes the trust domain.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (source.empty() || !flags.rest().empty())
+    return wrong_words(self, flags, "Error: name the rebuilt datacenter with -source", with);
+  source = messages::folded(source);
+  const auto response = client.expect("GET", replication_path);
+  if (!response)
+    return failed_request(with, "Error reading the replication status", response.error());
+  std::map<std::string, std::string> ids;
+  std::string losses;
+  for (const auto& row : replicators_in(response->body)) {
+    if (text_at(row, "Source") != source)
+      continue;
+    const auto state = text_at(row, "State");
+    if (state == "stopped")
+      ids[text_at(row, "Destination")] = text_at(row, "SourceClusterID");
+    // One that has not noticed the new cluster yet resumes as well.
+    if (const auto loss = loss_on_resume(row); !loss.empty())
+      losses += fmt::format("  {}: {}\n", replicator_name(row), loss);
+  }
+  if (ids.empty()) {
+    with.err(fmt::format("Error: no replicator from \"{}\" is stopped\n", source));
+    return 1;
+  }
+  if (!losses.empty() && !force) {
+    with.err(
+        fmt::format("Error: replication stays stopped:\n{}Restore the data in {} first, or "
+                    "accept this with -force.\n",
+                    losses, source));
+    return 1;
+  }
+  return accept_source(client, source, ids, with);
+}
+
+}  // namespace
+
+std::vector<command> replication_commands() {
+  return {
+      {"operator replication status", "Shows each replicator's state, lag and latest error",
+       "[options]",
+       "Shows the replicators of ACLs, config entries, the CA and keys that run in\n"
+       "this datacenter. Exits with 2 unless all of them are ok.",
+       "$0 operator replication status", show_replication},
+      {"operator replication resume", "Accepts a rebuilt source datacenter", "[options]",
+       "Replicators stop when their source has a new cluster ID. This accepts the new\n"
+       "ID, and the replicas then follow the rebuilt source. Without -force it\n"
+       "refuses if that would remove data or change the trust domain.",
+       "$0 operator replication resume -source=dc1", resume_replication},
+  };
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,196 @@
+// services register, deregister.
+#include <map>
+
+#include <fmt/format.h>
+
+#include "actors/runtime/text_file.hpp"
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "messages/hcl/config_text.hpp"
+#include "messages/json/json_encoder.hpp"
+#include "messages/limits.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+namespace json = boost::json;
+using messages::errc;
+using messages::failure;
+
+// As it stands in a file, or as flags say it.
+struct registration {
+  std::string id;
+  std::string name;
+  std::string body;
+};
+using registrations = std::vector<registration>;
+
+registration registration_of(const messages::ServiceDefinition& service) {
+  registration out{service.id().empty() ? service.name() : service.id(), service.name(), {}};
+  messages::json::append_message(
+      out.body, service, messages::json::plan_of(*service.GetDescriptor()), {.as_given = true});
+  return out;
+}
+
+// Read as the agent reads its configuration. A file without a service was meant to have one.
+messages::result<void> add_services_of(const std::string& path, registrations& found) {
+  const auto text =
+      actors::read_text_file(path, {.bytes_max = messages::limits::config_file_bytes_max});
+  if (!text)
+    return text.error();
+  const bool is_json = messages::folded(path).ends_with(".json");
+  const auto config = messages::hcl::parse_config_text(path, *text, is_json);
+  if (!config)
+    return config.error();
+  if (config->services().empty())
+    return failure{errc::bad_request, fmt::format("{} has no service", path)};
+  for (const auto& each : config->services())
+    found.push_back(registration_of(each));
+  return {};
+}
+
+messages::result<registrations> services_of_files(const std::vector<std::string>& paths) {
+  registrations found;
+  for (const auto& path : paths) {
+    if (const auto added = add_services_of(path, found); !added)
+      return added.error();
+  }
+  return found;
+}
+
+// "lan=10.0.0.1:80" to {"address": "10.0.0.1", "port": 80}.
+json::object tagged_addresses_of(const std::map<std::string, std::string>& given) {
+  json::object out;
+  for (const auto& [tag, address] : given) {
+    const auto colon = address.rfind(':');
+    json::object each;
+    each["address"] = address.substr(0, colon);
+    if (colon != std::string::npos)
+      each["port"] = std::atoi(address.c_str() + colon + 1);
+    out[tag] = each;
+  }
+  return out;
+}
+
+struct service_flags {
+  std::string id;
+  std::string name;
+  std::string address;
+  std::int64_t port = 0;
+  std::string kind;
+  std::string socket;
+  std::vector<std::string> tags;
+  std::map<std::string, std::string> meta;
+  std::map<std::string, std::string> tagged_addresses;
+
+  registration definition() const {
+    json::object out{{"name", name},
+                     {"address", address},
+                     {"port", port},
+                     {"socket_path", socket},
+                     {"kind", kind}};
+    if (!id.empty())
+      out["id"] = id;
+    json::array tag_list;
+    for (const auto& tag : tags)
+      tag_list.emplace_back(json::string(tag));
+    out["tags"] = tag_list;
+    json::object pairs;
+    for (const auto& [key, value] : meta)
+      pairs[key] = value;
+    out["meta"] = pairs;
+    out["tagged_addresses"] = tagged_addresses_of(tagged_addresses);
+    return {id, name, json::serialize(out)};
+  }
+};
+
+int register_services(const command& self, const std::vector<std::string>& args,
+                      const terminal& with) {
+  service_flags given;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("address", &given.address, "Address of the service.")
+      .add("id", &given.id, "Id; the name if not given.")
+      .add("kind", &given.kind, "Kind of the service.")
+      .add("meta", &given.meta, "Metadata key=value; may be repeated.")
+      .add("name", &given.name, "Name of the service.")
+      .add("port", &given.port, "Port of the service.")
+      .add("socket", &given.socket, "Unix socket of the service.")
+      .add("tag", &given.tags, "Tag; may be repeated.")
+      .add("tagged-address", &given.tagged_addresses, "tag=address:port; may be repeated.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  const bool from_files = !flags.rest().empty();
+  if (from_files == !given.name.empty()) {
+    with.err("Service registration requires at least one argument or flags.\n");
+    return 1;
+  }
+  auto services = from_files ? services_of_files(flags.rest())
+                             : messages::result<registrations>({given.definition()});
+  if (!services)
+    return failed_request(with, "Error", services.error());
+  for (const auto& service : *services) {
+    const auto answer = client.expect("PUT", "/v1/agent/service/register", {}, service.body);
+    if (!answer)
+      return failed_request(with, fmt::format("Error registering service \"{}\"", service.name),
+                            answer.error());
+    with.out(fmt::format("Registered service: {}\n", service.name));
+  }
+  return 0;
+}
+
+int deregister_services(const command& self, const std::vector<std::string>& args,
+                        const terminal& with) {
+  std::string id;
+  std::string node;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("id", &id, "Id of the service.")
+      .add("node", &node, "Whose agent has it; the agent that is asked if not given.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (flags.rest().empty() == id.empty()) {
+    with.err("Service deregistration requires at least one argument or -id.\n");
+    return 1;
+  }
+  std::vector<std::string> ids{id};
+  if (id.empty()) {
+    const auto services = services_of_files(flags.rest());
+    if (!services)
+      return failed_request(with, "Error", services.error());
+    ids.clear();
+    for (const auto& service : *services)
+      ids.push_back(service.id);
+  }
+  for (const auto& each : ids) {
+    const auto answer = client.expect(
+        "PUT", "/v1/agent/service/deregister/" + escape(each, false),
+        node.empty() ? api_client::parameters{} : api_client::parameters{{"node", node}});
+    if (!answer)
+      return failed_request(with, fmt::format("Error deregistering service \"{}\"", each),
+                            answer.error());
+    with.out(fmt::format("Deregistered service: {}\n", each));
+  }
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> services_commands() {
+  return {
+      {"services register", "Registers services with the local agent", "[options] [FILE...]",
+       "Registers the services of files, or the one that flags describe.",
+       "$0 services register -name=web -port=8080 -tag=blue\n$0 services register web.json",
+       register_services},
+      {"services deregister", "Deregisters services with the local agent", "[options] [FILE...]",
+       "Deregisters the services of files, or the one with -id.", "$0 services deregister -id=web",
+       deregister_services},
+  };
+}
+
+}  // namespace troupe::gateway::cli

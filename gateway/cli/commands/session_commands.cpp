@@ -1,0 +1,213 @@
+// session create, read, list, renew, destroy: what locks are held by.
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "gateway/cli/table.hpp"
+#include "messages/go_compat/go_duration.hpp"
+#include "messages/json/json_codec.hpp"
+#include "messages/session/session.pb.h"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+using messages::Session;
+
+// What the commands of sessions have in common: the agent, the format, and which session is meant.
+struct session_request {
+  session_request(const command& which, const terminal& shown) : self(&which), with(&shown) {}
+
+  // The exit code, if there is nothing more to do.
+  std::optional<int> read(const std::vector<std::string>& args, bool names_one) {
+    format.add_flag(flags, "pretty or json.");
+    client.add_flags(flags);
+    if (const auto done = format.read_flags(*self, flags, args, *with))
+      return done;
+    const auto& words = flags.rest();
+    if (words.size() == (names_one ? 1 : 0) && (!names_one || !words.front().empty()))
+      return std::nullopt;
+    return wrong_words(
+        *self, flags,
+        names_one ? "The ID of one session must be specified" : "Too many arguments (expected 0)",
+        *with);
+  }
+
+  bool is_json() const { return format.is_json(); }
+  std::string id() const { return escape(flags.rest().front(), false); }
+  int show(std::string_view text) const {
+    with->out(text);
+    return 0;
+  }
+  int show_json(std::string_view answer) const {
+    cli::show_json(answer, *with);
+    return 0;
+  }
+
+  const command* self;
+  const terminal* with;
+  api_client client{};
+  messages::go_flags flags{};
+  output_format format{};
+};
+
+std::vector<Session> sessions_in(std::string_view json) {
+  std::vector<Session> found;
+  for (const auto& each : elements(json)) {
+    if (messages::from_json(boost::json::serialize(each), found.emplace_back(),
+                            {.ignore_unknown = true}))
+      continue;
+    found.pop_back();
+  }
+  return found;
+}
+
+std::string or_dash(const std::string& text) {
+  return text.empty() ? "-" : text;
+}
+
+std::string delay_of(const Session& session) {
+  return messages::to_go_duration(std::chrono::nanoseconds(session.lock_delay()));
+}
+
+std::string details_of_session(const Session& session) {
+  std::string checks = fmt::format("{}", fmt::join(session.node_checks(), ", "));
+  for (const auto& each : session.service_checks())
+    checks += (checks.empty() ? "" : ", ") + each.id();
+  return table({{"ID", session.id()},
+                {"Name", or_dash(session.name())},
+                {"Node", session.node()},
+                {"TTL", or_dash(session.ttl())},
+                {"Lock delay", delay_of(session)},
+                {"Behavior", session.behavior()},
+                {"Checks", or_dash(checks)}});
+}
+
+int create_session(const command& self, const std::vector<std::string>& args,
+                   const terminal& with) {
+  session_request request(self, with);
+  std::string name;
+  std::string node;
+  std::string ttl;
+  std::string delay;
+  std::string behavior;
+  std::vector<std::string> checks;
+  std::vector<std::string> service_checks;
+  request.flags.add("name", &name, "What it is for.")
+      .add("node", &node, "The node that it belongs to; by default the agent's own.")
+      .add("ttl", &ttl, "It ends if it is not renewed within this time, as in 30s; else it stays.")
+      .add("lock-delay", &delay, "How long nobody gets the locks that it loses; 15s by default.")
+      .add("behavior", &behavior, "What its end does to the keys that it holds: release or delete.")
+      .add("check", &checks,
+           "ID of a check of the node that ends it by failing, in place of serfHealth; may be "
+           "repeated.")
+      .add("service-check", &service_checks, "The same of a service's check.");
+  if (const auto done = request.read(args, false))
+    return *done;
+  boost::json::object body;
+  for (const auto& [field, value] :
+       {std::pair{"Name", &name}, std::pair{"Node", &node}, std::pair{"TTL", &ttl},
+        std::pair{"LockDelay", &delay}, std::pair{"Behavior", &behavior}}) {
+    if (!value->empty())
+      body[field] = *value;
+  }
+  if (!checks.empty())
+    body["NodeChecks"] = boost::json::array(checks.begin(), checks.end());
+  for (const auto& each : service_checks) {
+    auto& all = body["ServiceChecks"];
+    (all.is_array() ? all.as_array() : all.emplace_array())
+        .push_back(boost::json::object{{"ID", each}});
+  }
+  const auto made =
+      request.client.expect("PUT", "/v1/session/create", {}, boost::json::serialize(body));
+  if (!made)
+    return failed_request(with, "Error creating session", made.error());
+  return request.is_json() ? request.show_json(made->body)
+                           : request.show(text_at(object_of(made->body), "ID") + "\n");
+}
+
+int read_session(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  session_request request(self, with);
+  if (const auto done = request.read(args, true))
+    return *done;
+  const auto answer = request.client.expect("GET", "/v1/session/info/" + request.id());
+  if (!answer)
+    return failed_request(with, "Error reading session", answer.error());
+  const auto found = sessions_in(answer->body);
+  if (found.empty())
+    return wrong_usage(with, "No session exists with the ID: " + request.flags.rest().front());
+  return request.is_json() ? request.show_json(messages::to_json(found.front()))
+                           : request.show(details_of_session(found.front()));
+}
+
+int list_sessions(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  session_request request(self, with);
+  std::string node;
+  request.flags.add("node", &node, "Only those of this node.");
+  if (const auto done = request.read(args, false))
+    return *done;
+  const auto answer = request.client.expect(
+      "GET", node.empty() ? "/v1/session/list" : "/v1/session/node/" + escape(node, false));
+  if (!answer)
+    return failed_request(with, "Error listing sessions", answer.error());
+  if (request.is_json())
+    return request.show_json(answer->body);
+  std::vector<std::vector<std::string>> rows{
+      {"ID", "Node", "TTL", "Lock delay", "Behavior", "Name"}};
+  for (const auto& each : sessions_in(answer->body))
+    rows.push_back({each.id(), each.node(), or_dash(each.ttl()), delay_of(each), each.behavior(),
+                    or_dash(each.name())});
+  return rows.size() == 1 ? 0 : request.show(table(rows));
+}
+
+int renew_session(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  session_request request(self, with);
+  if (const auto done = request.read(args, true))
+    return *done;
+  const auto answer = request.client.expect("PUT", "/v1/session/renew/" + request.id());
+  if (!answer)
+    return failed_request(with, "Error renewing session", answer.error());
+  return request.is_json()
+             ? request.show_json(answer->body)
+             : request.show("Session renewed: " + request.flags.rest().front() + "\n");
+}
+
+int destroy_session(const command& self, const std::vector<std::string>& args,
+                    const terminal& with) {
+  session_request request(self, with);
+  if (const auto done = request.read(args, true))
+    return *done;
+  const auto answer = request.client.expect("PUT", "/v1/session/destroy/" + request.id());
+  if (!answer)
+    return failed_request(with, "Error destroying session", answer.error());
+  return request.is_json()
+             ? request.show_json(answer->body)
+             : request.show("Session destroyed: " + request.flags.rest().front() + "\n");
+}
+
+}  // namespace
+
+std::vector<command> session_commands() {
+  return {
+      {"session create", "Makes a session", "[options]",
+       "Makes a session and shows its ID. Locks are taken by it, as in kv put -acquire;\n"
+       "it loses them when it ends.",
+       "$0 session create -name=import -ttl=30s", create_session},
+      {"session read", "Shows a session", "[options] ID", "Shows what a session was made with.",
+       "$0 session read 0f5a4c56-9b3e-4a0b-8f1c-2d6b7e1a9c33", read_session},
+      {"session list", "Lists all sessions", "[options]", "Lists the sessions of a datacenter.",
+       "$0 session list -node=web-1", list_sessions},
+      {"session renew", "Lets a session live on", "[options] ID",
+       "Starts the time anew after which a session ends.",
+       "$0 session renew 0f5a4c56-9b3e-4a0b-8f1c-2d6b7e1a9c33", renew_session},
+      {"session destroy", "Ends a session", "[options] ID",
+       "Ends a session. What it holds is free once its lock delay is over.",
+       "$0 session destroy 0f5a4c56-9b3e-4a0b-8f1c-2d6b7e1a9c33", destroy_session},
+  };
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,183 @@
+// timeline: what changed its state, when, and why.
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
+#include <optional>
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "gateway/cli/table.hpp"
+#include "messages/catalog/timeline.hpp"
+#include "messages/json/json_codec.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+using messages::TimelineEntry;
+using namespace std::chrono_literals;
+using std::chrono::nanoseconds;
+
+constexpr auto path = "/v1/timeline";
+constexpr std::uint64_t shown_by_default = 50;
+
+std::vector<TimelineEntry> entries_in(std::string_view json) {
+  std::vector<TimelineEntry> found;
+  for (const auto& each : elements(json)) {
+    TimelineEntry entry;
+    if (messages::from_json(boost::json::serialize(each), entry, {.ignore_unknown = true}))
+      found.push_back(std::move(entry));
+  }
+  return found;
+}
+
+// As in the agents' logs.
+std::string time_of(const TimelineEntry& entry) {
+  const auto at = std::chrono::floor<std::chrono::milliseconds>(nanoseconds(entry.time()));
+  const auto second = std::chrono::floor<std::chrono::seconds>(at);
+  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", fmt::gmtime(second.count()),
+                     (at - second).count());
+}
+
+// "12s", "5m", "3h12m", "2d5h".
+std::string age_of(const TimelineEntry& entry, nanoseconds now) {
+  const auto s = std::max<std::int64_t>((now - nanoseconds(entry.time())) / 1s, 0);
+  if (s < 60)
+    return fmt::format("{}s", s);
+  if (s < 3600)
+    return fmt::format("{}m", s / 60);
+  return s < 86'400 ? fmt::format("{}h{}m", s / 3600, s / 60 % 60)
+                    : fmt::format("{}d{}h", s / 86'400, s / 3600 % 24);
+}
+
+std::string table_of(const std::vector<TimelineEntry>& entries) {
+  const nanoseconds now = std::chrono::system_clock::now().time_since_epoch();
+  std::vector<std::vector<std::string>> rows{{"Time", "Ago", "What", "Why"}};
+  for (const auto& each : entries)
+    rows.push_back({time_of(each), age_of(each, now), what_happened(each),
+                    messages::in_one_line(each.text())});
+  return table(rows);
+}
+
+struct wishes {
+  std::string since;
+  std::vector<std::string> kinds;
+  std::string node;
+  std::string service;
+  std::string check;
+  std::optional<std::uint64_t> limit;
+  bool follows = false;
+  output_format format;
+
+  void add_flags(messages::go_flags& flags) {
+    flags.add("since", &since, "Only what is not older: 10m, or a time as 2006-01-02T15:04:05Z.")
+        .add("kind", &kinds,
+             fmt::format("One of {}; may be repeated.",
+                         fmt::join(messages::timeline_kinds::all, ", ")))
+        .add("node", &node, "Only what happened on this node.")
+        .add("service", &service, "Only what happened to this service.")
+        .add("check", &check, "Only what happened to the check with this ID.")
+        .add("limit", &limit, "The latest so many; without -since 50 if it is not given.")
+        .add("follow", &follows, "Go on with what happens from now on, until it is interrupted.");
+    format.add_flag(flags, "pretty or json; with -follow one object a line.");
+  }
+
+  api_client::parameters query() const {
+    api_client::parameters query;
+    for (const auto& kind : kinds)
+      query.emplace_back("kind", kind);
+    for (const auto& [name, value] : {std::pair{"since", &since}, std::pair{"node", &node},
+                                      std::pair{"service", &service}, std::pair{"check", &check}}) {
+      if (!value->empty())
+        query.emplace_back(name, *value);
+    }
+    return query;
+  }
+};
+
+void show_line(const TimelineEntry& entry, const wishes& wanted, const terminal& with) {
+  if (wanted.format.is_json())
+    return with.out(messages::to_json(entry) + "\n");
+  const auto why = messages::in_one_line(entry.text());
+  with.out(fmt::format("{}  {}{}{}\n", time_of(entry), what_happened(entry),
+                       why.empty() ? "" : "  ", why));
+}
+
+// Until the user ends it, which is no failure; or until the agent does.
+int follow(const api_client& client, const wishes& wanted, std::uint64_t known,
+           const terminal& with) {
+  auto query = wanted.query();
+  query.emplace_back("stream", "");
+  query.emplace_back("index", std::to_string(known));
+  std::string unread;
+  const auto take = [&](std::string_view piece) {
+    unread += piece;
+    for (auto end = unread.find('\n'); end != std::string::npos; end = unread.find('\n')) {
+      constexpr std::string_view data = "data: ";
+      const auto line = std::string_view(unread).substr(0, end);
+      if (line.starts_with(data)) {
+        for (const auto& entry : entries_in(line.substr(data.size())))
+          show_line(entry, wanted, with);
+      }
+      unread.erase(0, end + 1);
+    }
+  };
+  std::signal(SIGINT, [](int) { std::_Exit(0); });
+  const auto ended = client.follow(path, query, take);
+  std::signal(SIGINT, SIG_DFL);
+  if (!ended)
+    return failed_request(with, "Error following the timeline", ended.error());
+  with.err("\nThe agent has ended the timeline: it was stopped or has crashed.\n");
+  return 1;
+}
+
+int timeline(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  wishes wanted;
+  api_client client;
+  messages::go_flags flags;
+  wanted.add_flags(flags);
+  client.add_flags(flags);
+  if (const auto done = wanted.format.read_flags(self, flags, args, with))
+    return *done;
+  auto query = wanted.query();
+  if (wanted.limit || wanted.since.empty())
+    query.emplace_back("limit", std::to_string(wanted.limit.value_or(shown_by_default)));
+  const auto answer = client.expect("GET", path, query);
+  if (!answer)
+    return failed_request(with, "Error reading the timeline", answer.error());
+  if (wanted.format.is_json() && !wanted.follows) {
+    show_json(answer->body, with);
+    return 0;
+  }
+  const auto entries = entries_in(answer->body);
+  if (wanted.follows) {
+    for (const auto& entry : entries)
+      show_line(entry, wanted, with);
+    return follow(client, wanted, entries.empty() ? 0 : entries.back().index(), with);
+  }
+  if (entries.empty())
+    with.err("Nothing in the timeline matches.\n");
+  else
+    with.out(table_of(entries));
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> timeline_commands() {
+  return {
+      {"timeline", "Shows what changed its state, when, and why", "[options]",
+       "Shows the latest changes of state in a datacenter, the newest last: checks,\n"
+       "members, leaders, servers, maintenance, and sessions that ended.",
+       "$0 timeline -since=2h -service=web\n$0 timeline -kind=leader -kind=member -follow",
+       timeline},
+  };
+}
+
+}  // namespace troupe::gateway::cli

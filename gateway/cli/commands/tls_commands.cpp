@@ -1,0 +1,171 @@
+// tls ca create, tls cert create: an authority of one's own and certificates for agents, as files.
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "actors/runtime/text_file.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/owner_file.hpp"
+#include "messages/ca/issue.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace certificates = messages::certificates;
+
+namespace {
+
+using texts = std::vector<std::string>;
+
+std::int64_t now_unix_s() {
+  return std::chrono::duration_cast<std::chrono::seconds>(
+             std::chrono::system_clock::now().time_since_epoch())
+      .count();
+}
+
+int failed(const terminal& with, const std::string& why) {
+  with.err(why + "\n");
+  return 1;
+}
+
+// The key is for its owner.
+int save(const terminal& with, const std::string& name, const certificates::issued& made) {
+  std::ofstream certificate(name + ".pem", std::ios::binary);
+  certificate << made.certificate;
+  certificate.close();
+  if (!certificate)
+    return failed(with, "open " + name + ".pem: it cannot be written");
+  if (auto written = write_for_owner(name + "-key.pem", made.key); !written)
+    return failed(with, written.error().detail);
+  with.out(fmt::format("==> Saved {0}.pem\n==> Saved {0}-key.pem\n", name));
+  return 0;
+}
+
+int create_authority(const command& self, const texts& args, const terminal& with) {
+  std::int64_t days = 1825;
+  std::string domain = "consul";
+  std::string name;
+  std::string cluster_id;
+  bool constrained = false;
+  texts more;
+  messages::go_flags flags;
+  flags.add("days", &days, "How many days it is good for.")
+      .add("domain", &domain, "The datacenters' domain; part of the files' names.")
+      .add("common-name", &name, "What it is called.")
+      .add("cluster-id", &cluster_id, "The id of a service mesh's authority.")
+      .add("name-constraint", &constrained, "It may sign for the domain and localhost alone.")
+      .add("additional-name-constraint", &more, "With that, for this name, too.");
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  const auto file = domain + "-agent-ca";
+  for (const auto* end : {".pem", "-key.pem"}) {
+    if (std::filesystem::exists(file + end))
+      return failed(with, file + end + " already exists.");
+  }
+  certificates::authority_request wanted;
+  wanted.common_name = name.empty() ? "Consul Agent CA" : name;
+  wanted.not_before_unix_s = now_unix_s();
+  wanted.days = days;
+  wanted.cluster_id = cluster_id;
+  if (constrained) {
+    wanted.only_names = {domain, "localhost"};
+    wanted.only_names.insert(wanted.only_names.end(), more.begin(), more.end());
+  }
+  const auto made = certificates::make_authority(wanted);
+  return made ? save(with, file, *made) : failed(with, made.error().detail);
+}
+
+// The first number that no file has yet.
+std::string free_name(const std::string& begin) {
+  for (int number = 0;; ++number) {
+    auto name = fmt::format("{}-{}", begin, number);
+    if (!std::filesystem::exists(name + ".pem") && !std::filesystem::exists(name + "-key.pem"))
+      return name;
+  }
+}
+
+// The file's name may stand for the domain's.
+messages::result<std::string> read_of_authority(std::string file, const std::string& domain) {
+  constexpr std::string_view mark = "#DOMAIN#";
+  if (const auto at = file.find(mark); at != std::string::npos)
+    file.replace(at, mark.size(), domain);
+  auto text = actors::read_text_file(file);
+  if (!text)
+    return messages::failure{text.error().code, "Error reading CA: " + text.error().detail};
+  return text;
+}
+
+int create_certificate(const command& self, const texts& args, const terminal& with) {
+  bool for_server = false;
+  bool for_client = false;
+  bool for_cli = false;
+  std::string datacenter = "dc1";
+  std::string node;
+  std::string domain = "consul";
+  std::string authority_file = "#DOMAIN#-agent-ca.pem";
+  std::string key_file = "#DOMAIN#-agent-ca-key.pem";
+  std::int64_t days = 365;
+  texts names;
+  texts addresses;
+  messages::go_flags flags;
+  flags.add("server", &for_server, "For a server.")
+      .add("client", &for_client, "For a client agent.")
+      .add("cli", &for_cli, "For commands and other programs that ask an agent.")
+      .add("dc", &datacenter, "The datacenter.")
+      .add("node", &node, "The node's name, for which it is good, too.")
+      .add("domain", &domain, "The datacenters' domain.")
+      .add("ca", &authority_file, "The authority's certificate; #DOMAIN# stands for the domain.")
+      .add("key", &key_file, "The authority's key.")
+      .add("days", &days, "How many days it is good for.")
+      .add("additional-dnsname", &names, "Another name that it is good for.")
+      .add("additional-ipaddress", &addresses, "Another address that it is good for.");
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (for_server + for_client + for_cli != 1)
+    return failed(with, "Please provide either -server, -client, or -cli");
+  const char* const kind = for_server ? "server" : for_client ? "client" : "cli";
+  const auto authority = read_of_authority(authority_file, domain);
+  const auto key = read_of_authority(key_file, domain);
+  if (!authority || !key)
+    return failed(with, (authority ? key : authority).error().detail);
+  certificates::certificate_request request;
+  request.common_name = fmt::format("{}.{}.{}", kind, datacenter, domain);
+  request.not_before_unix_s = now_unix_s();
+  request.days = days;
+  request.for_servers = !for_cli;
+  if (!node.empty())
+    request.names.push_back(fmt::format("{}.{}.{}.{}", node, kind, datacenter, domain));
+  request.names.push_back(request.common_name);
+  request.names.emplace_back("localhost");
+  request.names.insert(request.names.end(), names.begin(), names.end());
+  if (!for_cli)
+    request.addresses.emplace_back("127.0.0.1");
+  request.addresses.insert(request.addresses.end(), addresses.begin(), addresses.end());
+  if (for_server)
+    with.out(
+        "==> WARNING: Server Certificates grants authority to become a\n"
+        "    server and access all state in the cluster including root keys\n"
+        "    and all ACL tokens. Do not distribute them to production hosts\n"
+        "    that are not server nodes. Store them as securely as CA keys.\n");
+  const auto certificate = certificates::sign_certificate({*authority, *key}, request);
+  if (!certificate)
+    return failed(with, certificate.error().detail);
+  return save(with, free_name(fmt::format("{}-{}-{}", datacenter, kind, domain)), *certificate);
+}
+
+}  // namespace
+
+std::vector<command> tls_commands() {
+  return {
+      {"tls ca create", "Makes an authority for agents' certificates", "[options]",
+       "Writes its certificate, which every agent needs, and its key, which none does.",
+       "$0 tls ca create", create_authority},
+      {"tls cert create", "Makes a certificate for an agent", "[options]",
+       "Signed by the authority that `tls ca create` has made.",
+       "$0 tls cert create -server -dc=dc1", create_certificate},
+  };
+}
+
+}  // namespace troupe::gateway::cli

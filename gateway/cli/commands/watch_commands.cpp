@@ -1,0 +1,175 @@
+// watch: tells what is there, and each change. What is asked and what is news is what `watches` of
+// an agent's configuration go by.
+#include <csignal>
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "actors/agent/watches/watch_core.hpp"
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/user_program.hpp"
+#include "messages/go_compat/go_quote.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+using actors::watches::watch_core;
+using actors::watches::watch_news;
+using actors::watches::watch_plan;
+
+struct watch_wishes {
+  std::string type;
+  std::string key;
+  std::string prefix;
+  std::string service;
+  std::vector<std::string> tags;
+  std::string passing_only;
+  std::string state;
+  std::string name;
+  std::string filter;
+  bool by_shell = true;
+
+  void add_flags(messages::go_flags& flags) {
+    flags
+        .add("type", &type,
+             "What is watched: key, keyprefix, services, nodes, service, checks, event, "
+             "connect_roots, connect_leaf or agent_service.")
+        .add("key", &key, "The key, for key.")
+        .add("prefix", &prefix, "What the keys start with, for keyprefix.")
+        .add("service", &service,
+             "The service, for service, checks and connect_leaf; its ID for agent_service.")
+        .add("tag", &tags, "Only instances with this tag, for service; may be repeated.")
+        .add("passingonly", &passing_only,
+             "true: only instances whose checks all pass, for service.")
+        .add("state", &state, "Only checks in this state, for checks.")
+        .add("name", &name, "Only events of this name, for event.")
+        .add("filter", &filter, "Expression that each entry must match.")
+        .add("shell", &by_shell, "Run the child by a shell: that in SHELL, or /bin/sh.");
+  }
+
+  // As it would stand in a configuration.
+  messages::result<watch_plan> plan() const {
+    google::protobuf::Struct given;
+    auto& fields = *given.mutable_fields();
+    const std::string service_field = type == "agent_service" ? "service_id" : "service";
+    for (const auto& [field, value] : {std::pair<std::string, const std::string*>{"type", &type},
+                                       {"key", &key},
+                                       {"prefix", &prefix},
+                                       {service_field, &service},
+                                       {"state", &state},
+                                       {"name", &name},
+                                       {"filter", &filter}}) {
+      if (!value->empty())
+        fields[field].set_string_value(*value);
+    }
+    for (const auto& each : tags)
+      fields["tag"].mutable_list_value()->add_values()->set_string_value(each);
+    if (!passing_only.empty()) {
+      const auto is_wanted = messages::parse_go_bool(passing_only);
+      if (!is_wanted)
+        return messages::failure{
+            messages::errc::bad_request,
+            fmt::format("Failed to parse passingonly flag: strconv.ParseBool: parsing {}: invalid "
+                        "syntax",
+                        messages::go_quote(passing_only))};
+      fields["passingonly"].set_bool_value(*is_wanted);
+    }
+    return actors::watches::parse_watch_alone(given);
+  }
+};
+
+actors::watches::watch_answer answer_of(const messages::result<http_answer>& given) {
+  if (!given)
+    return {.body = given.error().detail};
+  return {static_cast<unsigned>(given->status), given->index, given->body};
+}
+
+// The exit code, if that was the end of it.
+std::optional<int> tell_child(const watch_news& news, const std::vector<std::string>& words,
+                              bool by_shell, const caught_signals& signals, const terminal& with) {
+  const auto child = user_program::start(
+      words, by_shell,
+      {.text = news.json, .variables = {fmt::format("CONSUL_INDEX={}", news.index)}});
+  if (!child)
+    return failed_request(with, "Error starting handler", child.error());
+  attention either{.descriptors = {signals.descriptor(), (*child)->exit_descriptor()}};
+  wait_for(-1, 0, either);
+  if (const auto signal = signals.next()) {
+    (*child)->end(*signal);
+    return 0;
+  }
+  const auto why = (*child)->wait();
+  if (why.empty())
+    return std::nullopt;
+  with.err(fmt::format("Error executing handler: {}\n", why));
+  return 1;
+}
+
+// Until the user ends it, which is no failure, or the child fails. Without a child, until there is
+// an answer.
+int follow_news(api_client& client, const watch_plan& plan, const std::vector<std::string>& child,
+                bool by_shell, const terminal& with) {
+  const caught_signals signals{SIGINT, SIGTERM};
+  attention minding{.descriptors = {signals.descriptor()}};
+  client.mind(&minding);
+  for (watch_core core(plan); !minding.is_called();) {
+    const auto answer = client.request("GET", core.target());
+    if (!answer && minding.is_called())
+      break;
+    const auto step = core.on_answer(answer_of(answer));
+    if (!step.complaint.empty())
+      with.err(step.complaint + "\n");
+    if (step.news && child.empty()) {
+      with.out(indented_json(step.news->json, "    ") + "\n");
+      break;
+    }
+    if (step.news) {
+      if (const auto code = tell_child(*step.news, child, by_shell, signals, with))
+        return *code;
+    }
+    attention pause{.descriptors = minding.descriptors};
+    pause.wait_at_most(step.pause);
+    wait_for(-1, 0, pause);
+  }
+  return 0;
+}
+
+int watch(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  watch_wishes wanted;
+  api_client client;
+  messages::go_flags flags;
+  wanted.add_flags(flags);
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (wanted.type.empty())
+    return wrong_words(self, flags, "Watch type must be specified", with);
+  const auto plan = wanted.plan();
+  if (!plan) {
+    with.err(plan.error().detail + "\n");
+    return 1;
+  }
+  if (const auto agent = client.expect("GET", "/v1/agent/self"); !agent)
+    return failed_request(with, "Error querying Consul agent", agent.error());
+  return follow_news(client, *plan, flags.rest(), wanted.by_shell, with);
+}
+
+}  // namespace
+
+std::vector<command> watch_commands() {
+  return {
+      {"watch", "Runs a command at each change", "[options] -type TYPE [CHILD...]",
+       "Runs the child for what is there now and after each change: it reads the news as\n"
+       "JSON from its standard input, and finds their index as CONSUL_INDEX in its\n"
+       "environment. Changes that come while it runs are one to it. If it fails, the\n"
+       "watch ends. Without a child it shows what is there, and ends.",
+       "$0 watch -type=key -key=app/limit\n"
+       "$0 watch -type=service -service=web -passingonly=true ./write-upstreams.sh",
+       watch},
+  };
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,33 @@
+// PUT /v1/agent/token/<which>: the agent is given a token for its own use. No actor is asked: the
+// tokens belong to the whole process.
+#include "gateway/http/gateway.hpp"
+#include "messages/acl/acl_body.pb.h"
+#include "messages/go_compat/go_quote.hpp"
+
+namespace troupe::gateway {
+
+namespace {
+
+void set_agent_token(gateway& self, exchange& what) {
+  const auto& http = what.request;
+  m::AgentTokenBody body;
+  if (auto read = decode_body(http, body); !read)
+    return self.respond(what, render_failure(read.error()));
+  const auto which = actors::find_agent_token(http.path_tail());
+  if (!which)
+    return self.respond(
+        what, text_response(404, "Token " + m::go_quote(http.path_tail()) + " is unknown"));
+  const auto set = self.options().tokens->set(*which, std::move(*body.mutable_token()));
+  self.respond(what, set ? empty_response() : render_failure(set.error()));
+}
+
+}  // namespace
+
+void serve_agent_token(gateway& self, exchange& what) {
+  if (!self.options().acl_enabled)
+    return refuse_acl(self, what);
+  self.when_allowed(what, actors::resource::agent, self.options().node_name, actors::access::write,
+                    [&self](exchange& allowed) { set_agent_token(self, allowed); });
+}
+
+}  // namespace troupe::gateway

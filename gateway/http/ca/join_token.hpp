@@ -1,0 +1,17 @@
+// /v1/operator/join-token: a token by which nodes join a datacenter whose links are sealed.
+#pragma once
+
+#include "gateway/http/endpoint.hpp"
+#include "messages/ca/enrollment.pb.h"
+
+namespace troupe::gateway {
+
+struct make_join_token {
+  using message = m::JoinTokenRequest;
+  using reply = m::JoinToken;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+}  // namespace troupe::gateway

@@ -1,0 +1,80 @@
+#include "gateway/http/catalog/overview.hpp"
+
+namespace troupe::gateway {
+
+using m::result;
+
+namespace {
+
+constexpr meta_style as_for_pages{.effective_consistency = false};
+
+}  // namespace
+
+std::optional<api_response> what_mesh_page_lacks(const api_request& http) {
+  const std::string_view path = http.path;
+  const bool is_topology = path.starts_with("/v1/internal/ui/service-topology/");
+  if (path.ends_with("/exported-services"))
+    return http.value("peer").empty() ? std::optional(text_response(500, "must provide PeerName"))
+                                      : std::nullopt;
+  if (http.path_tail().empty())
+    return text_response(400, is_topology ? "Missing service name" : "Missing gateway name");
+  if (is_topology && !http.has("kind"))
+    return text_response(400, "Missing service kind");
+  return std::nullopt;
+}
+
+result<m::ServicesOverviewQuery> services_overview::parse(api_request& http) {
+  auto query = read_query<m::ServicesOverviewQuery>(http);
+  if (query) {
+    query->set_with_failing_count(http.has("failing"));
+    query->set_only_changed(http.has("changed"));
+  }
+  return query;
+}
+api_response services_overview::render(m::ServicesOverview& answer, const api_request& http) {
+  auto response = list_response(answer.meta(), answer.services(), http, as_for_pages);
+  if (answer.changed_since() != 0)
+    response.header("X-Troupe-Changed-Since", answer.changed_since());
+  return response;
+}
+
+result<m::NodesOverviewQuery> nodes_overview::parse(api_request& http) {
+  return read_query<m::NodesOverviewQuery>(http);
+}
+api_response nodes_overview::render(m::NodesOverview& answer, const api_request& http) {
+  return list_response(answer.meta(), answer.nodes(), http, as_for_pages);
+}
+
+result<m::NodeSummariesQuery> node_summaries::parse(api_request& http) {
+  return read_query<m::NodeSummariesQuery>(http);
+}
+api_response node_summaries::render(m::NodeSummaries& answer, const api_request& http) {
+  return list_response(answer.meta(), answer.nodes(), http);
+}
+
+result<m::NodesOverviewQuery> node_overview::parse(api_request& http) {
+  return read_query(http, &m::NodesOverviewQuery::mutable_node, "Missing node name");
+}
+api_response node_overview::render(m::NodesOverview& answer, const api_request& http) {
+  api_response response;
+  if (answer.nodes().empty()) {
+    response.status = 404;
+    return response;
+  }
+  response.content_type = json_type;
+  m::json_writer(response.body, http.pretty).message(answer.nodes(0));
+  add_query_meta(response, answer.meta());
+  return response;
+}
+
+result<m::CatalogOverviewQuery> catalog_overview::parse(api_request& http) {
+  return read_query<m::CatalogOverviewQuery>(http);
+}
+api_response catalog_overview::render(m::CatalogOverview& answer, const api_request& http) {
+  api_response response;
+  response.content_type = json_type;
+  m::json_writer(response.body, http.pretty).message(answer);
+  return response;
+}
+
+}  // namespace troupe::gateway

@@ -1,0 +1,28 @@
+// /v1/operator/replication: the replicators' status, and accepting a rebuilt source.
+#pragma once
+
+#include "gateway/http/endpoint.hpp"
+#include "messages/cluster/replication.pb.h"
+#include "messages/command.pb.h"
+
+namespace troupe::gateway {
+
+// GET /v1/operator/replication
+struct replication_status {
+  using message = m::ReplicationStatusQuery;
+  using reply = m::ReplicationStatus;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+// PUT /v1/operator/replication/source/<datacenter>?cluster-id=<ID>
+struct replication_accept_source {
+  using message = m::Propose;
+  using reply = m::CommandResult;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+}  // namespace troupe::gateway

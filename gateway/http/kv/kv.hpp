@@ -1,0 +1,69 @@
+// /v1/kv/<key>: section 3.1 of the API.
+#pragma once
+
+#include "gateway/http/endpoint.hpp"
+#include "messages/command.pb.h"
+#include "messages/kv/kv.pb.h"
+
+namespace troupe::gateway {
+
+// GET; [?raw]
+struct kv_read {
+  using message = m::KvGet;
+  using reply = m::KvEntries;
+  static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::when_worth_it;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+// GET ?recurse [&limit=] [&after=]
+struct kv_list {
+  using message = m::KvList;
+  using reply = m::KvEntries;
+  static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::when_worth_it;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+// GET ?keys [&separator=] [&limit=] [&after=], or [&session=] that has locked them
+struct kv_keys {
+  using message = m::KvKeys;
+  using reply = m::KvKeyNames;
+  static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::when_worth_it;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+// What ?stream=changes asks of the agent itself, as Server-Sent Events: GET [?recurse].
+struct kv_news {
+  using message = m::KvNewsQuery;
+  using reply = m::KvNews;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+// Names of keys, and pages, are compared with what they were.
+bool has_kv_news(const api_request& http);
+
+// PUT [?flags=] [?ttl=] [?cas= | acquire= | release=]
+struct kv_write {
+  using message = m::Propose;
+  using reply = m::CommandResult;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+// DELETE [?recurse | cas=]
+struct kv_delete {
+  using message = m::Propose;
+  using reply = m::CommandResult;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+}  // namespace troupe::gateway

@@ -1,0 +1,26 @@
+#include "gateway/http/server/body_file.hpp"
+
+#include <cerrno>
+#include <cstring>
+#include <string>
+
+#include <unistd.h>
+
+namespace troupe::gateway {
+
+void body_file::write(std::string_view piece) {
+  if (!failed_) {
+    if (auto space = actors::check_space(file_.descriptor()); !space)
+      failed_ = space.error();
+  }
+  while (!failed_ && !piece.empty()) {
+    const ssize_t count = ::write(file_.descriptor(), piece.data(), piece.size());
+    if (count > 0)
+      piece.remove_prefix(static_cast<std::size_t>(count));
+    else if (count == 0 || errno != EINTR)
+      failed_ = messages::failure{messages::errc::io,
+                                  std::string("storing what was sent: ") + std::strerror(errno)};
+  }
+}
+
+}  // namespace troupe::gateway

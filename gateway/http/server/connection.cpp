@@ -1,0 +1,517 @@
+#include "gateway/http/server/connection.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+#include <boost/asio/buffer.hpp>
+#include <boost/asio/error.hpp>
+#include <boost/beast/http/status.hpp>
+
+#include "actors/runtime/prefetch.hpp"
+#include "gateway/http/server/lane.hpp"
+
+namespace troupe::gateway {
+
+namespace asio = boost::asio;
+namespace http = boost::beast::http;
+
+namespace {
+
+constexpr std::size_t header_read_bytes = std::size_t{2} * 1024;
+// Of a body that goes to the disk.
+constexpr std::size_t stored_piece_bytes = std::size_t{1} << 20;
+constexpr std::size_t body_read_bytes = std::size_t{64} * 1024;
+// What a client may send ahead of its answer before we stop listening to it.
+constexpr std::size_t ahead_bytes_max = std::size_t{64} * 1024;
+// Of a refused request that is still arriving: read and dropped, so that the client sees our answer
+// and not a reset. As net/http does.
+constexpr std::size_t discarded_bytes_max = std::size_t{256} * 1024;
+constexpr std::size_t drained_bytes_max = 64 << 20;
+constexpr std::chrono::seconds drain_timeout{5};
+// Without one byte taken by the client for so long, the answer is dropped.
+constexpr std::chrono::seconds write_stall_timeout{60};
+// Whoever takes less than this between two sweeps, and does so again and again, makes room if other
+// answers need it.
+constexpr std::size_t slow_bytes = std::size_t{64} * 1024;
+constexpr int slow_sweeps_max = 3;
+// A body up to this size is copied behind its head: cheaper than a second buffer.
+constexpr std::size_t joined_body_bytes_max = std::size_t{8} * 1024;
+// Of one that thousands get at once, each copy would go to memory that is in no cache.
+constexpr std::size_t joined_shared_bytes_max = 512;
+// Memory kept by a connection between requests.
+constexpr std::size_t kept_bytes_max = std::size_t{64} * 1024;
+
+constexpr std::string_view crowded =
+    "Too many answers wait for clients that do not fetch them: try again";
+
+void give_back(std::string& large) {
+  if (large.capacity() > kept_bytes_max)
+    std::string().swap(large);
+}
+
+// TLS close_notify tells the client that nothing was cut off (RFC 8446, section 6.1). It is
+// therefore not sent in the middle of a response.
+void send_close_notify(actors::net::async_stream& client) {
+  if (client.is_open() && client->peer().is_sealed)
+    client->end_writing();
+}
+
+}  // namespace
+
+connection::connection(lane& home, std::unique_ptr<actors::net::byte_stream> client)
+    : home_(&home), client_(home.io(), std::move(client)) {}
+
+connection::~connection() = default;
+
+void connection::start() {
+  begin_request();
+  due_in(home_->options().header_timeout);
+  read_more();
+}
+
+void connection::due_in(std::chrono::seconds delay) {
+  due_tick_ = home_->tick() + 1 + static_cast<std::uint64_t>(delay.count());
+}
+
+// -- reading -----------------------------------------------------------------
+
+void connection::begin_request() {
+  request.clear();
+  give_back(request.body);
+  give_back(out_);
+  give_back(body_);
+  shared_body_.reset();
+  held_ = {};
+  if (buffer_.size() == 0 && buffer_.capacity() > kept_bytes_max)
+    buffer_.shrink_to_fit();
+  early_.reset();
+  stored_body.reset();
+  run = nullptr;
+  parser_.emplace(request, home_->options().header_bytes_max);
+  phase_ = phase::header;
+  due_in(home_->options().idle_timeout);
+}
+
+void connection::read_more() {
+  if (reading_ || storing_ || has_all_ || phase_ == phase::closed)
+    return;
+  const bool idle =
+      phase_ == phase::answering || phase_ == phase::writing || phase_ == phase::streaming;
+  if (idle && buffer_.size() >= ahead_bytes_max)
+    return;
+  reading_ = true;
+  client_.wait_to_read([this](const boost::system::error_code& failed) {
+    on_readable(failed);
+    release_if_over();
+  });
+}
+
+void connection::on_readable(const boost::system::error_code& failed) {
+  using outcome = actors::net::byte_stream::outcome;
+  reading_ = false;
+  if (phase_ == phase::closed)
+    return;
+  if (failed)
+    return close();
+  const bool is_body = phase_ == phase::body || phase_ == phase::draining;
+  const auto room = buffer_.prepare(is_body ? body_read_bytes : header_read_bytes);
+  const auto step = client_.read({static_cast<char*>(room.data()), room.size()});
+  if (step.what == outcome::ended)
+    return on_peer_gone(step.why == asio::error::eof);
+  if (step.what != outcome::done)
+    return read_more();
+  buffer_.commit(step.bytes);
+  if (phase_ == phase::draining)
+    return drain(step.bytes);
+  if (phase_ == phase::header)
+    request.peer = client_->peer();
+  if (phase_ == phase::header || phase_ == phase::body)
+    parse();
+  read_more();
+}
+
+// A client may have closed its sending half and still wait for what it asked, and sent ahead.
+void connection::on_peer_gone(bool half) {
+  if (half && owes_answer())
+    has_all_ = true;
+  else
+    close();
+}
+
+// Who waits for a change is owed nothing before there is one.
+bool connection::owes_answer() const {
+  return phase_ == phase::writing || (phase_ == phase::answering && !may_block);
+}
+
+void connection::close_when_answered() {
+  if (owes_answer())
+    close_after_ = true;
+  else
+    close();
+}
+
+void connection::parse() {
+  while ((phase_ == phase::header || phase_ == phase::body) && parse_some()) {
+  }
+}
+
+// False: more bytes are needed, or nothing is left to do.
+bool connection::parse_some() {
+  if (phase_ == phase::header && buffer_.size() == 0)
+    return false;
+  boost::system::error_code failed;
+  const bool had_begun = parser_->has_begun();
+  const auto used = parser_->read(buffer_.data(), failed);
+  buffer_.consume(used);
+  if (failed == http::error::need_more) {
+    if (!had_begun && parser_->has_begun())
+      due_in(home_->options().header_timeout);
+    return false;
+  }
+  if (failed == http::error::body_limit) {
+    body_is_left_ = true;
+    phase_ = phase::answering;
+    if (early_)
+      early_->close = true;
+    respond(early_ ? std::move(*early_) : home_->entry().too_large(*this, parser_->body_bytes()));
+    return false;
+  }
+  if (failed) {
+    refuse_malformed(failed);
+    return false;
+  }
+  if (phase_ == phase::header)
+    on_header();
+  if (phase_ == phase::body && stored_body && store_body())
+    return false;
+  if (phase_ == phase::body && parser_->is_done())
+    on_request();
+  return phase_ == phase::body && buffer_.size() > 0;
+}
+
+// What waits for the disk must not keep the thread's other connections waiting. Until it is there
+// nothing more is read. False: there is nothing to store yet.
+bool connection::store_body() {
+  const bool is_last = parser_->is_done();
+  if (request.body.size() < (is_last ? 1 : stored_piece_bytes))
+    return false;
+  storing_ = true;
+  home_->entry().run_beside(
+      [into = stored_body, piece = std::exchange(request.body, {})] { into->write(piece); },
+      [this] {
+        on_body_stored();
+        release_if_over();
+      });
+  return true;
+}
+
+void connection::on_body_stored() {
+  storing_ = false;
+  if (phase_ != phase::body)
+    return;
+  if (const auto& failed = stored_body->failed()) {
+    body_is_left_ = !parser_->is_done();
+    phase_ = phase::answering;
+    auto refused = render_failure(*failed);
+    refused.close = true;
+    respond(std::move(refused));
+  } else if (parser_->is_done()) {
+    on_request();
+  } else {
+    due_in(home_->options().body_timeout);
+    parse();
+  }
+  read_more();
+}
+
+void connection::on_header() {
+  const auto told = parser_->content_length();
+  request.body_bytes_told = told ? static_cast<std::size_t>(*told) : 0;
+  auto start = home_->entry().begin(*this);
+  if (auto* log = home_->audit())
+    log->begin(*this);
+  const bool has_body = !parser_->is_done();
+  if (start.early && has_body &&
+      (parser_->expects_continue() || start.early->close ||
+       request.body_bytes_told > discarded_bytes_max)) {
+    body_is_left_ = true;
+    start.early->close = true;
+    phase_ = phase::answering;
+    return respond(std::move(*start.early));
+  }
+  if (start.early) {
+    early_ = std::move(start.early);
+    parser_->discard_body();
+  }
+  stored_body = early_ ? nullptr : std::move(start.body_into);
+  parser_->body_bytes_max(early_ ? discarded_bytes_max : start.body_bytes_max);
+  parser_->eager(true);
+  phase_ = phase::body;
+  if (!has_body)
+    return;
+  due_in(home_->options().body_timeout);
+  if (parser_->expects_continue() && buffer_.size() == 0) {
+    // What is not taken at once goes before the answer: a client that never sees it sends its body
+    // all the same after a while.
+    constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
+    owed_ = go_on.substr(client_.write(go_on).bytes);
+  }
+}
+
+void connection::refuse_malformed(const boost::system::error_code& why) {
+  phase_ = phase::answering;
+  body_is_left_ = true;
+  auto response = text_response(400, "400 Bad Request");
+  if (why == http::error::header_limit)
+    response = text_response(431, "431 Request Header Fields Too Large");
+  else if (parser_->has_unknown_coding())
+    response = text_response(501, "Unsupported transfer encoding");
+  response.close = true;
+  respond(std::move(response));
+}
+
+void connection::on_request() {
+  phase_ = phase::answering;
+  due_tick_ = UINT64_MAX;  // the gateway watches it now
+  if (!parser_->keep_alive())
+    close_after_ = true;
+  may_block = false;
+  if (early_)
+    respond(std::move(*early_));
+  else if (audit)
+    home_->audit()->when_ready(*this, [this] { home_->entry().handle(*this); });
+  else
+    home_->entry().handle(*this);
+}
+
+// -- writing -----------------------------------------------------------------
+
+// All of the head but the lines that say how long the body is, and its end.
+void connection::put_head(const api_response& response) {
+  close_after_ = close_after_ || response.close;
+  const auto reason = http::obsolete_reason(static_cast<http::status>(response.status));
+  out_.assign(std::exchange(owed_, {})).append("HTTP/1.1 ");
+  out_.append(std::to_string(response.status)).append(" ");
+  out_.append(reason.data(), reason.size()).append("\r\n");
+  out_.append(response.header_lines());
+  if (!response.content_type.empty())
+    out_.append("Content-Type: ").append(response.content_type).append("\r\n");
+  out_.append("Date: ").append(home_->date()).append("\r\n");
+  body_.clear();
+  shared_body_.reset();
+  written_ = 0;
+  written_before_ = 0;
+  slow_sweeps_ = 0;
+  due_in(home_->options().answer_timeout);
+  answer_due_tick_ = due_tick_;
+}
+
+void connection::respond(api_response response) {
+  actors::prefetch(*this);  // with those below and the reader's, a watcher costs 4 % less
+  if (phase_ == phase::closed)
+    return;
+  actors::prefetch(*client_);
+  for (const auto* text : {&out_, &request.target, &request.path})
+    actors::prefetch(*text->data());
+  if (!request.query.empty())
+    actors::prefetch(request.query.front());
+  const auto size = [&] {
+    return response.shared_body ? response.shared_body->size() : response.body.size();
+  };
+  if (size() > joined_body_bytes_max && home_->unfetched().are_too_many())
+    response = text_response(503, std::string(crowded));
+  if (audit)
+    home_->audit()->finish(*this, &response);
+  home_->entry().finish(response, request);
+  put_head(response);
+  out_.append("Content-Length: ").append(std::to_string(size())).append("\r\n");
+  if (close_after_)
+    out_.append("Connection: close\r\n");
+  else if (parser_->is_http_1_0())
+    out_.append("Connection: keep-alive\r\n");
+  out_.append("\r\n");
+  if (request.method == http_method::head) {
+    response.body.clear();
+    response.shared_body.reset();
+  }
+  if (size() <=
+      (response.shared_body && may_block ? joined_shared_bytes_max : joined_body_bytes_max)) {
+    out_.append(response.shared_body ? *response.shared_body : response.body);
+  } else if (response.shared_body) {
+    shared_body_ = std::move(response.shared_body);
+    // Each who has not fetched it yet bears a part.
+    if (shared_body_->size() > joined_body_bytes_max)
+      held_ = {home_->unfetched(),
+               shared_body_->size() / static_cast<std::size_t>(shared_body_.use_count())};
+  } else {
+    body_ = std::move(response.body);
+    held_ = {home_->unfetched(), body_.capacity()};
+  }
+  phase_ = phase::writing;
+  write_more();
+}
+
+void connection::respond_with(api_response head, std::unique_ptr<body_stream> body) {
+  if (phase_ == phase::closed)
+    return;
+  if (audit)
+    home_->audit()->finish(*this, &head);
+  home_->entry().finish(head, request);
+  put_head(head);
+  // Who speaks HTTP/1.0 knows no chunks: his body ends with the connection.
+  out_.append(parser_->is_http_1_0() ? "Connection: close\r\n\r\n"
+                                     : "Transfer-Encoding: chunked\r\n\r\n");
+  phase_ = phase::streaming;
+  answer_due_tick_ = UINT64_MAX;  // it has no end
+  stream_ = std::move(body);
+  write_more();
+  stream_->start([this] { stream_more(); });
+}
+
+// The next piece, unless the client has not taken the last one yet.
+void connection::stream_more() {
+  if (phase_ != phase::streaming || writing_)
+    return;
+  auto piece = stream_->take();
+  auto now = stream_->now();
+  due_tick_ = UINT64_MAX;
+  held_ = {};
+  give_back(body_);
+  if (piece.empty() && now == body_stream::state::goes_on)
+    return;
+  // Who speaks HTTP/1.0 sees no end but the connection's.
+  if (piece.empty() && now == body_stream::state::broken)
+    return close();
+  if (piece.empty() && parser_->is_http_1_0()) {
+    send_close_notify(client_);
+    return close();
+  }
+  if (piece.size() > joined_body_bytes_max && home_->unfetched().are_too_many()) {
+    piece = stream_->last_word(crowded);
+    now = body_stream::state::ended;
+    close_after_ = true;
+  }
+  held_ = {home_->unfetched(), piece.capacity()};
+  out_.clear();
+  if (!parser_->is_http_1_0())
+    make_chunk(piece, now == body_stream::state::ended);
+  body_ = std::move(piece);
+  written_ = 0;
+  if (now == body_stream::state::ended) {
+    close_after_ = close_after_ || parser_->is_http_1_0();
+    phase_ = phase::writing;
+  }
+  write_more();
+}
+
+void connection::make_chunk(std::string& piece, bool is_last) {
+  if (!piece.empty()) {
+    std::array<char, 2 * sizeof(std::size_t)> digits{};
+    const auto end = std::to_chars(digits.begin(), digits.end(), piece.size(), 16).ptr;
+    out_.assign(digits.data(), end).append("\r\n");
+    piece.append("\r\n");
+  }
+  if (is_last)
+    piece.append("0\r\n\r\n");
+}
+
+void connection::write_more() {
+  due_in(write_stall_timeout);
+  due_tick_ = std::min(due_tick_, answer_due_tick_);
+  const auto head = std::min(written_, out_.size());
+  const auto of_body = written_ - head;
+  const std::array<asio::const_buffer, 2> rest{
+      asio::buffer(out_.data() + head, out_.size() - head),
+      asio::buffer(body().data() + of_body, body().size() - of_body)};
+  writing_ = true;
+  const auto done = [this](const boost::system::error_code& failed, std::size_t bytes) {
+    on_written(failed, bytes);
+    release_if_over();
+  };
+  if (body().empty())
+    client_.async_write_some(rest[0], done);
+  else
+    client_.async_write_some(rest, done);
+}
+
+void connection::on_written(const boost::system::error_code& failed, std::size_t bytes) {
+  writing_ = false;
+  if (phase_ == phase::closed)
+    return;
+  if (failed)
+    return close();
+  written_ += bytes;
+  if (written_ < out_.size() + body().size())
+    return write_more();
+  if (phase_ == phase::streaming)
+    return stream_more();
+  on_answered();
+}
+
+void connection::on_answered() {
+  stream_.reset();
+  if (close_after_ && body_is_left_ && !has_all_) {
+    client_->end_writing();
+    phase_ = phase::draining;
+    due_in(drain_timeout);
+    return drain(buffer_.size());
+  }
+  if (close_after_) {
+    send_close_notify(client_);
+    return close();
+  }
+  begin_request();
+  parse();
+  if (has_all_ && !owes_answer())
+    return close();
+  read_more();
+}
+
+void connection::drain(std::size_t bytes) {
+  drained_ += bytes;
+  buffer_.consume(buffer_.size());
+  if (drained_ > drained_bytes_max)
+    return close();
+  read_more();
+}
+
+// -- the end -----------------------------------------------------------------
+
+void connection::close() {
+  if (phase_ == phase::closed)
+    return;
+  if (phase_ == phase::answering)
+    home_->entry().abandon(*this);
+  if (audit)
+    home_->audit()->finish(*this, nullptr);
+  if (phase_ == phase::header)
+    send_close_notify(client_);
+  phase_ = phase::closed;
+  stream_.reset();
+  client_.close();
+}
+
+void connection::make_room_if_slow() {
+  if ((phase_ != phase::writing && phase_ != phase::streaming) || !writing_ || body().empty())
+    return;
+  const bool is_slow = written_ - std::exchange(written_before_, written_) < slow_bytes;
+  slow_sweeps_ = is_slow ? slow_sweeps_ + 1 : 0;
+  if (slow_sweeps_ >= slow_sweeps_max && home_->unfetched().are_too_many())
+    close();
+}
+
+void connection::sweep() {
+  make_room_if_slow();
+  if (phase_ != phase::closed && home_->tick() >= due_tick_)
+    close();
+  release_if_over();
+}
+
+// The last thing a handler does: nothing of this object may be touched afterwards.
+void connection::release_if_over() {
+  if (is_over())
+    home_->release(*this);
+}
+
+}  // namespace troupe::gateway

@@ -1,0 +1,69 @@
+#include "messages/ca/lifecycle.hpp"
+
+#include "messages/ca/authority.hpp"
+#include "messages/ca/intermediate.hpp"
+#include "messages/ca/parts.hpp"
+
+namespace troupe::messages::certificates {
+
+namespace {
+
+std::int64_t signing_begin_unix_s(const CaRoot& root) {
+  const auto certificate = read_certificate(signing_certificate(root));
+  return certificate ? unix_s(X509_get0_notBefore(certificate->get())) : 0;
+}
+
+expiry_notice notice_about(const std::string& what, std::int64_t end_unix_s,
+                           std::int64_t now_unix_s, const std::string& remedy) {
+  const bool expired = end_unix_s <= now_unix_s;
+  return {expired, what + (expired ? " expired at " : " expires at ") + utc_text(end_unix_s) +
+                       (expired ? " and signs no certificates: " : ": ") + remedy};
+}
+
+}  // namespace
+
+std::int64_t signing_end_unix_s(const CaRoot& root) {
+  if (root.signing_cert().empty())
+    return root.not_after() / ns_a_second;
+  const auto end = end_of(root.signing_cert());
+  return end ? *end : 0;
+}
+
+bool has_expired(const CaRoot& root, std::int64_t now_unix_s) {
+  return signing_end_unix_s(root) <= now_unix_s;
+}
+
+// kept_until covers the certificates of services.
+bool is_unneeded(const CaRoot& root, bool signs_nodes, std::int64_t now_unix_s) {
+  const auto needed_until =
+      root.kept_until() / ns_a_second + (signs_nodes ? node_certificate_ttl_s : 0);
+  return !root.active() &&
+         (needed_until <= now_unix_s || root.not_after() / ns_a_second <= now_unix_s);
+}
+
+bool supersedes(const CaRoot& local, const CaRoot& stored, bool is_secondary,
+                std::int64_t now_unix_s) {
+  // Only a newer one: a server that missed a rotation must not bring a retired root back.
+  if (has_expired(local, now_unix_s) || signing_begin_unix_s(local) <= signing_begin_unix_s(stored))
+    return false;
+  return has_expired(stored, now_unix_s) ||
+         (is_secondary && !local.signing_cert().empty() && local.id() != stored.id());
+}
+
+std::optional<expiry_notice> notice_of_expiry(const CaRoot& active, std::int64_t now_unix_s) {
+  const bool is_intermediate = !active.signing_cert().empty();
+  const auto root_end = active.not_after() / ns_a_second;
+  const auto signing_end = signing_end_unix_s(active);
+  // An intermediate is renewed at half its lifetime, however short that is.
+  if (signing_end < root_end && signing_end - now_unix_s < expiry_warning_s &&
+      !is_good_for_long(active, now_unix_s))
+    return notice_about("the intermediate CA certificate", signing_end, now_unix_s,
+                        "check the connection to the primary datacenter and the replication token");
+  if (root_end - now_unix_s < expiry_warning_s)
+    return notice_about("the root CA certificate", root_end, now_unix_s,
+                        std::string("rotate it with `troupe connect ca set-config`") +
+                            (is_intermediate ? " in the primary datacenter" : ""));
+  return std::nullopt;
+}
+
+}  // namespace troupe::messages::certificates

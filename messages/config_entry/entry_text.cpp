@@ -1,0 +1,95 @@
+#include "messages/config_entry/entry_text.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "messages/config_entry/definition.hpp"
+#include "messages/hcl/fill.hpp"
+#include "messages/hcl/hcl.hpp"
+
+namespace troupe::messages::config_entries {
+
+namespace {
+
+constexpr std::array<std::string_view, 20> all_kinds = {
+    "service-defaults",
+    "proxy-defaults",
+    "service-router",
+    "service-splitter",
+    kinds::service_resolver,
+    "ingress-gateway",
+    "terminating-gateway",
+    "service-intentions",
+    "mesh",
+    kinds::exported_services,
+    "sameness-group",
+    "api-gateway",
+    "bound-api-gateway",
+    "http-route",
+    "tcp-route",
+    "inline-certificate",
+    "file-system-certificate",
+    "jwt-provider",
+    "control-plane-request-limit",
+    "rate-limit",
+};
+
+failure refusal(std::string why) {
+  return {errc::bad_request, std::move(why)};
+}
+
+// Empty, with the definition of that kind to be filled.
+result<ConfigEntry> make(const std::string& kind) {
+  ConfigEntry entry;
+  if (kind == kinds::service_resolver)
+    entry.mutable_service_resolver();
+  else if (kind == kinds::exported_services)
+    entry.mutable_exported_services();
+  else if (is_kind(kind))
+    return failure{errc::unknown_request, "config entries of the kind " + kind +
+                                              " are not available in this version of troupe"};
+  else
+    return refusal("invalid config entry kind: " + kind);
+  return entry;
+}
+
+result<ConfigEntry> read(const result<hcl::value>& from) {
+  if (!from)
+    return from.error();
+  const auto kind = std::ranges::find_if(from->members, [](const hcl::member& each) {
+    return each.name == "Kind" || each.name == "kind";
+  });
+  if (kind == from->members.end())
+    return refusal("Payload does not contain a kind/Kind key at the top level");
+  if (kind->what.is != hcl::kind::text)
+    return refusal("Kind value in payload is not a string");
+  auto entry = make(kind->what.text);
+  if (!entry)
+    return entry;
+  result<void> filled;
+  with_definition(*entry, [&](auto& definition) {
+    filled = hcl::fill(*from, definition, hcl::key_texts::quoted);
+  });
+  if (!filled)
+    return filled.error();
+  return entry;
+}
+
+}  // namespace
+
+bool is_kind(std::string_view kind) {
+  return std::ranges::find(all_kinds, kind) != all_kinds.end();
+}
+
+result<ConfigEntry> read_json(std::string_view text) {
+  if (text.find_first_not_of(" \t\r\n") == std::string_view::npos)
+    return refusal("EOF");
+  return read(hcl::parse_json(text));
+}
+
+result<ConfigEntry> read_hcl(std::string_view text) {
+  return read(hcl::parse_hcl(text));
+}
+
+}  // namespace troupe::messages::config_entries

@@ -1,0 +1,54 @@
+#include "storage/catalog/followed_catalog.hpp"
+
+#include <utility>
+
+#include "storage/catalog/catalog_rows.hpp"
+
+namespace troupe::storage {
+
+void followed_catalog::note(const messages::NodeService& row) {
+  noted_.insert({row.service(), row.node(), row.id()});
+}
+
+void followed_catalog::absorb(const followed_catalog& part) {
+  noted_.insert(part.noted_.begin(), part.noted_.end());
+}
+
+messages::CheckServiceNode followed_catalog::as_it_is(const transaction& txn,
+                                                      const instance_name& name) {
+  const auto row = txn.get<service_table>(service_table::key(name.node, name.id));
+  if (row && folded(row->service()) == folded(name.service))
+    return whole_instance(txn, *row);
+  messages::CheckServiceNode gone;
+  gone.set_is_gone(true);
+  gone.mutable_node()->set_node(name.node);
+  gone.mutable_service()->set_service(name.service);
+  gone.mutable_service()->set_id(name.id);
+  return gone;
+}
+
+void followed_catalog::tell(write_transaction& txn, catalog_counts& counts, std::uint64_t index,
+                            change_set& into) {
+  if (noted_.empty())
+    return;
+  const auto add = [&](std::string topic, auto row) {
+    row.set_changed_at(index);
+    auto bytes = row.SerializeAsString();
+    told_bytes_ += bytes.size();
+    into.add_row(std::move(topic), index, std::move(bytes));
+    if (told_bytes_ > messages::limits::recent_changes_bytes_max)
+      into.lacks_catalog_rows = true;
+  };
+  for (const auto& name : std::exchange(noted_, {})) {
+    if (!into.lacks_catalog_rows)
+      add(topics::service(name.service), as_it_is(txn, name));
+  }
+  for (const auto& name : counts.write_names(txn)) {
+    if (auto listed = listed_service(txn, name))
+      add(topics::services, *std::move(listed));
+    else
+      into.add_row(topics::services, index, {});
+  }
+}
+
+}  // namespace troupe::storage

@@ -1,0 +1,294 @@
+#include "storage/catalog/service_overviews.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "storage/catalog/catalog_rows.hpp"
+#include "storage/catalog/check_tally.hpp"
+#include "storage/catalog/read_overview.hpp"
+#include "storage/read_indexes.hpp"
+#include "storage/tables.hpp"
+
+namespace troupe::storage {
+
+using messages::NodeService;
+using messages::ServiceOverview;
+
+namespace {
+
+constexpr const char* external_source_meta = "external-source";
+// To copy a service's row and to write it out takes as long as to look at so many.
+constexpr std::size_t rows_a_service = 4;
+
+struct counted_service {
+  std::string name;  // folded
+  std::uint64_t index = 0;
+  std::vector<ServiceOverview> rows;   // several where names differ in nothing but letter case
+  std::set<std::string> destinations;  // what its proxies stand for
+  std::map<std::string, messages::HealthCounts> health;  // of its instances, by the exact name
+};
+using counted_services = std::vector<std::shared_ptr<const counted_service>>;
+
+// One row while its instances are gone through.
+struct row_under_way {
+  ServiceOverview row;
+  std::set<std::string> tags;
+  std::set<std::string> sources;
+  std::set<std::string> nodes;  // whose own checks are counted
+
+  void add(const NodeService& instance) {
+    row.set_kind(instance.kind());
+    row.add_nodes(instance.node());
+    row.set_instance_count(row.instance_count() + 1);
+    row.set_connect_native(row.connect_native() || instance.connect().native());
+    tags.insert(instance.tags().begin(), instance.tags().end());
+    const auto source = instance.meta().find(external_source_meta);
+    if (source != instance.meta().end() && !source->second.empty())
+      sources.insert(source->second);
+  }
+  void add(const check_tally& tally) {
+    row.set_checks_passing(row.checks_passing() + tally.passing);
+    row.set_checks_warning(row.checks_warning() + tally.warning);
+    row.set_checks_critical(row.checks_critical() + tally.critical);
+  }
+  ServiceOverview finish(const std::string& name, const std::string& datacenter) {
+    row.set_name(name);
+    row.set_datacenter(datacenter);
+    row.mutable_tags()->Assign(tags.begin(), tags.end());
+    row.mutable_external_sources()->Assign(sources.begin(), sources.end());
+    std::sort(row.mutable_nodes()->begin(), row.mutable_nodes()->end());
+    return std::move(row);
+  }
+};
+
+std::string own_datacenter(const read_transaction& txn) {
+  auto rows = txn.scan<node_table>();
+  return rows.next() ? rows.value().datacenter() : std::string();
+}
+
+void add_instance(messages::HealthCounts& counts, std::string_view worst) {
+  counts.set_total(counts.total() + 1);
+  if (worst == "critical")
+    counts.set_critical(counts.critical() + 1);
+  else if (worst == "warning")
+    counts.set_warning(counts.warning() + 1);
+  else
+    counts.set_passing(counts.passing() + 1);
+}
+
+class service_counter {
+ public:
+  service_counter(const read_transaction& txn, const instance_choice& wanted)
+      : txn_(txn), wanted_(wanted), datacenter_(own_datacenter(txn)) {}
+
+  // What has the same index as `before` is taken from there. In the order of folded names.
+  counted_services count_all(const counted_services& before) {
+    counted_services all;
+    all.reserve(before.size());
+    auto known = before.begin();
+    const auto start = index_names::service("");
+    for (auto rows = txn_.scan<index_table>(start); rows.next();) {
+      const auto name = rows.key().substr(start.size());
+      const auto index = rows.value();
+      while (known != before.end() && (*known)->name < name)
+        ++known;
+      if (known != before.end() && (*known)->name == name && (*known)->index == index)
+        all.push_back(*known);
+      else
+        all.push_back(std::make_shared<const counted_service>(count(name, index)));
+    }
+    return all;
+  }
+
+  counted_service count(std::string_view name, std::uint64_t index) {
+    counted_service counted{std::string(name), index, {}, {}, {}};
+    std::map<std::string, row_under_way> rows;
+    const auto prefix = service_by_name_table::of_name(name);
+    for (auto keys = txn_.scan<service_by_name_table>(prefix); keys.next();) {
+      const auto instance = txn_.get<service_table>(keys.key().substr(prefix.size()));
+      if (!instance || (wanted_ && !wanted_(whole_instance(txn_, *instance))))
+        continue;
+      auto& row = rows[instance->service()];
+      row.add(*instance);
+      const auto own = tally_of(instance->node(), instance->id());
+      row.add(own);
+      const auto& of_node = tally_of_node(instance->node());
+      if (row.nodes.insert(instance->node()).second)
+        row.add(of_node);
+      if (own.critical + of_node.critical > 0)
+        row.row.set_failing_count(row.row.failing_count() + 1);
+      auto whole = own;
+      whole += of_node;
+      add_instance(counted.health[instance->service()], whole.worst());
+      if (instance->kind() == "connect-proxy")
+        counted.destinations.insert(instance->proxy().destination_service_name());
+    }
+    for (auto& [exact, row] : rows)
+      counted.rows.push_back(row.finish(exact, datacenter_));
+    return counted;
+  }
+
+ private:
+  check_tally tally_of(const std::string& node, const std::string& service_id) const {
+    check_tally tally;
+    for (const auto& check : checks_of_instance(txn_, node, service_id))
+      tally.add(check.status());
+    return tally;
+  }
+  const check_tally& tally_of_node(const std::string& node) {
+    const auto [known, is_new] = of_nodes_.try_emplace(node);
+    if (is_new)
+      known->second = tally_of(node, "");
+    return known->second;
+  }
+
+  const read_transaction& txn_;
+  const instance_choice& wanted_;
+  std::string datacenter_;
+  std::map<std::string, check_tally> of_nodes_;
+};
+
+struct visible_services {
+  counted_services services;
+  std::uint64_t hidden_index = 0;  // of the last change to a service with a hidden row
+};
+
+// Only partly visible services are counted again.
+visible_services visible_part(const read_transaction& txn, const counted_services& all,
+                              const instance_filter& is_visible) {
+  const instance_choice wanted = [&](const messages::CheckServiceNode& instance) {
+    return is_visible(instance.node().node(), instance.service().service());
+  };
+  service_counter counter(txn, wanted);
+  visible_services part;
+  for (const auto& service : all) {
+    bool shows_any = false;
+    bool hides_any = false;
+    for (const auto& row : service->rows) {
+      const auto shown = std::ranges::count_if(
+          row.nodes(), [&](const auto& node) { return is_visible(node, row.name()); });
+      shows_any = shows_any || shown > 0;
+      hides_any = hides_any || shown < row.nodes_size();
+      if (shown == 0)
+        part.hidden_index = std::max(part.hidden_index, service->index);
+    }
+    if (!hides_any)
+      part.services.push_back(service);
+    else if (shows_any)
+      part.services.push_back(
+          std::make_shared<const counted_service>(counter.count(service->name, service->index)));
+  }
+  return part;
+}
+
+// Whether the rows with a larger index are all that is new since then: no service went, and no
+// earlier state came back.
+bool tells_all_since(const read_transaction& txn, std::uint64_t since, std::uint64_t now) {
+  return since != 0 && since <= now && restored_index(txn) <= since &&
+         largest_index(txn, {index_names::service_extinction}) <= since;
+}
+
+// Those that changed after `since`.
+void add_rows(const counted_services& services, bool with_failing_count, std::uint64_t since,
+              messages::ServicesOverview& out) {
+  std::set<std::string_view> with_proxy;
+  for (const auto& service : services)
+    with_proxy.insert(service->destinations.begin(), service->destinations.end());
+  for (const auto& service : services) {
+    if (service->index <= since)
+      continue;
+    for (const auto& row : service->rows) {
+      auto& shown = *out.add_services();
+      shown = row;
+      shown.set_connected_with_proxy(with_proxy.contains(row.name()));
+      if (!with_failing_count)
+        shown.clear_failing_count();
+    }
+  }
+  const auto by_name = [](const ServiceOverview& a, const ServiceOverview& b) {
+    return a.name() < b.name();
+  };
+  auto& rows = *out.mutable_services();
+  if (!std::is_sorted(rows.begin(), rows.end(), by_name))
+    std::sort(rows.begin(), rows.end(), by_name);
+}
+
+}  // namespace
+
+struct service_overviews::parts {
+  std::uint64_t restored = 0;
+  std::uint64_t index = 0;
+  counted_services services;
+};
+
+service_overviews::service_overviews(std::unique_ptr<const parts> counted)
+    : counted_(std::move(counted)) {}
+service_overviews::~service_overviews() = default;
+
+std::shared_ptr<const service_overviews> service_overviews::as_of(
+    const read_transaction& txn, const std::shared_ptr<const service_overviews>& before) {
+  const auto index = overview_index(txn);
+  const auto restored = restored_index(txn);
+  const bool goes_on = before && before->counted_->restored == restored;
+  if (goes_on && before->counted_->index == index)
+    return before;
+  auto services =
+      service_counter(txn, {}).count_all(goes_on ? before->counted_->services : counted_services());
+  if (txn.rows_left() == 0 || txn.failed())
+    return nullptr;
+  return std::shared_ptr<const service_overviews>(new service_overviews(
+      std::make_unique<const parts>(parts{restored, index, std::move(services)})));
+}
+
+bool service_overviews::is_newer_than(const service_overviews& other) const {
+  return std::tie(counted_->restored, counted_->index) >
+         std::tie(other.counted_->restored, other.counted_->index);
+}
+
+std::uint64_t service_overviews::read(const read_transaction& txn,
+                                      const messages::ServicesOverviewQuery& query,
+                                      messages::ServicesOverview& out,
+                                      const instance_filter& is_visible) const {
+  const auto& [restored, index, all] = *counted_;
+  if (is_visible && !txn.spend(all.size()))
+    return 0;
+  const auto visible = is_visible ? visible_part(txn, all, is_visible) : visible_services();
+  const auto& services = is_visible ? visible.services : all;
+  const auto since = query.options().min_index();
+  // A hidden row that changed may have just lost its last visible instance.
+  if (query.only_changed() && visible.hidden_index <= since && tells_all_since(txn, since, index))
+    out.set_changed_since(since);
+  else if (!txn.spend(services.size() * rows_a_service))
+    return 0;
+  add_rows(services, query.with_failing_count(), out.changed_since(), out);
+  return index;
+}
+
+void service_overviews::read_health(messages::CatalogOverview& out) const {
+  std::map<std::string_view, const messages::HealthCounts*> sorted;
+  for (const auto& service : counted_->services) {
+    for (const auto& [name, counts] : service->health)
+      sorted[name] = &counts;
+  }
+  for (const auto& [name, counts] : sorted) {
+    auto& row = *out.add_services();
+    row = *counts;
+    row.set_name(std::string(name));
+  }
+}
+
+std::uint64_t read_chosen_services(const read_transaction& txn,
+                                   const messages::ServicesOverviewQuery& query,
+                                   const instance_choice& wanted, messages::ServicesOverview& out) {
+  add_rows(service_counter(txn, wanted).count_all({}), query.with_failing_count(), 0, out);
+  return overview_index(txn);
+}
+
+}  // namespace troupe::storage

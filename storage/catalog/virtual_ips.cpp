@@ -1,0 +1,135 @@
+#include "storage/catalog/virtual_ips.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "messages/config_entry/definition.hpp"
+#include "storage/catalog/catalog_rows.hpp"
+
+namespace troupe::storage {
+
+using messages::AssignVirtualIps;
+
+namespace {
+
+// 240.0.0.0/4 without its first and its last address.
+constexpr std::uint32_t network = 240U << 24;
+constexpr std::uint32_t last_number = 0x0ffffffe;
+
+std::string address_text(std::uint32_t number) {
+  const auto address = network + number;
+  std::string text;
+  for (int shift = 24; shift >= 0; shift -= 8)
+    text += (text.empty() ? "" : ".") + std::to_string((address >> shift) & 0xff);
+  return text;
+}
+
+std::uint32_t number_in(const std::string& digits) {
+  std::uint32_t number = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), number);
+  return number;
+}
+
+std::optional<std::string> lowest_free(apply_context& batch) {
+  auto rows = batch.txn().scan<virtual_ip_table>(virtual_ip_table::all_free());
+  return rows.next() ? std::optional(rows.value()) : std::nullopt;
+}
+
+std::vector<std::pair<std::string, AssignVirtualIps>> all_given(const transaction& txn) {
+  std::vector<std::pair<std::string, AssignVirtualIps>> all;
+  for (auto rows = txn.scan<virtual_ip_table>(virtual_ip_table::all_given()); rows.next();) {
+    all.emplace_back(rows.key(), AssignVirtualIps());
+    if (!all.back().second.ParseFromString(rows.value()))
+      txn.fail_damaged(virtual_ip_table::name, rows.key());
+  }
+  return all;
+}
+
+// Empty: there is none left.
+std::string next_number(apply_context& batch) {
+  auto& txn = batch.txn();
+  if (auto freed = lowest_free(batch)) {
+    txn.erase<virtual_ip_table>(virtual_ip_table::of_free(number_in(*freed)));
+    return *freed;
+  }
+  const auto given = txn.get<virtual_ip_table>(virtual_ip_table::highest());
+  const auto number = given ? number_in(*given) + 1 : 1;
+  if (number > last_number)
+    return {};
+  txn.put<virtual_ip_table>(virtual_ip_table::highest(), std::to_string(number));
+  return std::to_string(number);
+}
+
+// Gives it one if it has none. Empty: there is none left.
+std::string number_of(apply_context& batch, std::string_view service) {
+  const auto key = virtual_ip_table::of_service(service);
+  if (auto had = batch.txn().get<virtual_ip_table>(key))
+    return *had;
+  auto number = next_number(batch);
+  if (!number.empty())
+    batch.txn().put<virtual_ip_table>(key, number);
+  return number;
+}
+
+}  // namespace
+
+void give_virtual_address(apply_context& batch, std::string_view service) {
+  (void)number_of(batch, service);
+}
+
+void tag_virtual_address(apply_context& batch, messages::NodeService& row) {
+  const auto service = connect_target(row);
+  if (service.empty())
+    return;
+  const auto number = number_of(batch, service);
+  if (number.empty())
+    return;
+  auto& address = (*row.mutable_tagged_addresses())[virtual_address_tag];
+  address.set_address(address_text(number_in(number)));
+  address.set_port(row.port());
+}
+
+void free_virtual_address_if_unused(apply_context& batch, std::string_view service) {
+  auto& txn = batch.txn();
+  const auto key = virtual_ip_table::of_service(service);
+  const auto number = txn.get<virtual_ip_table>(key);
+  if (!number || txn.scan<service_by_name_table>(service_by_name_table::of_name(service)).next() ||
+      txn.scan<service_by_connect_table>(service_by_connect_table::of_name(service)).next() ||
+      txn.contains<config_entry_table>(
+          config_entry_table::key(messages::config_entries::kinds::service_resolver, service)))
+    return;
+  txn.erase<virtual_ip_table>(key);
+  txn.erase<virtual_ip_table>(virtual_ip_table::given_to(service));
+  txn.put<virtual_ip_table>(virtual_ip_table::of_free(number_in(*number)), *number);
+}
+
+messages::CommandResult assign_virtual_addresses(apply_context& batch,
+                                                 const AssignVirtualIps& command) {
+  auto& txn = batch.txn();
+  auto result = done();
+  auto& told = *result.mutable_virtual_ips();
+  if (!txn.contains<virtual_ip_table>(virtual_ip_table::of_service(command.service())))
+    return result;
+  told.set_found(true);
+  const auto own_key = virtual_ip_table::given_to(command.service());
+  for (auto& [key, had] : all_given(txn)) {
+    auto& addresses = *had.mutable_addresses();
+    const auto rest = std::remove_if(addresses.begin(), addresses.end(), [&](const auto& each) {
+      return std::find(command.addresses().begin(), command.addresses().end(), each) !=
+             command.addresses().end();
+    });
+    if (key == own_key || rest == addresses.end())
+      continue;
+    addresses.erase(rest, addresses.end());
+    txn.put<virtual_ip_table>(key, had.SerializeAsString());
+    told.add_unassigned_from(had.service());
+  }
+  txn.put<virtual_ip_table>(own_key, command.SerializeAsString());
+  return result;
+}
+
+}  // namespace troupe::storage

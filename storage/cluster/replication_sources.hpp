@@ -1,0 +1,16 @@
+// The ID of the cluster that each source datacenter's replicas here come from. The rows are in
+// index_table, so that a snapshot holds them together with the replicas.
+#pragma once
+
+#include "messages/cluster/replication.pb.h"
+#include "messages/command.pb.h"
+#include "storage/lmdb/transaction.hpp"
+
+namespace troupe::storage {
+
+void read_replication_sources(const transaction& txn, messages::ReplicationStatus& out);
+
+messages::CommandResult apply_replication_source(write_transaction& txn,
+                                                 const messages::ReplicationSourceSet& set);
+
+}  // namespace troupe::storage

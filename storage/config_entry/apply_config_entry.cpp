@@ -1,0 +1,65 @@
+// The commands of configuration entries. What one may say was decided before the log.
+#include <utility>
+
+#include "messages/config_entry/definition.hpp"
+#include "storage/apply.hpp"
+#include "storage/catalog/virtual_ips.hpp"
+
+namespace troupe::storage {
+
+using messages::CommandResult;
+using messages::ConfigEntry;
+namespace config_entries = messages::config_entries;
+
+namespace {
+
+void touch_config_entries(apply_context& batch) {
+  batch.bump(index_names::config_entries);
+  batch.touch(topics::config_entries);
+}
+
+template <class Command>
+bool is_as_expected(const Command& command, const std::optional<ConfigEntry>& before) {
+  return !command.has_cas() ||
+         command.cas() == (before ? config_entries::indexes_of(*before).modified : 0);
+}
+
+}  // namespace
+
+CommandResult apply_config_entry_set(apply_context& batch, messages::ConfigEntrySet command) {
+  auto& txn = batch.txn();
+  auto& entry = *command.mutable_entry();
+  const auto name = config_entries::name_of(entry);
+  const auto key = config_entry_table::key(config_entries::kind_of(entry), name);
+  const auto before = txn.get<config_entry_table>(key);
+  if (!is_as_expected(command, before))
+    return done(false);
+  if (before && config_entries::are_equal(*before, entry))
+    return done();
+  const auto now = static_cast<std::int64_t>(batch.log_index());
+  const auto created = before ? config_entries::indexes_of(*before).created : now;
+  config_entries::set_indexes(entry, {.created = created, .modified = now});
+  txn.put<config_entry_table>(key, entry);
+  if (entry.has_service_resolver())
+    give_virtual_address(batch, name);
+  touch_config_entries(batch);
+  return done();
+}
+
+CommandResult apply_config_entry_delete(apply_context& batch,
+                                        const messages::ConfigEntryDelete& command) {
+  auto& txn = batch.txn();
+  const auto key = config_entry_table::key(command.kind(), command.name());
+  const auto before = txn.get<config_entry_table>(key);
+  if (!before)
+    return done();
+  if (!is_as_expected(command, before))
+    return done(false);
+  txn.erase<config_entry_table>(key);
+  if (before->has_service_resolver())
+    free_virtual_address_if_unused(batch, command.name());
+  touch_config_entries(batch);
+  return done();
+}
+
+}  // namespace troupe::storage

@@ -1,0 +1,54 @@
+#include "storage/data_dir/checked_file.hpp"
+
+#include <charconv>
+#include <sstream>
+
+#include "storage/archive/digest.hpp"
+#include "storage/data_dir/data_directory.hpp"
+
+namespace troupe::storage {
+
+namespace {
+
+constexpr std::string_view checksum_field = "checksum";
+
+std::string with_checksum_line(const checked_fields& fields) {
+  std::string text;
+  for (const auto& [name, value] : fields)
+    text += name + " " + value + "\n";
+  running_digest digest;
+  digest.add(text);
+  return text + std::string(checksum_field) + " " + digest.text() + "\n";
+}
+
+}  // namespace
+
+messages::result<void> write_checked_file(const std::filesystem::path& file,
+                                          const checked_fields& fields) {
+  return write_durably(file, with_checksum_line(fields));
+}
+
+std::optional<checked_fields> read_checked_file(const std::filesystem::path& file) {
+  const auto text = read_small_file(file);
+  checked_fields fields;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    const auto space = line.find(' ');
+    if (space != std::string::npos && line.substr(0, space) != checksum_field)
+      fields[line.substr(0, space)] = line.substr(space + 1);
+  }
+  if (with_checksum_line(fields) != text)
+    return std::nullopt;
+  return fields;
+}
+
+std::uint64_t number_field(const checked_fields& fields, std::string_view name, int base) {
+  std::uint64_t number = 0;
+  if (const auto found = fields.find(name); found != fields.end()) {
+    const auto& text = found->second;
+    std::from_chars(text.data(), text.data() + text.size(), number, base);
+  }
+  return number;
+}
+
+}  // namespace troupe::storage

@@ -1,0 +1,85 @@
+#include "storage/data_dir/quorum_recovery.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <vector>
+
+namespace troupe::storage {
+
+using messages::LogEntry;
+using messages::RaftConfiguration;
+using messages::result;
+
+namespace {
+
+// Added to the term of the last entry. The same step on every survivor keeps the order of their
+// logs, so the most complete one still wins. It is large so that the new entry cannot have the
+// index and term of a real one on another survivor.
+constexpr std::uint64_t recovery_term_step = 1000;
+
+// peers.json has no node names.
+void copy_node_names(const RaftConfiguration& former, RaftConfiguration& servers) {
+  for (auto& server : *servers.mutable_servers()) {
+    for (const auto& known : former.servers()) {
+      if (known.id() == server.id())
+        server.set_node(known.node());
+    }
+  }
+}
+
+}  // namespace
+
+RaftConfiguration latest_configuration(const server_storage& server) {
+  constexpr std::size_t entries_at_once = 1024;
+  constexpr std::size_t bytes_at_once = 1 << 20;
+  auto configuration = server.machine->configuration();
+  const auto& log = server.log->view();
+  for (auto next = server.machine->applied().index.value + 1; next <= log.last_index().value;) {
+    for (const auto& entry : log.entries({next}, entries_at_once, bytes_at_once)) {
+      if (entry.kind() == LogEntry::CONFIGURATION)
+        configuration.ParseFromString(entry.data());
+      ++next;
+    }
+  }
+  return configuration;
+}
+
+result<void> recover_quorum(const data_directory& directory, server_storage& server,
+                            RaftConfiguration servers, std::int64_t unix_now_ms) {
+  const auto& log = server.log->view();
+  const auto last = log.last_index().value;
+  if (last == 0)
+    return messages::failure{messages::errc::conflict,
+                             "refused to recover a cluster from a server with no Raft log: use a "
+                             "server that has data, or restore a backup into a new cluster"};
+  auto identity = server.identity;
+  // The identity is written first, so its entry is the last one or still missing.
+  const bool is_repeated = identity.recovery_index >= last && identity.recovery_index <= last + 1 &&
+                           identity.recovery_index > server.machine->applied().index.value;
+  if (!is_repeated) {
+    ++identity.generation;
+    identity.recovery_index = last + 1;
+  }
+  identity.has_other_voters = std::ranges::count_if(servers.servers(), [](const auto& one) {
+                                return !one.non_voter();
+                              }) > 1;
+  copy_node_names(latest_configuration(server), servers);
+
+  std::vector<LogEntry> entries(1);
+  auto& entry = entries.front();
+  entry.set_index(identity.recovery_index);
+  entry.set_term(log.term_at({entry.index() - 1}).value_or(messages::term{}).value +
+                 recovery_term_step);
+  entry.set_kind(LogEntry::CONFIGURATION);
+  entry.set_data(servers.SerializeAsString());
+  entry.set_written_at_ms(unix_now_ms);
+  messages::HardState hard_state;
+  hard_state.set_term(std::max(entry.term(), server.log->hard_state().term() + 1));
+
+  if (auto written = write_cluster_identity(directory.cluster_identity(), identity); !written)
+    return written;
+  server.identity = identity;
+  return server.log->append(entries, hard_state);
+}
+
+}  // namespace troupe::storage

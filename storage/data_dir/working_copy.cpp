@@ -1,0 +1,107 @@
+#include "storage/data_dir/working_copy.hpp"
+
+#include <cerrno>
+#include <cstdlib>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "messages/limits.hpp"
+#include "storage/log/log_view.hpp"
+
+namespace troupe::storage {
+
+using messages::errc;
+using messages::failure;
+using messages::log_index;
+using messages::result;
+
+namespace {
+
+// Agrees with any state.
+class unknown_log final : public log_view {
+ public:
+  log_index first_index() const override { return {1}; }
+  log_index last_index() const override { return {UINT64_MAX}; }
+  log_index snapshot_index() const override { return {}; }
+  messages::term snapshot_term() const override { return {}; }
+  std::optional<messages::term> term_at(log_index /*index*/) const override { return {}; }
+  std::vector<messages::LogEntry> entries(log_index /*from*/, std::size_t /*count_max*/,
+                                          std::size_t /*bytes_max*/) const override {
+    return {};
+  }
+};
+
+// The operator knows the original's paths, not the copy's.
+std::string without_folder(std::string text, const std::filesystem::path& folder) {
+  const auto prefix = folder.string() + "/";
+  for (auto at = text.find(prefix); at != std::string::npos; at = text.find(prefix, at))
+    text.erase(at, prefix.size());
+  return text;
+}
+
+}  // namespace
+
+result<std::unique_ptr<working_copy>> working_copy::make(const data_directory& original,
+                                                         const std::filesystem::path& parent) {
+  auto folder = (parent / ".troupe-data-XXXXXX").string();
+  if (::mkdtemp(folder.data()) == nullptr)
+    return file_failure(errno, "creating a working copy in", parent);
+  auto copy = std::make_unique<working_copy>(folder);
+  for (const auto& path :
+       {original.log(), original.state(), original.snapshots(), original.state_marker(),
+        original.cluster_identity(), original.refetch_marker()}) {
+    std::error_code error;
+    std::filesystem::copy(path, copy->folder_ / path.filename(),
+                          std::filesystem::copy_options::recursive, error);
+    if (error && error != std::errc::no_such_file_or_directory)
+      return file_failure(error.value(), "copying " + path.string() + " to", parent);
+  }
+  auto directory = data_directory::open(folder);
+  if (!directory)
+    return directory.error();
+  copy->directory_.emplace(std::move(*directory));
+  return copy;
+}
+
+working_copy::~working_copy() {
+  server_ = {};
+  directory_.reset();
+  std::error_code ignored;
+  std::filesystem::remove_all(folder_, ignored);
+}
+
+result<void> working_copy::open() {
+  auto opened = open_server_storage(*directory_, {}, on_damage::fail);
+  if (!opened)
+    return failure{opened.error().code, without_folder(opened.error().detail, folder_)};
+  server_ = std::move(*opened);
+  for (auto& warning : server_.warnings)  // the original's files stay where they are
+    warning = without_folder(warning.substr(0, warning.find("; it is kept in")), folder_);
+  return {};
+}
+
+result<void> working_copy::open_without_log() {
+  auto machine = state_machine::open(*directory_, unknown_log());
+  if (!machine)
+    return failure{machine.error().code, without_folder(machine.error().detail, folder_)};
+  if ((*machine)->applied().index.value == 0)
+    return failure{errc::corrupt, "neither an intact state nor an intact snapshot is left"};
+  server_.machine = std::move(*machine);
+  return {};
+}
+
+result<void> working_copy::apply_log() {
+  const auto& log = server_.log->view();
+  auto& machine = *server_.machine;
+  while (machine.applied().index < log.last_index()) {
+    const auto entries =
+        log.entries({machine.applied().index.value + 1}, messages::limits::apply_batch_entries_max,
+                    messages::limits::raft_bytes_per_message_max);
+    if (auto applied = machine.apply(entries, {UINT64_MAX}); !applied)
+      return applied.error();
+  }
+  return {};
+}
+
+}  // namespace troupe::storage

@@ -1,0 +1,88 @@
+#include "storage/kv/kv_rows.hpp"
+
+#include <algorithm>
+
+#include "storage/kv/kv_folders.hpp"
+
+namespace troupe::storage {
+
+using messages::KvEntry;
+
+namespace {
+
+bool same_content(const KvEntry& a, const KvEntry& b) {
+  return a.lock_index() == b.lock_index() && a.flags() == b.flags() && a.value() == b.value() &&
+         a.session() == b.session() && a.origin() == b.origin() && a.expires_at() == b.expires_at();
+}
+
+void drop_from_session(apply_context& batch, const KvEntry& row) {
+  if (!row.session().empty())
+    batch.txn().erase<kv_by_session_table>(kv_by_session_table::key(row.session(), row.key()));
+}
+
+void drop_from_ends(apply_context& batch, const KvEntry& row) {
+  if (row.expires_at() != 0)
+    batch.txn().erase<kv_by_end_table>(kv_by_end_table::key(row.expires_at(), row.key()));
+}
+
+}  // namespace
+
+void put_kv(apply_context& batch, const std::optional<KvEntry>& existing, KvEntry wanted) {
+  if (existing && same_content(*existing, wanted))
+    return;
+  auto& txn = batch.txn();
+  wanted.set_create_index(existing ? existing->create_index() : batch.log_index());
+  wanted.set_modify_index(batch.log_index());
+  auto stored = wanted.SerializeAsString();
+  txn.put_raw(kv_table::slot, kv_table::key(wanted.key()), stored);
+  batch.tell_key(wanted.key(), std::move(stored));
+  note_written_key(txn, wanted.key(), batch.log_index());
+  const std::string held_by = existing ? existing->session() : std::string();
+  if (held_by != wanted.session()) {
+    if (existing)
+      drop_from_session(batch, *existing);
+    if (!wanted.session().empty())
+      txn.put<kv_by_session_table>(kv_by_session_table::key(wanted.session(), wanted.key()), {});
+  }
+  if (existing)
+    drop_from_ends(batch, *existing);
+  if (wanted.expires_at() != 0) {
+    txn.put<kv_by_end_table>(kv_by_end_table::key(wanted.expires_at(), wanted.key()),
+                             wanted.modify_index());
+    batch.touch(topics::key_ends);
+  }
+  batch.bump(index_names::kv);
+  batch.touch(topics::kv(wanted.key()));
+}
+
+void drop_kv_row(apply_context& batch, const KvEntry& existing) {
+  batch.txn().erase<kv_table>(kv_table::key(existing.key()));
+  drop_from_session(batch, existing);
+  drop_from_ends(batch, existing);
+}
+
+void erase_kv(apply_context& batch, const KvEntry& existing) {
+  drop_kv_row(batch, existing);
+  note_removed_key(batch.txn(), existing.key(), batch.log_index());
+  leave_tombstone(batch, existing.key());
+  batch.bump(index_names::kv);
+  batch.touch(topics::kv(existing.key()));
+  batch.tell_key(existing.key(), {});
+}
+
+void leave_tombstone(apply_context& batch, std::string_view key) {
+  forget_removals(batch, 0);
+  batch.txn().put<kv_tombstone_table>(kv_tombstone_table::key(key), batch.log_index());
+  batch.bump(index_names::tombstones);
+}
+
+// What a version before 0.5.0 has forgotten is not known: it may be all that it applied.
+void forget_removals(apply_context& batch, std::uint64_t up_to) {
+  auto& txn = batch.txn();
+  const auto known = txn.get<index_table>(index_names::forgotten_removals);
+  const auto now = std::max(up_to, known.value_or(batch.log_index() - 1));
+  if (now != known)
+    txn.put<index_table>(index_names::forgotten_removals, now);
+}
+
+}  // namespace troupe::storage

@@ -1,0 +1,149 @@
+#include "actors/cluster/leader/leader_duties_actor.hpp"
+
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+#include "tests/actors/agent/registry/test_router.hpp"
+
+namespace troupe::actors::leader_duties_actor_cases {
+namespace {
+
+using namespace std::chrono_literals;
+
+class leader_duties_test : public testing::Test {
+ protected:
+  leader_duties_test() {
+    leader_duties_settings settings;
+    settings.self.set_node("n1");
+    settings.self.set_id("id-1");
+    settings.self.set_address("127.0.0.1");
+    settings.self.set_datacenter("dc1");
+    settings.hearing.silence_max = 0s;
+    settings.ca_cluster_id = "11111111-2222-3333-4444-555555555555";
+    raft = world.system.spawn([] {
+      return tests::played<raft_peer_actor>(
+          [](const m::RaftStatusQuery&) { return m::RaftStatus{}; });
+    });
+    self_actor = world.system.spawn([this] {
+      return tests::played<agent_self_actor>([this](const m::MembersQuery&) {
+        m::Members members = others;
+        auto& own = *members.add_members();
+        own.set_name("n1");
+        own.set_addr("127.0.0.1");
+        own.set_status(1);
+        (*own.mutable_tags())["role"] = "consul";
+        (*own.mutable_tags())["port"] = "8300";
+        return members;
+      });
+    });
+    router = tests::spawn_test_router(world.system, script);
+    duties = spawn_leader_duties(world.system, settings,
+                                 {raft, router, self_actor, [] { return std::int64_t{1000}; }});
+    world.run();
+  }
+  ~leader_duties_test() override {
+    caf::anon_send_exit(duties, caf::exit_reason::user_shutdown);
+    caf::anon_send_exit(raft, caf::exit_reason::user_shutdown);
+    caf::anon_send_exit(self_actor, caf::exit_reason::user_shutdown);
+    world.run();
+  }
+  void leads(bool does, std::uint64_t term = 1) {
+    m::LeadershipChanged change;
+    change.set_is_leader(does);
+    change.set_term(term);
+    caf::anon_send(duties, change);
+    world.run();
+  }
+
+  // How often this node was taken out of the catalog.
+  std::ptrdiff_t removals(const std::string& node) const {
+    return std::count_if(
+        script.proposed.begin(), script.proposed.end(),
+        [&](const m::Command& command) { return command.deregister().node() == node; });
+  }
+  void hears(m::MemberEvent::Kind kind, const std::string& node) {
+    m::MemberEvent event;
+    event.set_kind(kind);
+    event.add_members()->set_name(node);
+    caf::anon_send(duties, event);
+    world.run();
+  }
+
+  tests::virtual_system world;
+  m::Members others;
+  tests::router_script script;
+  raft_peer_actor raft;
+  agent_self_actor self_actor;
+  router_actor router;
+  leader_duties_actor duties;
+};
+
+TEST_F(leader_duties_test, a_new_leader_has_a_root_and_its_node_without_any_time_passing) {
+  EXPECT_TRUE(script.proposed.empty());
+  leads(true);
+  ASSERT_EQ(script.proposed.size(), 2U);
+  bool root = false;
+  bool node = false;
+  for (const auto& command : script.proposed) {
+    root = root || (command.has_ca_root() &&
+                    command.ca_root().cluster_id() == "11111111-2222-3333-4444-555555555555");
+    node = node || command.register_().check().check_id() == "serfHealth";
+  }
+  EXPECT_TRUE(root);
+  EXPECT_TRUE(node);
+}
+
+TEST_F(leader_duties_test, a_root_that_is_there_is_left_alone) {
+  script.roots.set_active_root_id("aa:bb");
+  leads(true);
+  ASSERT_EQ(script.proposed.size(), 1U);
+  EXPECT_TRUE(script.proposed[0].has_register_());
+}
+
+TEST_F(leader_duties_test, what_failed_is_tried_again_soon_and_ends_with_the_leadership) {
+  script.fails = true;
+  leads(true);
+  EXPECT_TRUE(script.proposed.empty());
+  world.advance(50ms);
+  EXPECT_TRUE(script.proposed.empty());
+  script.fails = false;
+  leads(false, 2);
+  world.advance(10min);
+  EXPECT_TRUE(script.proposed.empty()) << "no longer the leader";
+  script.fails = true;
+  leads(true, 3);
+  script.fails = false;
+  world.advance(50ms);
+  EXPECT_EQ(script.proposed.size(), 2U);
+}
+
+TEST_F(leader_duties_test, who_left_and_writes_again_is_not_removed_again_at_once) {
+  auto& left = *others.add_members();
+  left.set_name("c1");
+  left.set_status(m::Member::LEFT);
+  script.services.mutable_node()->set_node("c1");
+  leads(true);
+  EXPECT_EQ(removals("c1"), 1);
+  for (int i = 0; i < 20; ++i)
+    hears(m::MemberEvent::UPDATED, "c2");
+  EXPECT_EQ(removals("c1"), 1) << "its rows are there because it is back";
+  world.advance(5s);
+  EXPECT_EQ(removals("c1"), 2) << "it was not";
+  hears(m::MemberEvent::JOINED, "c1");
+  hears(m::MemberEvent::LEFT, "c1");
+  EXPECT_EQ(removals("c1"), 3) << "it left once more";
+}
+
+TEST_F(leader_duties_test, members_are_looked_at_every_minute) {
+  script.roots.set_active_root_id("aa:bb");  // a missing root would be proposed again too
+  leads(true);
+  const auto before = script.proposed.size();
+  world.advance(59s);
+  EXPECT_EQ(script.proposed.size(), before);
+  world.advance(1s);
+  EXPECT_EQ(script.proposed.size(), before + 1) << "its rows are still missing";
+}
+
+}  // namespace
+}  // namespace troupe::actors::leader_duties_actor_cases
