@@ -1,6 +1,29 @@
-# One library a concern; its pure core, where it has one, apart and without CAF.
-foreach(folder runtime access net http_client link gossip raft servers autopilot reads health registry leader session self router cache events leaves pools coordinates watches wan replication expiry snapshots remote_exec profiles)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
-endforeach()
+# The gossip and Raft protocols are pure, so they are a library without CAF: simulations, fuzzers and
+# sanitized tests need no more. The gateway adds the DNS protocol to it.
+set(raft_core
+  "/raft_peer/(raft_(core[a-z_]*|invariants|options)|cached_log|cluster_guard|configuration_history|follower_progress|timeline_lines)\\.cpp$")
+set(gossip_core
+  "/gossip_member/((serf|swim|wire)/[a-z_]+|endpoint|gossip_pool[a-z_]*|packet_messages|pool_directory)\\.cpp$")
+set(dns_io "/(dns_actor|dns_server|recursion|tcp_connection|tcp_door|udp_door)\\.cpp$")
+file(GLOB_RECURSE protocols CONFIGURE_DEPENDS *.cpp ${CMAKE_SOURCE_DIR}/gateway/dns/*.cpp)
+list(FILTER protocols INCLUDE REGEX "${raft_core}|${gossip_core}|/gateway/dns/")
+list(FILTER protocols EXCLUDE REGEX "${dns_io}")
+
+find_library(LDNS_LIBRARY ldns REQUIRED)
+troupe_library(troupe_protocols SOURCES ${protocols})
+target_link_libraries(troupe_protocols PUBLIC troupe_messages ZLIB::ZLIB ${LDNS_LIBRARY})
+troupe_sanitized(troupe_protocols)
+
+troupe_library(troupe_actors RECURSE WITHOUT troupe_protocols EXCLUDE "/allocator\\.cpp$")
+target_link_libraries(troupe_actors PUBLIC troupe_protocols troupe_storage
+  CAF::core CURL::libcurl nghttp2::nghttp2 OpenSSL::SSL pugixml::pugixml spdlog::spdlog Threads::Threads)
+# GCC 12 takes the allocator of Asio's coroutine frames, once it is inlined, for another one's.
+target_compile_options(troupe_actors PRIVATE -Wno-mismatched-new-delete)
+
+# In place of the C library's: blocks go from thread to thread here, which it is slow at. Sanitizers bring their own.
+add_library(troupe_allocator INTERFACE)
+if(NOT SANITIZE)
+  find_package(mimalloc REQUIRED)
+  target_sources(troupe_allocator INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/runtime/allocator.cpp)
+  target_link_libraries(troupe_allocator INTERFACE mimalloc)
+endif()

@@ -1,6 +1,3 @@
-# From the outside in. http and cli know nothing of each other.
-foreach(folder ui http dns cli)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
-endforeach()
+add_subdirectory(ui)
+troupe_library(troupe_gateway RECURSE WITHOUT troupe_protocols)
+target_link_libraries(troupe_gateway PUBLIC troupe_actors troupe_ui Boost::json)

@@ -2,7 +2,7 @@
 # pools use it too.
 troupe_library(troupe_gossip_sim EXCLUDE "/main\\.cpp$")
 target_link_libraries(troupe_gossip_sim
-  PUBLIC troupe_gossip_pool Threads::Threads PRIVATE fmt::fmt)
+  PUBLIC troupe_protocols Threads::Threads PRIVATE fmt::fmt)
 
 add_subdirectory(live)
 add_executable(gossip_scale main.cpp)

@@ -1,15 +1,11 @@
 # Two thirds of a small file's compile time are headers that nearly all files share. They are compiled
 # once a layer: what a target links says which it gets. And small files are compiled together.
-set(PRECOMPILE_DEFAULT ON)
-if(SANITIZE)
-  # These builds show that every file includes what it uses.
-  set(PRECOMPILE_DEFAULT OFF)
-endif()
-option(PRECOMPILE "Compile shared headers once, and small files together" ${PRECOMPILE_DEFAULT})
+option(PRECOMPILE "Compile shared headers once, and small files together" ON)
+include(unity)
 
 function(troupe_precompiled_headers layer)
   cmake_parse_arguments(arg "" "" "LINK;OPTIONS;HEADERS" ${ARGN})
-  add_library(precompiled_${layer} STATIC ${CMAKE_SOURCE_DIR}/deploy/cmake/empty.cpp)
+  add_library(precompiled_${layer} STATIC EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/deploy/cmake/empty.cpp)
   target_include_directories(precompiled_${layer} PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(precompiled_${layer} PRIVATE troupe_warnings ${arg_LINK})
   target_compile_options(precompiled_${layer} PRIVATE -fpch-preprocess ${arg_OPTIONS})
@@ -30,14 +26,13 @@ set(proto_headers
 set(messages_headers
   <algorithm> <array> <charconv> <chrono> <cstdint> <cstring> <deque> <filesystem> <functional> <map>
   <memory> <optional> <random> <set> <span> <string> <string_view> <unordered_map> <utility> <vector>
-  <fmt/core.h> <google/protobuf/util/message_differencer.h> <messages/agent.pb.h> <messages/command.pb.h>)
-# Without actors/interfaces.hpp itself: a changed interface is for those that speak it, a fifth of all.
+  <fmt/core.h> <google/protobuf/util/message_differencer.h> <messages/agent/agent.pb.h> <messages/command.pb.h>)
 set(actors_headers
   <caf/actor_clock.hpp> <caf/actor_system.hpp> <caf/replies_to.hpp> <caf/stateful_actor.hpp>
   <caf/typed_actor.hpp> <caf/typed_event_based_actor.hpp> <actors/runtime/protobuf_messages.hpp>
-  <messages/autopilot.pb.h> <messages/catalog.pb.h> <messages/connect.pb.h> <messages/coordinate.pb.h>
-  <messages/event.pb.h> <messages/gossip.pb.h> <messages/kv.pb.h> <messages/metrics.pb.h>
-  <messages/query.pb.h> <messages/raft.pb.h> <messages/session.pb.h> <messages/txn.pb.h>)
+  <messages/cluster/autopilot.pb.h> <messages/catalog/catalog.pb.h> <messages/ca/connect.pb.h> <messages/catalog/coordinate.pb.h>
+  <messages/gossip/event.pb.h> <messages/gossip/gossip.pb.h> <messages/kv/kv.pb.h> <messages/agent/metrics.pb.h>
+  <messages/prepared_query/query.pb.h> <messages/cluster/raft.pb.h> <messages/session/session.pb.h> <messages/txn/txn.pb.h>)
 set(tests_headers <gmock/gmock.h> <gtest/gtest.h>)
 
 # Whether a target links a library, itself or by another one.
@@ -80,38 +75,14 @@ function(troupe_precompile)
   troupe_precompiled_headers(messages LINK troupe_proto fmt::fmt HEADERS ${messages_headers})
   troupe_precompiled_headers(actors LINK troupe_proto fmt::fmt CAF::core
     HEADERS ${messages_headers} ${actors_headers})
-  troupe_precompiled_headers(tests_of_messages LINK troupe_proto fmt::fmt GTest::gmock OPTIONS -O0
-    HEADERS ${messages_headers} ${tests_headers})
-  troupe_precompiled_headers(tests_of_actors LINK troupe_proto fmt::fmt CAF::core GTest::gmock OPTIONS -O0
-    HEADERS ${messages_headers} ${actors_headers} ${tests_headers})
+  troupe_precompiled_headers(sanitized LINK troupe_proto fmt::fmt troupe_sanitizers HEADERS ${messages_headers})
+  if(GTest_FOUND)
+    troupe_precompiled_headers(tests_of_messages LINK troupe_proto fmt::fmt GTest::gmock
+      OPTIONS -O0 -U_FORTIFY_SOURCE HEADERS ${messages_headers} ${tests_headers})
+    troupe_precompiled_headers(tests_of_actors LINK troupe_proto fmt::fmt CAF::core GTest::gmock
+      OPTIONS -O0 -U_FORTIFY_SOURCE HEADERS ${messages_headers} ${actors_headers} ${tests_headers})
+  endif()
   troupe_use_precompiled(${CMAKE_SOURCE_DIR})
-endfunction()
-
-# Files of a target in one go: what their templates make is made once. Their names share a namespace
-# then, the nameless one too. Actors come in fours, so that a changed one is soon there again, and what
-# speaks to nearly all of them stands alone.
-function(troupe_compile_together target is_test)
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8)
-  if(is_test)
-    return()
-  endif()
-  get_target_property(sources ${target} SOURCES)
-  get_target_property(type ${target} TYPE)
-  if(type STREQUAL "STATIC_LIBRARY" AND sources MATCHES "_actor")
-    set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 4)
-  endif()
-  # Side by side, for a changed interface is theirs and not their neighbours'.
-  set(speakers ${sources})
-  list(FILTER speakers INCLUDE REGEX "/serve_[a-z_]+\\.cpp$")
-  if(speakers)
-    list(REMOVE_ITEM sources ${speakers})
-    set_target_properties(${target} PROPERTIES SOURCES "${speakers};${sources}")
-  endif()
-  list(FILTER sources INCLUDE REGEX
-    "/(router_actor(_[a-z]+)?|catalog_actor|request_cache_actor|askers_of_[a-z]+|message_kinds|gateway)\\.cpp$")
-  if(sources)
-    set_source_files_properties(${sources} TARGET_DIRECTORY ${target} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-  endif()
 endfunction()
 
 function(troupe_use_precompiled folder)
@@ -131,15 +102,18 @@ function(troupe_use_precompiled folder)
     if(NOT has_protobuf)
       continue()
     endif()
+    troupe_compile_together(${target})
+    get_target_property(own_libraries ${target} LINK_LIBRARIES)
     set(layer messages)
     if(has_caf)
       set(layer actors)
     endif()
     if(is_test)
       set(layer tests_of_${layer})
+    elseif(troupe_sanitizers IN_LIST own_libraries AND NOT SANITIZE)
+      set(layer sanitized)
     endif()
     target_compile_options(${target} PRIVATE -fpch-preprocess ${precompiled_warnings})
     target_precompile_headers(${target} REUSE_FROM precompiled_${layer})
-    troupe_compile_together(${target} ${is_test})
   endforeach()
 endfunction()

@@ -1,16 +1,20 @@
 # A small world in virtual time around the pure cores; nothing here knows CAF, sockets or threads.
 #
-# The core is compiled once more, with switches that make it wrong on purpose (actors/raft/seeded_fault.hpp).
-get_target_property(raft_core_sources troupe_raft_core SOURCES)
-add_library(troupe_raft_core_seeded STATIC EXCLUDE_FROM_ALL ${raft_core_sources})
-target_compile_definitions(troupe_raft_core_seeded PUBLIC TROUPE_SEEDED_FAULTS)
-target_include_directories(troupe_raft_core_seeded PUBLIC ${CMAKE_SOURCE_DIR})
-target_link_libraries(troupe_raft_core_seeded PUBLIC troupe_messages PRIVATE troupe_warnings)
+# The core is compiled once more, with switches that make it wrong on purpose (actors/raft_peer/seeded_fault.hpp).
+get_target_property(raft_core_sources troupe_protocols SOURCES)
+list(FILTER raft_core_sources INCLUDE REGEX "/raft_peer/")
+troupe_library(troupe_raft_core_seeded SOURCES ${raft_core_sources})
+target_link_libraries(troupe_raft_core_seeded PUBLIC troupe_messages)
+troupe_sanitized(troupe_raft_core_seeded)
 
 troupe_library(troupe_simulation EXCLUDE "_test\\.cpp$" "/simulate\\.cpp$")
-target_link_libraries(troupe_simulation PUBLIC troupe_raft_core_seeded)
+target_link_libraries(troupe_simulation PUBLIC troupe_proto fmt::fmt)
 
 add_executable(simulate simulate.cpp)
-target_link_libraries(simulate PRIVATE troupe_warnings troupe_simulation)
+target_link_libraries(simulate PRIVATE troupe_warnings troupe_simulation troupe_raft_core_seeded)
 
-troupe_test(simulation_test EACH LINK troupe_simulation)
+troupe_test(simulation_test EACH LINK troupe_simulation troupe_raft_core_seeded)
+# Under ASan and UBSan only the seeds that once found a fault: all of them would take ten minutes.
+troupe_test(simulation_sanitized_test LINK troupe_simulation troupe_raft_core_seeded_sanitized
+  ARGUMENTS --gtest_filter=*seeds_that_once_found_something*)
+set_property(DIRECTORY APPEND PROPERTY COMPILE_DEFINITIONS TROUPE_SEEDED_FAULTS)

@@ -5,4 +5,4 @@ target_link_libraries(troupe_gossip_live_parts PUBLIC troupe_gossip_sim fmt::fmt
 
 troupe_library(troupe_gossip_live EXCLUDE "(/live_options|/live_report|/serf_log|/sightings)\\.cpp$")
 target_link_libraries(troupe_gossip_live
-  PUBLIC troupe_gossip_live_parts troupe_gossip)
+  PUBLIC troupe_gossip_live_parts troupe_actors)

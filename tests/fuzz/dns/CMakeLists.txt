@@ -2,7 +2,7 @@
 # demand: ninja dns_fuzzer, then dns_fuzz FOLDER_FOR_WHAT_IT_FINDS tests/fuzz/dns/corpus
 add_executable(dns_fuzz_replay ../replay.cpp fuzz_input.cpp)
 target_include_directories(dns_fuzz_replay PRIVATE ${CMAKE_SOURCE_DIR})
-target_link_libraries(dns_fuzz_replay PRIVATE troupe_warnings troupe_dns_zone)
+target_link_libraries(dns_fuzz_replay PRIVATE troupe_warnings troupe_test_helpers troupe_protocols)
 add_test(NAME dns_fuzz_replay COMMAND dns_fuzz_replay ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
 
 find_program(FUZZ_CXX NAMES clang++ clang++-14)

@@ -2,7 +2,7 @@
 # demand: ninja gossip_fuzzer, then gossip_fuzz FOLDER_FOR_WHAT_IT_FINDS tests/fuzz/gossip/corpus
 add_executable(gossip_fuzz_replay ../replay.cpp fuzz_input.cpp)
 target_include_directories(gossip_fuzz_replay PRIVATE ${CMAKE_SOURCE_DIR})
-target_link_libraries(gossip_fuzz_replay PRIVATE troupe_warnings troupe_gossip_wire)
+target_link_libraries(gossip_fuzz_replay PRIVATE troupe_warnings troupe_protocols)
 add_test(NAME gossip_fuzz_replay
   COMMAND gossip_fuzz_replay ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
 

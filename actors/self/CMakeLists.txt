@@ -1,2 +1,0 @@
-troupe_library(troupe_self)
-target_link_libraries(troupe_self PUBLIC troupe_runtime troupe_filter troupe_storage PRIVATE troupe_certificates fmt::fmt)

@@ -1,1 +1,0 @@
-troupe_test(access_test LINK troupe_access troupe_reads_core troupe_router_core troupe_random_message)

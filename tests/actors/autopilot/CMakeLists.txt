@@ -1,1 +1,0 @@
-troupe_test(autopilot_core_test LINK troupe_autopilot_core)

@@ -1,1 +1,0 @@
-troupe_test(cache_test LINK troupe_cache)

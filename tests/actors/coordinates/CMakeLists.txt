@@ -1,1 +1,0 @@
-troupe_test(coordinates_test LINK troupe_coordinates)

@@ -1,1 +1,0 @@
-troupe_test(events_test LINK troupe_events troupe_gossip_wire)

@@ -1,1 +1,0 @@
-troupe_test(expiry_test LINK troupe_expiry)

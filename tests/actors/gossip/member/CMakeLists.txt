@@ -1,1 +1,0 @@
-troupe_test(gossip_member_test LINK troupe_gossip)

@@ -1,1 +1,0 @@
-troupe_test(gossip_pool_test LINK troupe_gossip_pool)

@@ -1,1 +1,0 @@
-troupe_test(gossip_serf_test LINK troupe_gossip_serf fmt::fmt)

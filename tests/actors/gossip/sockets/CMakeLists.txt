@@ -1,1 +1,0 @@
-troupe_test(gossip_sockets_test LINK troupe_gossip_sockets)

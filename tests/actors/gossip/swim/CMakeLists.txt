@@ -1,1 +1,0 @@
-troupe_test(gossip_swim_test LINK troupe_gossip_swim)

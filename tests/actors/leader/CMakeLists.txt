@@ -1,1 +1,0 @@
-troupe_test(leader_test LINK troupe_leader CAF::core)

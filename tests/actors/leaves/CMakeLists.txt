@@ -1,1 +1,0 @@
-troupe_test(leaves_test LINK troupe_leaves_core)

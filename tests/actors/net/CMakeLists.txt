@@ -1,1 +1,0 @@
-troupe_test(net_test LINK troupe_net troupe_certificates)

@@ -1,1 +1,0 @@
-troupe_test(pools_test LINK troupe_pools)

@@ -1,1 +1,0 @@
-troupe_test(profiles_test LINK troupe_profiles)

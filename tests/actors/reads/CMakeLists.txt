@@ -1,1 +1,0 @@
-troupe_test(reads_test LINK troupe_reads troupe_raft troupe_certificates)

@@ -1,1 +1,0 @@
-troupe_test(replication_test LINK troupe_replication_core troupe_storage)

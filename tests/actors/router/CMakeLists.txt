@@ -1,1 +1,0 @@
-troupe_test(router_test LINK troupe_router)

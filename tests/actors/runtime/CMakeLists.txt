@@ -1,1 +1,0 @@
-troupe_test(actors_runtime_test LINK troupe_runtime troupe_go_words troupe_text_file troupe_url)

@@ -1,1 +1,0 @@
-troupe_test(actors_self_test LINK troupe_self)

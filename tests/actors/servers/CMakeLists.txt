@@ -1,1 +1,0 @@
-troupe_test(servers_test LINK troupe_servers_core)

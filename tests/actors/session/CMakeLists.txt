@@ -1,1 +1,0 @@
-troupe_test(session_test LINK troupe_session)

@@ -1,1 +1,0 @@
-troupe_test(snapshots_test LINK troupe_snapshots_core)

@@ -1,1 +1,0 @@
-troupe_test(wan_test LINK troupe_wan_core)

@@ -1,1 +1,0 @@
-troupe_test(watches_core_test LINK troupe_watches_core)

@@ -1,1 +1,0 @@
-troupe_test(gossip_live_test LINK troupe_gossip_live_parts)

@@ -1,1 +1,0 @@
-troupe_test(gossip_scale_test LINK troupe_gossip_sim)

@@ -1,1 +1,0 @@
-troupe_test(agent_config_test LINK troupe_agent_config troupe_authorize)

@@ -1,1 +1,0 @@
-troupe_test(gateway_cli_test LINK troupe_cli)

@@ -1,1 +1,0 @@
-troupe_test(gateway_http_test LINK troupe_gateway_http CAF::core)

@@ -1,1 +1,0 @@
-troupe_test(acl_test LINK troupe_acl)

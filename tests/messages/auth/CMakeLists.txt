@@ -1,1 +1,0 @@
-troupe_test(auth_test LINK troupe_auth)

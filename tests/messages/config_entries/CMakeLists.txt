@@ -1,1 +1,0 @@
-troupe_test(config_entries_test LINK troupe_config_entries)

@@ -1,1 +1,0 @@
-troupe_test(filter_test LINK troupe_filter)

@@ -1,1 +1,0 @@
-troupe_test(hcl_test LINK troupe_hcl)

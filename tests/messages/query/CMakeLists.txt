@@ -1,1 +1,0 @@
-troupe_test(query_template_test LINK troupe_query)

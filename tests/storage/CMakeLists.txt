@@ -1,1 +1,0 @@
-troupe_test(storage_test LINK troupe_storage)
