@@ -18,6 +18,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "actors/kv_shard/requests.hpp"
 #include "bench/child_process.hpp"
 #include "bench/link_node.hpp"
 

@@ -11,11 +11,15 @@
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
 
+#include "actors/agent/interface.hpp"
 #include "actors/blocking_query/watch_registry.hpp"
+#include "actors/cluster/requests.hpp"
 #include "actors/kv_shard/kv_queries.hpp"
 #include "actors/kv_shard/kv_shard_actor.hpp"
+#include "actors/kv_shard/requests.hpp"
+#include "actors/rpc/writes.hpp"
+#include "storage/assembly/tables.hpp"
 #include "storage/lmdb/environment.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::actors::reads {
 namespace {

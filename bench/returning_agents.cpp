@@ -20,6 +20,8 @@
 #include <unistd.h>
 
 #include "actors/agent/registry/joined_steps.hpp"
+#include "actors/catalog/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "bench/child_process.hpp"
 #include "bench/datacenter_agents.hpp"
 #include "bench/link_node.hpp"

@@ -14,6 +14,10 @@ foreach(proto ${proto_files})
   list(APPEND generated ${out}.cc)
 endforeach()
 
+include(oneof_visitor)
+troupe_oneof_visitor(messages/command kind)
+troupe_oneof_visitor(messages/config_entry/config_entry definition)
+
 add_library(troupe_proto STATIC ${generated})
 target_include_directories(troupe_proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 target_link_libraries(troupe_proto PUBLIC protobuf::libprotobuf)

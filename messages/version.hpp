@@ -16,7 +16,8 @@ inline constexpr std::string_view troupe_version = "0.11.0";
 //   4: Command.virtual_ips
 //   5: Command.config_entry_set and config_entry_delete
 //   6: a restore of tables in format 3
-//   7: Command.node_trust, cluster_id and state_check; AclTokenSet.rename
+//   7: Command.node_trust, cluster_id and state_check; AclTokenSet.rename; whatever else
+//      declares it (storage/*/commands.hpp, tables.hpp, messages/config_entry/kinds/)
 inline constexpr unsigned log_vocabulary = 7;
 
 // What clients are told: they choose by it what they may send.

@@ -106,43 +106,25 @@ class apply_context {
   catalog_counts counts_;
 };
 
-// -- the commands -----------------------------------------------------------
+// What a feature declares for each payload of Command, in its commands.hpp. Without it, or without
+// one of the first two members, assembly/commands.cpp does not compile.
+//
+//   static CommandResult apply(apply_context&, Payload&);
+//   static unsigned feature_level(const Payload&);  // see messages/version.hpp
+//   static std::string_view unknown_part(const Payload&);  // optional: a verb of a newer version
+template <class Payload>
+struct command_traits;
 
-messages::CommandResult apply_kv(apply_context& batch, const messages::KvWrite& write);
-messages::CommandResult apply_reap(apply_context& batch, const messages::ReapTombstones& reap);
-messages::CommandResult apply_register(apply_context& batch, messages::RegisterRequest request);
-messages::CommandResult apply_registrations(apply_context& batch, messages::Registrations& all);
-messages::CommandResult apply_deregister(apply_context& batch,
-                                         const messages::DeregisterRequest& request);
-messages::CommandResult apply_autopilot(apply_context& batch,
-                                        messages::AutopilotConfigurationSet command);
-messages::CommandResult assign_virtual_addresses(apply_context& batch,
-                                                 const messages::AssignVirtualIps& command);
-messages::CommandResult apply_ca_root(apply_context& batch, messages::CaRootSet command);
-messages::CommandResult apply_ca_update(apply_context& batch, messages::CaUpdate command);
-messages::CommandResult apply_join_token_use(apply_context& batch,
-                                             const messages::JoinTokenUse& use);
-messages::CommandResult apply_session_create(apply_context& batch, messages::Session session);
-messages::CommandResult apply_session_destroy(apply_context& batch,
-                                              const messages::SessionDestroy& command);
-messages::CommandResult apply_query_set(apply_context& batch, messages::PreparedQuerySet command);
-messages::CommandResult apply_query_delete(apply_context& batch, const std::string& id);
-messages::CommandResult apply_config_entry_set(apply_context& batch,
-                                               messages::ConfigEntrySet command);
-messages::CommandResult apply_config_entry_delete(apply_context& batch,
-                                                  const messages::ConfigEntryDelete& command);
-messages::CommandResult apply_coordinates(apply_context& batch,
-                                          const messages::CoordinateUpdates& updates);
-messages::CommandResult apply_acl(apply_context& batch, messages::AclWrite command);
-messages::CommandResult apply_restore(apply_context& batch, const messages::RestoreState& step);
-// If nothing was heard of it since that entry.
-void forget_abandoned_restore(apply_context& batch, std::uint64_t up_to_entry);
-messages::CommandResult apply_cluster_id(apply_context& batch,
-                                         const messages::ClusterIdSet& command);
-messages::CommandResult apply_state_check(apply_context& batch, const messages::StateCheck& check);
-messages::CommandResult apply_txn(apply_context& batch, const messages::Txn& txn);
+template <unsigned Level>
+struct at_feature_level {
+  template <class Payload>
+  static unsigned feature_level(const Payload&) {
+    return Level;
+  }
+};
 
-// -- their answers -------------------------------------------------------------
+// Dispatch to the command's traits.
+messages::CommandResult apply_command(apply_context& batch, messages::Command& command);
 
 inline messages::CommandResult done(bool matched = true) {
   messages::CommandResult result;

@@ -23,47 +23,12 @@ namespace troupe::storage {
 inline constexpr std::size_t kv_topics_per_tree_max = 1000;
 inline constexpr std::size_t change_set_topics_max = 65'536;
 
+// Features declare theirs with their tables. Those of keys are also matched by prefix.
 namespace topics {
 
-inline const std::string nodes = "nodes";        // any node row
-inline const std::string services = "services";  // any service row
-inline const std::string checks = "checks";      // any check row
-inline const std::string ca_roots = "ca_roots";
-inline const std::string autopilot = "autopilot";
-inline const std::string prepared_queries = "prepared_queries";  // any of them
-inline const std::string acl = "acl";                            // any policy, role or token
 // A key of the store. A watcher of a prefix waits for every topic that starts with kv(prefix).
 inline std::string kv(std::string_view key) {
   return "kv/" + std::string(key);
-}
-inline const std::string key_ends = "key_ends";  // a key was given an end
-// Names below are folded: Consul looks them up without regard to case.
-// Instances of one service, their nodes, the checks that count for them, and those that bear its
-// name.
-inline std::string service(std::string_view name) {
-  return "service/" + folded(name);
-}
-// One node with its services and checks.
-inline std::string node(std::string_view name) {
-  return "node/" + folded(name);
-}
-// Proxies for, and native instances of, a service.
-inline std::string connect(std::string_view service) {
-  return "connect/" + folded(service);
-}
-inline const std::string coordinates = "coordinates";  // any node's
-inline std::string coordinate(std::string_view node) {
-  return "coordinate/" + folded(node);
-}
-inline const std::string sessions = "sessions";  // any session
-inline const std::string timeline = "timeline";
-inline const std::string config_entries = "config_entries";  // any of them
-inline constexpr std::string_view session_prefix = "session/";
-inline std::string session(std::string_view id) {
-  return std::string(session_prefix) + std::string(id);
-}
-inline std::string sessions_of_node(std::string_view name) {
-  return "node_sessions/" + folded(name);
 }
 // Every topic of the store starts with it, and no other does.
 inline constexpr std::string_view kv_prefix = "kv/";

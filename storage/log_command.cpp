@@ -1,13 +1,10 @@
 #include "storage/log_command.hpp"
 
-#include <algorithm>
 #include <string_view>
 
 #include "messages/readable.hpp"
-#include "messages/txn/txn_verbs.hpp"
+#include "messages/unknown_case.hpp"
 #include "messages/version.hpp"
-#include "storage/archive/table_rows.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 
@@ -16,7 +13,6 @@ using messages::errc;
 using messages::failure;
 using messages::LogEntry;
 using messages::result;
-using messages::TxnOp;
 
 namespace {
 
@@ -35,38 +31,22 @@ bool is_empty(const Command& command) {
          command.GetReflection()->GetUnknownFields(command).empty();
 }
 
-bool is_known(const TxnOp& op) {
-  switch (op.kind_case()) {
-    case TxnOp::kKv:
-      return messages::is_kv_verb(op.kv().verb());
-    case TxnOp::kNode:
-      return messages::is_catalog_verb(op.node().verb());
-    case TxnOp::kService:
-      return messages::is_catalog_verb(op.service().verb());
-    case TxnOp::kCheck:
-      return messages::is_catalog_verb(op.check().verb());
-    case TxnOp::KIND_NOT_SET:
-      break;
-  }
-  return false;
-}
-
 // What of a command this version does not know; empty: nothing.
 std::string_view unknown_part(const Command& command) {
-  if (command.kind_case() == Command::KIND_NOT_SET)
-    return "a command";
-  if (command.has_kv() && !messages::KvWrite::Verb_IsValid(command.kv().verb()))
-    return "a verb of the key/value store";
-  for (const auto& op : command.txn().ops()) {
-    if (!is_known(op))
-      return "a verb of a transaction";
-  }
-  if (command.has_acl() && command.acl().kind_case() == messages::AclWrite::KIND_NOT_SET)
-    return "a verb of access control";
-  if (command.has_node_trust() &&
-      command.node_trust().change_case() == messages::NodeTrustUpdate::CHANGE_NOT_SET)
-    return "a node trust update";
-  return {};
+  if (const auto verb = unknown_verb(command); !verb.empty())
+    return verb;
+  return !command.has_kv() && messages::has_unknown_case(command) ? "a part of a command" : "";
+}
+
+// 0.10.0 would store an entry of a kind that it does not know under an empty key. It stops at a
+// field of Command that it does not know.
+std::optional<Command> hidden_from_0_10_0(const Command& command) {
+  constexpr unsigned feature_level_of_0_10_0 = 6;
+  if (!command.has_config_entry_set() || needed_vocabulary(command) <= feature_level_of_0_10_0)
+    return std::nullopt;
+  Command moved;
+  *moved.mutable_newer_config_entry_set() = command.config_entry_set();
+  return moved;
 }
 
 failure of_a_newer_version(const LogEntry& entry, const Command& command, std::string_view what) {
@@ -77,12 +57,6 @@ failure of_a_newer_version(const LogEntry& entry, const Command& command, std::s
               (writer.empty() ? "a newer version" : "version " + writer) + " on this data"};
 }
 
-// Which no state of 0.8.0 has.
-bool is_new_table(std::string_view name) {
-  const auto slot = find_state_table(name);
-  return slot && *slot >= config_entry_table::slot;
-}
-
 }  // namespace
 
 result<std::string> to_log(const Command& command) {
@@ -91,38 +65,11 @@ result<std::string> to_log(const Command& command) {
   if (const auto unknown = unknown_part(command); !unknown.empty())
     return failure{errc::bad_request,
                    "the leader does not know " + std::string(unknown) + " that it was sent"};
-  auto bytes = messages::to_readable_bytes(command);
+  const auto moved = hidden_from_0_10_0(command);
+  auto bytes = messages::to_readable_bytes(moved ? *moved : command);
   if (bytes)
     *bytes += signature();
   return bytes;
-}
-
-unsigned needed_vocabulary(const Command& command) {
-  const auto& restored = command.restore().rows().rows().table();
-  if (command.has_cluster_id() || command.has_state_check())
-    return 7;
-  if (command.has_node_trust() || command.acl().token_set().rename() ||
-      restored == node_trust_table::name || restored == revoked_node_table::name)
-    return 7;
-  if (const auto& copied = command.acl().copied();
-      command.has_replication_source() || !copied.removed_policy_ids().empty() ||
-      !copied.removed_role_ids().empty() || !copied.removed_token_ids().empty())
-    return 7;
-  if (restored == address_table::name)
-    return 6;
-  if (command.has_config_entry_set() || command.has_config_entry_delete() || is_new_table(restored))
-    return 5;
-  if (command.has_virtual_ips())
-    return 4;
-  if (!command.ca_update().root().root().signing_cert().empty())
-    return 3;
-  if (command.has_restore() || command.has_registrations())
-    return 2;
-  const auto& ops = command.txn().ops();
-  const bool has_end = command.kv().ttl() != 0 || std::any_of(ops.begin(), ops.end(), [](auto& op) {
-                         return op.kv().ttl() != 0;
-                       });
-  return has_end ? 1 : 0;
 }
 
 result<std::optional<Command>> from_log(const LogEntry& entry) {

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "messages/cluster/raft.pb.h"
 #include "messages/command.pb.h"
@@ -17,6 +18,9 @@ messages::result<std::string> to_log(const messages::Command& command);
 
 // What of log_vocabulary every server has to know for it.
 unsigned needed_vocabulary(const messages::Command& command);
+
+// The kind or verb in it that this version does not know; empty: none.
+std::string_view unknown_verb(const messages::Command& command);
 
 // The command of an entry. Nothing: it holds none that anybody can carry out, as servers wrote them
 // before they looked; it fails, and the state stays as it is. Fails with errc::corrupt if the

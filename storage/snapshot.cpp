@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "messages/text/hex.hpp"
+#include "storage/assembly/tables.hpp"
 #include "storage/meta.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

@@ -2,10 +2,9 @@
 
 #include <system_error>
 
-#include "storage/acl/node_trust.hpp"
 #include "storage/apply.hpp"
+#include "storage/assembly/tables.hpp"
 #include "storage/catalog/catalog_counts.hpp"
-#include "storage/cluster/replication_sources.hpp"
 #include "storage/data_dir/checked_file.hpp"
 #include "storage/data_dir/damaged_files.hpp"
 #include "storage/log_command.hpp"
@@ -15,7 +14,6 @@
 
 namespace troupe::storage {
 
-using messages::Command;
 using messages::CommandResult;
 using messages::errc;
 using messages::failure;
@@ -34,68 +32,6 @@ constexpr std::string_view in_use = "in use\n";
 failure unknown_entry(const LogEntry& entry, const std::string& what) {
   return {errc::corrupt, "log entry " + std::to_string(entry.index()) + " holds " + what +
                              " that this version does not know: start a newer version"};
-}
-
-// One line a command.
-CommandResult apply_command(apply_context& batch, Command& command) {
-  switch (command.kind_case()) {
-    case Command::kKv:
-      return apply_kv(batch, command.kv());
-    case Command::kRegister:
-      return apply_register(batch, std::move(*command.mutable_register_()));
-    case Command::kRegistrations:
-      return apply_registrations(batch, *command.mutable_registrations());
-    case Command::kDeregister:
-      return apply_deregister(batch, command.deregister());
-    case Command::kAutopilot:
-      return apply_autopilot(batch, std::move(*command.mutable_autopilot()));
-    case Command::kVirtualIps:
-      return assign_virtual_addresses(batch, command.virtual_ips());
-    case Command::kCaRoot:
-      return apply_ca_root(batch, std::move(*command.mutable_ca_root()));
-    case Command::kCaUpdate:
-      return apply_ca_update(batch, std::move(*command.mutable_ca_update()));
-    case Command::kJoinTokenUse:
-      return apply_join_token_use(batch, command.join_token_use());
-    case Command::kReapTombstones: {
-      auto& reap = *command.mutable_reap_tombstones();
-      forget_abandoned_restore(batch, reap.up_to_index());
-      reap.set_up_to_index(reap.up_to_index() + batch.index_lead());
-      return apply_reap(batch, reap);
-    }
-    case Command::kRestore:
-      return apply_restore(batch, command.restore());
-    case Command::kSessionCreate:
-      return apply_session_create(batch,
-                                  std::move(*command.mutable_session_create()->mutable_session()));
-    case Command::kSessionDestroy:
-      return apply_session_destroy(batch, command.session_destroy());
-    case Command::kTxn:
-      return apply_txn(batch, command.txn());
-    case Command::kCoordinates:
-      return apply_coordinates(batch, command.coordinates());
-    case Command::kQuerySet:
-      return apply_query_set(batch, std::move(*command.mutable_query_set()));
-    case Command::kQueryDelete:
-      return apply_query_delete(batch, command.query_delete().id());
-    case Command::kConfigEntrySet:
-      return apply_config_entry_set(batch, std::move(*command.mutable_config_entry_set()));
-    case Command::kConfigEntryDelete:
-      return apply_config_entry_delete(batch, command.config_entry_delete());
-    case Command::kAcl:
-      return apply_acl(batch, std::move(*command.mutable_acl()));
-    case Command::kNodeTrust:
-      return apply_node_trust(batch, command.node_trust());
-    case Command::kClusterId:
-      return apply_cluster_id(batch, command.cluster_id());
-    case Command::kStateCheck:
-      return apply_state_check(batch, command.state_check());
-    case Command::kReplicationSource:
-      return apply_replication_source(batch.txn(), command.replication_source());
-    case Command::KIND_NOT_SET:
-      break;
-  }
-  return refused("an empty command");
 }
 
 result<CommandResult> apply_configuration(apply_context& batch, const LogEntry& entry) {

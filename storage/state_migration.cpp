@@ -1,6 +1,7 @@
 #include "storage/state_migration.hpp"
 
 #include "storage/catalog/catalog_indexes.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/kv/kv_folders.hpp"
 #include "storage/meta.hpp"
 

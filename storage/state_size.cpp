@@ -2,6 +2,8 @@
 
 #include <lmdb.h>
 
+#include "storage/catalog/tables.hpp"
+#include "storage/kv/tables.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::storage {

@@ -8,8 +8,8 @@
 #include "storage/acl/node_trust.hpp"
 #include "storage/acl/read_acl.hpp"
 #include "storage/acl/read_permissions_index.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/change_set.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::actors::reads {
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/blocking_query/query.hpp"
+#include "actors/runtime/authorize.hpp"
 #include "messages/acl/acl.pb.h"
 
 namespace troupe::actors::reads {
@@ -79,6 +80,14 @@ struct query<messages::AclRightsQuery> : acl_query {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::AclRightsQuery& request,
                            const messages::filter::expression&, messages::AclRights& out);
+  // Adds what the state does not hold.
+  static void complete(access_control* rules, const messages::AclRightsQuery& request,
+                       messages::AclRights& out) {
+    if (rules != nullptr)
+      rules->complete(request.context(), out);
+    else
+      out.mutable_settings();
+  }
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::AclRightsQuery&) {
     return in_all();

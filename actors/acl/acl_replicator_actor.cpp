@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/acl/acl_inventory.hpp"
+#include "actors/acl/requests.hpp"
 #include "actors/replication/replicator_actor.hpp"
 #include "messages/acl/replicated.hpp"
 

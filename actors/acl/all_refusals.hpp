@@ -3,7 +3,8 @@
 
 #include <caf/typed_response_promise.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/acl/requests.hpp"
+#include "actors/rpc/interface.hpp"
 #include "actors/rpc/router/other_servers.hpp"
 
 namespace troupe::actors::router {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/rpc/router/router_actor.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
 
@@ -22,7 +23,7 @@ void login::start(login_needs needs) {
 }
 
 void login::look() {
-  router_.request(needs_.catalog, caf::infinite, request_)
+  router_.request(needs_.reader, caf::infinite, request_)
       .then([self = shared_from_this()](m::AclLoggedIn& found) { self->on_found(found); },
             [self = shared_from_this()](const caf::error& why) { self->refuse(why); });
 }

@@ -7,7 +7,8 @@
 
 #include <caf/typed_response_promise.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/acl/requests.hpp"
+#include "actors/rpc/interface.hpp"
 
 namespace troupe::actors::router {
 
@@ -19,7 +20,7 @@ using outside_asker = std::function<void(m::AclOutsideRequest request,
 inline constexpr int outside_questions_max = 3;
 
 struct login_needs {
-  catalog_actor catalog;
+  state_reader_actor reader;
   outside_asker ask_outside;
   bool for_this_datacenter = false;  // the token, whatever the auth method says
 };

@@ -23,7 +23,8 @@ class acl_view {
   }
   // For a row that exists: a denial marks the response as filtered.
   bool shows(resource of, std::string_view name) { return noted(may_read(of, name)); }
-  bool shows(const m::TimelineEntry& entry) {
+  template <class Entry>
+  bool shows(const Entry& entry) {
     return noted(who_ == nullptr || reads_entry(*who_, entry));
   }
   bool shows_instance(std::string_view node, std::string_view service) {

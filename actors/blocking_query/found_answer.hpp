@@ -9,7 +9,6 @@
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/blocking_query/same_question.hpp"
-#include "messages/catalog/elsewhere.hpp"
 
 namespace troupe::actors::reads {
 
@@ -93,12 +92,8 @@ found_answer<answer_to<Request>> read_answer(const reader_needs& needs, const Re
     found.index = query<Request>::run(txn, request, how.filter, found.reply);
     view.filter(found.reply);
   }
-  if constexpr (std::is_same_v<answer_to<Request>, messages::AclRights>) {
-    if (needs.access)
-      needs.access->complete(request.context(), found.reply);
-    else
-      found.reply.mutable_settings();
-  }
+  if constexpr (requires { &query<Request>::complete; })
+    query<Request>::complete(needs.access.get(), request, found.reply);
   found.index = std::max(found.restored, found.index);
   found.note_shown(view);
   return found;
@@ -108,9 +103,9 @@ found_answer<answer_to<Request>> read_answer(const reader_needs& needs, const Re
 template <may_be_shared Request>
 void write_answer(const same_question& same, const storage::read_transaction& txn,
                   const Request& request, found_answer<answer_to<Request>>& found) {
-  if constexpr (std::is_same_v<Request, messages::ServiceHealthQuery>) {
-    if (messages::goes_elsewhere(found.reply))
-      return;  // the router has to see that
+  if constexpr (requires { &rule<Request>::is_for_the_router; }) {
+    if (rule<Request>::is_for_the_router(found.reply))
+      return;
   }
   found.version = version_of(txn, request);
   found.moment = txn.moment();

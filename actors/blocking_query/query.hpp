@@ -21,7 +21,7 @@
 //                          acl_view&, answer_to<Request>& out);  // `row`: of a RowChange
 //
 // The answer has a field `meta`. Everything else (consistency, waiting, deadlines, cancelling) is
-// reader_actor.hpp's, once for all.
+// reader_actor's, once for all.
 #pragma once
 
 #include <cstdint>

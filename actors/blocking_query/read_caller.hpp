@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "actors/blocking_query/waiting_callers.hpp"
-#include "actors/request_rules.hpp"
+#include "actors/rpc/request_rule.hpp"
 
 namespace troupe::actors::reads {
 
@@ -19,27 +19,19 @@ struct read_caller {
   bool has_changed = false;  // what the caller saw before was filtered by other permissions
 };
 
-template <class Request, class... Kinds>
-concept is_one_of = (std::is_same_v<Request, Kinds> || ...);
-
-// These need no permission, but describe the caller's token.
+// It may need no permission, but describes the caller's token.
 template <class Request>
-concept describes_token = is_one_of<Request, m::AclRightsQuery, m::AclTokenGet>;
+concept describes_token = requires {
+  rule<Request>::describes_token;
+};
 
 // Whether two permitted callers may get different responses.
 template <class Request>
-bool varies_by_caller(const Request&) {
-  return std::is_base_of_v<shows_what_may_be_seen, rule<Request>> || describes_token<Request> ||
-         is_one_of<Request, m::KvList, m::KvKeys, m::AclTokensQuery>;
-}
-inline bool varies_by_caller(const m::KvNewsQuery& request) {
-  return !request.is_one_key();
-}
-inline bool varies_by_caller(const m::ConfigEntriesQuery& request) {
-  return request.name().empty();
-}
-inline bool varies_by_caller(const m::TimelineQuery& request) {
-  return !request.only_new();  // past entries are not repeated
+bool varies_by_caller(const Request& request) {
+  if constexpr (requires { &rule<Request>::varies_by_caller; })
+    return rule<Request>::varies_by_caller(request);
+  else
+    return std::is_base_of_v<shows_what_may_be_seen, rule<Request>>;
 }
 
 // `seen`: the fingerprint with which the query or its stream began; 0: unknown.

@@ -5,8 +5,7 @@
 #include <memory>
 
 #include "actors/blocking_query/recent_changes.hpp"
-#include "actors/catalog/kept_overviews.hpp"
-#include "actors/interfaces.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/key_watchers.hpp"
 #include "actors/runtime/leadership.hpp"
@@ -15,6 +14,8 @@
 #include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors::reads {
+
+class kept_overviews;
 
 struct reader_needs {
   const storage::environment* state;
@@ -27,9 +28,8 @@ struct reader_needs {
   access_rules access = {};                     // null: everybody may see everything
   std::shared_ptr<shared_answers> shared = {};  // of its io_thread; null: each answer is its own
   metrics_registry* metrics = &process_metrics();
-  std::shared_ptr<recent_changes> recent = {};  // each reader's own
-  // Of all readers.
-  std::shared_ptr<kept_overviews> overviews = std::make_shared<kept_overviews>();
+  std::shared_ptr<recent_changes> recent = {};     // each reader's own
+  std::shared_ptr<kept_overviews> overviews = {};  // of all catalog actors
 };
 
 }  // namespace troupe::actors::reads

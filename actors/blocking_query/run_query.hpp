@@ -15,7 +15,7 @@ found_answer<answer_to<Request>> find_whole(const reader_needs& needs, Request r
                                             const query_run& how) {
   if constexpr (follows_keys<Request>)
     request.mutable_options()->clear_min_index();
-  if constexpr (std::is_same_v<Request, messages::ServicesOverviewQuery>) {
+  if constexpr (requires { request.only_changed(); }) {
     if (request.only_changed()) {
       request.clear_only_changed();
       return read_answer(needs, request, how);  // not the question that others share

@@ -9,6 +9,7 @@
 #include "actors/blocking_query/read_caller.hpp"
 #include "actors/blocking_query/reader_needs.hpp"
 #include "actors/runtime/encoded_answer.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::actors::reads {
@@ -66,8 +67,7 @@ same_question find_same(const reader_needs& needs, const question_ptr& asked,
                         const Request& request, const read_caller& by) {
   if (!asked || by.refused || (by.who && by.who->rights.empty()))
     return {};
-  if (is_one_of<Request, m::NodeServicesQuery, m::NodeChecksQuery> && by.who &&
-      !by.who->reads_node.empty())
+  if (requires { rule<Request>::reads_own_node; } && by.who && !by.who->reads_node.empty())
     return {};
   auto question =
       by.who ? needs.shared->variant(asked, by.who->rights) : needs.shared->variant(asked, {});

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/rpc/router/router_actor.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
 
@@ -10,7 +11,8 @@ namespace troupe::actors::router {
 
 using messages::errc;
 
-void configure_authority(router_state& router, const catalog_actor& catalog, m::CaConfigure request,
+void configure_authority(router_state& router, const state_reader_actor& reader,
+                         m::CaConfigure request,
                          caf::typed_response_promise<m::CaConfigured> answer) {
   const auto refuse = [answer](const caf::error& why) mutable { answer.deliver(why); };
   const auto on_written = [answer](const m::CommandResult& outcome) mutable {
@@ -21,7 +23,7 @@ void configure_authority(router_state& router, const catalog_actor& catalog, m::
     else
       answer.deliver(m::CaConfigured());
   };
-  router.request(catalog, caf::infinite, std::move(request))
+  router.request(reader, caf::infinite, std::move(request))
       .then(
           [&router, refuse, on_written, answer](m::CaConfigured& planned) mutable {
             if (planned.refused_with() != 0) {

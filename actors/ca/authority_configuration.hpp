@@ -4,13 +4,15 @@
 
 #include <caf/typed_response_promise.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/ca/requests.hpp"
+#include "actors/rpc/interface.hpp"
 
 namespace troupe::actors::router {
 
 class router_state;
 
-void configure_authority(router_state& router, const catalog_actor& catalog, m::CaConfigure request,
+void configure_authority(router_state& router, const state_reader_actor& reader,
+                         m::CaConfigure request,
                          caf::typed_response_promise<m::CaConfigured> answer);
 
 }  // namespace troupe::actors::router

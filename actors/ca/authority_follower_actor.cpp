@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "actors/ca/requests.hpp"
 #include "actors/replication/replicator_actor.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/ca/intermediate.hpp"

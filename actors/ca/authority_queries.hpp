@@ -3,6 +3,7 @@
 
 #include "actors/blocking_query/query.hpp"
 #include "messages/ca/connect.pb.h"
+#include "storage/ca/tables.hpp"
 #include "storage/change_set.hpp"
 
 namespace troupe::actors::reads {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/rpc/router/router_actor.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
 
@@ -17,14 +18,14 @@ enrollment::enrollment(router_state& router, caf::strong_actor_ptr keep, m::Enro
       request_(std::move(request)),
       promise_(std::move(answer)) {}
 
-void enrollment::start(catalog_actor catalog, outside_asker ask_outside) {
-  catalog_ = std::move(catalog);
+void enrollment::start(state_reader_actor reader, outside_asker ask_outside) {
+  reader_ = std::move(reader);
   ask_outside_ = std::move(ask_outside);
   look();
 }
 
 void enrollment::look() {
-  router_.request(catalog_, caf::infinite, request_)
+  router_.request(reader_, caf::infinite, request_)
       .then([self = shared_from_this()](m::Enrolled& found) { self->on_found(found); },
             [self = shared_from_this()](const caf::error& why) { self->refuse(why); });
 }

@@ -8,7 +8,8 @@
 #include <caf/typed_response_promise.hpp>
 
 #include "actors/acl/login_flow.hpp"
-#include "actors/interfaces.hpp"
+#include "actors/ca/requests.hpp"
+#include "actors/rpc/interface.hpp"
 
 namespace troupe::actors::router {
 
@@ -22,7 +23,7 @@ class enrollment : public std::enable_shared_from_this<enrollment> {
   enrollment(router_state& router, caf::strong_actor_ptr keep, m::EnrollRequest request,
              promise answer);
 
-  void start(catalog_actor catalog, outside_asker ask_outside);
+  void start(state_reader_actor reader, outside_asker ask_outside);
 
  private:
   void look();
@@ -34,7 +35,7 @@ class enrollment : public std::enable_shared_from_this<enrollment> {
   caf::strong_actor_ptr keep_;
   m::EnrollRequest request_;
   promise promise_;
-  catalog_actor catalog_;
+  state_reader_actor reader_;
   outside_asker ask_outside_;
 };
 

@@ -4,6 +4,7 @@
 
 #include "actors/blocking_query/query.hpp"
 #include "messages/ca/enrollment.pb.h"
+#include "storage/ca/tables.hpp"
 #include "storage/change_set.hpp"
 
 namespace troupe::actors::reads {

@@ -8,7 +8,8 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/ca/interface.hpp"
+#include "actors/ca/requests.hpp"
 #include "actors/runtime/authorize.hpp"
 
 namespace troupe::actors::leaves {

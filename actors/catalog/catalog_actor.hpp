@@ -5,12 +5,6 @@
 
 namespace troupe::actors::reads {
 
-class catalog : public reader_actor<catalog_actor> {
- public:
-  using reader_actor::reader_actor;
-  behavior_type make_behavior() override;
-};
-
 catalog_actor spawn_catalog(caf::actor_system& system, io_thread& home, reader_needs needs);
 
 }  // namespace troupe::actors::reads

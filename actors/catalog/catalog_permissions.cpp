@@ -4,7 +4,7 @@
 
 #include "actors/runtime/authorize_writes.hpp"
 #include "messages/go_compat/go_quote.hpp"
-#include "storage/tables.hpp"
+#include "storage/catalog/tables.hpp"
 
 namespace troupe::actors::router {
 

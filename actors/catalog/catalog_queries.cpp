@@ -9,12 +9,12 @@
 #include "actors/blocking_query/keep_if.hpp"
 #include "actors/catalog/meta_pairs.hpp"
 #include "actors/catalog/nearest_first.hpp"
+#include "actors/catalog/requests.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/read_catalog.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/change_set.hpp"
-#include "storage/cluster/read_autopilot.hpp"
 #include "storage/read_indexes.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::actors::reads {
 
@@ -408,17 +408,5 @@ watch_interest query<m::UsageQuery>::interest(const read_transaction&, const m::
 }
 
 // -- autopilot -------------------------------------------------------------------------
-
-std::uint64_t query<m::AutopilotConfigurationQuery>::run(const read_transaction& txn,
-                                                         const m::AutopilotConfigurationQuery&,
-                                                         const expression&,
-                                                         m::AutopilotConfigurations& out) {
-  return storage::read_autopilot(txn, out);
-}
-
-watch_interest query<m::AutopilotConfigurationQuery>::interest(
-    const read_transaction&, const m::AutopilotConfigurationQuery&) {
-  return in_topics({topics::autopilot});
-}
 
 }  // namespace troupe::actors::reads

@@ -5,7 +5,6 @@
 
 #include "actors/blocking_query/query.hpp"
 #include "messages/catalog/catalog.pb.h"
-#include "messages/cluster/autopilot.pb.h"
 
 namespace troupe::actors::reads {
 
@@ -126,17 +125,6 @@ struct query<messages::UsageQuery> {
   static std::uint64_t run(const storage::read_transaction& txn, const messages::UsageQuery&,
                            const messages::filter::expression&, messages::Usage& out);
   static watch_interest interest(const storage::read_transaction&, const messages::UsageQuery&);
-};
-
-template <>
-struct query<messages::AutopilotConfigurationQuery> {
-  static const google::protobuf::Descriptor* filter_root() { return nullptr; }
-  static std::uint64_t run(const storage::read_transaction& txn,
-                           const messages::AutopilotConfigurationQuery& request,
-                           const messages::filter::expression& filter,
-                           messages::AutopilotConfigurations& out);
-  static watch_interest interest(const storage::read_transaction&,
-                                 const messages::AutopilotConfigurationQuery& request);
 };
 
 }  // namespace troupe::actors::reads

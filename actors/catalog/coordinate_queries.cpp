@@ -1,6 +1,7 @@
 #include "actors/catalog/coordinate_queries.hpp"
 
 #include "storage/catalog/read_coordinate.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/change_set.hpp"
 #include "storage/read_indexes.hpp"
 

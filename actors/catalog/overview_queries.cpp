@@ -2,7 +2,9 @@
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/blocking_query/keep_if.hpp"
+#include "actors/catalog/requests.hpp"
 #include "storage/catalog/read_overview.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/change_set.hpp"
 
 namespace troupe::actors::reads {

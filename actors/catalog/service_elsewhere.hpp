@@ -12,7 +12,8 @@
 
 #include <caf/typed_response_promise.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/catalog/requests.hpp"
+#include "actors/rpc/interface.hpp"
 
 namespace troupe::actors::router {
 

@@ -4,10 +4,12 @@
 #include <string>
 
 #include "actors/blocking_query/acl_view.hpp"
+#include "actors/catalog/requests.hpp"
 #include "messages/text/ascii.hpp"
 #include "storage/change_set.hpp"
 #include "storage/read_indexes.hpp"
 #include "storage/timeline/read_timeline.hpp"
+#include "storage/timeline/tables.hpp"
 
 namespace troupe::actors::reads {
 

@@ -2,17 +2,25 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/blocking_query/keep_if.hpp"
+#include "actors/config_entry/requests.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/discovery_chain.hpp"
 #include "messages/config_entry/entry_filter.hpp"
+#include "messages/config_entry/kinds/exported_services.hpp"
+#include "messages/config_entry/kinds/service_resolver.hpp"
 #include "storage/ca/read_authority.hpp"
+#include "storage/ca/tables.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/change_set.hpp"
 #include "storage/config_entry/read_config_entry.hpp"
+#include "storage/config_entry/tables.hpp"
+#include "storage/read_indexes.hpp"
 
 namespace troupe::actors::reads {
 
@@ -20,6 +28,21 @@ using messages::ConfigEntriesQuery;
 using messages::DiscoveryChainQuery;
 using messages::ExportedServicesQuery;
 namespace config_entries = messages::config_entries;
+
+namespace {
+
+constexpr auto resolver_kind = config_entries::kind_traits<messages::ServiceResolver>::name;
+
+std::optional<messages::ServiceResolver> stored_resolver(const storage::read_transaction& txn,
+                                                         const std::string& service) {
+  messages::ConfigEntries found;
+  storage::read_config_entries(txn, resolver_kind, service, found);
+  if (found.entries().empty())
+    return std::nullopt;
+  return std::move(*found.mutable_entries(0)->mutable_service_resolver());
+}
+
+}  // namespace
 
 // What it is about depends on the kind, so the filter is compiled here; whoever took the request
 // has refused one that is none.
@@ -43,8 +66,13 @@ std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& tx
 }
 
 watch_interest query<ConfigEntriesQuery>::interest(const storage::read_transaction&,
-                                                   const ConfigEntriesQuery&) {
-  return {.topics = {storage::topics::config_entries}, .prefixes = {}};
+                                                   const ConfigEntriesQuery& request) {
+  if (request.kind().empty() || request.has_page())
+    return {.topics = {storage::topics::config_entries}, .prefixes = {}};
+  if (request.name().empty())
+    return {.topics = {storage::topics::config_entries_of(request.kind())}, .prefixes = {}};
+  return {.topics = {storage::topics::config_entry(request.kind(), request.name())},
+          .prefixes = {}};
 }
 
 std::uint64_t query<DiscoveryChainQuery>::run(const storage::read_transaction& txn,
@@ -53,27 +81,25 @@ std::uint64_t query<DiscoveryChainQuery>::run(const storage::read_transaction& t
                                               messages::DiscoveryChains& out) {
   messages::CaRoots roots;
   const auto roots_index = storage::read_ca_roots(txn, roots);
-  std::uint64_t index = 0;
   auto chain = config_entries::compile_chain(
       request, roots.trust_domain(),
-      [&](const std::string& service) -> std::optional<messages::ServiceResolver> {
-        messages::ConfigEntries found;
-        index = storage::read_config_entries(txn, config_entries::kinds::service_resolver, service,
-                                             found);
-        if (found.entries().empty())
-          return std::nullopt;
-        return std::move(*found.mutable_entries(0)->mutable_service_resolver());
-      });
+      [&](const std::string& service) { return stored_resolver(txn, service); });
   if (chain)
     *out.mutable_chain() = *std::move(chain);
   else
     out.set_refused(chain.error().detail);
-  return std::max(index, roots_index);
+  return std::max(storage::largest_index(txn, {storage::index_names::config_entries}), roots_index);
 }
 
-watch_interest query<DiscoveryChainQuery>::interest(const storage::read_transaction&,
-                                                    const DiscoveryChainQuery&) {
-  return {.topics = {storage::topics::config_entries, storage::topics::ca_roots}, .prefixes = {}};
+// The entries that compiling the chain looks up, whether they exist or not.
+watch_interest query<DiscoveryChainQuery>::interest(const storage::read_transaction& txn,
+                                                    const DiscoveryChainQuery& request) {
+  std::set<std::string> topics{storage::topics::ca_roots};
+  (void)config_entries::compile_chain(request, "", [&](const std::string& service) {
+    topics.insert(storage::topics::config_entry(resolver_kind, service));
+    return stored_resolver(txn, service);
+  });
+  return {.topics = {topics.begin(), topics.end()}, .prefixes = {}};
 }
 
 std::uint64_t query<ExportedServicesQuery>::run(const storage::read_transaction& txn,
@@ -87,7 +113,10 @@ std::uint64_t query<ExportedServicesQuery>::run(const storage::read_transaction&
 
 watch_interest query<ExportedServicesQuery>::interest(const storage::read_transaction&,
                                                       const ExportedServicesQuery&) {
-  return {.topics = {storage::topics::config_entries, storage::topics::services}, .prefixes = {}};
+  return {.topics = {storage::topics::config_entries_of(
+                         config_entries::kind_traits<messages::ExportedServices>::name),
+                     storage::topics::services},
+          .prefixes = {}};
 }
 
 }  // namespace troupe::actors::reads

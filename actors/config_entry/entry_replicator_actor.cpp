@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/config_entry/entry_copy.hpp"
+#include "actors/config_entry/requests.hpp"
 #include "actors/replication/replicator_actor.hpp"
 
 namespace troupe::actors::replication {

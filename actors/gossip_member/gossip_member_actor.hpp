@@ -20,7 +20,7 @@
 #include "actors/gossip_member/gossip_metrics.hpp"
 #include "actors/gossip_member/gossip_pool.hpp"
 #include "actors/gossip_member/gossip_sockets.hpp"
-#include "actors/interfaces.hpp"
+#include "actors/gossip_member/interface.hpp"
 #include "actors/runtime/io_actor.hpp"
 
 namespace troupe::actors {

@@ -14,11 +14,12 @@
 
 #include <caf/fwd.hpp>
 
+#include "actors/agent/interface.hpp"
 #include "actors/health_prober/check_alias.hpp"
 #include "actors/health_prober/check_core.hpp"
 #include "actors/health_prober/check_validation.hpp"
+#include "actors/health_prober/interface.hpp"
 #include "actors/health_prober/probes/probe.hpp"
-#include "actors/interfaces.hpp"
 #include "actors/runtime/followed_answer.hpp"
 #include "actors/runtime/io_actor.hpp"
 

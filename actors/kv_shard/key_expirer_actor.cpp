@@ -9,6 +9,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/kv_shard/expiry_core.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
@@ -16,6 +17,7 @@
 #include "actors/telemetry/log.hpp"
 #include "storage/change_set.hpp"
 #include "storage/kv/read_kv.hpp"
+#include "storage/kv/tables.hpp"
 
 namespace troupe::actors::expiry {
 

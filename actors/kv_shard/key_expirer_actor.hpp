@@ -8,7 +8,8 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/kv_shard/interface.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "messages/limits.hpp"
 #include "storage/lmdb/environment.hpp"
 

@@ -6,6 +6,7 @@
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/blocking_query/keep_if.hpp"
+#include "actors/kv_shard/requests.hpp"
 #include "storage/change_set.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "storage/kv/read_kv_news.hpp"

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/kv_shard/copy_core.hpp"
+#include "actors/kv_shard/requests.hpp"
 #include "actors/replication/replicator_actor.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"

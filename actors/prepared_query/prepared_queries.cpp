@@ -2,8 +2,10 @@
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/prepared_query/query_execution.hpp"
+#include "actors/prepared_query/requests.hpp"
 #include "storage/change_set.hpp"
 #include "storage/prepared_query/read_query.hpp"
+#include "storage/prepared_query/tables.hpp"
 
 namespace troupe::actors::reads {
 

@@ -9,6 +9,7 @@
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/catalog/meta_pairs.hpp"
 #include "actors/catalog/nearest_first.hpp"
+#include "actors/prepared_query/requests.hpp"
 #include "messages/prepared_query/query_template.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/prepared_query/read_query.hpp"

@@ -10,7 +10,8 @@
 
 #include <caf/typed_response_promise.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/prepared_query/requests.hpp"
+#include "actors/rpc/interface.hpp"
 #include "actors/rpc/router/failover_order.hpp"
 
 namespace troupe::actors::router {
@@ -30,9 +31,9 @@ class query_failover : public std::enable_shared_from_this<query_failover<Router
         promise_(std::move(answer)) {}
 
   // `datacenters`: this one, then the nearest first; unset: there are no others.
-  void ask_here(const catalog_actor& catalog,
+  void ask_here(const state_reader_actor& reader,
                 std::function<std::vector<std::string>()> datacenters) {
-    router_.request(catalog, caf::infinite, request_)
+    router_.request(reader, caf::infinite, request_)
         .then([self = this->shared_from_this(), datacenters = std::move(datacenters)](
                   m::PreparedQueryResult& answer) { self->on_own_answer(answer, datacenters); },
               [self = this->shared_from_this()](const caf::error& why) {

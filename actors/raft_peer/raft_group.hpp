@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "actors/interfaces.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/raft_options.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
 #include "actors/runtime/actor_thread.hpp"

@@ -16,8 +16,8 @@
 #include <caf/actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
-#include "actors/interfaces.hpp"
 #include "actors/raft_peer/awaited_results.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/raft_core.hpp"
 #include "actors/raft_peer/raft_metrics.hpp"
 #include "actors/raft_peer/snapshot_mover_actor.hpp"

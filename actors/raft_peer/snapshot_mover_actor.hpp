@@ -11,7 +11,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/interfaces.hpp"
+#include "actors/rpc/interface.hpp"
 #include "storage/state_machine.hpp"
 
 namespace troupe::actors::raft {

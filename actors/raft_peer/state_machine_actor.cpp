@@ -13,6 +13,7 @@
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
+#include "storage/acl/tables.hpp"
 #include "storage/data_dir/remedy.hpp"
 #include "storage/log_command.hpp"
 

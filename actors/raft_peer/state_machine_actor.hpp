@@ -13,8 +13,8 @@
 
 #include <caf/actor.hpp>
 
-#include "actors/interfaces.hpp"
 #include "actors/raft_peer/awaited_results.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
 #include "actors/raft_peer/state_checks.hpp"
 #include "actors/raft_peer/timeline_lines.hpp"

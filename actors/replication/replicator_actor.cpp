@@ -7,6 +7,9 @@
 #include <caf/stateful_actor.hpp>
 #include <fmt/core.h>
 
+#include "actors/acl/requests.hpp"
+#include "actors/replication/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/runtime/state_changes.hpp"

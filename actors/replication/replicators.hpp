@@ -9,7 +9,7 @@
 
 #include <caf/fwd.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/replication/status_board.hpp"
 #include "actors/runtime/latest.hpp"
 #include "messages/cluster/link.pb.h"

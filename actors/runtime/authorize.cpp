@@ -2,11 +2,9 @@
 
 #include <utility>
 
-#include "actors/request_rules.hpp"
 #include "actors/runtime/digest.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/explanation.hpp"
-#include "messages/config_entry/definition.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::actors {
@@ -84,12 +82,6 @@ failure unknown_token(bool bootstrapped) {
           bootstrapped ? "ACL not found"
                        : "ACL system must be bootstrapped before making any requests that require "
                          "authorization: ACL not found"};
-}
-
-entry_guard guard_of_entry(const std::string& kind, const std::string& name) {
-  if (kind == m::config_entries::kinds::exported_services)
-    return {resource::mesh, {}};
-  return {resource::service, name};
 }
 
 }  // namespace troupe::actors

@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/interfaces.hpp"
+#include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/errors.hpp"
 
 namespace troupe::actors {

@@ -27,7 +27,39 @@ class message_value final : public caf::type_erased_value {
   std::unique_ptr<google::protobuf::Message> message_;
 };
 
+class untyped_message final : public message_holder<caf::detail::message_data> {
+ public:
+  explicit untyped_message(std::unique_ptr<google::protobuf::Message> message)
+      : owned_(std::move(message)) {
+    hold(*owned_);
+  }
+
+  using message_holder::copy;
+  untyped_message* copy() const override {
+    std::unique_ptr<google::protobuf::Message> copied(owned_->New());
+    copied->CopyFrom(*owned_);
+    return new untyped_message(std::move(copied));
+  }
+
+ private:
+  std::unique_ptr<google::protobuf::Message> owned_;
+};
+
 }  // namespace
+
+caf::message to_actor_message(std::unique_ptr<google::protobuf::Message> message) {
+  return caf::message{
+      caf::detail::message_data::cow_ptr{caf::make_counted<untyped_message>(std::move(message))}};
+}
+
+const std::type_info* type_of(const caf::type_erased_tuple& content) {
+  return content.size() == 1 ? content.type(0).second : nullptr;
+}
+
+bool holds(const caf::message& content, const google::protobuf::Message& like) {
+  const auto* type = content.size() == 1 ? content.type(0).second : nullptr;
+  return type != nullptr && *type == typeid(like);
+}
 
 template <class Base>
 caf::type_erased_value_ptr message_holder<Base>::copy(std::size_t) const {

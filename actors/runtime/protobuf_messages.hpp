@@ -3,6 +3,7 @@
 #pragma once
 
 #include <concepts>
+#include <memory>
 #include <string>
 #include <tuple>
 #include <typeinfo>
@@ -13,6 +14,7 @@
 #include <caf/binary_serializer.hpp>
 #include <caf/detail/stringification_inspector.hpp>
 #include <caf/detail/tuple_vals.hpp>
+#include <caf/message.hpp>
 #include <caf/sec.hpp>
 #include <caf/type_erased_value.hpp>
 #include <google/protobuf/message.h>
@@ -73,6 +75,19 @@ class message_holder : public Base {
 
 extern template class message_holder<caf::detail::message_data>;
 extern template class message_holder<caf::type_erased_tuple>;
+
+// For code that does not know the types. Handlers match such a message like any other.
+caf::message to_actor_message(std::unique_ptr<google::protobuf::Message> message);
+// Null unless the content is one value of a type that is not CAF's own.
+const std::type_info* type_of(const caf::type_erased_tuple& content);
+bool holds(const caf::message& content, const google::protobuf::Message& like);
+// Once its type is known to be a generated one.
+inline const google::protobuf::Message& protobuf_in(const caf::message& content) {
+  return *static_cast<const google::protobuf::Message*>(content.at(0));
+}
+inline google::protobuf::Message& mutable_protobuf_in(caf::message& content) {
+  return *static_cast<google::protobuf::Message*>(content.get_mutable(0));
+}
 
 }  // namespace troupe::messages
 

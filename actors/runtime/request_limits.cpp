@@ -1,8 +1,6 @@
 #include "actors/runtime/request_limits.hpp"
 
-#include <algorithm>
-#include <array>
-
+#include "actors/rpc/request_type.hpp"
 #include "actors/telemetry/log.hpp"
 
 namespace troupe::actors {
@@ -11,17 +9,6 @@ namespace {
 
 // A burst is worth the rate of so many seconds.
 constexpr double burst_seconds = 10;
-
-constexpr std::array<std::string_view, 6> writing{"Propose",         "SessionRenew",
-                                                  "OperateRaft",     "FireUserEvent",
-                                                  "OperateKeyrings", "UpdateCoordinate"};
-// Whoever looks after a server must reach it.
-constexpr std::array<std::string_view, 3> unlimited{"RaftStatusQuery", "DatacentersQuery",
-                                                    "CancelQuery"};
-
-bool is_one_of(const auto& names, std::string_view name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
 
 }  // namespace
 
@@ -33,9 +20,13 @@ void request_limits::set(limits_mode mode, double reads, double writes) {
 
 messages::result<void> request_limits::admit(std::string_view message, rate_limit::time_point now) {
   const auto mode = mode_.load(std::memory_order_relaxed);
-  if (mode == limits_mode::disabled || is_one_of(unlimited, message))
+  if (mode == limits_mode::disabled)
     return {};
-  const bool writes_something = is_one_of(writing, message);
+  const auto* type = find_request_type(message);
+  const auto rate = type != nullptr ? type->is.rate : rate_class::read;
+  if (rate == rate_class::exempt)
+    return {};
+  const bool writes_something = rate == rate_class::write;
   if ((writes_something ? writes_ : reads_).take(now))
     return {};
   const bool enforces = mode == limits_mode::enforcing;

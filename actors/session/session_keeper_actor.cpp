@@ -10,6 +10,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
@@ -21,6 +22,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "storage/change_set.hpp"
 #include "storage/session/read_session.hpp"
+#include "storage/session/tables.hpp"
 #include "storage/txn/read_txn.hpp"
 
 namespace troupe::actors::session {

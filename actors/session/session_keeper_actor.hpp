@@ -12,7 +12,8 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/raft_peer/interface.hpp"
+#include "actors/session/interface.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/limits.hpp"
 #include "storage/lmdb/environment.hpp"

@@ -3,7 +3,7 @@
 #include "storage/change_set.hpp"
 #include "storage/read_indexes.hpp"
 #include "storage/session/read_session.hpp"
-#include "storage/txn/read_txn.hpp"
+#include "storage/session/tables.hpp"
 
 namespace troupe::actors::reads {
 
@@ -11,8 +11,6 @@ using messages::NodeSessions;
 using messages::SessionInfo;
 using messages::SessionList;
 using messages::Sessions;
-using messages::TxnRead;
-using messages::TxnReadReply;
 using messages::filter::expression;
 using storage::read_transaction;
 
@@ -45,17 +43,6 @@ watch_interest query<SessionList>::interest(const read_transaction&, const Sessi
 
 std::uint64_t query<SessionList>::version(const read_transaction& txn, const SessionList&) {
   return storage::largest_index(txn, {storage::index_names::sessions});
-}
-
-// The answer is of no one table: Consul 1.22.7 gives the index 1 with it.
-std::uint64_t query<TxnRead>::run(const read_transaction& txn, const TxnRead& request,
-                                  const expression&, TxnReadReply& out) {
-  storage::read_txn(txn, request.ops(), *out.mutable_outcome());
-  return 1;
-}
-
-watch_interest query<TxnRead>::interest(const read_transaction&, const TxnRead&) {
-  return {};
 }
 
 }  // namespace troupe::actors::reads

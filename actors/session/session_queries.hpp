@@ -1,9 +1,8 @@
-// The queries of sessions, and transactions that only read. These never wait for a change.
+// The queries of sessions.
 #pragma once
 
 #include "actors/blocking_query/query.hpp"
 #include "messages/session/session.pb.h"
-#include "messages/txn/txn.pb.h"
 
 namespace troupe::actors::reads {
 
@@ -37,14 +36,6 @@ struct query<messages::SessionList> : session_query {
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::SessionList& request);
   static std::uint64_t version(const storage::read_transaction& txn, const messages::SessionList&);
-};
-
-template <>
-struct query<messages::TxnRead> {
-  static const google::protobuf::Descriptor* filter_root() { return nullptr; }
-  static std::uint64_t run(const storage::read_transaction& txn, const messages::TxnRead& request,
-                           const messages::filter::expression&, messages::TxnReadReply& out);
-  static watch_interest interest(const storage::read_transaction&, const messages::TxnRead&);
 };
 
 }  // namespace troupe::actors::reads

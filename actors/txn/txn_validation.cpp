@@ -3,7 +3,7 @@
 #include <chrono>
 #include <string_view>
 
-#include "actors/rpc/router/write_validation.hpp"
+#include "actors/catalog/write_validation.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/kv/kv_ttl.hpp"
 #include "messages/limits.hpp"

@@ -9,7 +9,7 @@
 
 #include <caf/fwd.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/gossip_member/interface.hpp"
 #include "actors/runtime/latest.hpp"
 #include "actors/wan_federator/federation.hpp"
 #include "messages/cluster/link.pb.h"

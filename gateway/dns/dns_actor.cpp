@@ -4,6 +4,7 @@
 
 #include <caf/send.hpp>
 
+#include "actors/prepared_query/requests.hpp"
 #include "actors/runtime/encoded_answer.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/outside.hpp"

@@ -18,7 +18,8 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/agent/interface.hpp"
+#include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "gateway/dns/answer.hpp"

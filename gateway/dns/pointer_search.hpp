@@ -10,7 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/interfaces.hpp"
+#include "actors/catalog/requests.hpp"
+#include "actors/rpc/interface.hpp"
 #include "actors/runtime/errors.hpp"
 #include "gateway/dns/findings.hpp"
 #include "gateway/dns/names.hpp"

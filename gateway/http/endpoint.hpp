@@ -21,7 +21,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/request_rules.hpp"
+#include "actors/rpc/request_rule.hpp"
 #include "gateway/http/api_request.hpp"
 #include "gateway/http/api_response.hpp"
 #include "gateway/http/read_options.hpp"

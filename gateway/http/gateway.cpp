@@ -5,7 +5,7 @@
 
 #include <caf/send.hpp>
 
-#include "gateway/http/askers.hpp"
+#include "actors/runtime/errors.hpp"
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/catalog/overview.hpp"
 #include "gateway/http/front_door.hpp"
@@ -269,6 +269,44 @@ const caf::actor& gateway::actor_for(target whom) const {
   return targets_[static_cast<std::size_t>(whom)];
 }
 
+void gateway::send_request(target whom, google::protobuf::Message& message, std::uint64_t ticket,
+                           const renderer& how) {
+  const auto id = new_request_id(caf::message_priority::normal);
+  unanswered_.emplace(id.response_id(), sent_request{ticket, &how});
+  if (const auto& receiver = actor_for(whom))
+    receiver->enqueue(caf::make_mailbox_element(caf::strong_actor_ptr(ctrl()), id, {},
+                                                m::to_actor_message(how.take_request(message))),
+                      context());
+  else
+    eq_impl(id.response_id(), ctrl(), context(), caf::make_error(caf::sec::invalid_argument));
+}
+
+caf::invoke_message_result gateway::consume(caf::mailbox_element& message) {
+  const auto sent = unanswered_.extract(message.mid);
+  if (!sent)
+    return io_actor::consume(message);
+  const auto ticket = sent.mapped().ticket;
+  const auto& how = *sent.mapped().how;
+  const auto* type = m::type_of(message.content());
+  auto content = message.move_content_to_message();
+  if (type == nullptr || *type != *how.reply_type) {
+    const auto why = content.match_elements<caf::error>()
+                         ? content.get_as<caf::error>(0)
+                         : caf::make_error(caf::sec::unexpected_response);
+    on_failure(ticket, actors::from_caf(why), how);
+    return caf::invoke_message_result::consumed;
+  }
+  auto& reply = m::mutable_protobuf_in(content);
+  auto* meta = how.meta_of(reply);
+  if (meta != nullptr && meta->question() != 0)
+    on_shared_answer(ticket, *meta);
+  else if (meta != nullptr && meta->has_encoded())
+    on_encoded_answer(ticket, reply, *meta, how);
+  else
+    on_answer(ticket, reply, meta != nullptr && meta->is_large(), how);
+  return caf::invoke_message_result::consumed;
+}
+
 void gateway::on_answer(std::uint64_t ticket, google::protobuf::Message& reply, bool is_large,
                         const renderer& how) {
   const auto* waits = find(ticket);
@@ -398,23 +436,16 @@ std::uint64_t wait_for_answer(gateway& self, exchange& what, target whom,
 
 void ask(gateway& self, std::uint64_t ticket, target whom, google::protobuf::Message& message,
          const renderer& how) {
-  static const asker_map askers = [] {
-    asker_map all;
-    add_askers_of_router(all);
-    add_askers_of_node(all);
-    return all;
-  }();
-  const auto ask_now = askers.at(message.GetDescriptor());
   const bool is_judged_here = whom != target::router && whom != target::cache;
   const auto* field =
       is_judged_here ? message.GetDescriptor()->FindFieldByName("context") : nullptr;
   if (field == nullptr)
-    return ask_now(self, self.actor_for(whom), message, ticket, how);
+    return self.send_request(whom, message, ticket, how);
   const auto& context =
       static_cast<const m::RequestContext&>(message.GetReflection()->GetMessage(message, field));
   const auto sidecar_token = sidecar_token_of(message);
   if (sidecar_token.empty() && self.knows(context))
-    return ask_now(self, self.actor_for(whom), message, ticket, how);
+    return self.send_request(whom, message, ticket, how);
   std::vector<m::RequestContext> callers{context};
   if (!sidecar_token.empty())
     callers.emplace_back().set_token(sidecar_token);
@@ -422,9 +453,9 @@ void ask(gateway& self, std::uint64_t ticket, target whom, google::protobuf::Mes
   kept->GetReflection()->Swap(kept.get(), &message);
   const auto unresolved = std::make_shared<std::size_t>(callers.size());
   for (const auto& each : callers)
-    self.when_known(each, [&self, ask_now, kept, whom, ticket, &how, unresolved] {
+    self.when_known(each, [&self, kept, whom, ticket, &how, unresolved] {
       if (--*unresolved == 0)
-        ask_now(self, self.actor_for(whom), *kept, ticket, how);
+        self.send_request(whom, *kept, ticket, how);
     });
 }
 

@@ -12,12 +12,17 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/agent/interface.hpp"
+#include "actors/ca/interface.hpp"
+#include "actors/cluster/interface.hpp"
+#include "actors/gossip_member/interface.hpp"
+#include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/request_limits.hpp"
 #include "actors/runtime/shared_answers.hpp"
@@ -53,6 +58,8 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
           gateway_needs needs, std::uint8_t lane);
 
   behavior_type make_behavior() override;
+  // Responses to send_request(), which may be of any type.
+  caf::invoke_message_result consume(caf::mailbox_element& message) override;
 
   // -- for connections of the same io_thread -----------------------------------
 
@@ -65,7 +72,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   }
   void finish(api_response& response, const api_request& request) const override;
 
-  // -- for serve.hpp and askers.hpp ------------------------------------------------
+  // -- for serve.hpp ---------------------------------------------------------------
 
   const gateway_options& options() const { return options_; }
   const gateway_needs& needs() const { return needs_; }
@@ -85,6 +92,9 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   messages::result<void> admit_one(std::string_view message) const;
   // Notes that the exchange waits, and gives it its ticket.
   std::uint64_t wait(exchange& what, std::chrono::nanoseconds limit);
+  // Moves the request. `how` outlives the response.
+  void send_request(target whom, google::protobuf::Message& message, std::uint64_t ticket,
+                    const renderer& how);
   // Whose answer this is; none if the client is gone or was answered already.
   exchange* take(std::uint64_t ticket);
   // For what the agent asks of its own API.
@@ -114,6 +124,10 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   };
   using question_ptr = actors::shared_answers::question_ptr;
   struct decoding;
+  struct sent_request {
+    std::uint64_t ticket;
+    const renderer* how;
+  };
 
   // Null: nobody has asked it lately, and it is not to be added.
   question_ptr question_of(const api_request& request, const renderer& how, bool add) const;
@@ -137,6 +151,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   request_times times_;
   std::vector<waiter> waiters_;
   std::vector<std::uint32_t> free_;
+  std::unordered_map<caf::message_id, sent_request> unanswered_;
   // Under way, by question and digest.
   std::map<std::pair<std::uint64_t, std::string>, std::shared_ptr<decoding>> decodings_;
   std::set<std::string> resolving_;  // tokens of open requests

@@ -1,4 +1,4 @@
-// Which handler a path and method lead to. The routes themselves: routes.cpp.
+// Which handler a path and method lead to. The routes themselves: each feature's routes.cpp.
 #pragma once
 
 #include <array>

@@ -1,14 +1,15 @@
-// An endpoint or an answer as a route. CAF is not seen here: ask() finds what was made of the
-// actors' interfaces (askers.hpp).
+// An endpoint or an answer as a route. CAF is not seen here.
 #pragma once
 
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 
-#include "actors/request_rules.hpp"
+#include "actors/rpc/request_rule.hpp"
 #include "actors/runtime/patience.hpp"
 #include "gateway/http/api_request.hpp"
 #include "gateway/http/api_response.hpp"
@@ -16,7 +17,9 @@
 #include "gateway/http/exchange.hpp"
 #include "gateway/http/gateway_options.hpp"
 #include "gateway/http/streams/row_names.hpp"
+#include "messages/agent/agent.pb.h"
 #include "messages/catalog/wan_addresses.hpp"
+#include "messages/gossip/gossip.pb.h"
 #include "messages/limits.hpp"
 
 namespace troupe::gateway {
@@ -27,7 +30,11 @@ class gateway;
 struct renderer {
   api_response (*answer)(google::protobuf::Message& reply, const api_request& http);
   api_response (*failure)(const m::failure& why);
-  sharing shared = sharing::never;
+  sharing shared;
+  // What the gateway needs of the two types, which it does not know.
+  std::unique_ptr<google::protobuf::Message> (*take_request)(google::protobuf::Message& request);
+  const std::type_info* reply_type;
+  m::QueryMeta* (*meta_of)(google::protobuf::Message& reply);  // null: the reply has none
 };
 
 // What a gateway does for serve<Endpoint>.
@@ -107,6 +114,20 @@ constexpr sharing sharing_of() {
     return sharing::never;
 }
 
+template <class Message>
+std::unique_ptr<google::protobuf::Message> take_as(google::protobuf::Message& request) {
+  return std::make_unique<Message>(std::move(static_cast<Message&>(request)));
+}
+
+template <class Reply>
+m::QueryMeta* meta_in(google::protobuf::Message& message) {
+  auto& reply = static_cast<Reply&>(message);
+  if constexpr (requires { reply.meta().question(); })
+    return reply.has_meta() ? reply.mutable_meta() : nullptr;
+  else
+    return nullptr;
+}
+
 template <class Endpoint>
 inline constexpr renderer renderer_of = {
     [](google::protobuf::Message& message, const api_request& http) {
@@ -117,7 +138,11 @@ inline constexpr renderer renderer_of = {
       }
       return Endpoint::render(reply, http);
     },
-    rendered_failure<Endpoint>, sharing_of<Endpoint>()};
+    rendered_failure<Endpoint>,
+    sharing_of<Endpoint>(),
+    take_as<typename Endpoint::message>,
+    &typeid(typename Endpoint::reply),
+    meta_in<typename Endpoint::reply>};
 
 // Whom to ask: the request cache answers some in the router's stead.
 template <class Endpoint>

@@ -7,16 +7,9 @@
 
 #include <google/protobuf/util/message_differencer.h>
 
-#include "messages/config_entry/config_entry.pb.h"
+#include "messages/config_entry/config_entry_visitor.hpp"
 
 namespace troupe::messages::config_entries {
-
-namespace kinds {
-
-inline constexpr const char* service_resolver = "service-resolver";
-inline constexpr const char* exported_services = "exported-services";
-
-}  // namespace kinds
 
 // What exported-services is called: there is one.
 inline constexpr const char* default_name = "default";
@@ -24,22 +17,10 @@ inline constexpr const char* default_name = "default";
 // `visit` gets the message of whichever kind it is; of none in a row of a newer version.
 template <class Entry, class Visit>
 void with_definition(Entry& entry, Visit visit) {
-  switch (entry.definition_case()) {
-    case ConfigEntry::kServiceResolver:
-      if constexpr (std::is_const_v<Entry>)
-        visit(entry.service_resolver());
-      else
-        visit(*entry.mutable_service_resolver());
-      return;
-    case ConfigEntry::kExportedServices:
-      if constexpr (std::is_const_v<Entry>)
-        visit(entry.exported_services());
-      else
-        visit(*entry.mutable_exported_services());
-      return;
-    case ConfigEntry::DEFINITION_NOT_SET:
-      return;
-  }
+  visit_definition(entry, [&]<class Definition>(Definition& definition) {
+    if constexpr (!std::is_same_v<const Definition, const std::monostate>)
+      visit(definition);
+  });
 }
 
 inline std::string kind_of(const ConfigEntry& entry) {
@@ -49,7 +30,12 @@ inline std::string kind_of(const ConfigEntry& entry) {
 }
 inline std::string name_of(const ConfigEntry& entry) {
   std::string name;
-  with_definition(entry, [&](const auto& definition) { name = definition.name(); });
+  with_definition(entry, [&](const auto& definition) {
+    if constexpr (requires { definition.name(); })
+      name = definition.name();
+    else  // the only entry of its kind
+      name = definition.kind();
+  });
   return name;
 }
 

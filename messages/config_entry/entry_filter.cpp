@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/kinds.hpp"
 
 namespace troupe::messages::config_entries {
 
@@ -11,9 +12,10 @@ result<entry_filter> entry_filter::compile(std::string_view kind, std::string_vi
     return entry_filter({});
   if (kind.empty())
     return failure{errc::bad_request, "a filter needs a kind: /v1/config/KIND?filter="};
-  auto by = filter::expression::compile(text, kind == kinds::exported_services
-                                                  ? *ExportedServices::descriptor()
-                                                  : *ServiceResolver::descriptor());
+  // A kind that is not stored has no entries to match.
+  const auto* stored = find_kind(kind);
+  auto by = filter::expression::compile(
+      text, stored != nullptr ? *stored->field->message_type() : *ServiceResolver::descriptor());
   if (!by)
     return by.error();
   return entry_filter(*std::move(by));

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/kinds.hpp"
 #include "messages/hcl/fill.hpp"
 #include "messages/hcl/hcl.hpp"
 
@@ -12,17 +13,18 @@ namespace troupe::messages::config_entries {
 
 namespace {
 
+// Consul's.
 constexpr std::array<std::string_view, 20> all_kinds = {
     "service-defaults",
     "proxy-defaults",
     "service-router",
     "service-splitter",
-    kinds::service_resolver,
+    "service-resolver",
     "ingress-gateway",
     "terminating-gateway",
     "service-intentions",
     "mesh",
-    kinds::exported_services,
+    "exported-services",
     "sameness-group",
     "api-gateway",
     "bound-api-gateway",
@@ -42,10 +44,8 @@ failure refusal(std::string why) {
 // Empty, with the definition of that kind to be filled.
 result<ConfigEntry> make(const std::string& kind) {
   ConfigEntry entry;
-  if (kind == kinds::service_resolver)
-    entry.mutable_service_resolver();
-  else if (kind == kinds::exported_services)
-    entry.mutable_exported_services();
+  if (const auto* stored = find_kind(kind))
+    ConfigEntry::GetReflection()->MutableMessage(&entry, stored->field);
   else if (is_kind(kind))
     return failure{errc::unknown_request, "config entries of the kind " + kind +
                                               " are not available in this version of troupe"};

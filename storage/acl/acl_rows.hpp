@@ -8,6 +8,7 @@
 #include <openssl/evp.h>
 
 #include "messages/ensure.hpp"
+#include "storage/acl/tables.hpp"
 #include "storage/apply.hpp"
 
 namespace troupe::storage {

@@ -8,6 +8,7 @@
 #include "messages/acl/built_in.hpp"
 #include "storage/acl/acl_copy.hpp"
 #include "storage/acl/acl_rows.hpp"
+#include "storage/acl/commands.hpp"
 #include "storage/acl/read_acl.hpp"
 
 namespace troupe::storage {

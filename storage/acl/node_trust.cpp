@@ -8,8 +8,9 @@
 #include "messages/limits.hpp"
 #include "storage/acl/acl_rows.hpp"
 #include "storage/apply.hpp"
+#include "storage/catalog/commands.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/meta.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

@@ -7,6 +7,7 @@
 
 #include "messages/acl/built_in.hpp"
 #include "storage/acl/read_acl.hpp"
+#include "storage/acl/tables.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::storage {

@@ -8,7 +8,9 @@
 
 #include "storage/acl/node_trust.hpp"
 #include "storage/apply.hpp"
+#include "storage/archive/commands.hpp"
 #include "storage/archive/table_rows.hpp"
+#include "storage/assembly/tables.hpp"
 #include "storage/kv/kv_rows.hpp"
 #include "storage/meta.hpp"
 #include "storage/state_migration.hpp"

@@ -8,8 +8,8 @@
 #include "storage/archive/digest.hpp"
 #include "storage/archive/packed_file.hpp"
 #include "storage/archive/tar_header.hpp"
+#include "storage/assembly/tables.hpp"
 #include "storage/meta.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

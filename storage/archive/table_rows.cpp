@@ -1,5 +1,6 @@
 #include "storage/archive/table_rows.hpp"
 
+#include <algorithm>
 #include <array>
 
 #include <google/protobuf/io/coded_stream.h>
@@ -7,7 +8,8 @@
 
 #include "messages/json/json_codec.hpp"
 #include "messages/json/json_text.hpp"
-#include "storage/tables.hpp"
+#include "storage/archive/commands.hpp"
+#include "storage/assembly/tables.hpp"
 
 namespace troupe::storage {
 
@@ -18,6 +20,7 @@ struct row_kind {
   bool (*is_readable)(std::string_view value) = nullptr;
   std::string (*to_json)(const whole_row& row) = nullptr;
   std::string_view (*to_canonical)(std::string_view value, std::string& buffer) = nullptr;
+  unsigned (*feature_level)(std::string_view value) = nullptr;
 };
 
 void write_deterministically(const google::protobuf::MessageLite& message, std::string& buffer) {
@@ -64,35 +67,20 @@ std::string to_json(const whole_row& row) {
   }
 }
 
-template <class... Tables>
-constexpr std::array<row_kind, state_tables.size()> kinds_of() {
-  std::array<row_kind, state_tables.size()> kinds{};
-  ((kinds[Tables::slot] = {&is_readable<Tables>, &to_json<Tables>, &to_canonical<Tables>}), ...);
-  return kinds;
-}
-
-constexpr auto kinds =
-    kinds_of<meta_table, index_table, kv_table, kv_tombstone_table, node_table, node_id_table,
-             service_table, service_by_name_table, service_by_connect_table, check_table,
-             check_by_instance_table, check_by_service_table, check_by_status_table, ca_root_table,
-             session_table, session_by_node_table, session_by_check_table, kv_by_session_table,
-             coordinate_table, autopilot_table, prepared_query_table, prepared_query_by_name_table,
-             prepared_query_by_session_table, virtual_ip_table, service_elsewhere_table,
-             acl_policy_table, acl_policy_by_name_table, acl_role_table, acl_role_by_name_table,
-             acl_token_table, acl_token_by_secret_table, acl_auth_method_table,
-             acl_binding_rule_table, ca_configuration_table, join_token_table, service_name_table,
-             timeline_table, kv_by_end_table, config_entry_table, service_list_table, usage_table,
-             node_count_table, check_count_table, address_table, node_trust_table,
-             revoked_node_table>();
-
-consteval bool all_are_known() {
-  for (const auto& kind : kinds) {
-    if (kind.is_readable == nullptr)
-      return false;
+template <class Table>
+unsigned row_feature_level([[maybe_unused]] std::string_view value) {
+  if constexpr (requires(typename Table::value row) { Table::feature_level_of(row); }) {
+    typename Table::value row;
+    decode_value(value, row);
+    return Table::feature_level_of(row);
   }
-  return true;
+  return 0;
 }
-static_assert(all_are_known(), "a table is missing in the list above");
+
+constexpr auto kinds = by_slot(all_tables, []<class Table>() {
+  return row_kind{&is_readable<Table>, &to_json<Table>, &to_canonical<Table>,
+                  &row_feature_level<Table>};
+});
 
 }  // namespace
 
@@ -111,6 +99,19 @@ bool is_readable_row(std::size_t slot, std::string_view stored_key, std::string_
 
 std::string_view canonical_value(std::size_t slot, std::string_view value, std::string& buffer) {
   return kinds.at(slot).to_canonical(value, buffer);
+}
+
+unsigned feature_level_of(const messages::RestoreState& step) {
+  const auto& rows = step.rows().rows();
+  const auto slot = find_state_table(rows.table());
+  if (!slot)
+    return 0;
+  auto level = table_feature_levels.at(*slot);
+  for (const auto& stored : rows.rows()) {
+    if (const auto row = whole_row_of(stored.key(), stored.value()))
+      level = std::max(level, kinds.at(*slot).feature_level(row->value));
+  }
+  return level;
 }
 
 std::string json_of_row(std::size_t slot, std::string_view stored_key,

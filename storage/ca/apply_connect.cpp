@@ -1,6 +1,8 @@
 // The certificate authority's commands: the first leader makes a root, every later one finds it,
 // and whoever configures it may have another one made.
 #include "storage/apply.hpp"
+#include "storage/ca/commands.hpp"
+#include "storage/ca/tables.hpp"
 
 namespace troupe::storage {
 

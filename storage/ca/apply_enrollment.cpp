@@ -4,6 +4,8 @@
 #include <vector>
 
 #include "storage/apply.hpp"
+#include "storage/ca/commands.hpp"
+#include "storage/ca/tables.hpp"
 
 namespace troupe::storage {
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "storage/ca/tables.hpp"
 #include "storage/read_indexes.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

@@ -6,6 +6,8 @@
 
 #include "messages/catalog/check_ids.hpp"
 #include "storage/catalog/catalog_rows.hpp"
+#include "storage/catalog/commands.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/catalog/virtual_ips.hpp"
 
 namespace troupe::storage {

@@ -1,6 +1,8 @@
 // What agents say of where they are. Those of nodes that are not in the catalog are passed over:
 // the node may have gone while its coordinate was on its way.
 #include "storage/catalog/catalog_rows.hpp"
+#include "storage/catalog/commands.hpp"
+#include "storage/catalog/tables.hpp"
 
 namespace troupe::storage {
 

@@ -9,8 +9,8 @@
 #include "messages/catalog/service_kinds.hpp"
 #include "messages/json/json_text.hpp"
 #include "storage/catalog/check_tally.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/meta.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

@@ -1,6 +1,7 @@
 #include "storage/catalog/catalog_indexes.hpp"
 
 #include "messages/network/ip_address.hpp"
+#include "storage/catalog/tables.hpp"
 
 namespace troupe::storage {
 

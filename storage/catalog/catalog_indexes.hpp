@@ -4,6 +4,7 @@
 
 #include <string_view>
 
+#include "messages/catalog/catalog.pb.h"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {

@@ -1,5 +1,6 @@
 #include "storage/catalog/catalog_rows.hpp"
 
+#include "storage/catalog/tables.hpp"
 #include "storage/catalog/virtual_ips.hpp"
 #include "storage/session/session_rows.hpp"
 #include "storage/timeline/timeline_rows.hpp"

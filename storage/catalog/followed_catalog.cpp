@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "storage/catalog/catalog_rows.hpp"
+#include "storage/catalog/tables.hpp"
 
 namespace troupe::storage {
 

@@ -10,6 +10,7 @@
 #include "messages/network/ip_address.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/catalog_rows.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::storage {

@@ -1,7 +1,7 @@
 #include "storage/catalog/read_coordinate.hpp"
 
+#include "storage/catalog/tables.hpp"
 #include "storage/read_indexes.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

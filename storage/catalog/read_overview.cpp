@@ -6,8 +6,8 @@
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/check_tally.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/read_indexes.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

@@ -13,8 +13,8 @@
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/check_tally.hpp"
 #include "storage/catalog/read_overview.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/read_indexes.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

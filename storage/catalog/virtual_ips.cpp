@@ -8,7 +8,11 @@
 #include <vector>
 
 #include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/kinds/service_resolver.hpp"
 #include "storage/catalog/catalog_rows.hpp"
+#include "storage/catalog/commands.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/config_entry/tables.hpp"
 
 namespace troupe::storage {
 
@@ -99,8 +103,8 @@ void free_virtual_address_if_unused(apply_context& batch, std::string_view servi
   const auto number = txn.get<virtual_ip_table>(key);
   if (!number || txn.scan<service_by_name_table>(service_by_name_table::of_name(service)).next() ||
       txn.scan<service_by_connect_table>(service_by_connect_table::of_name(service)).next() ||
-      txn.contains<config_entry_table>(
-          config_entry_table::key(messages::config_entries::kinds::service_resolver, service)))
+      txn.contains<config_entry_table>(config_entry_table::key(
+          messages::config_entries::kind_traits<messages::ServiceResolver>::name, service)))
     return;
   txn.erase<virtual_ip_table>(key);
   txn.erase<virtual_ip_table>(virtual_ip_table::given_to(service));

@@ -1,5 +1,7 @@
 // Autopilot's configuration: one record, written by the first leader and changed by operators.
 #include "storage/apply.hpp"
+#include "storage/cluster/commands.hpp"
+#include "storage/cluster/tables.hpp"
 
 namespace troupe::storage {
 

@@ -1,5 +1,6 @@
 // The commands by which servers identify their cluster and compare their states.
 #include "storage/apply.hpp"
+#include "storage/cluster/commands.hpp"
 #include "storage/meta.hpp"
 #include "storage/timeline/timeline_rows.hpp"
 

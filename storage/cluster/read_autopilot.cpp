@@ -1,7 +1,7 @@
 #include "storage/cluster/read_autopilot.hpp"
 
+#include "storage/cluster/tables.hpp"
 #include "storage/read_indexes.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

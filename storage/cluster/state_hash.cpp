@@ -5,8 +5,8 @@
 
 #include "storage/archive/digest.hpp"
 #include "storage/archive/table_rows.hpp"
+#include "storage/assembly/tables.hpp"
 #include "storage/lmdb/key.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

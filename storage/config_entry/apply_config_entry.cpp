@@ -4,6 +4,8 @@
 #include "messages/config_entry/definition.hpp"
 #include "storage/apply.hpp"
 #include "storage/catalog/virtual_ips.hpp"
+#include "storage/config_entry/commands.hpp"
+#include "storage/config_entry/tables.hpp"
 
 namespace troupe::storage {
 
@@ -13,9 +15,17 @@ namespace config_entries = messages::config_entries;
 
 namespace {
 
-void touch_config_entries(apply_context& batch) {
+// The index stays that of the whole table, as in Consul.
+void touch_config_entries(apply_context& batch, std::string_view kind, std::string_view name) {
   batch.bump(index_names::config_entries);
   batch.touch(topics::config_entries);
+  batch.touch(topics::config_entries_of(kind));
+  batch.touch(topics::config_entry(kind, name));
+}
+
+bool has_virtual_ip(const ConfigEntry& entry) {
+  const auto* kind = config_entries::find_kind(entry);
+  return kind != nullptr && kind->has_virtual_ip;
 }
 
 template <class Command>
@@ -40,9 +50,9 @@ CommandResult apply_config_entry_set(apply_context& batch, messages::ConfigEntry
   const auto created = before ? config_entries::indexes_of(*before).created : now;
   config_entries::set_indexes(entry, {.created = created, .modified = now});
   txn.put<config_entry_table>(key, entry);
-  if (entry.has_service_resolver())
+  if (has_virtual_ip(entry))
     give_virtual_address(batch, name);
-  touch_config_entries(batch);
+  touch_config_entries(batch, config_entries::kind_of(entry), name);
   return done();
 }
 
@@ -56,9 +66,9 @@ CommandResult apply_config_entry_delete(apply_context& batch,
   if (!is_as_expected(command, before))
     return done(false);
   txn.erase<config_entry_table>(key);
-  if (before->has_service_resolver())
+  if (has_virtual_ip(*before))
     free_virtual_address_if_unused(batch, command.name());
-  touch_config_entries(batch);
+  touch_config_entries(batch, command.kind(), command.name());
   return done();
 }
 

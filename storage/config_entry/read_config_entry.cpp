@@ -5,7 +5,10 @@
 #include <string>
 
 #include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/kinds/exported_services.hpp"
 #include "storage/catalog/catalog_counts.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/config_entry/tables.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::storage {
@@ -58,8 +61,9 @@ bool is_exportable(const read_transaction& txn, std::string_view service) {
 
 std::uint64_t read_exported_services(const read_transaction& txn, messages::ResolvedExports& out) {
   messages::ConfigEntries found;
-  const auto index = read_config_entries(txn, config_entries::kinds::exported_services,
-                                         config_entries::default_name, found);
+  const auto index =
+      read_config_entries(txn, config_entries::kind_traits<messages::ExportedServices>::name,
+                          config_entries::default_name, found);
   if (found.entries().empty())
     return index;
   std::map<std::string, std::set<std::string>> peers;

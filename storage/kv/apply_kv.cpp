@@ -7,8 +7,11 @@
 
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limits.hpp"
+#include "storage/kv/commands.hpp"
 #include "storage/kv/kv_folders.hpp"
 #include "storage/kv/kv_rows.hpp"
+#include "storage/kv/tables.hpp"
+#include "storage/session/tables.hpp"
 
 namespace troupe::storage {
 

@@ -6,7 +6,7 @@
 #include <zlib.h>
 
 #include "storage/kv/read_kv.hpp"
-#include "storage/tables.hpp"
+#include "storage/kv/tables.hpp"
 
 namespace troupe::storage {
 

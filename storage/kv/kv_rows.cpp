@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "storage/kv/kv_folders.hpp"
+#include "storage/kv/tables.hpp"
 
 namespace troupe::storage {
 

@@ -6,9 +6,9 @@
 #include <google/protobuf/wire_format_lite.h>
 
 #include "storage/kv/kv_folders.hpp"
+#include "storage/kv/tables.hpp"
 #include "storage/meta.hpp"
 #include "storage/read_indexes.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

@@ -3,9 +3,9 @@
 #include <map>
 
 #include "storage/kv/read_kv.hpp"
+#include "storage/kv/tables.hpp"
 #include "storage/meta.hpp"
 #include "storage/read_indexes.hpp"
-#include "storage/tables.hpp"
 
 namespace troupe::storage {
 

@@ -8,6 +8,7 @@
 
 #include "storage/lmdb/environment.hpp"
 #include "storage/log/log_recovery.hpp"
+#include "storage/log/tables.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {

@@ -1,8 +1,11 @@
 // The commands of prepared queries. What a definition may say was decided before the log; here
 // stands what depends on other queries and on sessions. Refusals are the whole texts that clients
 // are told.
+#include "storage/prepared_query/commands.hpp"
 #include "storage/prepared_query/query_rows.hpp"
 #include "storage/prepared_query/read_query.hpp"
+#include "storage/prepared_query/tables.hpp"
+#include "storage/session/tables.hpp"
 
 namespace troupe::storage {
 

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "storage/prepared_query/read_query.hpp"
+#include "storage/prepared_query/tables.hpp"
 
 namespace troupe::storage {
 

@@ -1,6 +1,7 @@
 #include "storage/prepared_query/read_query.hpp"
 
 #include "messages/limits.hpp"
+#include "storage/prepared_query/tables.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::storage {

@@ -1,6 +1,9 @@
 // The commands of sessions. What a client may ask for was decided before the log; here stands what
 // depends on the catalog.
+#include "storage/catalog/tables.hpp"
+#include "storage/session/commands.hpp"
 #include "storage/session/session_rows.hpp"
+#include "storage/session/tables.hpp"
 
 namespace troupe::storage {
 

@@ -1,7 +1,7 @@
 #include "storage/session/read_session.hpp"
 
 #include "storage/read_indexes.hpp"
-#include "storage/tables.hpp"
+#include "storage/session/tables.hpp"
 
 namespace troupe::storage {
 

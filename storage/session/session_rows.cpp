@@ -4,8 +4,11 @@
 #include <vector>
 
 #include "messages/limits.hpp"
+#include "storage/catalog/tables.hpp"
 #include "storage/kv/kv_rows.hpp"
+#include "storage/kv/tables.hpp"
 #include "storage/prepared_query/query_rows.hpp"
+#include "storage/session/tables.hpp"
 
 namespace troupe::storage {
 

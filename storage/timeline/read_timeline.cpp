@@ -4,7 +4,7 @@
 
 #include "messages/catalog/timeline.hpp"
 #include "storage/read_indexes.hpp"
-#include "storage/tables.hpp"
+#include "storage/timeline/tables.hpp"
 
 namespace troupe::storage {
 

@@ -7,6 +7,7 @@
 #include "messages/limits.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/meta.hpp"
+#include "storage/timeline/tables.hpp"
 
 namespace troupe::storage {
 

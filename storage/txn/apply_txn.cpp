@@ -5,6 +5,11 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/txn/txn_verbs.hpp"
 #include "storage/apply.hpp"
+#include "storage/catalog/commands.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/kv/commands.hpp"
+#include "storage/kv/tables.hpp"
+#include "storage/txn/commands.hpp"
 #include "storage/txn/read_txn.hpp"
 
 namespace troupe::storage {

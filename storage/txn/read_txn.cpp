@@ -1,7 +1,8 @@
 #include "storage/txn/read_txn.hpp"
 
 #include "messages/go_compat/go_quote.hpp"
-#include "storage/tables.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/kv/tables.hpp"
 
 namespace troupe::storage {
 

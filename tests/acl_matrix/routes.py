@@ -3,14 +3,15 @@
 import pathlib
 import re
 
-SOURCE = pathlib.Path(__file__).resolve().parents[2] / "gateway" / "http" / "routes.cpp"
+FOLDER = pathlib.Path(__file__).resolve().parents[2] / "gateway" / "http"
+SOURCE = "".join(file.read_text() for file in sorted(FOLDER.rglob("routes.cpp")))
 # {GET, &handler}, no(GET), get<endpoint>, get_acl<endpoint> or get_version
 HANDLER = re.compile(r"\{(GET|PUT|POST|DELETE),[^}]*\}|\w+\((GET|PUT|POST|DELETE)\)|\b(get|put|post|del)(?:_\w+)?(?:<\w+>)?")
 
 
 def parse_routes(source):
     """{(method, pattern)}. Syntax that is not understood is an error, so that no route is overlooked."""
-    table = re.sub(r"//.*", "", re.search(r"route routes\[\] = \{(.*?)\n\};", source, re.S)[1])
+    table = re.sub(r"//.*", "", "".join(re.findall(r"route routes\[\] = \{(.*?)\n\};", source, re.S)))
     before, *parts = re.split(r'\{\s*"(/[^"]*)"', table)
     assert parts and not before.strip(), f"cannot parse the route table at {before}"
     routes = set()

@@ -15,15 +15,15 @@ EXPECTED = table.merge(RECORDED + DIFFERENCES)
 
 
 def test_the_cases_cover_every_route_and_method():
-    routes = parse_routes(SOURCE.read_text())
+    routes = parse_routes(SOURCE)
     assert {route_of(case, routes) for case in CASES if not case.is_dns} == routes
 
 
 def test_no_route_is_overlooked():
     def with_route(handlers):
-        return parse_routes(SOURCE.read_text().replace("routes[] = {", 'routes[] = {{"/v1/new", {{' + handlers + "}}},"))
+        return parse_routes(SOURCE.replace("routes[] = {", 'routes[] = {{"/v1/new", {{' + handlers + "}}},"))
 
-    assert with_route("del<a>, {PUT, &b}") - parse_routes(SOURCE.read_text()) == {("DELETE", "/v1/new"), ("PUT", "/v1/new")}
+    assert with_route("del<a>, {PUT, &b}") - parse_routes(SOURCE) == {("DELETE", "/v1/new"), ("PUT", "/v1/new")}
     with pytest.raises(AssertionError, match="cannot parse the handlers of /v1/new"):
         with_route("get<a>, patch<b>")
 

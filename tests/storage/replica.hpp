@@ -12,11 +12,11 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include "storage/assembly/tables.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "storage/log/raft_log.hpp"
 #include "storage/state_machine.hpp"
-#include "storage/tables.hpp"
 #include "tests/support/temporary_directory.hpp"
 
 namespace troupe::storage::tests {

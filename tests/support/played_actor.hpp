@@ -17,6 +17,7 @@
 #include <caf/result.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/rpc/interface.hpp"
 #include "actors/runtime/errors.hpp"
 
 namespace troupe::tests {
@@ -68,6 +69,20 @@ struct player<caf::typed_behavior<Signatures...>> {
     static_assert((takes<Handlers> && ...), "the interface has no such message");
     auto shared = std::make_shared<handlers<Handlers...>>(handlers<Handlers...>{given...});
     return {played_message<Signatures>::handler(shared)...};
+  }
+};
+
+// A router or reader: its handlers are not in its type.
+template <actors::answerer who, class... More>
+struct player<caf::typed_behavior<
+    caf::typed_mpi<caf::detail::type_list<actors::any_request<who>>, caf::output_tuple<void>>,
+    More...>> {
+  template <class... Handlers>
+  static auto make(Handlers... given) {
+    auto made = caf::typed_behavior<caf::reacts_to<actors::any_request<who>>,
+                                    More...>::make_empty_behavior();
+    made.unbox() = caf::behavior{std::move(given)..., [](const messages::CancelQuery&) {}};
+    return made;
   }
 };
 

@@ -13,9 +13,10 @@
 
 #include <caf/actor_system.hpp>
 
+#include "actors/agent/interface.hpp"
 #include "actors/agent/registry/anti_entropy_core.hpp"
 #include "actors/agent/registry/check_rules.hpp"
-#include "actors/interfaces.hpp"
+#include "actors/health_prober/interface.hpp"
 #include "actors/runtime/agent_tokens.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/limits.hpp"

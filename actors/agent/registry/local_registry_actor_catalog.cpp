@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "actors/catalog/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"

@@ -12,6 +12,9 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/ca/requests.hpp"
+#include "actors/catalog/requests.hpp"
+#include "actors/cluster/requests.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"

@@ -11,7 +11,9 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/agent/interface.hpp"
+#include "actors/gossip_member/interface.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/latest.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/metrics.hpp"

@@ -11,6 +11,7 @@
 #include "actors/cluster/autopilot/autopilot_core.hpp"
 #include "actors/cluster/autopilot/server_members.hpp"
 #include "actors/cluster/autopilot/state_check_core.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
@@ -112,7 +113,7 @@ class autopilot_state {
 
   void begin_round() {
     round_ = std::make_shared<round>();
-    ask<m::AutopilotConfigurations>(needs_.catalog, as_this_node<m::AutopilotConfigurationQuery>(),
+    ask<m::AutopilotConfigurations>(needs_.reader, as_this_node<m::AutopilotConfigurationQuery>(),
                                     [this](m::AutopilotConfigurations& all) {
                                       if (all.configurations().empty())
                                         return write_first_rules();

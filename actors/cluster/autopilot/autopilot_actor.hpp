@@ -10,7 +10,9 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/cluster/interface.hpp"
+#include "actors/gossip_member/interface.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/telemetry/metrics.hpp"
 
 namespace troupe::actors::autopilot {
@@ -18,7 +20,7 @@ namespace troupe::actors::autopilot {
 struct autopilot_needs {
   std::string self;  // this server's id
   raft_servers_actor raft_peer;
-  catalog_actor catalog;  // for the configuration
+  state_reader_actor reader;  // for the configuration
   gossip_member_actor pool;
   std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server;
   std::function<std::int64_t()> unix_now_ns;

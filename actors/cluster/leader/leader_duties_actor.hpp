@@ -12,8 +12,11 @@
 
 #include <caf/actor_system.hpp>
 
+#include "actors/agent/interface.hpp"
+#include "actors/cluster/interface.hpp"
 #include "actors/cluster/leader/heard_members.hpp"
-#include "actors/interfaces.hpp"
+#include "actors/gossip_member/interface.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors {

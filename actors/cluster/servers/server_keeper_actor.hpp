@@ -9,7 +9,9 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/cluster/interface.hpp"
+#include "actors/gossip_member/interface.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "messages/cluster/link.pb.h"
 
 namespace troupe::actors::servers {

@@ -10,7 +10,8 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/cluster/interface.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "storage/state_machine.hpp"
 

@@ -9,8 +9,9 @@
 
 #include <caf/actor_system.hpp>
 
+#include "actors/cluster/interface.hpp"
 #include "actors/cluster/snapshots/schedule_runner.hpp"
-#include "actors/interfaces.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/bell.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "storage/state_machine.hpp"

@@ -10,7 +10,7 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/cluster/interface.hpp"
 
 namespace troupe::actors::snapshots {
 

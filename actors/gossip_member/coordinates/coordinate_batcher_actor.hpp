@@ -7,7 +7,8 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/gossip_member/interface.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::coordinates {

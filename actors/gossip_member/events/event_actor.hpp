@@ -8,7 +8,8 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/agent/interface.hpp"
+#include "actors/gossip_member/interface.hpp"
 
 namespace troupe::actors::events {
 

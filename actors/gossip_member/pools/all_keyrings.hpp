@@ -9,7 +9,7 @@
 
 #include <caf/typed_response_promise.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/gossip_member/interface.hpp"
 
 namespace troupe::actors::router {
 

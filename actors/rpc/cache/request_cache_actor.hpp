@@ -13,13 +13,13 @@
 
 #include <caf/typed_response_promise.hpp>
 
-#include "actors/interfaces.hpp"
 // A parameter there has the name of a member of CAF's.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wshadow"
 #include "actors/runtime/io_actor.hpp"
 #pragma GCC diagnostic pop
 #include "actors/acl/token_resolver.hpp"
+#include "actors/rpc/cache/interface.hpp"
 #include "actors/rpc/cache/request_cache_core.hpp"
 #include "actors/runtime/shared_answers.hpp"
 

@@ -28,7 +28,7 @@ template <class Request>
 m::result<answer_to<Request>> visible_copy(const access_rules& access, const Request& asked,
                                            answer_to<Request> reply) {
   if constexpr (!requires { rule<Request>::is_for_everybody; }) {
-    const auto left_out = reads::show_what_may_be_seen(access, asked, reply);
+    const auto left_out = show_what_may_be_seen(access, asked, reply);
     if (!left_out)
       return left_out.error();
     reply.mutable_meta()->set_filtered(reply.meta().filtered() || *left_out);

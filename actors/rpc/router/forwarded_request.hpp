@@ -14,7 +14,8 @@
 #include <caf/message.hpp>
 #include <caf/response_promise.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/rpc/interface.hpp"
+#include "actors/rpc/request_type.hpp"
 #include "actors/rpc/router/next_server.hpp"
 #include "actors/rpc/router/retry_schedule.hpp"
 #include "actors/runtime/patience.hpp"
@@ -23,48 +24,32 @@ namespace troupe::actors::router {
 
 class router_state;
 
-// A request of any type, and what its way has to know of it. One class for all of them: a class for
-// each would be most of the router.
+// A request of any type, and what its way has to know of it.
 class travelling_request {
  public:
-  template <class Request>
-  explicit travelling_request(Request&& request)
-      : context_([](void* at) { return static_cast<Request*>(at)->mutable_context(); }),
-        options_([](void* at) -> m::ReadOptions* {
-          if constexpr (has_read_options<Request>)
-            return static_cast<Request*>(at)->mutable_options();
-          else
-            return nullptr;
-        }),
-        meta_([](const caf::message& response) -> const m::QueryMeta* {
-          using reply = answer_to<Request>;
-          if constexpr (requires(const reply& it) { it.meta().cluster_id(); }) {
-            if (response.match_elements<reply>())
-              return &response.get_as<reply>(0).meta();
-          }
-          return nullptr;
-        }),
-        is_for_the_leader_(rule<Request>::is_for_the_leader(request)),
-        may_be_repeated_(rule<Request>::again == repeat::allowed),
-        patience_(patience_of(request)),
-        content_(caf::make_message(std::forward<Request>(request))) {}
+  travelling_request(const request_type& type, caf::message content)
+      : type_(&type),
+        is_for_the_leader_(type.is_for_the_leader(m::protobuf_in(content))),
+        patience_(type.timeout(m::protobuf_in(content))),
+        content_(std::move(content)) {}
 
   // What was sent is copied before it changes: who got it may be reading it.
-  m::RequestContext& context() { return *context_(content_.get_mutable(0)); }
-  m::ReadOptions* options() { return options_(content_.get_mutable(0)); }  // null: it has none
+  m::RequestContext& context() { return type_->mutable_context(m::mutable_protobuf_in(content_)); }
+  // Null: it has none.
+  m::ReadOptions* options() { return type_->mutable_options(m::mutable_protobuf_in(content_)); }
   // Null: its responses have none.
-  const m::QueryMeta* meta_of(const caf::message& response) const { return meta_(response); }
+  const m::QueryMeta* meta_of(const caf::message& response) const {
+    return m::holds(response, *type_->is.response) ? type_->meta(m::protobuf_in(response))
+                                                   : nullptr;
+  }
   bool is_for_the_leader() const { return is_for_the_leader_; }
-  bool may_be_repeated() const { return may_be_repeated_; }
+  bool may_be_repeated() const { return type_->is.again == repeat::allowed; }
   std::chrono::milliseconds patience() const { return patience_; }
   const caf::message& content() const { return content_; }
 
  private:
-  m::RequestContext* (*context_)(void* request);
-  m::ReadOptions* (*options_)(void* request);
-  const m::QueryMeta* (*meta_)(const caf::message& response);
+  const request_type* type_;
   bool is_for_the_leader_;
-  bool may_be_repeated_;
   std::chrono::milliseconds patience_;  // of whoever asked
   caf::message content_;
 };

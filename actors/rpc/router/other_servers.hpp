@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/interfaces.hpp"
+#include "actors/rpc/interface.hpp"
 
 namespace troupe::actors::router {
 

@@ -6,39 +6,12 @@
 #include <caf/actor_system.hpp>
 #include <caf/result.hpp>
 
-#include "actors/acl/all_refusals.hpp"
-#include "actors/acl/binding_rule_validation.hpp"
-#include "actors/acl/login_flow.hpp"
-#include "actors/acl/primary_writes.hpp"
-#include "actors/ca/authority_configuration.hpp"
-#include "actors/ca/enrollment_flow.hpp"
-#include "actors/catalog/service_elsewhere.hpp"
-#include "actors/gossip_member/pools/all_keyrings.hpp"
-#include "actors/prepared_query/query_failover.hpp"
 #include "actors/runtime/errors.hpp"
 
 namespace troupe::actors::router {
 
 using messages::errc;
 using messages::failure;
-
-namespace {
-
-// What depends on the leader's clock or needs an id made by it.
-bool is_for_the_keeper(const m::Command& command) {
-  switch (command.kind_case()) {
-    case m::Command::kKv:
-      return command.kv().verb() == m::KvWrite::LOCK;
-    case m::Command::kSessionCreate:
-    case m::Command::kSessionDestroy:
-    case m::Command::kTxn:
-      return true;
-    default:
-      return false;
-  }
-}
-
-}  // namespace
 
 router_state::router_state(caf::actor_config& config, io_thread& home, router_needs needs)
     : io_actor(config, home),
@@ -56,20 +29,121 @@ router_state::router_state(caf::actor_config& config, io_thread& home, router_ne
                 .enrollment = needs_.enrollment},
       ticket_mask_(servers_.random()) {}
 
-router_actor::behavior_type router_state::make_behavior() {
-  return behavior_for(routed_requests{});
-}
-
 // From the gateway, from other actors of this node, and from other nodes.
-template <class... Requests>
-router_actor::behavior_type router_state::behavior_for(request_list<Requests...>) {
-  return {[this, way = std::get<way<Requests>>(ways_to<rule<Requests>::by>())](Requests& request) {
-            return (this->*way)(request);
-          }...,
+router_actor::behavior_type router_state::make_behavior() {
+  set_default_handler(
+      [this](caf::scheduled_actor* self, caf::message_view& view) -> caf::result<caf::message> {
+        const auto* type = find_request_type(m::type_of(view.content()));
+        if (type == nullptr)
+          return caf::print_and_drop(self, view);
+        handle(*type, view.move_content_to_message());
+        return caf::delegated<caf::message>();
+      });
+  return {[](const any_request<answerer::router>&) {},
           [this](const m::CancelQuery& cancel) { on_cancel(cancel); }};
 }
 
 // -- the way of every request ----------------------------------------------------------
+
+void router_state::handle(const request_type& type, caf::message content) {
+  auto& request = m::mutable_protobuf_in(content);
+  type.redirect(request, *this);
+  if (is_for_another(type, request))
+    return forward(type, std::move(content));
+  const bool is_certain = was_looked_at_again();
+  if (needs_.access)
+    type.narrow_identity(request, needs_.datacenter);
+  if (needs_.resolution.tokens && !is_certain) {
+    if (const auto secret = type.unresolved_token(request, *this); !secret.empty())
+      return resolve_first(secret, std::move(content));
+  }
+  auto outcome = type.settle(request, settling_);
+  // A malformed request is refused as such, unless the reason is not for every caller to learn.
+  if (!outcome || type.is.authorizes_first) {
+    auto denial = refuse_forbidden(type, request);
+    if (denial && !is_certain)
+      return look_again(make_response_promise(), std::move(content));
+    if (denial)
+      outcome = std::move(denial);
+  }
+  if (outcome && !*outcome)
+    return fail(outcome->error());
+  if (outcome)
+    return make_response_promise().deliver(m::to_actor_message(std::move(**outcome)));
+  if (type.route(request, *this))
+    return;
+  const auto handler = handle_of(type.is.by);
+  if (!handler)  // of a server that is in no pool
+    return fail({errc::no_leader, "No cluster leader"});
+  delegate(handler, std::move(content));
+}
+
+void router_state::fail(const failure& why) {
+  make_response_promise().deliver(to_caf(why));
+}
+
+bool router_state::is_for_another(const request_type& type,
+                                  const request_type::message& request) const {
+  const auto& context = type.context(request);
+  const bool another_leads = needs_.leads && !needs_.leads->leads();
+  return is_client() || is_elsewhere(context) ||
+         (another_leads && type.is_for_the_leader(request) && !context.to_leader());
+}
+
+request_type::outcome router_state::refuse_forbidden(const request_type& type,
+                                                     const request_type::message& request) const {
+  if (!needs_.access || type.is_public(request))
+    return std::nullopt;
+  const auto who = needs_.access->find(type.context(request));
+  if (!who)
+    return who.error();
+  return type.refuse_forbidden(request, {**who, *needs_.access});
+}
+
+caf::actor router_state::handle_of(answerer who) const {
+  switch (who) {
+    case answerer::kv_shard:
+      return caf::actor_cast<caf::actor>(needs_.kv_shard);
+    case answerer::catalog:
+      return caf::actor_cast<caf::actor>(needs_.catalog);
+    case answerer::state_reader:
+      return caf::actor_cast<caf::actor>(needs_.state_reader);
+    case answerer::raft_peer:
+    case answerer::log:
+      return caf::actor_cast<caf::actor>(needs_.raft_peer);
+    case answerer::pools:
+      return needs_.pools;
+    case answerer::archives:
+      return needs_.archives;
+    case answerer::session_keeper:
+      return needs_.session_keeper;
+    case answerer::autopilot:
+      return needs_.autopilot;
+    case answerer::coordinates:
+      return needs_.coordinates;
+    case answerer::router:
+      break;
+  }
+  return nullptr;
+}
+
+std::string router_state::unresolved_token(const m::RequestContext& context) const {
+  if (own_work(context, needs_.datacenter))
+    return {};
+  const auto& secret = presented_token(context);
+  return needs_.access->needs_resolution(secret) ? secret : std::string();
+}
+
+void router_state::resolve_first(const std::string& secret, caf::message content) {
+  resolve_token(*this, needs_.resolution, needs_.primary_datacenter, secret,
+                [this, response = make_response_promise(),
+                 content = std::move(content)](bool resolved) mutable {
+                  if (resolved)
+                    handle_again(response, std::move(content));
+                  else  // it may be a local token that this server has not applied yet
+                    look_again(response, std::move(content));
+                });
+}
 
 // A permission that was just given may not have come here yet. So nobody is refused by a state that
 // may be old: it is judged once more when that is as new as the request.
@@ -96,119 +170,6 @@ bool router_state::was_looked_at_again() {
   return certain_.erase({message.sender.get(), message.mid.integer_value()}) > 0;
 }
 
-caf::result<m::CommandResult> router_state::hand_on(m::Propose& request) {
-  if (const auto& write = request.command().acl(); write.has_binding_rule_set() && needs_.access) {
-    if (auto valid = validate_binding_rule(write.binding_rule_set().rule(), *needs_.access); !valid)
-      return to_caf(valid.error());
-  }
-  if (needs_.access && request.command().has_txn())
-    return apply_filtered(request);
-  if (is_for_the_keeper(request.command()))
-    return delegate(needs_.session_keeper, std::move(request));
-  return delegate(needs_.raft_peer, std::move(request));
-}
-
-// Its own datacenter first, then those that it names for when nothing is healthy here.
-caf::result<m::PreparedQueryResult> router_state::hand_on(m::PreparedQueryExecute& request) {
-  auto promise = make_response_promise<m::PreparedQueryResult>();
-  const auto query = std::make_shared<query_failover<router_state>>(
-      *this, caf::strong_actor_ptr(ctrl()), needs_.datacenter, std::move(request), promise);
-  query->ask_here(needs_.catalog, needs_.others.datacenters);
-  return promise;
-}
-
-caf::result<m::ServiceHealth> router_state::hand_on(m::ServiceHealthQuery& request) {
-  // Another datacenter fails over to this one and has to see the rows. One of 0.9.1 passes on what
-  // its own asker takes.
-  if (request.or_elsewhere() && !request.context().datacenter().empty()) {
-    request.mutable_context()->clear_takes_encoded();
-    request.mutable_options()->clear_follow();
-  }
-  // Whoever names a datacenter wants to know of that one.
-  if (!request.or_elsewhere() || !request.context().datacenter().empty() ||
-      other_datacenters().empty())
-    return delegate(needs_.catalog, std::move(request));
-  auto promise = make_response_promise<m::ServiceHealth>();
-  std::make_shared<service_elsewhere>(*this, caf::strong_actor_ptr(ctrl()), needs_.catalog,
-                                      std::move(request), needs_.others.datacenters, promise)
-      ->start();
-  return promise;
-}
-
-caf::result<m::Keyrings> router_state::hand_on(m::OperateKeyrings& request) {
-  if (!needs_.pools)
-    return to_caf({errc::no_leader, "No cluster leader"});
-  auto others = other_datacenters();
-  if (request.by_another_datacenter() || request.local_only() || others.empty())
-    return delegate(needs_.pools, std::move(request));
-  auto promise = make_response_promise<m::Keyrings>();
-  std::make_shared<all_keyrings>(*this, caf::strong_actor_ptr(ctrl()), std::move(request),
-                                 std::move(others), promise)
-      ->start(needs_.pools);
-  return promise;
-}
-
-caf::result<m::AclLoggedIn> router_state::hand_on(m::AclLogin& request) {
-  if (needs_.unix_now_ns)
-    request.set_now_ns(needs_.unix_now_ns());
-  request.clear_heard();  // only what this server hears itself counts
-  auto promise = make_response_promise<m::AclLoggedIn>();
-  std::make_shared<login>(*this, caf::strong_actor_ptr(ctrl()), std::move(request), promise)
-      ->start({.catalog = needs_.catalog,
-               .ask_outside = needs_.ask_outside,
-               .for_this_datacenter = !needs_.primary_datacenter.empty()});
-  return promise;
-}
-
-caf::result<m::AclRefusals> router_state::hand_on(m::AclRefusalsQuery& request) {
-  auto own = needs_.access ? needs_.access->refusals() : m::AclRefusals();
-  if (request.of_this_server() || !needs_.others.ids)
-    return own;
-  auto promise = make_response_promise<m::AclRefusals>();
-  request.set_of_this_server(true);
-  gather_refusals(*this, std::move(request), needs_.others, std::move(own), promise);
-  return promise;
-}
-
-caf::result<m::CaConfigured> router_state::hand_on(m::CaConfigure& request) {
-  auto promise = make_response_promise<m::CaConfigured>();
-  configure_authority(*this, needs_.catalog, std::move(request), promise);
-  return promise;
-}
-
-caf::result<m::Enrolled> router_state::hand_on(m::EnrollRequest& request) {
-  authorize_enrollment(request);
-  auto promise = make_response_promise<m::Enrolled>();
-  request.clear_heard();  // only what this server hears itself counts
-  std::make_shared<enrollment>(*this, caf::strong_actor_ptr(ctrl()), std::move(request), promise)
-      ->start(needs_.catalog, needs_.ask_outside);
-  return promise;
-}
-
-caf::result<m::ReplicationStatus> router_state::hand_on(m::ReplicationStatusQuery& request) {
-  if (!needs_.replication_status || (needs_.leads && !needs_.leads->leads()))
-    return to_caf({errc::no_leader, "No cluster leader"});
-  auto status = needs_.replication_status();
-  if (!status)
-    return to_caf(status.error());
-  if (request.sources_only())
-    status->clear_replicators();
-  return *std::move(status);
-}
-
-// What a node does of its own accord is about its own datacenter.
-void router_state::direct(m::Propose& request) const {
-  if (is_client() || needs_.primary_datacenter.empty() || is_elsewhere(request.context()) ||
-      request.context().this_node() || request.context().has_other_node())
-    return;
-  // Only the leader is certain to know a local token that a login has just created.
-  const auto& acl = request.command().acl();
-  const bool ends_global_token = acl.has_logout() && needs_.resolution.tokens &&
-                                 needs_.leads->leads() && !is_local_secret(acl.logout());
-  if (ends_global_token || is_for_all_datacenters(request.command(), needs_.access.get()))
-    request.mutable_context()->set_datacenter(needs_.primary_datacenter);
-}
-
 std::vector<std::string> router_state::other_datacenters() const {
   if (!needs_.others.datacenters)
     return {};
@@ -218,6 +179,17 @@ std::vector<std::string> router_state::other_datacenters() const {
 }
 
 // -- to other servers ----------------------------------------------------------------------
+
+void router_state::forward(const request_type& type, caf::message content) {
+  const auto& request = m::protobuf_in(content);
+  if (is_client() && needs_.calls && type.is_rate_limited(request) && !needs_.calls->take(now())) {
+    metrics_.exceeded.add();
+    return fail({errc::too_many_requests, "RPC rate limit exceeded"});
+  }
+  if (auto encodable = type.check_encodable(request); !encodable)
+    return fail(encodable.error());
+  forward(travelling_request(type, std::move(content)));
+}
 
 void router_state::forward(travelling_request request) {
   metrics_.sent.add();
@@ -284,6 +256,7 @@ void router_state::on_cancel(const m::CancelQuery& cancel) {
     return;
   send(needs_.kv_shard, cancel);
   send(needs_.catalog, cancel);
+  send(needs_.state_reader, cancel);
 }
 
 // -- time ------------------------------------------------------------------------------------
@@ -307,6 +280,7 @@ void router_state::on_exit() {
   servers_.clear();
   needs_.kv_shard = nullptr;
   needs_.catalog = nullptr;
+  needs_.state_reader = nullptr;
   needs_.raft_peer = nullptr;
   needs_.session_keeper = nullptr;
   needs_.coordinates = nullptr;

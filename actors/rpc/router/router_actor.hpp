@@ -8,12 +8,11 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <tuple>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
-#include "actors/interfaces.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/rpc/router/forwarded_request.hpp"
 #include "actors/rpc/router/next_server.hpp"
 #include "actors/rpc/router/other_servers.hpp"
@@ -34,11 +33,13 @@ struct router_needs {
   catalog_actor catalog;
   raft_peer_actor raft_peer;
   bool connect_enabled = true;  // else there is no certificate authority to be asked for
-  session_keeper_actor session_keeper = {};   // this node's
-  coordinate_batcher_actor coordinates = {};  // none: no leader to tell them to
-  pool_operator_actor pools = {};             // none: this node is in no pool
-  autopilot_actor autopilot = {};
-  archive_keeper_actor archives = {};
+  state_reader_actor state_reader = {};
+  // Untyped, so that a feature's new request does not recompile the router.
+  caf::actor session_keeper = {};
+  caf::actor coordinates = {};  // none: no leader to tell them to
+  caf::actor pools = {};        // none: this node is in no pool
+  caf::actor autopilot = {};
+  caf::actor archives = {};
   const leadership* leads = nullptr;  // outlives the actor; null: no server, or one that is alone
   other_servers others = {};
   std::uint64_t random_seed = 0;
@@ -97,72 +98,33 @@ class router_state : public io_actor<router_actor> {
   void post_after(nanoseconds pause, std::function<void()> work);
   bool has_exited() const { return has_exited_; }
 
- private:
+  // -- for rules ------------------------------------------------------------------
+
+  const router_needs& needs() const { return needs_; }
   bool is_client() const { return !needs_.raft_peer; }
   bool is_elsewhere(const m::RequestContext& context) const {
     const auto& datacenter = context.datacenter();
     return !datacenter.empty() && datacenter != needs_.datacenter;
   }
-  template <class Request>
-  bool is_for_another(const Request& request) const;
-  template <class Request>
-  caf::result<answer_to<Request>> handle(Request& request);
-  template <class Request>
-  settled<Request> refuse_forbidden(const Request& request) const;
+  std::vector<std::string> other_datacenters() const;
+  // The secret that the primary datacenter must resolve before the request is handled; empty: none.
+  std::string unresolved_token(const m::RequestContext& context) const;
+  caf::strong_actor_ptr keep_alive() { return ctrl(); }
+  // Answers the current request.
+  void fail(const messages::failure& why);
+
+ private:
+  void handle(const request_type& type, caf::message content);
+  bool is_for_another(const request_type& type, const request_type::message& request) const;
+  request_type::outcome refuse_forbidden(const request_type& type,
+                                         const request_type::message& request) const;
+  void resolve_first(const std::string& secret, caf::message content);
   void look_again(caf::response_promise answer, caf::message content);
   void handle_again(caf::response_promise& response, caf::message content);
   bool was_looked_at_again();
-  template <class Request>
-  caf::result<answer_to<Request>> forward(Request& request);
+  void forward(const request_type& type, caf::message content);
   void forward(travelling_request request);
-  template <answerer who>
-  const auto& handle_of() const;
-  template <class Request>
-  caf::result<answer_to<Request>> hand_on(Request& request);
-  caf::result<m::CommandResult> hand_on(m::Propose& request);
-  caf::result<m::PreparedQueryResult> hand_on(m::PreparedQueryExecute& request);
-  caf::result<m::ServiceHealth> hand_on(m::ServiceHealthQuery& request);
-  caf::result<m::Keyrings> hand_on(m::OperateKeyrings& request);
-  caf::result<m::AclLoggedIn> hand_on(m::AclLogin& request);
-  caf::result<m::AclRefusals> hand_on(m::AclRefusalsQuery& request);
-  caf::result<m::CaConfigured> hand_on(m::CaConfigure& request);
-  caf::result<m::Enrolled> hand_on(m::EnrollRequest& request);
-  caf::result<m::ReplicationStatus> hand_on(m::ReplicationStatusQuery& request);
-
-  // -- router_actor_acl.cpp
-  // The secret that the primary datacenter must resolve before the request is handled; empty: none.
-  template <class Request>
-  std::string unresolved_token(const Request& request) const;
-  std::string unresolved_token(const m::PreparedQueryExecute& request) const;
-  std::string unresolved_token(const std::string& secret) const;
-  void resolve_first(const std::string& secret, caf::message content);
-  template <class Request, class Then, class Otherwise>
-  void ask_primary(Request query, const m::QueryMeta& local, Then then, Otherwise otherwise);
-  bool is_local_secret(const std::string& secret) const;
-  bool replicates_tokens() const;
-  caf::result<m::AclTokens> hand_on(m::AclTokenGet& request);
-  caf::result<m::AclTokens> hand_on(m::AclTokensQuery& request);
-  caf::result<m::AclNodeTrust> hand_on(m::AclNodeTrustQuery& request);
-  caf::result<m::CommandResult> apply_filtered(m::Propose& transaction);
-  void authorize_enrollment(m::EnrollRequest& request) const;
-
-  template <class Request>
-  void direct(Request&) const {}
-  void direct(m::Propose& request) const;
-  std::vector<std::string> other_datacenters() const;
-  template <class... Requests>
-  behavior_type behavior_for(request_list<Requests...>);
-  // handle() for each request of an answerer: see router_actor_ways.hpp.
-  template <class Request>
-  using way = caf::result<answer_to<Request>> (router_state::*)(Request&);
-  template <class... Requests>
-  static std::tuple<way<Requests>...> ways_for(request_list<Requests...>) {
-    return {&router_state::handle<Requests>...};
-  }
-  template <answerer who>
-  using ways = decltype(ways_for(requests_for<who>{}));
-  template <answerer who>
-  static ways<who> ways_to();
+  caf::actor handle_of(answerer who) const;
   void on_cancel(const m::CancelQuery& cancel);
 
   router_needs needs_;

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "actors/interfaces.hpp"
+#include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/latest.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/ids.hpp"

@@ -5,7 +5,8 @@
 
 #include <caf/make_message.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/raft_peer/interface.hpp"
+#include "actors/rpc/request_type.hpp"
 #include "actors/runtime/patience.hpp"
 #include "actors/runtime/signatures.hpp"
 #include "messages/cluster/link.pb.h"
@@ -72,11 +73,6 @@ caf::message asked_by(const std::string& bytes, const link_peer& peer) {
     return {};
   if constexpr (says_who_asks<T>)
     name_caller(*message.mutable_context(), peer);
-  if constexpr (std::is_same_v<T, m::EnrollRequest>) {
-    // Forwarded, it would carry the names of this server's certificate.
-    message.mutable_context()->clear_datacenter();
-    *message.mutable_proven_names() = {peer.proven_names.begin(), peer.proven_names.end()};
-  }
   return caf::make_message(std::move(message));
 }
 
@@ -119,9 +115,52 @@ void add_kinds(kind_map& kinds, bool message_kind::*accepts) {
   });
 }
 
+// Null: the bytes are no such message.
+std::unique_ptr<request_type::message> parse_like(const request_type::message& empty,
+                                                  const std::string& bytes) {
+  std::unique_ptr<request_type::message> message(empty.New());
+  return message->ParseFromString(bytes) ? std::move(message) : nullptr;
+}
+
+message_kind routed_kind(const request_type& type) {
+  using message = request_type::message;
+  static constexpr auto held = [](const void* at) -> const message& {
+    return *static_cast<const message*>(at);
+  };
+  message_kind kind;
+  kind.name = type.name();
+  kind.for_router = true;
+  kind.as_message = held;
+  kind.patience = [&type](const void* at) -> nanoseconds { return type.timeout(held(at)); };
+  kind.blocks = [&type](const void* at) { return type.blocks(held(at)); };
+  kind.query_ticket = [&type](const void* at) { return type.context(held(at)).ticket(); };
+  kind.from_bytes = [&type](const std::string& bytes, const link_peer& peer) {
+    auto request = parse_like(*type.is.request, bytes);
+    if (!request)
+      return caf::message();
+    name_caller(type.mutable_context(*request), peer);
+    type.on_receive(*request, peer.proven_names);
+    return m::to_actor_message(std::move(request));
+  };
+  kind.answer_to_bytes = [&type](const caf::message& response) -> std::optional<std::string> {
+    if (!m::holds(response, *type.is.response))
+      return std::nullopt;
+    return m::protobuf_in(response).SerializeAsString();
+  };
+  kind.answer_from_bytes = [&type](const std::string& bytes) {
+    auto response = parse_like(*type.is.response, bytes);
+    return response ? m::to_actor_message(std::move(response)) : caf::message();
+  };
+  return kind;
+}
+
 kind_map make_kinds() {
   kind_map kinds;
-  add_kinds<router_actor>(kinds, &message_kind::for_router);
+  for (const auto& type : all_request_types()) {
+    const auto& empty = *type->is.request;
+    kinds.emplace(typeid(empty), routed_kind(*type));
+  }
+  add_kinds<caf::typed_actor<caf::reacts_to<m::CancelQuery>>>(kinds, &message_kind::for_router);
   add_kinds<distant_raft_peer_actor>(kinds, &message_kind::for_raft_peer);
   return kinds;
 }

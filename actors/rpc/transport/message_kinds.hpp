@@ -1,10 +1,10 @@
-// Which messages may travel to another node, read off the interfaces of the actors they are for:
-// a message added to `router_actor` travels without a line here. Also what the link must know of
-// one without knowing its type.
+// Which messages may travel to another node: every request of a router, and the interface of a
+// distant raft_peer. Also what the link must know of one without knowing its type.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <typeinfo>
@@ -42,18 +42,18 @@ struct message_kind {
   bool for_raft_peer = false;
   bool one_way = false;  // never answered
   // These take the message itself, wherever it is kept.
-  const google::protobuf::MessageLite& (*as_message)(const void* message) = nullptr;
+  std::function<const google::protobuf::MessageLite&(const void* message)> as_message;
   // How long an answer is waited for; max(): it does not say.
-  nanoseconds (*patience)(const void* message) = nullptr;
+  std::function<nanoseconds(const void* message)> patience;
   // Whether it waits for a change at the other side.
-  bool (*blocks)(const void* message) = nullptr;
+  std::function<bool(const void* message)> blocks;
   // Names it for CancelQuery, and is what a CancelQuery names; 0: none.
-  std::uint64_t (*query_ticket)(const void* message) = nullptr;
+  std::function<std::uint64_t(const void* message)> query_ticket;
   // As the other node asks it. Empty: the bytes are no such message.
-  caf::message (*from_bytes)(const std::string& bytes, const link_peer& peer) = nullptr;
+  std::function<caf::message(const std::string& bytes, const link_peer& peer)> from_bytes;
   // Of its answer. Nothing: it is not what answers such a message.
-  std::optional<std::string> (*answer_to_bytes)(const caf::message& answer) = nullptr;
-  caf::message (*answer_from_bytes)(const std::string& bytes) = nullptr;
+  std::function<std::optional<std::string>(const caf::message& answer)> answer_to_bytes;
+  std::function<caf::message(const std::string& bytes)> answer_from_bytes;
 };
 
 // Null: a message of that type does not travel.

@@ -14,7 +14,7 @@
 #include "messages/text/utf8.hpp"
 #include "storage/archive/archive.hpp"
 #include "storage/archive/table_rows.hpp"
-#include "storage/tables.hpp"
+#include "storage/kv/tables.hpp"
 
 namespace troupe::agent {
 

@@ -6,7 +6,7 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/gossip_member/interface.hpp"
 
 namespace troupe::agent {
 

@@ -7,8 +7,8 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
 #include "actors/net/tls_stream.hpp"
+#include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/agent_tokens.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "deploy/agent/config/agent_config.hpp"

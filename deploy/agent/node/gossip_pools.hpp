@@ -10,7 +10,7 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/gossip_member/interface.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "messages/result.hpp"

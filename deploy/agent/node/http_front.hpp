@@ -9,10 +9,14 @@
 #include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
 
+#include "actors/agent/interface.hpp"
 #include "actors/agent/remote_exec/remote_job.hpp"
 #include "actors/agent/watches/watches.hpp"
-#include "actors/interfaces.hpp"
+#include "actors/ca/interface.hpp"
+#include "actors/cluster/interface.hpp"
+#include "actors/gossip_member/interface.hpp"
 #include "actors/net/tls_stream.hpp"
+#include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/agent_tokens.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/request_limits.hpp"

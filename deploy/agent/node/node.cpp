@@ -68,8 +68,8 @@ void node::parts::stop() {
     for (auto& router : *each)
       end(router);
   }
-  for (auto& [kv_shard, catalog] : readers)
-    end(kv_shard, catalog);
+  for (auto& [kv_shard, catalog, state_reader] : readers)
+    end(kv_shard, catalog, state_reader);
   end(pools, restorer, archives, snapshot_schedule);
   if (gossip)
     gossip->end();

@@ -13,6 +13,7 @@
 #include "actors/acl/state_access.hpp"
 #include "actors/agent/remote_exec/remote_executor.hpp"
 #include "actors/agent/self/agent_self_actor.hpp"
+#include "actors/kv_shard/interface.hpp"
 #include "actors/raft_peer/raft_group.hpp"
 #include "actors/replication/replicators.hpp"
 #include "actors/rpc/router/router_actor.hpp"
@@ -22,6 +23,7 @@
 #include "actors/runtime/document_cache.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/leadership.hpp"
+#include "actors/session/interface.hpp"
 #include "actors/telemetry/statsd_sink.hpp"
 #include "actors/wan_federator/wan_federator_actor.hpp"
 #include "deploy/agent/node/development_directory.hpp"
@@ -35,9 +37,10 @@
 namespace troupe::agent {
 
 // What reads the state for the requests of one thread.
-struct reader_pair {
+struct thread_readers {
   actors::kv_shard_actor kv_shard;
   actors::catalog_actor catalog;
+  actors::state_reader_actor state_reader;
 };
 
 struct node::parts {
@@ -114,7 +117,7 @@ struct node::parts {
   actors::event_actor events;
   actors::leaf_keeper_actor leaves;
   actors::coordinate_sender_actor coordinate_sender;
-  std::vector<reader_pair> readers;                             // of each thread
+  std::vector<thread_readers> readers;                          // of each thread
   std::vector<std::shared_ptr<actors::shared_answers>> shared;  // the same, of a server
   std::vector<actors::router_actor> routers;
   // For what the agent itself asks: it waits for a client agent's first server, too.

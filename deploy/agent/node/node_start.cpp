@@ -10,6 +10,7 @@
 #include "actors/agent/self/agent_self_actor.hpp"
 #include "actors/ca/leaf_keeper_actor.hpp"
 #include "actors/catalog/catalog_actor.hpp"
+#include "actors/catalog/kept_overviews.hpp"
 #include "actors/cluster/autopilot/autopilot_actor.hpp"
 #include "actors/cluster/leader/leader_duties_actor.hpp"
 #include "actors/cluster/servers/server_keeper_actor.hpp"
@@ -167,7 +168,8 @@ void node::parts::start_readers() {
                                             .shared = shared.back(),
                                             .overviews = overviews};
     readers.push_back({actors::reads::spawn_kv_shard(*system, *thread, needs),
-                       actors::reads::spawn_catalog(*system, *thread, needs)});
+                       actors::reads::spawn_catalog(*system, *thread, needs),
+                       actors::reads::spawn_state_reader(*system, *thread, needs)});
   }
 }
 
@@ -175,7 +177,7 @@ void node::parts::start_autopilot() {
   actors::autopilot::autopilot_needs needs;
   needs.self = id;
   needs.raft_peer = raft.peer;
-  needs.catalog = readers.front().catalog;
+  needs.reader = readers.front().state_reader;
   needs.pool = gossip->lan();
   needs.find_server = raft_peers_of(servers);
   needs.unix_now_ns = actors::unix_now_ns;
@@ -257,13 +259,14 @@ void node::parts::start_routers() {
     if (config.server) {
       needs.kv_shard = readers[i].kv_shard;
       needs.catalog = readers[i].catalog;
+      needs.state_reader = readers[i].state_reader;
       needs.raft_peer = raft.peer;
-      needs.session_keeper = sessions;
-      needs.coordinates = coordinates;
-      needs.pools = pools;
+      needs.session_keeper = caf::actor_cast<caf::actor>(sessions);
+      needs.coordinates = caf::actor_cast<caf::actor>(coordinates);
+      needs.pools = caf::actor_cast<caf::actor>(pools);
       needs.leads = &leads;
-      needs.autopilot = autopilot;
-      needs.archives = archives;
+      needs.autopilot = caf::actor_cast<caf::actor>(autopilot);
+      needs.archives = caf::actor_cast<caf::actor>(archives);
       if (config.enrollment.gives_certificates())
         needs.enrollment = [this] { return enrollment_terms(); };
       give_access(needs, *threads[i]);

@@ -12,7 +12,7 @@
 #include "actors/agent/registry/local_registry_actor.hpp"
 #include "actors/health_prober/check_validation.hpp"
 #include "actors/health_prober/probes/probe_environment.hpp"
-#include "actors/interfaces.hpp"
+#include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 

@@ -12,7 +12,7 @@
 
 #include <caf/actor_system.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/agent/interface.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "messages/ca/enrollment.pb.h"
 

@@ -10,6 +10,7 @@
 #include "gateway/cli/table.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_text.hpp"
+#include "messages/config_entry/kinds/exported_services.hpp"
 #include "messages/json/json_codec.hpp"
 
 namespace troupe::gateway::cli {
@@ -41,7 +42,7 @@ messages::result<ExportedServices> find_exports(const api_client& client) {
   if (!answer)
     return answer.error();
   ExportedServices exports;
-  exports.set_kind(config_entries::kinds::exported_services);
+  exports.set_kind(config_entries::kind_traits<messages::ExportedServices>::name);
   exports.set_name(config_entries::default_name);
   if (answer->status == 200) {
     auto entry = config_entries::read_json(answer->body);

@@ -1,6 +1,8 @@
 // /v1/acl/...: section 3.10 of the API.
 #pragma once
 
+#include "actors/acl/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "gateway/http/gateway_options.hpp"
 #include "messages/acl/acl.pb.h"

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/outside.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/command.pb.h"

@@ -1,6 +1,9 @@
 // /v1/catalog/...: section 3.3 of the API.
 #pragma once
 
+#include "actors/catalog/requests.hpp"
+#include "actors/rpc/writes.hpp"
+#include "actors/wan_federator/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/command.pb.h"

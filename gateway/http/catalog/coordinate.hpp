@@ -1,6 +1,8 @@
 // /v1/coordinate/...: section 3.6 of the API.
 #pragma once
 
+#include "actors/catalog/requests.hpp"
+#include "actors/gossip_member/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/catalog/coordinate.pb.h"

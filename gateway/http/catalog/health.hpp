@@ -1,6 +1,7 @@
 // /v1/health/...: section 3.4 of the API.
 #pragma once
 
+#include "actors/catalog/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/catalog/catalog.pb.h"
 

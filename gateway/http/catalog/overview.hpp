@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "actors/catalog/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/catalog/overview.pb.h"
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "actors/catalog/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/catalog/timeline.pb.h"
 

@@ -1,6 +1,8 @@
 // /v1/operator/raft/..., /v1/operator/autopilot/...: section 3.9 of the API.
 #pragma once
 
+#include "actors/cluster/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/cluster/autopilot.pb.h"

@@ -1,6 +1,8 @@
 // /v1/operator/replication: the replicators' status, and accepting a rebuilt source.
 #pragma once
 
+#include "actors/replication/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/cluster/replication.pb.h"
 #include "messages/command.pb.h"

@@ -1,6 +1,7 @@
 // /v1/status/...: section 3.6 of the API.
 #pragma once
 
+#include "actors/cluster/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/cluster/raft.pb.h"
 

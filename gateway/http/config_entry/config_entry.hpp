@@ -1,6 +1,8 @@
 // /v1/config, /v1/exported-services and /v1/discovery-chain: sections 3.11 and 3.12 of the API.
 #pragma once
 
+#include "actors/config_entry/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/config_entry/config_entry.pb.h"
 #include "messages/config_entry/discovery_chain.pb.h"

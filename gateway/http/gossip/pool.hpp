@@ -2,6 +2,7 @@
 // /v1/operator/keyring. Sections 3.5 and 3.9 of the API.
 #pragma once
 
+#include "actors/gossip_member/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/gossip/gossip.pb.h"
 

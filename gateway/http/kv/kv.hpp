@@ -1,6 +1,8 @@
 // /v1/kv/<key>: section 3.1 of the API.
 #pragma once
 
+#include "actors/kv_shard/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/command.pb.h"
 #include "messages/kv/kv.pb.h"

@@ -1,6 +1,8 @@
 // /v1/query/...: section 3.8 of the API.
 #pragma once
 
+#include "actors/prepared_query/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/command.pb.h"
 #include "messages/prepared_query/query.pb.h"

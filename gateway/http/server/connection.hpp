@@ -16,6 +16,7 @@
 #include <boost/beast/core/flat_buffer.hpp>
 
 #include "actors/net/async_stream.hpp"
+#include "actors/rpc/interface.hpp"
 #include "gateway/http/exchange.hpp"
 #include "gateway/http/gateway_options.hpp"
 #include "gateway/http/server/request_parser.hpp"

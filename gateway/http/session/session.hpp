@@ -1,6 +1,8 @@
 // /v1/session/...: section 3.2 of the API.
 #pragma once
 
+#include "actors/rpc/writes.hpp"
+#include "actors/session/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/command.pb.h"
 #include "messages/session/session.pb.h"

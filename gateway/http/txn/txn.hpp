@@ -2,6 +2,8 @@
 // different ways and are answered differently.
 #pragma once
 
+#include "actors/rpc/writes.hpp"
+#include "actors/txn/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/command.pb.h"
 #include "messages/txn/txn.pb.h"

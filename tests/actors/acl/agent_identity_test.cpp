@@ -5,8 +5,10 @@
 #include <gtest/gtest.h>
 
 #include "actors/acl/state_access.hpp"
+#include "actors/ca/requests.hpp"
 #include "actors/rpc/router/agent_requests.hpp"
 #include "actors/rpc/router/settling.hpp"
+#include "actors/rpc/writes.hpp"
 #include "tests/storage/replica.hpp"
 
 namespace troupe::actors::agent_identity_cases {

@@ -8,8 +8,8 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/assembly/requests.hpp"
 #include "actors/blocking_query/visible.hpp"
-#include "actors/request_rules.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "tests/messages/random_message.hpp"
 #include "tests/storage/replica.hpp"
@@ -104,10 +104,10 @@ class every_request : public ::testing::Test {
     if (router::refuse_forbidden(request, {nobody_, facts_}) || does_nothing(request))
       return;
     using answer_type = answer_to<Request>;
-    if constexpr (requires(answer_type & answer) { reads::leave_visible(nobody_, answer); }) {
+    if constexpr (requires(answer_type & answer) { leave_visible(nobody_, answer); }) {
       answer_type answer;
       tests::fill_at_random(answer, random_, 4, tests::contents::codec);
-      reads::leave_visible(nobody_, answer);
+      leave_visible(nobody_, answer);
       EXPECT_EQ(rows_of(answer), 0) << name << ": " << answer.ShortDebugString();
     } else {
       ADD_FAILURE() << name

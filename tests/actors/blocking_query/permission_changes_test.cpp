@@ -2,6 +2,7 @@
 #include <map>
 #include <mutex>
 
+#include "actors/acl/requests.hpp"
 #include "actors/runtime/outside.hpp"
 #include "tests/actors/blocking_query/reader_world.hpp"
 

@@ -15,8 +15,11 @@
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
+#include "actors/ca/requests.hpp"
 #include "actors/catalog/catalog_actor.hpp"
+#include "actors/catalog/requests.hpp"
 #include "actors/kv_shard/kv_shard_actor.hpp"
+#include "actors/kv_shard/requests.hpp"
 #include "storage/log/memory_raft_log.hpp"
 #include "storage/state_machine.hpp"
 #include "tests/support/played_actor.hpp"
@@ -72,11 +75,14 @@ class reader_world {
     needs.access = std::move(rules);
     kv_ = spawn_kv_shard(system_, home_, needs);
     catalog_ = spawn_catalog(system_, home_, needs);
+    others_ = spawn_state_reader(system_, home_, needs);
   }
   ~reader_world() {
     self_->send_exit(kv_, caf::exit_reason::user_shutdown);
     self_->send_exit(catalog_, caf::exit_reason::user_shutdown);
-    self_->wait_for(kv_, catalog_);
+    self_->send_exit(others_, caf::exit_reason::user_shutdown);
+    self_->wait_for(kv_, catalog_, others_);
+    others_ = nullptr;
     kv_ = nullptr;
     catalog_ = nullptr;
     home_.stop();
@@ -105,6 +111,7 @@ class reader_world {
     change.set_everything(batch->changes.everything);
     self_->send(kv_, change);
     self_->send(catalog_, change);
+    self_->send(others_, change);
     return last_;
   }
   std::uint64_t put(const std::string& key, const std::string& value) {
@@ -114,11 +121,12 @@ class reader_world {
   // Sends a query; its answer is taken by answer_of() later.
   template <class Request>
   auto ask(const Request& request, std::chrono::milliseconds limit = std::chrono::seconds(20)) {
-    if constexpr (std::is_same_v<Request, m::KvGet> || std::is_same_v<Request, m::KvList> ||
-                  std::is_same_v<Request, m::KvKeys> || std::is_same_v<Request, m::KvNewsQuery>)
+    if constexpr (rule<Request>::by == answerer::kv_shard)
       return self_->request(kv_, limit, request);
-    else
+    else if constexpr (rule<Request>::by == answerer::catalog)
       return self_->request(catalog_, limit, request);
+    else
+      return self_->request(others_, limit, request);
   }
   template <class Reply, class Pending>
   messages::result<Reply> answer_of(Pending pending) {
@@ -135,6 +143,9 @@ class reader_world {
     *get.mutable_options() = stale;
     get.set_key("-");
     EXPECT_TRUE(answer_of<m::KvEntries>(ask(get)));
+    m::UsageQuery usage;
+    *usage.mutable_options() = stale;
+    EXPECT_TRUE(answer_of<m::Usage>(ask(usage)));
     m::CaRootsQuery roots;
     *roots.mutable_options() = stale;
     EXPECT_TRUE(answer_of<m::CaRoots>(ask(roots)));
@@ -163,6 +174,7 @@ class reader_world {
   io_thread home_;
   kv_shard_actor kv_;
   catalog_actor catalog_;
+  state_reader_actor others_;
 };
 
 }  // namespace troupe::actors::reads

@@ -1,6 +1,7 @@
 // kv_shard and catalog on an io_thread, over a real state.
 #include <gtest/gtest.h>
 
+#include "actors/config_entry/requests.hpp"
 #include "tests/actors/blocking_query/reader_world.hpp"
 
 namespace troupe::actors::reads::readers_cases {

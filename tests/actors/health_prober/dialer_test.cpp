@@ -8,6 +8,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <gtest/gtest.h>
 
+#include "messages/agent/agent.pb.h"
 #include "probe_fixture.hpp"
 
 namespace troupe::actors {

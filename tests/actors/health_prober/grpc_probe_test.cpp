@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "http2_server.hpp"
+#include "messages/agent/agent.pb.h"
 #include "messages/agent/grpc_health.pb.h"
 #include "probe_fixture.hpp"
 #include "scripted_server.hpp"

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "http2_server.hpp"
+#include "messages/agent/agent.pb.h"
 #include "probe_fixture.hpp"
 #include "scripted_server.hpp"
 #include "test_certificate.hpp"

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "http2_server.hpp"
+#include "messages/agent/agent.pb.h"
 #include "probe_fixture.hpp"
 #include "relay.hpp"
 #include "scripted_server.hpp"

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "actors/runtime/open_files.hpp"
+#include "messages/agent/agent.pb.h"
 #include "probe_fixture.hpp"
 
 namespace troupe::actors {

@@ -5,6 +5,7 @@
 #include <boost/asio/ip/udp.hpp>
 #include <gtest/gtest.h>
 
+#include "messages/agent/agent.pb.h"
 #include "probe_fixture.hpp"
 
 namespace troupe::actors {

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/kv_shard/key_expirer_actor.hpp"
+#include "actors/rpc/writes.hpp"
 #include "storage/change_set.hpp"
 #include "tests/storage/replica.hpp"
 #include "tests/support/played_actor.hpp"

@@ -13,7 +13,9 @@
 #include <gtest/gtest.h>
 
 #include "actors/kv_shard/kv_shard_actor.hpp"
+#include "actors/kv_shard/requests.hpp"
 #include "actors/raft_peer/raft_group.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "tests/support/temporary_directory.hpp"
 

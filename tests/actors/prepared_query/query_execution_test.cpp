@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/prepared_query/requests.hpp"
 #include "tests/actors/blocking_query/reader_world.hpp"
 
 namespace troupe::actors::reads::query_execution_cases {

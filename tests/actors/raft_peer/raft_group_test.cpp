@@ -20,6 +20,8 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
+#include "actors/cluster/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "tests/support/temporary_directory.hpp"
 

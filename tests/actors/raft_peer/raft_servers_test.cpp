@@ -23,7 +23,9 @@
 #include <caf/send.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/cluster/requests.hpp"
 #include "actors/raft_peer/raft_group.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "tests/support/temporary_directory.hpp"

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "messages/config_entry/entry_text.hpp"
+#include "messages/config_entry/kinds.hpp"
 
 namespace troupe::messages::config_entries::rules_cases {
 namespace {
@@ -82,7 +83,7 @@ TEST(service_resolver, tells_which_services_it_leads_to) {
       "*" = { targets = [{ service = "b" }, { service = "c", peer = "east" }, { datacenter = "dc2" }] }
       "x" = { service = "a" }
     })");
-  EXPECT_EQ(services_behind(entry.service_resolver()), (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(find_kind(entry)->referenced_services(entry), (std::vector<std::string>{"a", "b"}));
 }
 
 TEST(exported_services, name_peers_that_may_use_them) {

@@ -8,11 +8,11 @@ from inputs import bodies
 from inputs.acknowledged import LOOSE
 from inputs.fillings import RIGHT_TO_LEFT, to_json
 
-TABLE = pathlib.Path(__file__).resolve().parents[3] / "gateway" / "http" / "routes.cpp"
+TABLES = sorted((pathlib.Path(__file__).resolve().parents[3] / "gateway" / "http").rglob("routes.cpp"))
 
 
 def patterns():
-    found = re.findall(r'^ +\{"(/v1/[^"]+)",', TABLE.read_text(), re.M)
+    found = re.findall(r'^ +\{"(/v1/[^"]+)",', "".join(table.read_text() for table in TABLES), re.M)
     assert len(found) > 100, "the table of routes is written in another way"
     return found
 

@@ -2,6 +2,7 @@
 #include "storage/lmdb/environment.hpp"
 #include "storage/log/memory_raft_log.hpp"
 #include "storage/log/stored_format.hpp"
+#include "storage/log/tables.hpp"
 #include "storage/tables.hpp"
 #include "tests/storage/log/log_text.hpp"
 #include "tests/storage/log/lossy_log_files.hpp"

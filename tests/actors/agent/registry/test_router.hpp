@@ -7,7 +7,10 @@
 #include <caf/actor_system.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/ca/requests.hpp"
+#include "actors/catalog/requests.hpp"
+#include "actors/rpc/interface.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/virtual_system.hpp"

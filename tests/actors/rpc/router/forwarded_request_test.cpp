@@ -8,7 +8,9 @@
 #include <caf/scoped_actor.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/kv_shard/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "tests/support/played_actor.hpp"
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/rpc/router/settling.hpp"
+#include "actors/rpc/writes.hpp"
 #include "tests/storage/replica.hpp"
 
 namespace troupe::actors::router {

@@ -5,7 +5,10 @@
 #include <caf/scoped_actor.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/kv_shard/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/wan_federator/requests.hpp"
 #include "tests/support/played_actor.hpp"
 
 namespace troupe::actors::router::router_actor_cases {

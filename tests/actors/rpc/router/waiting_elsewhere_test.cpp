@@ -11,6 +11,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/kv_shard/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/errors.hpp"
 #include "tests/support/played_actor.hpp"

@@ -1,8 +1,8 @@
-#include "actors/rpc/router/write_validation.hpp"
-
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
+#include "actors/rpc/router/settling.hpp"
+#include "actors/rpc/writes.hpp"
 #include "messages/failure_text.hpp"
 
 namespace troupe::actors::router::write_validation_cases {
@@ -49,14 +49,14 @@ TEST(validate_write, refuses_what_consul_refuses_before_the_log) {
   };
   for (const auto& one : cases) {
     auto command = command_of(one.command);
-    EXPECT_EQ(text_of(validate_write(command, "dc1")), one.refusal) << one.command;
+    EXPECT_EQ(text_of(validate_write(command, {"dc1"})), one.refusal) << one.command;
   }
 }
 
 TEST(validate_write, fills_in_ids_and_the_datacenter) {
   auto command = command_of(R"(register { node: "x" address: "1.1.1.1"
       service { service: "web" } check { name: "one" } checks { check_id: "two" node: "y" } })");
-  ASSERT_TRUE(validate_write(command, "dc1"));
+  ASSERT_TRUE(validate_write(command, {"dc1"}));
   const auto& filled = command.register_();
   EXPECT_EQ(filled.datacenter(), "dc1");
   EXPECT_EQ(filled.service().id(), "web");

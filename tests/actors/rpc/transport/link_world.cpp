@@ -12,6 +12,9 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "actors/cluster/requests.hpp"
+#include "actors/rpc/writes.hpp"
+
 namespace troupe::tests {
 
 namespace {

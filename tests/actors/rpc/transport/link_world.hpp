@@ -13,6 +13,7 @@
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
 
+#include "actors/kv_shard/requests.hpp"
 #include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_thread.hpp"

@@ -19,10 +19,13 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "actors/interfaces.hpp"
+#include "actors/cluster/requests.hpp"
+#include "actors/raft_peer/interface.hpp"
+#include "actors/rpc/request_type.hpp"
 #include "actors/rpc/transport/frame_channel.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/rpc/transport/handshake.hpp"
+#include "actors/rpc/writes.hpp"
 #include "storage/log_command.hpp"
 #include "tests/messages/random_message.hpp"
 
@@ -61,7 +64,9 @@ void add_kinds(std::vector<kind>& kinds, caf::detail::type_list<Signatures...>,
 
 std::vector<kind> all_kinds() {
   std::vector<kind> kinds;
-  add_kinds(kinds, actors::router_actor::signatures{}, false);
+  for (const auto& type : actors::all_request_types())
+    kinds.push_back({type->is.request, false});
+  kinds.push_back({&m::CancelQuery::default_instance(), false});
   add_kinds(kinds, actors::distant_raft_peer_actor::signatures{}, true);
   // Only a write leaves something to be found again.
   kinds.insert(kinds.end(), kinds.size(), {&m::Propose::default_instance(), false});

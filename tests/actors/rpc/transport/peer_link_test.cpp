@@ -4,7 +4,9 @@
 #include <caf/send.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/cluster/requests.hpp"
 #include "actors/rpc/transport/failures.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/failure_text.hpp"
 #include "tests/actors/rpc/transport/link_world.hpp"

@@ -16,7 +16,8 @@
 #include <google/protobuf/message.h>
 #include <gtest/gtest.h>
 
-#include "actors/interfaces.hpp"
+#include "actors/raft_peer/interface.hpp"
+#include "actors/rpc/request_type.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/runtime/signatures.hpp"
 #include "messages/cluster/link.pb.h"
@@ -95,8 +96,9 @@ void add_names(std::set<std::string>& names) {
 }
 
 std::set<std::string> all_that_travels() {
-  std::set<std::string> names{"LinkGreeting", "LinkVerdict", "LinkFrame"};
-  add_names<router_actor>(names);
+  std::set<std::string> names{"LinkGreeting", "LinkVerdict", "LinkFrame", "CancelQuery"};
+  for (const auto& type : all_request_types())
+    names.insert({type->name(), type->is.response->GetDescriptor()->name()});
   add_names<distant_raft_peer_actor>(names);
   return names;
 }

@@ -14,6 +14,9 @@
 #include <caf/typed_response_promise.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/kv_shard/requests.hpp"
+#include "actors/prepared_query/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "gateway/http/gateway.hpp"
 #include "tests/gateway/http/http_client.hpp"

@@ -1,0 +1,96 @@
+#include "actors/acl/commands.hpp"
+
+#include <string>
+
+#include "actors/acl/acl_validation.hpp"
+#include "actors/acl/binding_rule_validation.hpp"
+#include "actors/rpc/router/router_actor.hpp"
+#include "actors/rpc/stored_rows.hpp"
+#include "storage/acl/read_acl.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+bool is_for_all_datacenters(const messages::AclWrite& write, access_control& facts) {
+  switch (write.kind_case()) {
+    case messages::AclWrite::kBootstrap:
+    case messages::AclWrite::kPolicySet:
+    case messages::AclWrite::kPolicyDelete:
+    case messages::AclWrite::kRoleSet:
+    case messages::AclWrite::kRoleDelete:
+      return true;
+    case messages::AclWrite::kTokenSet: {
+      const auto& set = write.token_set();
+      if (!set.clone_of().empty())
+        return !facts.is_local_token(set.clone_of());
+      return set.create() ? !set.token().local() : !facts.is_local_token(set.token().accessor_id());
+    }
+    case messages::AclWrite::kTokenDelete:
+      return !facts.is_local_token(write.token_delete());
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+bool is_local_secret(const access_control& rules, const std::string& secret) {
+  const auto token = read_state(
+      rules, [&](const auto& txn) { return storage::find_acl_token_by_secret(txn, secret); });
+  return token && token->local();
+}
+
+m::result<void> command_rule<m::AclWrite>::validate(m::AclWrite& command,
+                                                    const router::settling& here) {
+  if (command.has_bootstrap() && here.bootstrap_reset)
+    command.mutable_bootstrap()->set_reset_index(here.bootstrap_reset());
+  if (!here.new_id || !here.unix_now_ns)
+    return {};
+  return router::settle_acl(command, here.new_id, here.unix_now_ns());
+}
+
+m::result<void> command_rule<m::AclWrite>::permit(const m::AclWrite& command,
+                                                  const m::RequestContext& /*context*/,
+                                                  const asking& who) {
+  if (auto allowed = authorize(who.by, resource::acl, {}, access::write); !allowed)
+    return allowed;
+  if (command.has_token_delete() && command.token_delete() == who.by.accessor)
+    return m::failure{m::errc::failed,
+                      "Deletion of the request's authorization token is not permitted"};
+  return {};
+}
+
+bool command_rule<m::AclWrite>::is_public(const m::AclWrite& command) {
+  return command.has_bootstrap() || command.kind_case() == m::AclWrite::kLogout;
+}
+
+bool command_rule<m::AclWrite>::is_for_the_primary(const m::AclWrite& command,
+                                                   const router::router_state& router) {
+  const auto& given = router.needs();
+  // Only the leader is certain to know a local token that a login has just created.
+  if (command.has_logout())
+    return given.resolution.tokens && given.leads->leads() &&
+           !is_local_secret(*given.access, command.logout());
+  return given.access && is_for_all_datacenters(command, *given.access);
+}
+
+bool command_rule<m::AclWrite>::route(m::Propose& request, router::router_state& router) {
+  const auto& write = request.command().acl();
+  if (!write.has_binding_rule_set() || !router.needs().access)
+    return false;
+  const auto valid =
+      router::validate_binding_rule(write.binding_rule_set().rule(), *router.needs().access);
+  if (!valid)
+    router.fail(valid.error());
+  return !valid;
+}
+
+m::result<void> command_rule<m::NodeTrustUpdate>::validate(m::NodeTrustUpdate& command,
+                                                           const router::settling& here) {
+  if (here.unix_now_ns)
+    command.set_now_ns(here.unix_now_ns());
+  return {};
+}
+
+}  // namespace troupe::actors

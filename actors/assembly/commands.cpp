@@ -1,0 +1,119 @@
+// Dispatches each write to its feature's command_rule.
+#include "actors/acl/commands.hpp"
+
+#include <variant>
+
+#include "actors/ca/commands.hpp"
+#include "actors/catalog/commands.hpp"
+#include "actors/cluster/commands.hpp"
+#include "actors/config_entry/commands.hpp"
+#include "actors/kv_shard/commands.hpp"
+#include "actors/prepared_query/commands.hpp"
+#include "actors/replication/commands.hpp"
+#include "actors/rpc/request_types.hpp"
+#include "actors/session/commands.hpp"
+#include "actors/txn/commands.hpp"
+#include "messages/command_visitor.hpp"
+#include "messages/readable.hpp"
+
+namespace troupe::actors {
+
+template <>
+struct command_rule<std::monostate> : for_servers_only {
+  static m::result<void> validate(std::monostate /*none*/, const router::settling& /*here*/) {
+    return invalid_write("the write names no command");
+  }
+};
+
+m::result<void> validate_write(m::Command& command, const router::settling& here) {
+  return visit_kind(command, [&]<class Payload>(Payload& payload) {
+    return command_rule<Payload>::validate(payload, here);
+  });
+}
+
+m::result<void> rule<m::Propose>::permit(const m::Propose& request, const asking& who) {
+  return visit_kind(request.command(), [&]<class Payload>(const Payload& payload) {
+    return command_rule<Payload>::permit(payload, request.context(), who);
+  });
+}
+
+bool rule<m::Propose>::is_public(const m::Propose& request) {
+  return visit_kind(request.command(), [&]<class Payload>(const Payload& payload) -> bool {
+    if constexpr (requires { &command_rule<Payload>::is_public; })
+      return command_rule<Payload>::is_public(payload);
+    else
+      return false;
+  });
+}
+
+agent_scope rule<m::Propose>::scope(const m::Propose& request, const m::OtherNode& agent) {
+  return visit_kind(request.command(), [&]<class Payload>(const Payload& payload) -> agent_scope {
+    if constexpr (requires { &command_rule<Payload>::scope; })
+      return command_rule<Payload>::scope(payload, agent);
+    else
+      return agent_scope::token;
+  });
+}
+
+// What a node does of its own accord is about its own datacenter.
+void rule<m::Propose>::redirect(m::Propose& request, const router::router_state& router) {
+  const auto& primary = router.needs().primary_datacenter;
+  const auto& context = request.context();
+  if (router.is_client() || primary.empty() || router.is_elsewhere(context) ||
+      context.this_node() || context.has_other_node())
+    return;
+  visit_kind(request.command(), [&]<class Payload>(const Payload& payload) {
+    if constexpr (requires { &command_rule<Payload>::is_for_the_primary; }) {
+      if (command_rule<Payload>::is_for_the_primary(payload, router))
+        request.mutable_context()->set_datacenter(primary);
+    }
+  });
+}
+
+// Another node could only say that it is malformed.
+messages::result<void> rule<m::Propose>::check_encodable(const m::Propose& request) {
+  if (request.command().has_kv())  // keys and values are bytes
+    return {};
+  if (const auto bytes = messages::to_readable_bytes(request.command()); !bytes)
+    return bytes.error();
+  return {};
+}
+
+early_response<m::CommandResult> rule<m::Propose>::settle(m::Propose& request,
+                                                          const router::settling& here) {
+  if (auto valid = validate_write(*request.mutable_command(), here); !valid)
+    return valid.error();
+  if (auto encodable = check_encodable(request); !encodable)
+    return encodable.error();
+  return visit_kind(*request.mutable_command(),
+                    [&]<class Payload>(Payload& payload) -> early_response<m::CommandResult> {
+                      if constexpr (requires { &command_rule<Payload>::settle; })
+                        return command_rule<Payload>::settle(payload, here);
+                      else
+                        return std::nullopt;
+                    });
+}
+
+early_response<m::CommandResult> rule<m::Propose>::refuse(const m::Propose& request,
+                                                          const asking& who) {
+  return visit_kind(request.command(),
+                    [&]<class Payload>(const Payload& payload) -> early_response<m::CommandResult> {
+                      if constexpr (requires { &command_rule<Payload>::refuse; })
+                        return command_rule<Payload>::refuse(payload, request.context(), who);
+                      else
+                        return std::nullopt;
+                    });
+}
+
+bool rule<m::Propose>::route(m::Propose& request, router::router_state& router) {
+  return visit_kind(request.command(), [&]<class Payload>(const Payload& /*payload*/) -> bool {
+    if constexpr (requires { &command_rule<Payload>::route; })
+      return command_rule<Payload>::route(request, router);
+    else
+      return false;
+  });
+}
+
+template void add_request_types<write_requests>(request_types& all);
+
+}  // namespace troupe::actors

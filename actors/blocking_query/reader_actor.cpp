@@ -1,0 +1,117 @@
+#include "actors/blocking_query/reader_actor.hpp"
+
+#include <utility>
+
+#include <caf/actor_clock.hpp>
+
+#include "actors/rpc/request_type.hpp"
+
+namespace troupe::actors::reads {
+
+reader_actor::reader_actor(caf::actor_config& config, io_thread& home, reader_needs needs,
+                           answerer role)
+    : io_actor(config, home),
+      needs_(std::move(needs)),
+      role_(role),
+      metrics_(*needs_.metrics),
+      loop_(
+          *this, home,
+          {needs_.state, needs_.leads, needs_.jitter_seed, needs_.watchers, needs_.access.get()}) {}
+
+reader_actor::behavior_type reader_actor::make_behavior() {
+  send(needs_.state_machine, m::SubscribeToChanges());
+  follow_permissions();
+  // From the router.
+  set_default_handler(
+      [this](caf::scheduled_actor* self, caf::message_view& view) -> caf::result<caf::message> {
+        const auto* type = find_request_type(m::type_of(view.content()));
+        if (type == nullptr || type->is.by != role_)
+          return caf::print_and_drop(self, view);
+        type->read(*static_cast<const request_type::message*>(view.content().get(0)), *this);
+        return caf::delegated<caf::message>();
+      });
+  return {
+      [](const any_request<answerer::state_reader>&) {},
+      [this](const m::CancelQuery& cancel) { loop_.cancel({cancel.ticket()}); },
+      // From the state machine.
+      [this](const m::ChangeSet& change) {
+        if (needs_.recent)
+          needs_.recent->add(change);
+        loop_.changed(change);
+      },
+  };
+}
+
+void reader_actor::on_exit() {
+  acl_changes_ = {};
+  loop_.close();
+  needs_.raft_peer = nullptr;
+  needs_.state_machine = nullptr;
+}
+
+void reader_actor::follow_permissions() {
+  if (!needs_.access)
+    return;
+  acl_changes_ = needs_.access->subscribe(
+      [this, &home = this->home(), weak = caf::weak_actor_ptr(this->ctrl())] {
+        home.post([this, weak] {
+          if (const auto alive = weak.lock())
+            loop_.permissions_changed();
+        });
+      });
+}
+
+m::result<m::filter::expression> reader_actor::compile_filter(
+    const m::ReadOptions& options, const google::protobuf::Descriptor* root) {
+  if (root == nullptr)
+    return m::filter::expression();
+  return m::filter::expression::compile(options.filter(), *root);
+}
+
+void reader_actor::fail(const m::failure& why) {
+  make_response_promise().deliver(to_caf(why));
+}
+
+void reader_actor::defer(std::unique_ptr<pending_query> waiting, watch_interest interest,
+                         read_route route, bool is_large, std::chrono::milliseconds at_gate_max) {
+  if (is_large)
+    return loop_.answer_beside(std::move(waiting), interest);
+  if (route == read_route::serve)
+    return loop_.wait_for_change(std::move(waiting), std::move(interest));
+  waiting->gate_until = now() + at_gate_max;
+  loop_.wait_at_gate(std::move(waiting), route);
+}
+
+time_point reader_actor::now() const {
+  return system().clock().now();
+}
+
+void reader_actor::ask_read_index(bool always_confirm) {
+  m::ReadIndexQuery round;
+  round.set_always_confirm(always_confirm);
+  // The raft_peer answers within the hold; a limit here would cost the clock an entry a round.
+  request(needs_.raft_peer, caf::infinite, std::move(round))
+      .then(
+          [this, since = now()](const m::ReadIndexReply&) {
+            metrics_.confirmations.add(now() - since);
+            loop_.read_index_answered();
+          },
+          [this](const caf::error& why) { loop_.read_index_refused(from_caf(why)); });
+}
+
+void reader_actor::continue_later() {
+  home().post([self = caf::strong_actor_ptr(ctrl()), this] { loop_.run_ready(); });
+}
+
+void reader_actor::run_beside(std::function<void()> work, std::function<void()> then) {
+  home().run_beside(std::move(work),
+                    [self = caf::strong_actor_ptr(ctrl()), then = std::move(then)] { then(); });
+}
+
+state_reader_actor spawn_state_reader(caf::actor_system& system, io_thread& home,
+                                      reader_needs needs) {
+  needs.watchers = nullptr;  // nobody waits for a key here
+  return spawn_reader<answerer::state_reader>(system, home, std::move(needs));
+}
+
+}  // namespace troupe::actors::reads

@@ -1,0 +1,19 @@
+// The actor that holds leaf certificates.
+#pragma once
+
+#include "actors/rpc/interface.hpp"
+
+namespace troupe::actors {
+
+// Certificates of services, each with its key, for whoever speaks for them on this node: made when
+// first asked for, renewed long before they end.
+using leaf_keeper_actor =
+    caf::typed_actor<caf::replies_to<m::LeafQuery>::with<m::LeafCertificate>,
+                     // From the gateway: whoever waits with this ticket is gone.
+                     caf::reacts_to<m::CancelQuery>,
+                     // INTERNAL: a certificate is to be renewed, or somebody's wait is over.
+                     caf::reacts_to<m::LeafTick>>;
+
+static_assert(are_told_who_asks<leaf_keeper_actor>);
+
+}  // namespace troupe::actors

@@ -1,0 +1,59 @@
+// The actors that look after a datacenter's servers and snapshots.
+#pragma once
+
+#include "actors/cluster/requests.hpp"
+#include "actors/rpc/interface.hpp"
+#include "messages/gossip/gossip.pb.h"
+
+namespace troupe::actors {
+
+// What only the leader does: members into the catalog, the first certificate authority, tombstones.
+using leader_duties_actor = caf::typed_actor<
+    // From the raft_peer.
+    caf::reacts_to<m::LeadershipChanged>,
+    // From the gossip_member: who came, changed, failed or left.
+    caf::reacts_to<m::MemberEvent>,
+    // From the state machine: the whole state is another one.
+    caf::reacts_to<m::ChangeSet>,
+    // INTERNAL: the next round of duties is due.
+    caf::reacts_to<m::DutyTick>>;
+
+// Which servers the datacenter has: tells the links, begins a fresh datacenter, and where this
+// server leads brings who came or left into the Raft configuration. On client agents it only tells.
+using server_keeper_actor = caf::typed_actor<
+    // From the gossip_member.
+    caf::reacts_to<m::MemberEvent>,
+    // From the raft_peer.
+    caf::reacts_to<m::LeadershipChanged>,
+    // INTERNAL: the servers are looked at again.
+    caf::reacts_to<m::ServerTick>>;
+
+// How the servers do, and what operators do to them. It judges and cleans up on the leader alone.
+using autopilot_actor = answering<requests_for<answerer::autopilot, cluster_requests>,
+                                  // From the raft_peer.
+                                  caf::reacts_to<m::LeadershipChanged>,
+                                  // INTERNAL: the servers are asked again.
+                                  caf::reacts_to<m::AutopilotTick>>;
+
+// Saved states on their way to who asked for them, in files of this server. Detached.
+using archive_keeper_actor = answering<requests_for<answerer::archives, cluster_requests>,
+                                       // INTERNAL: what nobody fetches any more is dropped.
+                                       caf::reacts_to<m::ArchiveTick>>;
+
+// Saves the state to a folder every so often, while this server leads. Detached: it writes files.
+using snapshot_schedule_actor = caf::typed_actor<
+    // From the raft_peer.
+    caf::reacts_to<m::LeadershipChanged>,
+    // INTERNAL: one may be due.
+    caf::reacts_to<m::ScheduleTick>>;
+
+// Brings a saved state from a file of this agent into the servers. Detached: it reads files.
+using state_restorer_actor = caf::typed_actor<
+    // From the gateway. Answered once the state is in use; any failure leaves the one before.
+    caf::replies_to<m::RestoreArchive>::with<m::Done>,
+    // INTERNAL: the present step is sent again.
+    caf::reacts_to<m::RestoreTick>>;
+
+static_assert(are_told_who_asks<autopilot_actor, archive_keeper_actor, state_restorer_actor>);
+
+}  // namespace troupe::actors

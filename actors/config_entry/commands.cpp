@@ -1,0 +1,82 @@
+#include "actors/config_entry/commands.hpp"
+
+#include <optional>
+#include <string>
+
+#include "actors/rpc/router/settling.hpp"
+#include "actors/runtime/authorize_writes.hpp"
+#include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/entry_rules.hpp"
+#include "messages/config_entry/kinds.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+// A kind that this version does not store has no entries to protect.
+std::optional<m::config_entries::entry_permission> permission_for(const std::string& kind,
+                                                                  access wanted) {
+  const auto* stored = m::config_entries::find_kind(kind);
+  if (stored == nullptr)
+    return m::config_entries::service_of_that_name;
+  return wanted == access::write ? stored->write : stored->read;
+}
+
+}  // namespace
+
+m::result<void> authorize_entry(const caller& who, const std::string& kind, const std::string& name,
+                                access wanted) {
+  const auto needed = permission_for(kind, wanted);
+  if (!needed)
+    return {};
+  const auto object = needed->is_by_name ? name : std::string();
+  return wanted == access::write ? authorize_name_write(who, needed->of, object)
+                                 : authorize(who, needed->of, object, wanted);
+}
+
+bool may_read_entry(const caller& who, const std::string& kind, const std::string& name) {
+  const auto needed = permission_for(kind, access::read);
+  return !needed ||
+         who.may.allow(needed->of, needed->is_by_name ? name : std::string(), access::read);
+}
+
+m::result<void> command_rule<m::ConfigEntrySet>::validate(m::ConfigEntrySet& command,
+                                                          const router::settling& /*here*/) {
+  return m::config_entries::check(command.entry());
+}
+
+m::result<void> command_rule<m::ConfigEntrySet>::permit(const m::ConfigEntrySet& command,
+                                                        const m::RequestContext& /*context*/,
+                                                        const asking& who) {
+  const auto& entry = command.entry();
+  if (auto own = authorize_entry(who.by, m::config_entries::kind_of(entry),
+                                 m::config_entries::name_of(entry), access::write);
+      !own)
+    return own;
+  const auto* kind = m::config_entries::find_kind(entry);
+  if (kind == nullptr)
+    return invalid_write("an entry without a kind");
+  for (const auto& service : kind->referenced_services(entry)) {
+    if (auto other = authorize(who.by, resource::service, service, access::read); !other)
+      return other;
+  }
+  return {};
+}
+
+bool command_rule<m::ConfigEntrySet>::is_for_the_primary(const m::ConfigEntrySet& /*command*/,
+                                                         const router::router_state& /*router*/) {
+  return true;
+}
+
+m::result<void> command_rule<m::ConfigEntryDelete>::permit(const m::ConfigEntryDelete& command,
+                                                           const m::RequestContext& /*context*/,
+                                                           const asking& who) {
+  return authorize_entry(who.by, command.kind(), command.name(), access::write);
+}
+
+bool command_rule<m::ConfigEntryDelete>::is_for_the_primary(
+    const m::ConfigEntryDelete& /*command*/, const router::router_state& /*router*/) {
+  return true;
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,40 @@
+// The requests of config entries, and the permissions that they need.
+#pragma once
+
+#include "actors/rpc/request_rule.hpp"
+#include "messages/config_entry/config_entry.pb.h"
+#include "messages/config_entry/discovery_chain.pb.h"
+
+namespace troupe::actors {
+
+template <>
+struct rule<m::ConfigEntriesQuery> : answered<m::ConfigEntries, answerer::state_reader> {
+  static m::result<void> permit(const m::ConfigEntriesQuery& request, const asking& who);
+  static bool varies_by_caller(const m::ConfigEntriesQuery& request) {
+    return request.name().empty();
+  }
+};
+
+template <>
+struct rule<m::DiscoveryChainQuery>
+    : answered<m::DiscoveryChains, answerer::state_reader>,
+      needs<resource::service, access::read, &m::DiscoveryChainQuery::service> {};
+
+template <>
+struct rule<m::ExportedServicesQuery> : answered<m::ResolvedExports, answerer::state_reader>,
+                                        needs<resource::mesh, access::read> {};
+
+using config_entry_requests =
+    request_list<m::ConfigEntriesQuery, m::DiscoveryChainQuery, m::ExportedServicesQuery>;
+
+// ACL filters: see blocking_query/visible.hpp.
+bool leave_visible(const caller& who, m::ConfigEntries& answer);
+// A caller that may ask for these may see all of them.
+inline bool leave_visible(const caller& /*who*/, m::DiscoveryChains& /*answer*/) {
+  return false;
+}
+inline bool leave_visible(const caller& /*who*/, m::ResolvedExports& /*answer*/) {
+  return false;
+}
+
+}  // namespace troupe::actors

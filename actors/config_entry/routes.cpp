@@ -1,0 +1,19 @@
+// Registers the requests of config entries, and defines what the router does with them.
+#include "actors/config_entry/commands.hpp"
+#include "actors/config_entry/config_entry_queries.hpp"
+#include "actors/config_entry/requests.hpp"
+#include "actors/rpc/request_types.hpp"
+
+namespace troupe::actors {
+
+// A list shows what may be seen.
+m::result<void> rule<m::ConfigEntriesQuery>::permit(const m::ConfigEntriesQuery& request,
+                                                    const asking& who) {
+  if (request.name().empty())
+    return {};
+  return authorize_entry(who.by, request.kind(), request.name(), access::read);
+}
+
+template void add_request_types<config_entry_requests>(request_types& all);
+
+}  // namespace troupe::actors

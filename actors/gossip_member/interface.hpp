@@ -1,0 +1,58 @@
+// The actors of the gossip pools.
+#pragma once
+
+#include "actors/gossip_member/requests.hpp"
+#include "actors/rpc/interface.hpp"
+#include "messages/gossip/event.pb.h"
+
+namespace troupe::actors {
+
+// This node in one gossip pool: who is there, who failed, who left. On an io_thread, one a pool.
+using gossip_member_actor = caf::typed_actor<
+    caf::replies_to<m::MembersQuery>::with<m::Members>,
+    caf::replies_to<m::JoinPool>::with<m::PoolJoined>,
+    caf::replies_to<m::ForceLeave>::with<m::Done>, caf::replies_to<m::LeavePool>::with<m::Done>,
+    caf::replies_to<m::SetTags>::with<m::Done>,
+    caf::replies_to<m::KeyringRequest>::with<m::KeyringReply>,
+    caf::replies_to<m::OwnCoordinateQuery>::with<m::CoordinateEntry>,
+    caf::replies_to<m::PoolCoordinatesQuery>::with<m::PoolCoordinates>,
+    caf::replies_to<m::PoolStatsQuery>::with<m::PoolStats>,
+    caf::replies_to<m::FireUserEvent>::with<m::Done>,
+    caf::replies_to<m::PoolQuery>::with<m::PoolQueryResult>, caf::reacts_to<m::AnswerQuestion>,
+    // From now on the sender is sent MemberEvent, UserEvent or PoolQuestion.
+    caf::reacts_to<m::SubscribeToMembers>, caf::reacts_to<m::SubscribeToUserEvents>,
+    caf::reacts_to<m::SubscribeToQueries>>;
+
+// What concerns more than one pool, or a pool from outside: joins and forced leaves by an operator,
+// the keyrings, the map of all datacenters.
+using pool_operator_actor =
+    answering<requests_for<answerer::pools, gossip_member_requests>,  // events go into the pool of
+                                                                      // this datacenter From the
+                                                                      // gateway.
+              caf::replies_to<m::JoinPool>::with<m::PoolJoined>,
+              caf::replies_to<m::ForceLeave>::with<m::Done>>;
+
+// The user events that concern this agent: fires them, and keeps the latest that the pool brought.
+using event_actor = caf::typed_actor<caf::replies_to<m::FireEvent>::with<m::AgentEvent>,
+                                     caf::replies_to<m::EventsQuery>::with<m::AgentEvents>,
+                                     // From the gateway: whoever waits with this ticket is gone.
+                                     caf::reacts_to<m::CancelQuery>,
+                                     // From the gossip_member.
+                                     caf::reacts_to<m::UserEvent>,
+                                     // INTERNAL: somebody's wait is over.
+                                     caf::reacts_to<m::EventTick>>;
+
+// Gathers what nodes say of where they are, and puts it into the log a batch at a time.
+using coordinate_batcher_actor =
+    answering<requests_for<answerer::coordinates, gossip_member_requests>,
+              // INTERNAL: the next batch is due.
+              caf::reacts_to<m::CoordinateTick>>;
+
+// Tells the catalog, now and then, where this node is.
+using coordinate_sender_actor = caf::typed_actor<
+    // INTERNAL: it is time to.
+    caf::reacts_to<m::CoordinateTick>>;
+
+static_assert(are_told_who_asks<pool_operator_actor, event_actor, coordinate_batcher_actor>);
+
+}  // namespace troupe::actors

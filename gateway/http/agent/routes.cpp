@@ -1,0 +1,48 @@
+// The routes of this folder's endpoints.
+#include "gateway/http/agent/agent.hpp"
+#include "gateway/http/agent/telemetry.hpp"
+#include "gateway/http/route_table.hpp"
+
+namespace troupe::gateway::routing {
+
+namespace {
+
+constexpr method_handler get_version{http_method::get, &answer<agent_version>};
+
+// clang-format off
+constexpr route routes[] = {
+    {"/v1/agent/self", {{get<agent_self>}}},
+    {"/v1/agent/version", {{get_version}}},
+    {"/v1/agent/members", {{get<agent_members>}}},
+    {"/v1/agent/services", {{get<agent_services>}}},
+    {"/v1/agent/service/", {{get<agent_service>}}},
+    {"/v1/agent/checks", {{get<agent_checks>}}},
+    {"/v1/agent/health/service/id/", {{get<agent_health_by_id>}}},
+    {"/v1/agent/health/service/name/", {{get<agent_health_by_name>}}},
+    {"/v1/agent/service/register", {{put<agent_service_register>}}},
+    {"/v1/agent/service/deregister/", {{put<agent_service_deregister>}}},
+    {"/v1/agent/service/maintenance/", {{put<agent_service_maintenance>}}},
+    {"/v1/agent/maintenance", {{put<agent_maintenance>}}},
+    {"/v1/agent/check/register", {{put<agent_check_register>}}},
+    {"/v1/agent/check/deregister/", {{put<agent_check_deregister>}}},
+    {"/v1/agent/check/pass/", {{put<agent_check_pass>}}},
+    {"/v1/agent/check/warn/", {{put<agent_check_warn>}}},
+    {"/v1/agent/check/fail/", {{put<agent_check_fail>}}},
+    {"/v1/agent/check/update/", {{put<agent_check_update>}}},
+    {"/v1/agent/leave", {{put<agent_leave>}}},
+    {"/v1/agent/host", {{get<agent_host>}}},
+    {"/v1/agent/reload", {{put<agent_reload>}}},
+    {"/v1/agent/metrics", {{get<agent_metrics>}}},
+    {"/v1/agent/metrics/stream", {{{GET, &serve_metrics_stream}}}},
+    {"/v1/agent/monitor", {{{GET, &serve_monitor}}}},
+    {"/debug/pprof/", {{{GET, &serve_profile}}}},
+};
+// clang-format on
+
+}  // namespace
+
+route_table agent_routes() {
+  return routes;
+}
+
+}  // namespace troupe::gateway::routing

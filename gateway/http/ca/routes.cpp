@@ -1,0 +1,28 @@
+// The routes of this folder's endpoints.
+#include "gateway/http/ca/connect.hpp"
+#include "gateway/http/ca/join_token.hpp"
+#include "gateway/http/route_table.hpp"
+
+namespace troupe::gateway::routing {
+
+namespace {
+
+// clang-format off
+constexpr route routes[] = {
+    {"/v1/agent/connect/ca/roots", {{get<agent_ca_roots>}}},
+    {"/v1/agent/connect/authorize", {{{POST, &serve_authorize}}}},
+    {"/v1/agent/connect/ca/leaf/", {{get<agent_ca_leaf>}}},
+    {"/v1/connect/ca/roots", {{get<connect_ca_roots>}}},
+    {"/v1/connect/ca/configuration", {{get<connect_ca_configuration>, put<connect_ca_configure>}}},
+    {"/v1/operator/join-token", {{put<make_join_token>}}},
+    {"/v1/internal/service-virtual-ip", {{put<assign_virtual_ips>}}},
+};
+// clang-format on
+
+}  // namespace
+
+route_table ca_routes() {
+  return routes;
+}
+
+}  // namespace troupe::gateway::routing

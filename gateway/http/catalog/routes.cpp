@@ -1,0 +1,81 @@
+// The routes of this folder's endpoints.
+#include "actors/runtime/outside.hpp"
+#include "gateway/http/catalog/catalog.hpp"
+#include "gateway/http/catalog/coordinate.hpp"
+#include "gateway/http/catalog/health.hpp"
+#include "gateway/http/catalog/overview.hpp"
+#include "gateway/http/catalog/timeline.hpp"
+#include "gateway/http/gateway.hpp"
+#include "gateway/http/route_table.hpp"
+
+namespace troupe::gateway::routing {
+
+namespace {
+
+void read_gateway_services(gateway& self, exchange& what) {
+  self.when_allowed(what, actors::resource::service, std::string(what.request.path_tail()),
+                    actors::access::read,
+                    [&self](exchange& allowed) { serve<catalog_gateway_services>(self, allowed); });
+}
+
+void read_nodes_overview(gateway& self, exchange& what) {
+  if (what.request.has("summary"))
+    serve<node_summaries>(self, what);
+  else
+    serve<nodes_overview>(self, what);
+}
+
+// A stream tells each entry once.
+void read_timeline(gateway& self, exchange& what) {
+  settle_since(what.request, actors::unix_now_ns());
+  if (!wants_stream(what))
+    return serve<timeline_read>(self, what);
+  what.request.query.push_back({"new", ""});
+  serve_stream(self, what);
+}
+
+constexpr method_handler get_mesh_page{http_method::get, &refuse_mesh_page};
+
+// clang-format off
+constexpr route routes[] = {
+    {"/v1/catalog/register", {{put<catalog_register>}}},
+    {"/v1/catalog/deregister", {{put<catalog_deregister>}}},
+    {"/v1/catalog/datacenters", {{get<catalog_datacenters>}}},
+    {"/v1/catalog/nodes", {{get<catalog_nodes>}}},
+    {"/v1/catalog/services", {{get<catalog_services>}}},
+    {"/v1/catalog/service/", {{get<catalog_service>}}},
+    {"/v1/catalog/connect/", {{get<catalog_connect>}}},
+    {"/v1/catalog/node/", {{get<catalog_node>}}},
+    {"/v1/catalog/node-services/", {{get<catalog_node_services>}}},
+    {"/v1/catalog/gateway-services/", {{{GET, &read_gateway_services}}}},
+    {"/v1/health/node/", {{get<health_node>}}},
+    {"/v1/health/checks/", {{get<health_checks>}}},
+    {"/v1/health/state/", {{get<health_state>}}},
+    {"/v1/health/service/", {{get<health_service>}}},
+    {"/v1/health/connect/", {{get<health_connect>}}},
+    {"/v1/health/ingress/", {{get<health_ingress>}}},
+    {"/v1/timeline", {{{GET, &read_timeline}}}},
+    {"/v1/coordinate/datacenters", {{{GET, &serve_coordinates<coordinate_datacenters>}}}},
+    {"/v1/coordinate/nodes", {{{GET, &serve_coordinates<coordinate_nodes>}}}},
+    {"/v1/coordinate/node/", {{{GET, &serve_coordinates<coordinate_node>}}}},
+    {"/v1/coordinate/update", {{{PUT, &serve_coordinates<coordinate_update>}}}},
+    {"/v1/operator/usage", {{{GET, &serve_usage}}}},
+    {"/v1/internal/ui/services", {{get<services_overview>}}},
+    {"/v1/internal/ui/nodes", {{{GET, &read_nodes_overview}}}},
+    {"/v1/internal/ui/node/", {{get<node_overview>}}},
+    {"/v1/internal/ui/catalog-overview", {{get<catalog_overview>}}},
+    {"/v1/internal/ui/exported-services", {{get_mesh_page}}},
+    {"/v1/internal/ui/gateway-services-nodes/", {{get_mesh_page}}},
+    {"/v1/internal/ui/gateway-intentions/", {{get_mesh_page}}},
+    {"/v1/internal/ui/service-topology/", {{get_mesh_page}}},
+    {"/v1/internal/ui/metrics-proxy/", {{{GET, &refuse_metrics_proxy}}}},
+};
+// clang-format on
+
+}  // namespace
+
+route_table catalog_routes() {
+  return routes;
+}
+
+}  // namespace troupe::gateway::routing

@@ -1,0 +1,37 @@
+// The routes of this folder's endpoints.
+#include "gateway/http/cluster/operator.hpp"
+#include "gateway/http/cluster/replication.hpp"
+#include "gateway/http/cluster/status.hpp"
+#include "gateway/http/route_table.hpp"
+
+namespace troupe::gateway::routing {
+
+namespace {
+
+constexpr method_handler get_utilization{http_method::get, &refuse_utilization};
+
+// clang-format off
+constexpr route routes[] = {
+    {"/v1/status/leader", {{get<status_leader>}}},
+    {"/v1/status/peers", {{get<status_peers>}}},
+    {"/v1/snapshot", {{{GET, &save_snapshot}, {PUT, &restore_snapshot}}}},
+    {"/v1/operator/raft/configuration", {{get<raft_configuration>}}},
+    {"/v1/operator/raft/transfer-leader", {{post<raft_transfer_leader>}}},
+    {"/v1/operator/raft/peer", {{del<raft_remove_peer>}}},
+    {"/v1/operator/autopilot/configuration",
+     {{get<autopilot_configuration>, put<autopilot_configure>}}},
+    {"/v1/operator/autopilot/health", {{get<autopilot_health>}}},
+    {"/v1/operator/autopilot/state", {{get<autopilot_state>}}},
+    {"/v1/operator/replication", {{get<replication_status>}}},
+    {"/v1/operator/replication/source/", {{put<replication_accept_source>}}},
+    {"/v1/operator/utilization", {{get_utilization}}},
+};
+// clang-format on
+
+}  // namespace
+
+route_table cluster_routes() {
+  return routes;
+}
+
+}  // namespace troupe::gateway::routing

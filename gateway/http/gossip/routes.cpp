@@ -1,0 +1,27 @@
+// The routes of this folder's endpoints.
+#include "gateway/http/gossip/event.hpp"
+#include "gateway/http/gossip/pool.hpp"
+#include "gateway/http/route_table.hpp"
+
+namespace troupe::gateway::routing {
+
+namespace {
+
+// clang-format off
+constexpr route routes[] = {
+    {"/v1/agent/join/", {{put<agent_join>}}},
+    {"/v1/agent/force-leave/", {{put<agent_force_leave>}}},
+    {"/v1/event/fire/", {{put<event_fire>}}},
+    {"/v1/event/list", {{get<event_list>}}},
+    {"/v1/operator/keyring",
+     {{get<keyring_list>, post<keyring_install>, put<keyring_use>, del<keyring_remove>}}},
+};
+// clang-format on
+
+}  // namespace
+
+route_table gossip_routes() {
+  return routes;
+}
+
+}  // namespace troupe::gateway::routing

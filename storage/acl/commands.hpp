@@ -1,0 +1,43 @@
+// The log commands of ACLs.
+#pragma once
+
+#include <string_view>
+#include <utility>
+
+#include "storage/acl/node_trust.hpp"
+#include "storage/apply.hpp"
+
+namespace troupe::storage {
+
+messages::CommandResult apply_acl(apply_context& batch, messages::AclWrite command);
+
+template <>
+struct command_traits<messages::AclWrite> {
+  static messages::CommandResult apply(apply_context& batch, messages::AclWrite& command) {
+    return apply_acl(batch, std::move(command));
+  }
+  static unsigned feature_level(const messages::AclWrite& command) {
+    const auto& copied = command.copied();
+    const bool removes = !copied.removed_policy_ids().empty() ||
+                         !copied.removed_role_ids().empty() || !copied.removed_token_ids().empty();
+    return removes || command.token_set().rename() ? 7 : 0;
+  }
+  static std::string_view unknown_part(const messages::AclWrite& command) {
+    return command.kind_case() == messages::AclWrite::KIND_NOT_SET ? "a verb of access control"
+                                                                   : "";
+  }
+};
+
+template <>
+struct command_traits<messages::NodeTrustUpdate> : at_feature_level<7> {
+  static messages::CommandResult apply(apply_context& batch, messages::NodeTrustUpdate& command) {
+    return apply_node_trust(batch, command);
+  }
+  static std::string_view unknown_part(const messages::NodeTrustUpdate& command) {
+    return command.change_case() == messages::NodeTrustUpdate::CHANGE_NOT_SET
+               ? "a node trust update"
+               : "";
+  }
+};
+
+}  // namespace troupe::storage

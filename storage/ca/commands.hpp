@@ -1,0 +1,39 @@
+// The log commands of the CA.
+#pragma once
+
+#include <utility>
+
+#include "storage/apply.hpp"
+
+namespace troupe::storage {
+
+messages::CommandResult apply_ca_root(apply_context& batch, messages::CaRootSet command);
+messages::CommandResult apply_ca_update(apply_context& batch, messages::CaUpdate command);
+messages::CommandResult apply_join_token_use(apply_context& batch,
+                                             const messages::JoinTokenUse& use);
+
+template <>
+struct command_traits<messages::CaRootSet> : at_feature_level<0> {
+  static messages::CommandResult apply(apply_context& batch, messages::CaRootSet& command) {
+    return apply_ca_root(batch, std::move(command));
+  }
+};
+
+template <>
+struct command_traits<messages::CaUpdate> {
+  static messages::CommandResult apply(apply_context& batch, messages::CaUpdate& command) {
+    return apply_ca_update(batch, std::move(command));
+  }
+  static unsigned feature_level(const messages::CaUpdate& command) {
+    return command.root().root().signing_cert().empty() ? 0 : 3;
+  }
+};
+
+template <>
+struct command_traits<messages::JoinTokenUse> : at_feature_level<0> {
+  static messages::CommandResult apply(apply_context& batch, messages::JoinTokenUse& command) {
+    return apply_join_token_use(batch, command);
+  }
+};
+
+}  // namespace troupe::storage

@@ -1,0 +1,54 @@
+// The tables, indexes and watch topics of the CA.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "messages/ca/connect.pb.h"
+#include "messages/ca/enrollment.pb.h"
+#include "storage/tables.hpp"
+
+namespace troupe::storage {
+
+// "active": the root that signs, with its private key. Roots that signed before it have none.
+struct ca_root_table {
+  static constexpr const char* name = "ca_roots";
+  static constexpr std::size_t slot = 13;
+  static constexpr unsigned feature_level = 0;
+  using value = messages::CaRootSet;
+  static std::string key_of_former(std::string_view id) { return "former/" + std::string(id); }
+};
+
+// One row, "current"; none: nobody has configured the authority.
+struct ca_configuration_table {
+  static constexpr const char* name = "ca_configuration";
+  static constexpr std::size_t slot = 33;
+  static constexpr unsigned feature_level = 0;
+  using value = messages::CaConfiguration;
+};
+
+// Who has come by a token for joining, by the token's id.
+struct join_token_table {
+  static constexpr const char* name = "join_tokens";
+  static constexpr std::size_t slot = 34;
+  static constexpr unsigned feature_level = 0;
+  using value = messages::JoinTokenUses;
+};
+
+using ca_tables = table_list<ca_root_table, ca_configuration_table, join_token_table>;
+
+namespace index_names {
+
+inline const std::string ca_roots = "connect-ca-roots";
+
+}  // namespace index_names
+
+namespace topics {
+
+inline const std::string ca_roots = "ca_roots";
+
+}  // namespace topics
+
+}  // namespace troupe::storage

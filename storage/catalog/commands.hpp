@@ -1,0 +1,54 @@
+// The log commands of the catalog.
+#pragma once
+
+#include <utility>
+
+#include "storage/apply.hpp"
+
+namespace troupe::storage {
+
+messages::CommandResult apply_register(apply_context& batch, messages::RegisterRequest request);
+messages::CommandResult apply_registrations(apply_context& batch, messages::Registrations& all);
+messages::CommandResult apply_deregister(apply_context& batch,
+                                         const messages::DeregisterRequest& request);
+messages::CommandResult apply_coordinates(apply_context& batch,
+                                          const messages::CoordinateUpdates& updates);
+messages::CommandResult assign_virtual_addresses(apply_context& batch,
+                                                 const messages::AssignVirtualIps& command);
+
+template <>
+struct command_traits<messages::RegisterRequest> : at_feature_level<0> {
+  static messages::CommandResult apply(apply_context& batch, messages::RegisterRequest& command) {
+    return apply_register(batch, std::move(command));
+  }
+};
+
+template <>
+struct command_traits<messages::Registrations> : at_feature_level<2> {
+  static messages::CommandResult apply(apply_context& batch, messages::Registrations& command) {
+    return apply_registrations(batch, command);
+  }
+};
+
+template <>
+struct command_traits<messages::DeregisterRequest> : at_feature_level<0> {
+  static messages::CommandResult apply(apply_context& batch, messages::DeregisterRequest& command) {
+    return apply_deregister(batch, command);
+  }
+};
+
+template <>
+struct command_traits<messages::CoordinateUpdates> : at_feature_level<0> {
+  static messages::CommandResult apply(apply_context& batch, messages::CoordinateUpdates& command) {
+    return apply_coordinates(batch, command);
+  }
+};
+
+template <>
+struct command_traits<messages::AssignVirtualIps> : at_feature_level<4> {
+  static messages::CommandResult apply(apply_context& batch, messages::AssignVirtualIps& command) {
+    return assign_virtual_addresses(batch, command);
+  }
+};
+
+}  // namespace troupe::storage

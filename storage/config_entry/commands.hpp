@@ -1,0 +1,40 @@
+// The log commands of config entries.
+#pragma once
+
+#include <string_view>
+#include <utility>
+
+#include "messages/config_entry/kinds.hpp"
+#include "storage/apply.hpp"
+
+namespace troupe::storage {
+
+messages::CommandResult apply_config_entry_set(apply_context& batch,
+                                               messages::ConfigEntrySet command);
+messages::CommandResult apply_config_entry_delete(apply_context& batch,
+                                                  const messages::ConfigEntryDelete& command);
+
+template <>
+struct command_traits<messages::ConfigEntrySet> {
+  static messages::CommandResult apply(apply_context& batch, messages::ConfigEntrySet& command) {
+    return apply_config_entry_set(batch, std::move(command));
+  }
+  static unsigned feature_level(const messages::ConfigEntrySet& command) {
+    return messages::config_entries::feature_level_of(command.entry());
+  }
+  static std::string_view unknown_part(const messages::ConfigEntrySet& command) {
+    return messages::config_entries::find_kind(command.entry()) == nullptr
+               ? "a kind of config entry"
+               : "";
+  }
+};
+
+// A delete names its row by key, which every version handles alike.
+template <>
+struct command_traits<messages::ConfigEntryDelete> : at_feature_level<5> {
+  static messages::CommandResult apply(apply_context& batch, messages::ConfigEntryDelete& command) {
+    return apply_config_entry_delete(batch, command);
+  }
+};
+
+}  // namespace troupe::storage

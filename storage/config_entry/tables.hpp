@@ -1,0 +1,49 @@
+// The tables, indexes and watch topics of config entries.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "messages/config_entry/config_entry.pb.h"
+#include "messages/config_entry/kinds.hpp"
+#include "storage/tables.hpp"
+
+namespace troupe::storage {
+
+struct config_entry_table {
+  static constexpr const char* name = "config_entries";
+  static constexpr std::size_t slot = 38;
+  static constexpr unsigned feature_level = 5;
+  using value = messages::ConfigEntry;
+  static std::string key(std::string_view kind, std::string_view entry) {
+    return composite_key({kind, folded(entry)});
+  }
+  static unsigned feature_level_of(const value& row) {
+    return messages::config_entries::feature_level_of(row);
+  }
+  static std::string of_kind(std::string_view kind) { return key_prefix({kind}); }
+};
+
+using config_entry_tables = table_list<config_entry_table>;
+
+namespace index_names {
+
+inline const std::string config_entries = "config-entries";
+
+}  // namespace index_names
+
+namespace topics {
+
+inline const std::string config_entries = "config_entries";  // any of them
+inline std::string config_entries_of(std::string_view kind) {
+  return "config_entries/" + std::string(kind);
+}
+inline std::string config_entry(std::string_view kind, std::string_view name) {
+  return config_entries_of(kind) + "/" + folded(name);
+}
+
+}  // namespace topics
+
+}  // namespace troupe::storage

@@ -1,0 +1,36 @@
+// The log commands of the key/value store.
+#pragma once
+
+#include <string_view>
+
+#include "storage/apply.hpp"
+#include "storage/archive/commands.hpp"
+
+namespace troupe::storage {
+
+messages::CommandResult apply_kv(apply_context& batch, const messages::KvWrite& write);
+messages::CommandResult apply_reap(apply_context& batch, const messages::ReapTombstones& reap);
+
+template <>
+struct command_traits<messages::KvWrite> {
+  static messages::CommandResult apply(apply_context& batch, messages::KvWrite& command) {
+    return apply_kv(batch, command);
+  }
+  static unsigned feature_level(const messages::KvWrite& command) {
+    return command.ttl() != 0 ? 1 : 0;
+  }
+  static std::string_view unknown_part(const messages::KvWrite& command) {
+    return messages::KvWrite::Verb_IsValid(command.verb()) ? "" : "a verb of the key/value store";
+  }
+};
+
+template <>
+struct command_traits<messages::ReapTombstones> : at_feature_level<0> {
+  static messages::CommandResult apply(apply_context& batch, messages::ReapTombstones& command) {
+    forget_abandoned_restore(batch, command.up_to_index());
+    command.set_up_to_index(command.up_to_index() + batch.index_lead());
+    return apply_reap(batch, command);
+  }
+};
+
+}  // namespace troupe::storage

@@ -1,0 +1,29 @@
+// The log commands of prepared queries.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "storage/apply.hpp"
+
+namespace troupe::storage {
+
+messages::CommandResult apply_query_set(apply_context& batch, messages::PreparedQuerySet command);
+messages::CommandResult apply_query_delete(apply_context& batch, const std::string& id);
+
+template <>
+struct command_traits<messages::PreparedQuerySet> : at_feature_level<0> {
+  static messages::CommandResult apply(apply_context& batch, messages::PreparedQuerySet& command) {
+    return apply_query_set(batch, std::move(command));
+  }
+};
+
+template <>
+struct command_traits<messages::PreparedQueryDelete> : at_feature_level<0> {
+  static messages::CommandResult apply(apply_context& batch,
+                                       messages::PreparedQueryDelete& command) {
+    return apply_query_delete(batch, command.id());
+  }
+};
+
+}  // namespace troupe::storage

@@ -1,0 +1,44 @@
+// The log commands of transactions.
+#pragma once
+
+#include <algorithm>
+#include <string_view>
+
+#include "messages/txn/txn_verbs.hpp"
+#include "storage/apply.hpp"
+
+namespace troupe::storage {
+
+messages::CommandResult apply_txn(apply_context& batch, const messages::Txn& txn);
+
+inline bool has_known_verb(const messages::TxnOp& op) {
+  switch (op.kind_case()) {
+    case messages::TxnOp::kKv:
+      return messages::is_kv_verb(op.kv().verb());
+    case messages::TxnOp::kNode:
+      return messages::is_catalog_verb(op.node().verb());
+    case messages::TxnOp::kService:
+      return messages::is_catalog_verb(op.service().verb());
+    case messages::TxnOp::kCheck:
+      return messages::is_catalog_verb(op.check().verb());
+    case messages::TxnOp::KIND_NOT_SET:
+      break;
+  }
+  return false;
+}
+
+template <>
+struct command_traits<messages::Txn> {
+  static messages::CommandResult apply(apply_context& batch, messages::Txn& command) {
+    return apply_txn(batch, command);
+  }
+  static unsigned feature_level(const messages::Txn& command) {
+    const auto has_ttl = [](const auto& op) { return op.kv().ttl() != 0; };
+    return std::ranges::any_of(command.ops(), has_ttl) ? 1 : 0;
+  }
+  static std::string_view unknown_part(const messages::Txn& command) {
+    return std::ranges::all_of(command.ops(), has_known_verb) ? "" : "a verb of a transaction";
+  }
+};
+
+}  // namespace troupe::storage
