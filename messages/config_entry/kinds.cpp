@@ -5,6 +5,7 @@
 
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/kinds/exported_services.hpp"
+#include "messages/config_entry/kinds/mesh.hpp"
 #include "messages/config_entry/kinds/service_resolver.hpp"
 
 namespace troupe::messages::config_entries {

@@ -105,7 +105,8 @@ int list_entries(const command& self, const std::vector<std::string>& args, cons
                           answer.error());
   for (const auto& each : elements(answer->body)) {
     if (each.is_object())
-      with.out(text_at(each.get_object(), "Name") + "\n");
+      with.out(text_at(each.get_object(), each.get_object().contains("Name") ? "Name" : "Kind") +
+               "\n");
   }
   return 0;
 }
