@@ -28,6 +28,8 @@ messages::CommandResult apply_join_token_use(apply_context& batch,
                                              const messages::JoinTokenUse& use) {
   if (use.token_id().empty() || use.token_id().size() > messages::limits::lmdb_key_bytes_max)
     return refused("the token has no id");
+  if (batch.txn().get<revoked_join_token_table>(use.token_id()))
+    return refused("the join token has been revoked");
   forget_ended(batch, use.now_ns());
   auto row = batch.txn().get<join_token_table>(use.token_id()).value_or(messages::JoinTokenUses());
   if (std::find(row.by().begin(), row.by().end(), use.by()) != row.by().end())

@@ -36,4 +36,9 @@ struct command_traits<messages::JoinTokenUse> : at_feature_level<0> {
   }
 };
 
+template <>
+struct command_traits<messages::JoinTokenRevoke> : at_feature_level<7> {
+  static messages::CommandResult apply(apply_context& batch, messages::JoinTokenRevoke& command);
+};
+
 }  // namespace troupe::storage

@@ -37,7 +37,16 @@ struct join_token_table {
   using value = messages::JoinTokenUses;
 };
 
-using ca_tables = table_list<ca_root_table, ca_configuration_table, join_token_table>;
+// By a join token's ID: when it was revoked, in ns since 1970.
+struct revoked_join_token_table {
+  static constexpr const char* name = "revoked_join_tokens";
+  static constexpr std::size_t slot = 46;
+  static constexpr unsigned feature_level = 7;
+  using value = std::uint64_t;
+};
+
+using ca_tables =
+    table_list<ca_root_table, ca_configuration_table, join_token_table, revoked_join_token_table>;
 
 namespace index_names {
 

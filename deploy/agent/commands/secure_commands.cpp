@@ -211,6 +211,23 @@ int join(const command& self, const texts& args, const terminal& with) {
   return 0;
 }
 
+int revoke_token(const command& self, const texts& args, const terminal& with) {
+  gateway::cli::api_client client;
+  messages::go_flags flags;
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (flags.rest().size() != 1)
+    return wrong_words(self, flags, "Error: give exactly one join token", with);
+  const boost::json::object body{{"Token", flags.rest().front()}};
+  const auto response =
+      client.expect("PUT", "/v1/operator/join-token/revoke", {}, boost::json::serialize(body));
+  if (!response)
+    return failed(with, "Error revoking the join token: " + response.error().detail);
+  with.out("Join token revoked\n");
+  return 0;
+}
+
 }  // namespace
 
 std::vector<command> secure_commands() {
@@ -228,6 +245,10 @@ std::vector<command> secure_commands() {
       {"secure token", "Lets further nodes join a sealed datacenter", "[options]",
        "Prints the line by which further nodes join.", "$0 secure token -server -uses=2",
        make_token},
+      {"secure revoke", "Revokes a join token", "[options] TOKEN",
+       "No further node can enroll with the token. Nodes that already have stay\n"
+       "members: see `acl node revoke`. Needs acl:write.",
+       "$0 secure revoke eyJhbGciOi...", revoke_token},
       secure_federate_command(),
   };
 }

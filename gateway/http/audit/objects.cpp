@@ -52,6 +52,7 @@ constexpr auto audited_messages = std::to_array<audited_fields>({
     {"NodeTrustUpdate", "node", "reinstate", ""},
     {"ServiceResolver", "service-resolver", "name", ""},
     {"ExportedServices", "exported-services", "name", ""},
+    {"JoinTokenRevoke", "join-token", "", "token_id"},
     {"AssignVirtualIps", "service", "service", ""},
     {"ConnectAuthorization", "service", "target", ""},
 });
