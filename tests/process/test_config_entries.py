@@ -41,6 +41,10 @@ def test_an_entry_is_written_read_and_deleted(agents):
         ("PUT", "/v1/config", {"Kind": "zonk"}, 400, "Request decoding failed: invalid config entry kind: zonk"),
         ("PUT", "/v1/config", {"Kind": "service-resolver"}, 500, "Name is required"),
         ("PUT", "/v1/config?cas=zz", RESOLVER, 500, 'strconv.ParseUint: parsing "zz": invalid syntax'),
+        ("PUT", "/v1/config", {"Kind": "mesh", "TLS": {"Incoming": {"TLSMinVersion": "TLSv1_3", "TLSMaxVersion": "TLSv1_2"}}}, 500,
+         "error in incoming TLS configuration: configuring max version TLSv1_2 less than the configured min version TLSv1_3 is invalid"),
+        ("PUT", "/v1/config", {"Kind": "mesh", "TLS": {"Outgoing": {"CipherSuites": ["RC4"]}}}, 500,
+         "error in outgoing TLS configuration: no matching Envoy TLS cipher suite found for RC4"),
         ("GET", "/v1/config/zonk", "", 500, "invalid config entry kind: zonk"),
         ("DELETE", "/v1/config/service-defaults", "", 404, "Must provide both a kind and name to delete"),
         ("DELETE", "/v1/config/service-intentions/none", "", 200, "{}"),
@@ -50,6 +54,18 @@ def test_an_entry_is_written_read_and_deleted(agents):
 def test_answers_are_consuls(agents, method, path, body, status, text):
     answer = agents().request(method, path, body)
     assert (answer.status, answer.text) == (status, text)
+
+
+def test_the_mesh_entry_has_no_name(agents):
+    agent = agents()
+    text = 'kind = "mesh"\ntransparent_proxy { mesh_destinations_only = true }\ntls { incoming { tls_min_version = "TLSv1_2" } }'
+    assert run(agent, "config", "write", "-", input=text) == (0, "Config entry written: mesh/mesh\n")
+    entry = agent.get("/v1/config/mesh/mesh").json()
+    assert entry.pop("CreateIndex") == entry.pop("ModifyIndex")
+    assert entry == {"Kind": "mesh", "TransparentProxy": {"MeshDestinationsOnly": True}, "TLS": {"Incoming": {"TLSMinVersion": "TLSv1_2"}}}
+    assert run(agent, "config", "list", "-kind=mesh") == (0, "mesh\n")
+    assert agent.request("DELETE", "/v1/config/mesh/mesh").text == "{}"
+    assert agent.get("/v1/config/mesh").json() == []
 
 
 def test_a_resolver_says_where_a_service_is_to_be_found(agents):

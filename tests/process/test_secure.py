@@ -117,6 +117,25 @@ def test_a_token_has_to_be_of_this_datacenter_and_in_time(sealed, tmp_path):
     assert again.returncode == 1 and "is there already" in again.stderr
 
 
+def test_a_revoked_token_enrolls_nobody(sealed):
+    datacenter = sealed()
+    revoked, kept = datacenter.new_line(), datacenter.new_line()
+    head, body, signature = kept[1].split(".")
+    claims = json.loads(base64.urlsafe_b64decode(body + "=" * (-len(body) % 4)))
+    foreign = base64.urlsafe_b64encode(json.dumps({**claims, "ca": "0" * 64}).encode()).rstrip(b"=").decode()
+
+    def revoke(token, secret=datacenter.token):
+        done = run("secure", "revoke", f"-http-addr=127.0.0.1:{datacenter.first.port}", f"-token={secret}", token)
+        return done.stdout + done.stderr
+
+    assert "lacks permission 'acl:write'" in revoke(kept[1], secret="")
+    assert "is not a join token" in revoke("x.y.z")
+    assert "not issued by this cluster's CA" in revoke(f"{head}.{foreign}.{signature}")
+    assert revoke(revoked[1]) == revoke(revoked[1]) == "Join token revoked\n"
+    says(datacenter.join("revoked", line=revoked, wait=False), "the join token has been revoked")
+    datacenter.join("kept", line=kept)
+
+
 def manual_server(agents, own, **more):
     """As Consul's manual has it: files for the servers, none for who comes."""
     ports = {"dns": -1, "grpc": -1, "grpc_tls": -1, **{name: free_port() for name in ("http", "server", "serf_lan", "serf_wan")}}

@@ -139,6 +139,72 @@ TEST(log_command, says_what_an_earlier_version_would_pass_over) {
   EXPECT_EQ(needed_vocabulary(trust), 7U);
 }
 
+m::Command set_mesh() {
+  m::Command command;
+  command.mutable_config_entry_set()->mutable_entry()->mutable_mesh()->set_kind("mesh");
+  return command;
+}
+
+TEST(log_command, hides_a_newer_kind_of_entry_from_0_10_0) {
+  EXPECT_EQ(needed_vocabulary(set_mesh()), 7U);
+  const auto logged = **from_log(entry_of(*to_log(set_mesh())));
+  EXPECT_FALSE(logged.has_config_entry_set());
+  const temporary_directory here;
+  replica store(here.path());
+  EXPECT_TRUE(store.run(logged).wakes(topics::config_entry("mesh", "mesh")));
+
+  m::Command known;
+  known.mutable_config_entry_set()->mutable_entry()->mutable_service_resolver()->set_name("web");
+  EXPECT_EQ(needed_vocabulary(known), 5U);
+  EXPECT_TRUE((*from_log(entry_of(*to_log(known))))->has_config_entry_set());
+}
+
+TEST(log_command, a_restore_needs_the_level_of_its_entries) {
+  m::Command restore;
+  auto& rows = *restore.mutable_restore()->mutable_rows()->mutable_rows();
+  rows.set_table(config_entry_table::name);
+  EXPECT_EQ(needed_vocabulary(restore), 5U);
+  auto& row = *rows.add_rows();
+  row.set_key(config_entry_table::key("mesh", "mesh"));
+  row.set_value(set_mesh().config_entry_set().entry().SerializeAsString());
+  EXPECT_EQ(needed_vocabulary(restore), 7U);
+}
+
+TEST(log_command, with_an_unknown_case_of_a_nested_oneof_stops_the_server) {
+  const std::string unknown("\xba\x3e\x00", 3);  // field 999
+  std::vector<m::Command> commands(3);
+  ASSERT_TRUE(commands[0].mutable_config_entry_set()->mutable_entry()->ParseFromString(unknown));
+  ASSERT_TRUE(
+      commands[1].mutable_newer_config_entry_set()->mutable_entry()->ParseFromString(unknown));
+  ASSERT_TRUE(commands[2].mutable_restore()->ParseFromString(unknown));
+  for (const auto& command : commands) {
+    EXPECT_FALSE(to_log(command));
+    const auto read = from_log(entry_of(command.SerializeAsString()));
+    ASSERT_FALSE(read);
+    EXPECT_EQ(read.error().code, m::errc::corrupt);
+  }
+  // An added field beside a known case is no new case.
+  commands[2].mutable_restore()->mutable_abandon();
+  EXPECT_TRUE(from_log(entry_of(commands[2].SerializeAsString())));
+}
+
+// A restore's progress and the state hash depend on the slots.
+TEST(log_command, tables_keep_their_slots) {
+  std::string names;
+  for (const auto* name : state_tables)
+    names.append(name).append(" ");
+  EXPECT_TRUE(names.starts_with(
+      "meta indexes kv kv_tombstones nodes node_ids services services_by_name "
+      "services_by_connect checks checks_by_instance checks_by_service checks_by_status "
+      "ca_roots sessions sessions_by_node sessions_by_check kv_by_session coordinates autopilot"
+      " prepared_queries prepared_queries_by_name prepared_queries_by_session virtual_ips "
+      "services_elsewhere acl_policies acl_policies_by_name acl_roles acl_roles_by_name "
+      "acl_tokens acl_tokens_by_secret acl_auth_methods acl_binding_rules ca_configuration "
+      "join_tokens service_names timeline kv_by_end config_entries service_lists usage "
+      "node_counts check_counts addresses node_trust revoked_nodes revoked_join_tokens "))
+      << names;
+}
+
 // A server finds out from the version which of them knows all that stands in the log.
 TEST(log_command, a_new_kind_or_verb_comes_with_a_new_version) {
   EXPECT_EQ(m::troupe_version, "0.11.0");

@@ -13,18 +13,20 @@ AT_ROOT = {"CMakeLists.txt", "README.md", "actors", "messages", "storage", "gate
 # A folder includes itself and what stands left of it; tests and bench include all and nobody them.
 ORDER = ["messages", "storage", "actors", "gateway", "deploy"]
 # Concerns of actors/ that every other may include.
-SHARED_ACTORS = {"runtime", "net", "http_client"}
+SHARED_ACTORS = {"runtime", "net", "telemetry", "rpc", "blocking_query", "replication"}
+# All that a feature shows to others.
+PUBLIC = ("/interface.hpp", "/requests.hpp")
 FILE_LINES_MAX = 900
 
 BANNED = [
     # (what, where it may stand, why)
-    (r"steady_clock::now|system_clock::now", ("actors/runtime/", "bench/", "tests/", "gateway/cli/", "actors/raft_peer/raft_peer"),
+    (r"steady_clock::now|system_clock::now", ("actors/runtime/", "actors/telemetry/", "bench/", "tests/", "gateway/cli/", "actors/raft_peer/raft_peer"),
      "time enters through actors/runtime"),
     (r"random_device|\brand\(", ("actors/runtime/", "bench/", "tests/"), "randomness enters through actors/runtime"),
     (r"sleep_for|sleep_until", (), "nothing sleeps: wait for a condition"),
     # A sink of spdlog takes its lock as a type; readers of the Raft log on other threads share its index.
     (r"std::thread\b(?!::hardware_concurrency)|std::mutex\b",
-     ("actors/runtime/", "bench/", "tests/", "deploy/agent/logging/log_lines", "storage/log/raft_log_reader"),
+     ("actors/runtime/", "actors/telemetry/", "bench/", "tests/", "deploy/agent/logging/log_lines", "storage/log/raft_log_reader"),
      "threads belong to actors/runtime"),
     (r"caf/all\.hpp", (), "it makes every file slow to compile"),
 ]
@@ -54,13 +56,13 @@ def include_faults(name, text):
             yield f"{name}: {line}: nobody includes {into}/"
         elif into in ORDER and ORDER.index(into) > ORDER.index(top):
             yield f"{name}: {line}: {top}/ stands left of {into}/"
-        elif top == into == "actors" and path.count("/") > 1:
+        elif "/assembly/" in path and top == "actors":
+            if "/assembly/" not in name:
+                yield f"{name}: {line}: a feature does not depend on the list of all features"
+        elif top in ("actors", "gateway") and into == "actors" and "/assembly/" not in name:
             own, theirs = name.split("/")[1], path.split("/")[1]
-            if theirs != own and theirs not in SHARED_ACTORS and (own, theirs) not in AGREED:
-                yield f"{name}: {line}: an actor talks to another concern by messages"
-        elif top == "gateway" and into == "actors" and path.count("/") > 1 and path.split("/")[1] not in SHARED_ACTORS \
-                and (name.split("/")[1], path.split("/")[1]) not in AGREED:
-            yield f"{name}: {line}: the gateway knows actors by interfaces.hpp alone"
+            if theirs != own and theirs not in SHARED_ACTORS and not path.endswith(PUBLIC) and (own, theirs) not in AGREED:
+                yield f"{name}: {line}: of another feature only interface.hpp and requests.hpp are public"
     if "<caf/" in text and "<boost/beast" in text:
         yield f"{name}: CAF and Beast in one file take half a minute to compile"
     if re.search(r"_core\.(hpp|cpp)$", name) and re.search(r"<(caf|boost|spdlog|thread|mutex)", text):
@@ -70,12 +72,22 @@ def include_faults(name, text):
             yield f"{name}: {found.group(0)}: not in {folder}"
 
 
-# Pure functions of one concern that another uses, each for a reason its README gives.
-AGREED = {("registry", "health"), ("events", "gossip"), ("watches", "health"), ("cache", "reads"), ("remote_exec", "health"), ("cli", "watches"),
-          ("cli", "health"), ("http", "profiles"), ("cache", "access")}
+# Pure functions of one feature that another uses; actors/README.md gives the reasons.
+AGREED = {("agent", "health_prober"), ("ca", "acl"), ("cluster", "acl"), ("cluster", "ca"), ("prepared_query", "catalog"),
+          ("txn", "catalog"), ("rpc", "acl"), ("cli", "agent"), ("cli", "health_prober")}
+
+
+def unity_faults():
+    for line in (ROOT / "deploy/cmake/unity_groups").read_text().splitlines():
+        if not line.startswith("#"):
+            folder, members = line.split(": ")
+            for member in members.split():
+                if not (ROOT / folder / f"{member}.cpp").is_file():
+                    yield f"deploy/cmake/unity_groups: {folder}/{member}.cpp does not exist"
 
 
 def faults():
+    yield from unity_faults()
     for path in ROOT.iterdir():
         visible = not path.name.startswith(".") and not path.name.startswith("build")
         if visible and path.name not in AT_ROOT:

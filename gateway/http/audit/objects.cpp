@@ -6,6 +6,9 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
+#include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/kinds.hpp"
+
 namespace troupe::gateway {
 
 namespace {
@@ -50,8 +53,6 @@ constexpr auto audited_messages = std::to_array<audited_fields>({
     {"AclLogin", "auth-method", "auth_method", ""},
     {"NodeTrustUpdate", "node", "revoke", ""},
     {"NodeTrustUpdate", "node", "reinstate", ""},
-    {"ServiceResolver", "service-resolver", "name", ""},
-    {"ExportedServices", "exported-services", "name", ""},
     {"JoinTokenRevoke", "join-token", "", "token_id"},
     {"AssignVirtualIps", "service", "service", ""},
     {"ConnectAuthorization", "service", "target", ""},
@@ -68,6 +69,11 @@ class object_collector {
       verb = string_field(message, "verb");
     if (type == "AclLink")
       add(message, {type, field_name == "roles" ? "role" : "policy", "name", "id"}, verb);
+    if (type == "ConfigEntry") {
+      const auto& entry = static_cast<const messages::ConfigEntry&>(message);
+      if (const auto* kind = messages::config_entries::find_kind(entry))
+        objects.push_back({kind->name, messages::config_entries::name_of(entry), {}, verb});
+    }
     for (const auto& each : audited_messages) {
       // The verb of a service or check operation does not apply to its node.
       if (each.message == type)

@@ -458,6 +458,38 @@ TEST_F(readers, wake_who_waits_for_an_entry_by_a_change_of_one) {
   EXPECT_TRUE(reply->entries().empty());
 }
 
+std::string resolver(const std::string& name, const std::string& more = "") {
+  return "config_entry_set { entry { service_resolver { kind: 'service-resolver' name: '" + name +
+         "' " + more + " } } }";
+}
+
+TEST_F(readers, wake_queries_of_entries_only_by_their_kind_and_name) {
+  const auto first = world_.apply(resolver("web", "redirect { service: 'app' }"));
+  m::ConfigEntriesQuery of_kind;
+  of_kind.set_kind("service-resolver");
+  of_kind.mutable_options()->set_min_index(first);
+  auto of_name = of_kind;
+  of_name.set_name("WEB");
+  m::DiscoveryChainQuery of_chain;
+  of_chain.set_service("web");
+  of_chain.set_datacenter("dc1");
+  of_chain.mutable_options()->set_min_index(first);
+  auto kind = world_.ask(of_kind);
+  auto name = world_.ask(of_name);
+  auto chain = world_.ask(of_chain);
+  const auto apply = [&](const std::string& command) {
+    world_.settle();
+    return world_.apply(command);
+  };
+  apply("config_entry_set { entry { mesh { kind: 'mesh' } } }");
+  const auto other = apply(resolver("db"));
+  const auto target = apply(resolver("app"));
+  const auto own = apply(resolver("web"));
+  EXPECT_EQ(world_.answer_of<m::ConfigEntries>(std::move(kind))->meta().index(), other);
+  EXPECT_EQ(world_.answer_of<m::DiscoveryChains>(std::move(chain))->meta().index(), target);
+  EXPECT_EQ(world_.answer_of<m::ConfigEntries>(std::move(name))->meta().index(), own);
+}
+
 // -- the timeline ------------------------------------------------------------------
 
 std::string check_is(const std::string& id, const std::string& status) {

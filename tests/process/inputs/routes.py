@@ -237,6 +237,7 @@ ROUTES = {
     "/v1/operator/autopilot/health": route(None, "dc"),
     "/v1/operator/autopilot/state": route(None, "dc stale"),
     "/v1/operator/join-token": route(None, "", PUT=bodies.join_token),
+    "/v1/operator/join-token/revoke": route(None, "", PUT=lambda f: {"Token": f.word()}),
     "/v1/operator/replication": route(None, "dc pretty"),
     "/v1/operator/replication/source/": route(lambda f: f.text(b"dc2"), "dc cluster-id"),
     "/v1/operator/usage": route(None, READ + " global"),
