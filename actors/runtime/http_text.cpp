@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
+
+#include "actors/runtime/url_query.hpp"
 
 namespace troupe::actors {
 
@@ -30,12 +31,10 @@ std::string percent_encoded(std::string_view text, std::string_view kept) {
 std::string percent_decoded(std::string_view text) {
   constexpr std::size_t code_bytes = 3;
   std::string out;
+  std::string byte;
   while (!text.empty()) {
-    unsigned byte = 0;
-    const auto* const end = text.data() + std::min(code_bytes, text.size());
-    if (text.size() >= code_bytes && text.front() == '%' &&
-        std::from_chars(text.data() + 1, end, byte, 16).ptr == end) {
-      out += static_cast<char>(byte);
+    if (text.front() == '%' && percent_decode(text.substr(0, code_bytes), false, byte)) {
+      out += byte;
       text.remove_prefix(code_bytes);
     } else {
       out += text.front();

@@ -40,16 +40,9 @@ bool ends_with_port(std::string_view authority) {
          is_port(authority.substr(colon + 1));
 }
 
+// Only what cannot stand in a request line; existing escapes stay.
 std::string escape(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  for (const char c : text) {
-    if (c == ' ' || c == '"' || c == '<' || c == '>' || static_cast<unsigned char>(c) >= 0x80)
-      out += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-    else
-      out += c;
-  }
-  return out;
+  return percent_encoded(text, "!#$%&'()*+,/:;=?@[\\]^`{|}");
 }
 
 // "": we do not speak it.

@@ -4,26 +4,26 @@
 
 #include <fmt/format.h>
 
+#include "actors/net/http_client/transfer.hpp"
 #include "actors/runtime/http_text.hpp"
 #include "actors/runtime/target_url.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "gateway/cli/conversation.hpp"
 #include "gateway/cli/environment.hpp"
-#include "messages/text/base64.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::gateway::cli {
 
 namespace {
 
-namespace http = boost::beast::http;
 using actors::target_url;
+using actors::http_client::url_text;
 using messages::errc;
 using messages::failure;
 using messages::result;
 
 constexpr int redirects_max = 10;  // Go's
-constexpr std::string_view token_header = "X-Consul-Token";
+constexpr const char* token_header = "X-Consul-Token";
 
 std::string method_word(const std::string& method) {
   std::string word = method;
@@ -127,7 +127,7 @@ result<void> set_header(http_request& what, std::string_view name, std::string_v
   if (value.size() > bytes_max || std::any_of(value.begin(), value.end(), is_control))
     return failure{errc::bad_request,
                    fmt::format("net/http: invalid header field value for \"{}\"", name)};
-  what.set(name, value);
+  what.headers[std::string(name)] = value;
   return {};
 }
 
@@ -153,18 +153,17 @@ result<void> redirect(const http_answer& by, target_url& url, http_request& what
   if (url.uses_tls() && !next->uses_tls())
     return failure{errc::bad_request, "a redirect from https to http is not followed"};
   if (next->host != url.host) {
-    what.erase(token_header);
-    what.erase(http::field::authorization);
+    what.headers.erase(token_header);
+    what.headers.erase("Authorization");
   }
   const bool asks_again = by.status == 307 || by.status == 308;
-  if (!asks_again && what.method() != http::verb::head) {
-    what.method(http::verb::get);
-    what.body().clear();
-    what.prepare_payload();
+  if (!asks_again && what.method != "HEAD") {
+    what.method = "GET";
+    what.body.clear();
   }
   url = *next;
-  what.target(url.target);
-  return set_header(what, "Host", url.authority);
+  what.url = url_text(url);
+  return {};
 }
 
 }  // namespace
@@ -191,20 +190,15 @@ result<http_request> api_client::make_request(const std::string& method, const t
   const auto secret = token();
   if (!secret)
     return secret.error();
-  http_request what{http::string_to_verb(method), url.target, 11};
-  auto headed = set_header(what, "Host", url.authority);
-  if (headed && !secret->empty())
-    headed = set_header(what, token_header, *secret);
-  if (!headed)
-    return headed.error();
-  if (const auto user = from_environment("CONSUL_HTTP_AUTH", url.user_info); !user.empty()) {
-    std::string basic = "Basic ";
-    messages::append_base64(basic, user.find(':') == std::string::npos ? user + ':' : user);
-    what.set(http::field::authorization, basic);
+  http_request what{.method = method, .url = url_text(url), .body = body};
+  if (!secret->empty()) {
+    if (auto done = set_header(what, token_header, *secret); !done)
+      return done.error();
   }
-  what.set(http::field::user_agent, fmt::format("troupe/{}", messages::troupe_version));
-  what.body() = body;
-  what.prepare_payload();
+  if (const auto user = from_environment("CONSUL_HTTP_AUTH", url.user_info); !user.empty())
+    what.headers["Authorization"] = actors::http_client::basic_credentials(
+        user.find(':') == std::string::npos ? user + ':' : user);
+  what.headers["User-Agent"] = fmt::format("troupe/{}", messages::troupe_version);
   return what;
 }
 
@@ -218,7 +212,7 @@ result<http_answer> api_client::send(const std::string& method, const std::strin
   auto what = make_request(method, *url, body);
   if (!what)
     return what.error();
-  agent_place place{url->host, url->port, agent.unix_path};
+  agent_place place{.unix_path = agent.unix_path};
   place.minding = minding_;
   for (int redirects = 0;; ++redirects) {
     if (url->uses_tls() && !place.tls) {
@@ -227,8 +221,6 @@ result<http_answer> api_client::send(const std::string& method, const std::strin
         return tls.error();
       place.tls = *std::move(tls);
     }
-    place.host = url->host;
-    place.port = url->port;
     place.server_name = tls_server_name_.empty() ? url->host : without_port(tls_server_name_);
     auto answer = converse(place, *what, bodies);
     if (answer && !leads_elsewhere(*answer))
@@ -237,8 +229,8 @@ result<http_answer> api_client::send(const std::string& method, const std::strin
     if (done && redirects == redirects_max)
       done = failure{errc::io, fmt::format("stopped after {} redirects", redirects_max)};
     if (!done)
-      return failure{errc::io, fmt::format("{} \"{}://{}{}\": {}", method_word(method), url->scheme,
-                                           url->authority, url->target, done.error().detail)};
+      return failure{errc::io, fmt::format("{} \"{}\": {}", method_word(method), url_text(*url),
+                                           done.error().detail)};
   }
 }
 

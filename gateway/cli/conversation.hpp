@@ -8,9 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include <boost/beast/http/message.hpp>
-#include <boost/beast/http/string_body.hpp>
-
+#include "actors/net/http_client/transport.hpp"
 #include "actors/net/tls_context.hpp"
 #include "gateway/cli/attention.hpp"
 #include "messages/result.hpp"
@@ -24,17 +22,15 @@ struct http_answer {
   std::uint64_t index = 0;  // X-Consul-Index: of the state that it shows; 0: none
 };
 
-// Where an agent listens.
+// How an agent is reached.
 struct agent_place {
-  std::string host;
-  std::string port;
-  std::string unix_path;                                          // instead of host and port
+  std::string unix_path;  // instead of the URL's host and port
   std::shared_ptr<const actors::net::tls_context> tls = nullptr;  // null: plain
-  std::string server_name = {};  // with tls: expected in the certificate; empty: any
+  std::string server_name = {};  // with tls: expected in the certificate; empty: the URL's host
   attention* minding = nullptr;  // what ends the conversation, too; null: nothing does
 };
 
-using http_request = boost::beast::http::request<boost::beast::http::string_body>;
+using http_request = actors::http_client::request;
 using show_text = std::function<void(std::string_view)>;
 
 // What is too long to be kept, on either way.

@@ -1,8 +1,9 @@
 #include "actors/agent/watches/watch_handler.hpp"
 
 #include <string>
+#include <utility>
 
-#include "actors/health_prober/probes/http_probe.hpp"
+#include "actors/agent/watches/http_handler.hpp"
 #include "actors/health_prober/probes/script_probe.hpp"
 
 namespace troupe::actors::watches {
@@ -22,7 +23,7 @@ std::unique_ptr<probe> call_of(const messages::CheckDefinition& handler, const w
     headers["Content-Type"].add_values("application/json");
   if (!headers.contains("User-Agent"))
     headers["User-Agent"].add_values("Consul Watch");
-  return std::make_unique<http_probe>(call, environment);
+  return make_http_handler(std::move(call), environment);
 }
 
 }  // namespace troupe::actors::watches

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "actors/acl/told_access.hpp"
-#include "actors/health_prober/probes/ask_outside.hpp"
+#include "actors/net/http_client/outside_client.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "deploy/agent/node/client_access.hpp"

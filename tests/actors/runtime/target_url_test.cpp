@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/runtime/http_text.hpp"
+#include "actors/runtime/url_query.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -72,6 +73,19 @@ TEST(percent_code, keeps_what_a_url_may_hold_and_is_read_back) {
   EXPECT_EQ(percent_encoded("a b/\xc3\xa9%"), "a%20b%2F%C3%A9%25");
   EXPECT_EQ(percent_encoded("a b/c", "/"), "a%20b/c");
   EXPECT_EQ(percent_decoded(percent_encoded("a b/\xc3\xa9%+")), "a b/\xc3\xa9%+");
+}
+
+TEST(percent_code, malformed_escapes_fail_or_stay) {
+  for (const auto* text : {"%", "a%4", "%4g", "%+4", "%-4", "% 4"}) {
+    std::string out;
+    EXPECT_FALSE(percent_decode(text, false, out)) << text;
+    EXPECT_EQ(percent_decoded(text), text);
+  }
+}
+
+TEST(percent_code, a_target_keeps_all_that_a_request_line_may_hold) {
+  const std::string kept = "/!$%&'()*+,-.:;=@[\\]^_`{|}~?a";
+  EXPECT_EQ(parse_target_url("http://x" + kept + " \"<>")->target, kept + "%20%22%3C%3E");
 }
 
 }  // namespace

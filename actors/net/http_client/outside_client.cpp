@@ -1,20 +1,23 @@
-#include "actors/health_prober/probes/ask_outside.hpp"
+#include "actors/net/http_client/outside_client.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <cstddef>
+#include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 
-#include "actors/health_prober/probes/carry.hpp"
-#include "actors/health_prober/probes/http1_call.hpp"
-#include "actors/health_prober/probes/http_connection.hpp"
-#include "actors/health_prober/probes/probe_run.hpp"
 #include "actors/health_prober/probes/proxy_rules.hpp"
+#include "actors/net/http_client/async_transfer.hpp"
+#include "actors/net/tls_context.hpp"
 #include "actors/runtime/document_cache.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/runtime/target_url.hpp"
 #include "messages/jwt/json.hpp"
 
 namespace troupe::actors {
@@ -38,11 +41,12 @@ void run_after(asio::io_context& io, steady_clock::duration delay, std::function
 }
 
 // Only the form in seconds, which is the one that Kubernetes sends.
-std::optional<std::chrono::seconds> retry_delay(const http_response& response) {
+std::optional<std::chrono::seconds> retry_delay(const http_client::response& response) {
   const auto text = response.header("retry-after");
   std::uint32_t seconds = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), seconds);
-  if ((response.code != 429 && response.code < 500) || error != std::errc() || end != text.end())
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seconds);
+  if ((response.status != 429 && response.status < 500) || error != std::errc() ||
+      end != text.data() + text.size())
     return std::nullopt;
   return std::chrono::seconds(seconds);
 }
@@ -54,86 +58,82 @@ class outside_fetch : public std::enable_shared_from_this<outside_fetch> {
       std::function<void(messages::AclOutsideAnswer, std::chrono::seconds retry_after)>;
 
   outside_fetch(asio::io_context& io, messages::AclOutsideRequest request, callback done)
-      : request_(std::move(request)),
-        environment_(io, trusting(request_.ca_cert())),
-        done_(std::move(done)) {}
+      : io_(&io), request_(std::move(request)), done_(std::move(done)) {}
 
   void start() {
     auto url = parse_target_url(request_.url());
     if (!url)
-      return asio::post(environment_.io(),
-                        [self = shared_from_this()] { self->finish("invalid URL"); });
+      return fail_later("invalid URL");
     url_ = *std::move(url);
     send();
   }
 
  private:
-  static probe_settings trusting(const std::string& ca_cert) {
-    probe_settings settings;
-    settings.tls.more_authorities = ca_cert;
-    return settings;
+  void fail_later(std::string error) {
+    asio::post(*io_,
+               [self = shared_from_this(), error = std::move(error)] { self->finish(error); });
   }
 
   void send() {
     ++requests_;
     response_ = {};
-    const auto run = std::make_shared<probe_run>(environment_, deadline_ - steady_now());
-    probe_run::launch(run, round_trip(run),
-                      [self = shared_from_this()](const check_result&) { self->on_response(); });
+    body_.clear();
+    auto options = build_options();
+    if (!options)
+      return fail_later(options.error().detail);
+    http_client::send_async(
+        *io_, build_request(), *std::move(options),
+        [self = shared_from_this()](messages::result<http_client::response> outcome) {
+          self->on_response(std::move(outcome));
+        });
   }
 
-  http_request build_request() const {
-    http_request built;
+  http_client::request build_request() const {
+    auto built = http_client::request_until(deadline_);
     built.method = request_.method();
-    built.scheme = url_.scheme;
-    built.host = url_.authority;
-    built.target = url_.target;
+    built.url = http_client::url_text(url_);
     built.body = request_.body();
-    built.headers = {{"Accept", "application/json"}, {"Connection", "close"}};
-    if (!built.body.empty())
-      built.headers.emplace_back("Content-Type", "application/json");
-    if (!request_.authorization().empty())
-      built.headers.emplace_back("Authorization", request_.authorization());
     return built;
   }
 
-  asio::awaitable<check_result> round_trip(std::shared_ptr<probe_run> run) {
-    auto proxy = choose_proxy(environment_.proxies(), url_);
-    if (!proxy) {
-      response_.error = proxy.error().detail;
-      co_return check_result{};
+  messages::result<http_client::transfer_options> build_options() {
+    const auto proxy = choose_proxy(proxies_of_environment(), url_);
+    if (!proxy)
+      return proxy.error();
+    if (!tls_ && (url_.uses_tls() || (*proxy && (*proxy)->uses_tls()))) {
+      net::tls_settings settings;
+      settings.more_authorities = request_.ca_cert();
+      auto made = net::tls_context::make(settings, net::tls_side::dials);
+      if (!made)
+        return made.error();
+      tls_ = *std::move(made);
     }
-    tls_options tls;
-    tls.server_name = url_.host;
-    tls.protocols = {"http/1.1"};
-    auto connection = co_await connect_http(run, url_, *proxy, std::move(tls));
-    if (!connection.stream) {
-      response_.error = connection.error;
-      co_return check_result{};
-    }
-    auto built = build_request();
-    if (*proxy && forwards_requests(**proxy, url_))
-      built.target = built.scheme + "://" + built.host + built.target;
-    http1_call call(built);
-    co_await carry(run, connection.stream, call, [](const http_response& response) {
-      return response.body.size() > fetch_bytes_max;
-    });
-    response_ = std::move(call.response());
-    co_return check_result{};
+    http_client::transfer_options options{.tls = tls_, .proxy = *proxy, .imitates_go = true};
+    options.headers = {{"Accept", "application/json"}, {"Connection", "close"}};
+    if (!request_.body().empty())
+      options.headers.emplace_back("Content-Type", "application/json");
+    if (!request_.authorization().empty())
+      options.headers.emplace_back("Authorization", request_.authorization());
+    options.on_body = [this](const http_client::response&, std::string_view piece) {
+      return body_.append(piece).size() <= fetch_bytes_max;
+    };
+    return options;
   }
 
-  void on_response() {
-    if (response_.body.size() > fetch_bytes_max)
+  void on_response(messages::result<http_client::response> outcome) {
+    if (!outcome)
+      return finish(http_client::has_expired(deadline_) ? "no complete response in time"
+                                                        : outcome.error().detail);
+    response_ = *std::move(outcome);
+    if (body_.size() > fetch_bytes_max)
       return finish("the response exceeds 1 MiB");
-    if (!response_.is_complete)
-      return finish(response_.error.empty() ? "no complete response in time" : response_.error);
-    const int code = response_.code;
+    const int code = response_.status;
     // After 301 to 303 a POST would become a GET, which cannot be a TokenReview.
     if (code == 307 || code == 308 || (code >= 301 && code <= 303 && request_.method() == "GET"))
       return follow_redirect();
     const auto delay = retry_delay(response_);
     if (delay && requests_ < fetch_requests_max && steady_now() + *delay < deadline_)
-      return run_after(environment_.io(), *delay, [self = shared_from_this()] { self->send(); });
+      return run_after(*io_, *delay, [self = shared_from_this()] { self->send(); });
     finish("");
   }
 
@@ -155,21 +155,23 @@ class outside_fetch : public std::enable_shared_from_this<outside_fetch> {
   void finish(const std::string& error) {
     messages::AclOutsideAnswer outcome;
     outcome.set_error(error);
-    outcome.set_status(static_cast<std::uint32_t>(response_.code));
+    outcome.set_status(static_cast<std::uint32_t>(response_.status));
     // A maintenance page must not replace cached keys, and a Protobuf string must be UTF-8.
-    if (error.empty() && messages::jwt::parse_object(response_.body))
-      outcome.set_body(std::move(response_.body));
-    else if (error.empty() && response_.code / 100 == 2)
+    if (error.empty() && messages::jwt::parse_object(body_))
+      outcome.set_body(std::move(body_));
+    else if (error.empty() && response_.status / 100 == 2)
       outcome.set_error("the response is not a JSON object");
     done_(std::move(outcome), retry_delay(response_).value_or(std::chrono::seconds(0)));
   }
 
+  asio::io_context* io_;
   messages::AclOutsideRequest request_;
-  probe_environment environment_;
   callback done_;
   steady_clock::time_point deadline_ = steady_now() + fetch_timeout;
   target_url url_;
-  http_response response_;
+  std::shared_ptr<const net::tls_context> tls_;
+  http_client::response response_;
+  std::string body_;
   int requests_ = 0;
 };
 
