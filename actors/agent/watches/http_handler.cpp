@@ -12,9 +12,9 @@
 #include <boost/asio/post.hpp>
 #include <fmt/core.h>
 
-#include "actors/health_prober/probes/proxy_rules.hpp"
 #include "actors/health_prober/probes/response_body.hpp"
 #include "actors/net/http_client/async_transfer.hpp"
+#include "actors/net/http_client/proxy_rules.hpp"
 #include "actors/runtime/http_text.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/target_url.hpp"

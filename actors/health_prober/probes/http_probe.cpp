@@ -11,8 +11,8 @@
 #include "actors/health_prober/probes/http1_call.hpp"
 #include "actors/health_prober/probes/http2_call.hpp"
 #include "actors/health_prober/probes/http_connection.hpp"
-#include "actors/health_prober/probes/proxy_rules.hpp"
 #include "actors/health_prober/probes/response_body.hpp"
+#include "actors/net/http_client/proxy_rules.hpp"
 #include "actors/runtime/http_text.hpp"
 #include "messages/limits.hpp"
 

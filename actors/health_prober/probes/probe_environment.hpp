@@ -8,7 +8,7 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "actors/health_prober/probes/proxy_rules.hpp"
+#include "actors/net/http_client/proxy_rules.hpp"
 #include "actors/net/tls_context.hpp"
 #include "actors/runtime/latest.hpp"
 #include "actors/runtime/name_lookup.hpp"

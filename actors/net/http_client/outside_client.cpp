@@ -12,8 +12,8 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-#include "actors/health_prober/probes/proxy_rules.hpp"
 #include "actors/net/http_client/async_transfer.hpp"
+#include "actors/net/http_client/proxy_rules.hpp"
 #include "actors/net/tls_context.hpp"
 #include "actors/runtime/document_cache.hpp"
 #include "actors/runtime/outside.hpp"

@@ -1,4 +1,4 @@
-#include "actors/health_prober/probes/proxy_rules.hpp"
+#include "actors/net/http_client/proxy_rules.hpp"
 
 #include <cstdlib>
 
