@@ -54,6 +54,6 @@ troupe_test(gossip_live_test FOLDER bench/gossip_scale/live LINK troupe_gossip_l
 troupe_test(gossip_scale_test FOLDER bench/gossip_scale/simulated LINK troupe_gossip_sim)
 troupe_test(gossip_simulation_test FOLDER simulation/gossip LINK troupe_gossip_sim)
 
-foreach(folder faults fuzz/dns fuzz/gossip gossip simulation)
+foreach(folder faults fuzz gossip simulation)
   add_subdirectory(${folder})
 endforeach()

@@ -66,7 +66,11 @@ std::string to_text(const rule& one) {
     return text + " = " + level;
   if (one.for_prefix)
     text += "_prefix";
-  return text + " " + go_quote(one.name) + " { policy = " + level + " }";
+  // In HCL, "${" starts an interpolation, which runs past the closing quote and hides escapes.
+  auto name = go_quote(one.name);
+  for (auto at = name.find("${"); at != std::string::npos; at = name.find("${", at))
+    name.replace(at, 1, "\\u0024");
+  return text + " " + name + " { policy = " + level + " }";
 }
 
 }  // namespace troupe::messages::acl

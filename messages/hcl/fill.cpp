@@ -4,6 +4,7 @@
 #include <limits>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <google/protobuf/descriptor.h>
@@ -15,6 +16,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_options.pb.h"
 #include "messages/text/error_list.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::messages::hcl {
 
@@ -122,6 +124,24 @@ void to_struct(const value& from, google::protobuf::Value& into) {
   }
 }
 
+// Every error repeats its path. Without these bounds, a long map key above many unknown keys makes
+// a small request produce gigabytes of error text.
+constexpr std::size_t path_key_bytes_max = 256;
+constexpr std::size_t fill_errors_max = 1000;
+
+std::string key_in_path(std::string_view key) {
+  if (key.size() <= path_key_bytes_max)
+    return std::string(key);
+  return std::string(utf8_front(key, path_key_bytes_max)) + "...";
+}
+
+void add_fill_error(std::vector<std::string>& errors, std::string text) {
+  if (errors.size() < fill_errors_max)
+    errors.push_back(std::move(text));
+  else if (errors.size() == fill_errors_max)
+    errors.emplace_back("further errors are not shown");
+}
+
 class filler {
  public:
   explicit filler(key_texts keys) : keys_(keys) {}
@@ -133,8 +153,8 @@ class filler {
       below.append(path.empty() ? "" : ".").append(key);
       const auto* known = field_for(type, key);
       if (known == nullptr)
-        unknown_.push_back("invalid config key " +
-                           (keys_ == key_texts::quoted ? go_quote(below) : below));
+        add_fill_error(unknown_, "invalid config key " +
+                                     (keys_ == key_texts::quoted ? go_quote(below) : below));
       else if (what.is != kind::null)
         field(what, into, *known, below);
     }
@@ -229,7 +249,7 @@ class filler {
       auto& entry = *into.GetReflection()->AddMessage(&into, &known);
       entry.GetReflection()->SetString(&entry, key_field, key);
       auto below = path;
-      below.append("[").append(key).append("]");
+      below.append("[").append(key_in_path(key)).append("]");
       auto* values = value_field->message_type() == nullptr
                          ? nullptr
                          : entry.GetReflection()->MutableMessage(&entry, value_field);
@@ -275,8 +295,8 @@ class filler {
     else if (keys_ == key_texts::quoted)  // without the value
       wrong(path, parsed.error().detail.substr(0, parsed.error().detail.find(" \"")));
     else
-      durations_.push_back(path + ": invalid duration: " + go_quote(from.text) + ": " +
-                           parsed.error().detail);
+      add_fill_error(durations_, path + ": invalid duration: " + go_quote(from.text) + ": " +
+                                     parsed.error().detail);
   }
 
   // A number is nanoseconds, as in the HTTP API. One that is too small for any duration here was
@@ -311,7 +331,7 @@ class filler {
   }
 
   void wrong(const std::string& path, const std::string& why) {
-    wrong_.push_back("'" + path + "' " + why);
+    add_fill_error(wrong_, "'" + path + "' " + why);
   }
 
   key_texts keys_;

@@ -1,4 +1,5 @@
 #include <charconv>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -78,14 +79,18 @@ class hcl_parser {
   }
 
  private:
+  // An object's members by name: searching them would take quadratic time.
+  using member_positions = std::map<std::string, std::size_t>;
+
   // Everything up to `close`, which is taken.
   bool parse_members(value& object, token_kind close, std::size_t depth) {
     if (depth > limits::json_depth_max)
       return fail("nested too deeply");
+    member_positions positions;
     while (next_.is != close) {
       if (next_.is == token_kind::end)
         return fail("object expected closing RBRACE got: EOF");
-      if (!parse_member(object, depth))
+      if (!parse_member(object, positions, depth))
         return false;
       if (next_.is == token_kind::comma)
         take();
@@ -95,7 +100,7 @@ class hcl_parser {
   }
 
   // key = value, or key "label"... { block }
-  bool parse_member(value& object, std::size_t depth) {
+  bool parse_member(value& object, member_positions& positions, std::size_t depth) {
     std::vector<token> keys;
     while (next_.is == token_kind::identifier || next_.is == token_kind::text)
       keys.push_back(take());
@@ -110,7 +115,7 @@ class hcl_parser {
       value what;
       if (!parse_value(what, depth))
         return false;
-      assign(object, std::move(keys.front()), std::move(what));
+      assign(object, positions, std::move(keys.front()), std::move(what));
       return true;
     }
     if (next_.is != token_kind::open_brace)
@@ -123,22 +128,22 @@ class hcl_parser {
     for (std::size_t i = keys.size(); i > 1; --i) {
       value labelled;
       labelled.is = kind::object;
-      assign(labelled, std::move(keys[i - 1]), std::move(block));
+      member_positions none;
+      assign(labelled, none, std::move(keys[i - 1]), std::move(block));
       block = std::move(labelled);
     }
-    assign(object, std::move(keys.front()), std::move(block));
+    assign(object, positions, std::move(keys.front()), std::move(block));
     return true;
   }
 
   // Objects of one name gather in a list; of anything else the last one counts.
-  void assign(value& object, token key, value what) const {
+  void assign(value& object, member_positions& positions, token key, value what) const {
     what.where = key.where;
     member* known = nullptr;
     if (!options_.keep_repeats) {
-      for (auto& each : object.members) {
-        if (each.name == key.text)
-          known = &each;
-      }
+      const auto [found, is_new] = positions.try_emplace(key.text, object.members.size());
+      if (!is_new)
+        known = &object.members[found->second];
     }
     if (known == nullptr) {
       known = &object.members.emplace_back();

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -67,6 +68,7 @@ class json_parser {
   bool parse_object(value& out, std::size_t depth) {
     out.is = kind::object;
     ++at_;
+    std::map<std::string, std::size_t> positions;
     for (;;) {
       blanks();
       if (taken('}'))
@@ -86,7 +88,7 @@ class json_parser {
       if (options_.keep_repeats)
         out.members.push_back(std::move(added));
       else
-        put(out, std::move(added));
+        put(out, positions, std::move(added));
       blanks();
       if (taken('}'))
         return true;
@@ -95,15 +97,14 @@ class json_parser {
     }
   }
 
-  // The last of two members of one name counts.
-  static void put(value& object, member added) {
-    for (auto& known : object.members) {
-      if (known.name == added.name) {
-        known = std::move(added);
-        return;
-      }
-    }
-    object.members.push_back(std::move(added));
+  // The last of two members of one name counts. `positions` indexes the members by name: searching
+  // them would take quadratic time, and a request body may have millions.
+  static void put(value& object, std::map<std::string, std::size_t>& positions, member added) {
+    const auto [known, is_new] = positions.try_emplace(added.name, object.members.size());
+    if (is_new)
+      object.members.push_back(std::move(added));
+    else
+      object.members[known->second] = std::move(added);
   }
 
   bool parse_list(value& out, std::size_t depth) {

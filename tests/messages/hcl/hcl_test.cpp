@@ -1,5 +1,6 @@
 #include "messages/hcl/hcl.hpp"
 
+#include <ctime>
 #include <random>
 #include <string>
 
@@ -284,6 +285,37 @@ TEST(hcl, survives_damaged_text) {
         EXPECT_EQ(parsed->is, kind::object);
     }
   }
+}
+
+TEST(hcl_limits, an_object_with_many_members_does_not_take_quadratic_time) {
+  constexpr std::size_t count = 100'000;
+  std::string as_json = "{";
+  std::string as_hcl;
+  for (std::size_t i = count; i < 2 * count; ++i) {
+    as_json += "\"k" + std::to_string(i) + "\":1,";
+    as_hcl += "k" + std::to_string(i) + "=1\n";
+  }
+  for (const auto& text : {as_json + "}", as_hcl}) {
+    const auto start = std::clock();
+    const auto parsed = parse_hcl(text);
+    EXPECT_LT(std::clock() - start, 5 * CLOCKS_PER_SEC);
+    ASSERT_TRUE(parsed);
+    EXPECT_EQ(parsed->members.size(), count);
+  }
+}
+
+TEST(hcl_limits, the_error_text_is_bounded) {
+  std::string text = "service { tagged_addresses " + std::string(10'000, 'a') + " {";
+  for (int i = 0; i < 5000; ++i)
+    text += " k" + std::to_string(i) + "=1";
+  const auto parsed = parse_hcl(text + " } }");
+  ASSERT_TRUE(parsed);
+  Config config;
+  const auto filled = fill(*parsed, config);
+  ASSERT_FALSE(filled);
+  EXPECT_LT(filled.error().detail.size(), 400'000U);
+  EXPECT_NE(filled.error().detail.find("aaa...].k0\n"), std::string::npos);
+  EXPECT_TRUE(filled.error().detail.ends_with("further errors are not shown"));
 }
 
 }  // namespace
