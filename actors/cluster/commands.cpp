@@ -4,12 +4,12 @@
 
 namespace troupe::actors {
 
-m::result<void> command_rule<m::ClusterIdSet>::validate(m::ClusterIdSet& command,
+m::result<void> command_rule<m::ClusterIdSet>::validate(m::ClusterIdSet& /*command*/,
                                                         const router::settling& /*here*/) {
   return invalid_write("only the leader proposes this command");
 }
 
-m::result<void> command_rule<m::StateCheck>::validate(m::StateCheck& command,
+m::result<void> command_rule<m::StateCheck>::validate(m::StateCheck& /*command*/,
                                                       const router::settling& /*here*/) {
   return invalid_write("only the leader proposes this command");
 }

@@ -281,7 +281,7 @@ class agent_self_state {
   void look_at_authority(std::function<void()> then) {
     auto query = as_this_node<m::CaRootsQuery>();
     query.mutable_options()->set_consistency(m::STALE);
-    self_->request(needs_.catalog, counters_timeout, std::move(query))
+    self_->request(needs_.state_reader, counters_timeout, std::move(query))
         .then(
             [this, then](const m::CaRoots& roots) {
               state_->set(roots, needs_.unix_now_ns());

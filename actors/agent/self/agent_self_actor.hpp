@@ -35,6 +35,7 @@ struct agent_self_needs {
   // Of a server: what it holds, which outlives the actor, and who counts what is in it.
   const storage::environment* state = nullptr;
   catalog_actor catalog = {};
+  state_reader_actor state_reader = {};
   std::string host_metrics_of = {};  // the data directory; empty: no metrics of the machine
   // When the certificate ends that this node shows others, in seconds since 1970; unset: none.
   std::function<std::optional<std::int64_t>()> certificate_ends = {};

@@ -1,11 +1,12 @@
 #include "actors/gossip_member/wire/frame_settings.hpp"
 
+#include "actors/gossip_member/wire/label.hpp"
+
 namespace troupe::actors::gossip::wire {
 
 namespace {
 
 constexpr std::size_t compound_head_bytes = 2;  // type and count
-constexpr std::size_t label_head_bytes = 2;     // type and length
 
 }  // namespace
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "actors/acl/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/errors.hpp"
 

@@ -50,6 +50,7 @@ result<void> node::parts::give_telemetry(actors::agent_self_needs& needs) {
   if (config.server) {
     needs.state = &storage.machine->state();
     needs.catalog = readers.front().catalog;
+    needs.state_reader = readers.front().state_reader;
   }
   if (options.enable_host_metrics)
     needs.host_metrics_of = directory->path();
