@@ -9,6 +9,8 @@ from acl_matrix.observe import CASES, observe
 from acl_matrix.routes import SOURCE, parse_routes, route_of
 from support.agent import BINARY
 
+pytestmark = pytest.mark.safety
+
 RECORDED = table.parse(table.RECORDED.read_text())
 DIFFERENCES = table.parse(table.DIFFERENCES.read_text())
 EXPECTED = table.merge(RECORDED + DIFFERENCES)

@@ -5,8 +5,12 @@ import http.client
 import json
 import re
 
+import pytest
+
 from support.access import ROOT
 from support.agent import answer, wait_for
+
+pytestmark = pytest.mark.safety
 
 ENABLED = {"enabled": True, "default_policy": "deny"}
 

@@ -8,6 +8,7 @@ import pytest
 from support.agent import wait_for
 
 SOON_S = 3
+REJOIN_S = 20
 
 
 def register(node, service, port=80, **check):
@@ -39,6 +40,7 @@ def wait_for_instances(asked, service, wanted, what):
         raise AssertionError(f"{what}: wanted and seen after {SOON_S} s: {differing}") from late
 
 
+@pytest.mark.safety
 def test_a_server_that_starts_forgets_nobody_whom_it_cannot_hear(start_datacenter):
     datacenter = start_datacenter(servers=3, clients=4)
     clients = [node for node in datacenter.nodes if not node.is_server]
@@ -112,22 +114,32 @@ def test_who_is_cut_off_takes_registrations_at_once_and_tells_them_later(start_d
     wait_for_instances(observer, "before", {}, "the one that was removed")
 
 
+def start_anew(node, observer, **settings):
+    """Leaves, and starts without its data and with these settings."""
+    node.process.send_signal(signal.SIGTERM)
+    node.process.wait(20)
+    wait_for(lambda: node.name not in instances(observer, f"on-{node.name}"), seconds=REJOIN_S, what="its removal")
+    file = node.home / "agent.json"
+    file.write_text(json.dumps({**json.loads(file.read_text()), **settings}))
+    node.wipe()
+    node.start()
+    wait_for(lambda: node.get("/v1/agent/self").status == 200, seconds=REJOIN_S, what="the agent")
+
+
 def test_a_node_whose_name_begins_another_ones_id_is_not_taken_for_it(start_datacenter):
     datacenter = start_datacenter(clients=3)
     observer, other, client = datacenter.nodes[-3:]
-    for node, more in ((other, {"node_id": "db100000-0000-0000-0000-000000000000"}), (client, {"node_name": "db1"})):
-        node.process.send_signal(signal.SIGTERM)
-        node.process.wait(20)
-        file = node.home / "agent.json"
-        file.write_text(json.dumps({**json.loads(file.read_text()), **more,
-                                    "services": [{"name": "web", "port": 80}]}))
-        node.wipe()
-        node.start()
-        wait_for(lambda of=node: of.get("/v1/agent/self").status == 200, what="the agent")
-    wait_for_instances(observer, "web", {other.name: True, "db1": True}, "both")
+    start_anew(other, observer, node_id="db100000-0000-0000-0000-000000000000")
+    # Registered only now: while the leader takes the name for one that has left, it removes what is registered under it.
+    wait_for(lambda: datacenter.serf_health(observer, other) == "passing", seconds=REJOIN_S, what="the other one alive")
+    assert register(other, "web").status == 200
+    wait_for(lambda: instances(observer, "web") == {other.name: True}, seconds=REJOIN_S, what="the other one's service")
+    start_anew(client, observer, node_name="db1", services=[{"name": "web", "port": 80, "check": {"ttl": "1h", "status": "passing"}}])
+    wait_for(lambda: instances(observer, "web") == {other.name: True, "db1": True}, seconds=REJOIN_S, what="both")
 
 
 @pytest.mark.parametrize("role", ["server", "client"])
+@pytest.mark.safety
 def test_a_service_that_was_refused_for_want_of_room_is_not_there_after_a_restart(start_datacenter, role):
     datacenter = start_datacenter(disk_megabytes=48)
     node = datacenter.nodes[-1] if role == "client" else datacenter.followers()[0]

@@ -1,6 +1,8 @@
 """The catalog tells the truth all day long."""
 import os
 
+import pytest
+
 from faults.day import DNS_PORT, day, tenant
 from faults.judge import judge, waiter
 
@@ -9,6 +11,7 @@ SEED = int(os.environ.get("DAY_SEED", "1"))
 WRONG_S_MAX = 3
 
 
+@pytest.mark.alone
 def test_what_is_shown_is_what_is(start_datacenter):
     ports = {"dns": DNS_PORT, "grpc": -1, "grpc_tls": -1}
     datacenter = start_datacenter(servers=3, clients=33, disk_megabytes=64, ports=ports, dns_config={"allow_stale": False})

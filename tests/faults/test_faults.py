@@ -10,6 +10,8 @@ from support.agent import wait_for
 
 from faults.workload import KEYS, client, workload
 
+pytestmark = pytest.mark.safety
+
 # What an agent under this load may have: about three times what it has.
 RESIDENT_KB_MAX = 150_000
 ANONYMOUS_KB_MAX = 80_000

@@ -208,6 +208,7 @@ def test_snapshots(machines):
     assert "Restored snapshot" in follow(here, saving)
 
 
+@pytest.mark.safety
 def test_who_may_do_what(machines):
     settings, text = blocks("ACLs")
     first, *more = commands(text)

@@ -78,6 +78,7 @@ def test_a_long_line_that_loses_packets_still_carries_all(joined):
     assert load.count("unknown") == load.count("refused connection") == 0, load.errors
 
 
+@pytest.mark.safety
 def test_a_datacenter_that_was_killed_whole_comes_back_and_is_found(joined):
     both = joined(milliseconds=40)
     with under_load(both.here) as load:

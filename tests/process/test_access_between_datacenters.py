@@ -8,6 +8,8 @@ from support.access import ROOT, ask, made, token_for
 from support.agent import wait_for
 from support.sites import site, wan_address
 
+pytestmark = pytest.mark.safety
+
 
 def locked(primary, **more):
     tokens = {"initial_management": ROOT} if primary else {"replication": ROOT}
@@ -57,6 +59,7 @@ def test_a_local_token_stays_where_it_was_made(two):
     assert ask(here, "GET", "/v1/kv/a", local["SecretID"]).text == "ACL not found"
 
 
+@pytest.mark.long
 def test_a_datacenter_that_is_cut_off_goes_on(agents):
     first, second = site(agents, "dc1"), site(agents, "dc2")
     there = first.server(config=locked(True))

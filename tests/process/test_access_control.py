@@ -14,6 +14,8 @@ from support.agent import wait_for
 from support.ports import free_port
 from support.tokens import signed
 
+pytestmark = pytest.mark.safety
+
 # What stands in everything that nobody without a token may hear of.
 HUSH = "hush-hush"
 
@@ -134,6 +136,7 @@ def test_a_cached_answer_is_fetched_with_the_callers_token(server, client):
     assert client.get("/v1/health/service/web?cached").json() == []
 
 
+@pytest.mark.long
 def test_nobody_without_a_token_hears_or_changes_anything(server, client):
     def put(path, body, method="PUT"):
         answer = ask(server, method, path, ROOT, body)

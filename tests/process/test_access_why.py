@@ -8,6 +8,8 @@ import pytest
 from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import wait_for
 
+pytestmark = pytest.mark.safety
+
 
 @pytest.fixture
 def server(agents):

@@ -10,6 +10,8 @@ from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import wait_for
 from support.tokens import signed
 
+pytestmark = pytest.mark.safety
+
 READ_KEYS = 'key_prefix "" { policy = "read" }'
 
 

@@ -9,6 +9,8 @@ from support.access import DENY, ROOT, ask, made, token_for
 from support.agent import wait_for
 from support.events import events
 
+pytestmark = pytest.mark.safety
+
 FILTERED = "x-consul-results-filtered-by-acls"
 
 

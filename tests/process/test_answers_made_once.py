@@ -95,6 +95,7 @@ def test_a_shared_answer_is_what_one_alone_gets_after_each_write(agents):
                 assert seen(asked.get(path, headers={"Accept-Encoding": "gzip"})) == alone, (step, path)
 
 
+@pytest.mark.safety
 def test_tokens_with_the_same_rules_share_and_others_see_nothing_of_it(agents):
     server, client = datacenter(agents, **DENY)
     for number in (1, 2):
@@ -123,6 +124,7 @@ def test_tokens_with_the_same_rules_share_and_others_see_nothing_of_it(agents):
         assert ask(agent, "GET", "/v1/health/service/web", alike[0]["SecretID"]).status == 403
 
 
+@pytest.mark.safety
 def test_dns_reads_a_large_service_again_only_when_it_or_the_rights_have_changed(agents):
     server, client = datacenter(agents, **DENY)
     token = token_for(server, 'service "web" { policy = "read" } node_prefix "m" { policy = "read" }')

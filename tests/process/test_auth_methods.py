@@ -14,6 +14,8 @@ from support.access import DENY, ROOT, ask, made
 from support.agent import BINARY, agent, wait_for
 from support.identity_provider import identity_provider, openssl, signing_key
 
+pytestmark = pytest.mark.safety
+
 RELEASES = pathlib.Path(__file__).resolve().parents[1] / "data" / "releases"
 REVIEWS = "/apis/authentication.k8s.io/v1/tokenreviews"
 MAPPINGS = {"ClaimMappings": {"/k8s.io~1pod/ns": "ns", "sub": "sub", "/l/1": "second"}, "ListClaimMappings": {"groups": "groups"}}

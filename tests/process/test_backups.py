@@ -83,6 +83,7 @@ def test_files_are_named_after_the_datacenter_that_is_saved(snapshot_agents, tmp
 
 
 @pytest.mark.parametrize("flags", [[], ["-datacenter=dc1"]], ids=["lookup", "download"])
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_the_snapshot_agent_gives_up_on_an_agent_that_says_nothing(snapshot_agents, tmp_path, flags):
     library = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
     if not library:

@@ -2,6 +2,8 @@
 
 import subprocess
 
+import pytest
+
 from support.agent import wait_for
 from support.sealed import days_ago, logs, restart, sealed_datacenter
 
@@ -25,6 +27,7 @@ def active(agent):
     return wait_for(lambda: [root for root in roots(agent) if root["Active"]], 60, what="a root")[0]
 
 
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_a_retired_root_stays_as_long_as_node_certificates_of_it_can(agents, tmp_path):
     dc = sealed_datacenter(agents, tmp_path, clock=days_ago(100))
     [retired] = wait_for(dc.roots, 60, what="a root")
@@ -39,6 +42,7 @@ def test_a_retired_root_stays_as_long_as_node_certificates_of_it_can(agents, tmp
     wait_for(lambda: retired["RootCert"] not in trusted.read_text(), 60, what="the agent to distrust it")
 
 
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_without_node_certificates_it_stays_as_long_as_leaves(agents):
     agent = agents(environment=days_ago(7))
     active(agent)
@@ -48,6 +52,7 @@ def test_without_node_certificates_it_stays_as_long_as_leaves(agents):
     wait_for(lambda: [root["PrivateKeyBits"] for root in roots(agent)] == [384], 60, what="the retired root to go")
 
 
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_an_expired_root_signs_nothing_and_can_be_replaced(agents, tmp_path):
     agent = agents(environment=days_ago(3), config={"telemetry": {"disable_hostname": True, "prometheus_retention_time": "1m"}})
     active(agent)

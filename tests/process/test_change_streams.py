@@ -139,6 +139,7 @@ def test_instances_and_services_are_told_one_by_one(agents):
     assert (told.kind, told.data["Service"]["Port"]) == ("put", 81), "nothing had changed, so nothing is told again"
 
 
+@pytest.mark.safety
 def test_who_may_see_less_is_told_less_and_who_may_nothing_more_is_let_go(agents):
     server = agents(config=DENY)
     wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the first token")
@@ -159,6 +160,7 @@ def test_who_may_see_less_is_told_less_and_who_may_nothing_more_is_let_go(agents
     assert stream.answer.read() == b""
 
 
+@pytest.mark.safety
 def test_a_stream_goes_on_at_another_server_after_the_leader_was_killed(agents):
     here = site(agents, "dc1")
     for _ in range(3):
@@ -295,6 +297,7 @@ def test_of_a_transaction_is_told_what_it_left(agents):
     assert [(each.kind, each.data["Key"]) for each in (stream.next(), stream.next())] == [("delete", "a"), ("put", "b")]
 
 
+@pytest.mark.safety
 def test_changes_of_the_catalog_are_told_as_far_as_the_rights_of_the_moment_allow(agents):
     server = agents(config=DENY)
     wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the first token")

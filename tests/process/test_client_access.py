@@ -12,6 +12,8 @@ from support.access import DENY, ROOT, ask, made, token_for
 from support.agent import wait_for
 from support.ports import free_port
 
+pytestmark = pytest.mark.safety
+
 FILTERED = "x-consul-results-filtered-by-acls"
 LEAF = "/v1/agent/connect/ca/leaf/web"
 NODES = 'node_prefix "" { policy = "read" } '

@@ -4,6 +4,8 @@ import os
 import random
 import shutil
 
+import pytest
+
 from support import runbook
 from support.agent import wait_for
 from support.command import command
@@ -19,6 +21,8 @@ from support.recovery import (
     wait_until_healthy,
     write_keys,
 )
+
+pytestmark = pytest.mark.safety
 
 TELEMETRY = {"prometheus_retention_time": "1m", "disable_hostname": True}
 OFTEN_SNAPSHOTS = {"raft_snapshot_threshold": 20, "raft_snapshot_interval": "100ms", "raft_trailing_logs": 5}

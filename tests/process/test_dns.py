@@ -435,6 +435,7 @@ def test_a_host_behind_a_service_is_resolved_by_recursors(start, recursors):
     assert "8080 host.example.com." in said and "host.example.com.\t0\tIN\tA\t192.0.2.1" in said
 
 
+@pytest.mark.alone
 def test_one_client_may_not_recurse_without_end(start, recursors):
     agent = start(recursors=[f"127.0.0.1:{recursors().port}"])
     refused = answered = 0

@@ -2,7 +2,11 @@
 import http.client
 import threading
 
+import pytest
+
 from support.agent import wait_for
+
+pytestmark = pytest.mark.safety
 
 
 def write_until_it_dies(server, name, acknowledged):

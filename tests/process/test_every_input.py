@@ -12,6 +12,7 @@ from inputs.fillings import fillings
 from inputs.found import begin_anew, everything
 from inputs.seeds import seeds
 from support.ports import free_port
+from support.sanitizers import IS_SANITIZED
 
 ROUNDS = 2
 QUESTIONS = 200
@@ -57,7 +58,7 @@ class life:
         began = time.monotonic()
         assert self.agent.has_leader()
         assert time.monotonic() - began < 2, "it is busy with what it was sent"
-        assert self.megabytes() < MEGABYTES_MAX
+        assert IS_SANITIZED or self.megabytes() < MEGABYTES_MAX
 
     def share_of(self, pattern):
         if pattern == "/v1/agent/leave":
@@ -114,6 +115,8 @@ class life:
             raise AssertionError(f"{packet}: {why!r}") from why
 
 
+@pytest.mark.safety
+@pytest.mark.long
 def test_no_input_ends_a_server(agents, closed_port):
     for seed in seeds():
         ports = {"http": free_port(), "dns": free_port(), "server": free_port(), "serf_lan": free_port(), "serf_wan": free_port(),

@@ -233,6 +233,7 @@ def test_a_job_whose_session_is_gone_is_not_begun(agents, tmp_path):
 
 
 @pytest.mark.parametrize("setting", ["block", "old"])
+@pytest.mark.safety
 def test_the_agent_writes_by_its_own_token(agents, setting):
     own = "22222222-2222-3333-4444-555555555555"
     acl = {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": ROOT}}

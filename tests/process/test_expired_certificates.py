@@ -4,6 +4,8 @@ import os
 import shutil
 import subprocess
 
+import pytest
+
 from support import runbook
 from support.agent import BINARY, wait_for
 from support.ports import free_port
@@ -26,6 +28,7 @@ def wait_for_local_ca(*servers):
     wait_for(lambda: all((each.data_dir / "credentials" / "ca.pb").exists() for each in servers), 60, what="the copies of the CA")
 
 
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_a_cluster_that_was_off_for_a_year(agents, tmp_path):
     dc = sealed_datacenter(agents, tmp_path, uses=2, clock=days_ago(400))
     servers = [dc.first, dc.join("second", "-server"), dc.join("third", "-server")]
@@ -49,6 +52,7 @@ def test_a_cluster_that_was_off_for_a_year(agents, tmp_path):
     assert "notAfter=" in runbook.run(diagnose, {"/var/lib/troupe": client.data_dir, "8500": client.port}, dc.environment(client))
 
 
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_a_stopped_server_without_a_copy_renews_from_its_state(agents, tmp_path):
     """As a release up to 0.10.0 leaves its servers."""
     dc = sealed_datacenter(agents, tmp_path, clock=days_ago(400))
@@ -71,6 +75,7 @@ def install_new_ca(folder, servers):
         wait_for(lambda each=each: not (each.data_dir / "credentials" / "new-ca.pem").exists(), 60, what="the import")
 
 
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_killed_servers_without_a_copy_elect_a_leader_with_a_temporary_ca(agents, tmp_path):
     dc = sealed_datacenter(agents, tmp_path, clock=days_ago(400))
     servers = [dc.first, dc.join("second", "-server")]
@@ -114,6 +119,7 @@ def test_a_node_that_missed_rotations(agents, tmp_path):
     assert client.log_text().count("it has a certificate of the datacenter's authority") == 2, "a token is used once"
 
 
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_a_secondary_whose_intermediate_expired(agents, tmp_path):
     past = days_ago(400)
     primary = sealed_datacenter(agents, tmp_path / "dc1", clock=past, wan=True)
@@ -138,6 +144,7 @@ def test_a_secondary_whose_intermediate_expired(agents, tmp_path):
     wait_for(lambda: dc2.get(dc2.first, "/v1/agent/connect/ca/leaf/web").status == 200, 60, what="a leaf of the new intermediate")
 
 
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_a_root_that_is_about_to_expire(agents, tmp_path):
     dc = sealed_datacenter(agents, tmp_path, clock=days_ago(3640))
     wait_for_local_ca(dc.first)
@@ -151,6 +158,7 @@ def test_a_root_that_is_about_to_expire(agents, tmp_path):
     assert int(after["NotAfter"][:4]) >= int(before["NotAfter"][:4]) + 9
 
 
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_a_root_that_has_expired(agents, tmp_path):
     dc = sealed_datacenter(agents, tmp_path, clock=days_ago(3700))
     servers = [dc.first, dc.join("second", "-server")]
@@ -169,6 +177,7 @@ def test_a_root_that_has_expired(agents, tmp_path):
     dc.wait_until_serving(dc.join("client", line=dc.new_line()))
 
 
+@pytest.mark.no_sanitizer("preloads libfaketime")
 def test_certificate_files_of_ones_own(agents, tmp_path):
     etc = tmp_path / "etc"
     etc.mkdir()

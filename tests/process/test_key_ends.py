@@ -89,7 +89,7 @@ def test_a_new_leader_ends_what_waits_for_its_end(agents):
     for n in range(200):
         assert others[0].put(f"/v1/kv/lease/{n}?ttl=3s", "1").text == "true"
     assert others[0].put("/v1/kv/lease/renewed?ttl=3s", "1").text == "true"
-    before = entry(others[1], "lease/0")
+    before = entry(others[1], "lease/199")  # the first ones may have expired by now
     first.kill()
     for each in others:
         wait_for(lambda each=each: each.put("/v1/kv/lease/renewed?ttl=1h", "1").text == "true", what="the next leader")

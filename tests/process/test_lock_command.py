@@ -69,6 +69,7 @@ def test_the_child_has_the_lock_and_nothing_is_left_of_it(server, lock, tmp_path
     assert server.get("/v1/session/list").json() == []
 
 
+@pytest.mark.safety
 def test_the_second_waits_for_the_first(server, lock, tmp_path):
     first = lock("job", "until [ -e go ]; do sleep 0.05; done; echo first >>order")
     held_by = wait_for(lambda: holder(server), what="the lock")
@@ -82,6 +83,7 @@ def test_the_second_waits_for_the_first(server, lock, tmp_path):
     assert (tmp_path / "order").read_text() == "first\nsecond\n"
 
 
+@pytest.mark.safety
 def test_two_of_three_run_at_once(server, lock, tmp_path):
     started = [lock("-n=2", "job", f"touch in.{i}; until [ -e go.{i} ]; do sleep 0.05; done") for i in range(3)]
 

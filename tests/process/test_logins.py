@@ -11,6 +11,8 @@ from support.agent import wait_for
 from support.outside import jwks, outside
 from support.tokens import signed
 
+pytestmark = pytest.mark.safety
+
 
 @pytest.fixture
 def other(tmp_path):

@@ -9,6 +9,8 @@ import pytest
 
 from support.agent import wait_for
 
+pytestmark = pytest.mark.no_sanitizer("measures memory")
+
 GIVEN_UP = ["/v1/kv/a?index={}", "/v1/kv/dir?recurse&index={}", "/v1/health/service/web?index={}", "/v1/catalog/nodes?index={}",
             "/v1/health/service/web?cached&index={}", "/v1/event/list?index={}", "/v1/agent/service/web?hash={}", "/v1/session/list?index={}"]
 AT_ONCE = 50
@@ -73,6 +75,7 @@ def agent(agents, request):
     return asked
 
 
+@pytest.mark.long
 def test_nothing_is_left_of_a_query_that_was_given_up(agent):
     asker = impatient(agent)
 

@@ -12,6 +12,7 @@ def authorize(agent, target="db", uri=WEB, **more):
     return agent.request("POST", "/v1/agent/connect/authorize", {"Target": target, "ClientCertURI": uri, "ClientCertSerial": "a"}, **more)
 
 
+@pytest.mark.safety
 def test_who_may_connect_is_as_configured_for_all(agents):
     assert authorize(agents()).json() == {"Authorized": True, "Reason": "Default behavior configured by ACLs"}
     closed = agents(config={"default_intention_policy": "deny"})

@@ -246,6 +246,7 @@ def test_the_stream_has_each_interval_as_it_ends(agents):
     assert agent.get("/v1/agent/metrics").json()["Timestamp"] >= interval["Timestamp"]
 
 
+@pytest.mark.safety
 def test_profiles_are_for_those_who_may_see_them(agents):
     agent = agents()
     assert agent.get("/debug/pprof/heap").status == 404
@@ -256,6 +257,8 @@ def test_profiles_are_for_those_who_may_see_them(agents):
     assert (given.status, given.text[:13]) == (200, "heap profile:")
 
 
+@pytest.mark.no_sanitizer("profiles the allocator and the CPU")
+@pytest.mark.alone
 def test_profiles_say_what_the_process_does(agents):
     agent = agents(config={"enable_debug": True})
 

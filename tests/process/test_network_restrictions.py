@@ -9,6 +9,8 @@ import pytest
 
 from support.agent import BINARY, answer, wait_for
 
+pytestmark = pytest.mark.safety
+
 
 def send(connection, method):
     connection.request(method, "/v1/kv/a", headers={"X-Forwarded-For": "127.0.0.2"})

@@ -9,6 +9,8 @@ from support.certificates import authority
 from support.sealed import own_address, sealed_datacenter
 from support.sites import site
 
+pytestmark = pytest.mark.safety
+
 
 def services(server, token=ROOT):
     response = ask(server, "GET", "/v1/catalog/services", token)

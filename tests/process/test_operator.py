@@ -132,6 +132,7 @@ def test_a_dead_server_is_removed_and_comes_back_when_it_is_started_again(three)
     wait_for(lambda: three.servers[dead].get("/v1/kv/while-away?stale&raw").text == "x", what="what it missed")
 
 
+@pytest.mark.safety
 def test_a_server_that_lost_its_disk_is_filled_again_and_votes_again(three):
     three.client.put(CONFIGURATION, {"CleanupDeadServers": False, "LastContactThreshold": "200ms",
                                      "MaxTrailingLogs": 250, "ServerStabilizationTime": "1s"})

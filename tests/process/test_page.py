@@ -233,6 +233,7 @@ def requests(agent, path):
     return agent.log_text().count(path)
 
 
+@pytest.mark.alone
 def test_tabs_share_what_they_watch(agents, open_page):
     agent = agents("-ui", "-log-level=debug")
     first = open_page(agent, "#/services")
@@ -248,6 +249,7 @@ def test_tabs_share_what_they_watch(agents, open_page):
     assert 3 <= requests(agent, "/v1/internal/ui/services") - before < 10
 
 
+@pytest.mark.long
 def test_nothing_keeps_people_from_reading_it(open_page):
     datacenter = troubled_datacenter()
     try:
@@ -269,6 +271,7 @@ def test_nothing_keeps_people_from_reading_it(open_page):
         datacenter.close()
 
 
+@pytest.mark.safety
 def test_who_may_not_see_everything_is_told_so(agents, open_page):
     agent = agents("-ui", config={"acl": {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": "5ec2e7"}}})
     seen = open_page(agent, "#/services")
@@ -328,6 +331,7 @@ def test_a_datacenter_is_chosen_in_the_frame(agents, open_page):
     wait_for(lambda: row(seen, "consul") and not row(seen, "far"), what="this one's again")
 
 
+@pytest.mark.safety
 def test_another_datacenter_and_a_token(agents, open_page):
     agent = agents("-ui", config={"acl": {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": "5ec2e7"}}})
     seen = open_page(agent, "#/keys")

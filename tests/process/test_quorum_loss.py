@@ -12,6 +12,8 @@ from support.command import command
 from support.datacenter import voters
 from support.recovery import cluster_id, read_keys, restored, three_servers, wait_for_keys, wait_until_healthy, write_keys
 
+pytestmark = pytest.mark.safety
+
 
 def follow(page, heading, server, cwd, block=0, more=None):
     examples = {"/var/lib/troupe": server.data_dir, "runuser -u troupe -- ": "", "localhost:8500": f"127.0.0.1:{server.port}"}

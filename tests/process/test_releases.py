@@ -11,6 +11,8 @@ from support.agent import wait_for
 from support.command import looked_up
 from support.ports import ports_of_its_own
 
+pytestmark = pytest.mark.safety
+
 RELEASES = pathlib.Path(__file__).resolve().parents[1] / "data" / "releases"
 
 

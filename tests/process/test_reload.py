@@ -283,6 +283,7 @@ def resident_kib(process):
     return int(re.search(r"VmRSS:\s+(\d+)", open(f"/proc/{process.pid}/status").read())[1])
 
 
+@pytest.mark.no_sanitizer("measures memory")
 def test_a_hundred_monitors_that_never_read_cost_bounded_memory_and_stop_nobody(agents):
     node = agents()
     clients = [monitor(node.port, "?loglevel=trace") for _ in range(100)]

@@ -3,6 +3,8 @@
 import base64
 import signal
 
+import pytest
+
 from support.access import ROOT, ask, made, run
 from support.agent import wait_for
 from support.replication import METRICS, gauge, keys, rebuild, replicators, wait_for_state
@@ -77,6 +79,7 @@ def acls(**tokens):
     return {"enabled": True, "default_policy": "deny", "tokens": tokens}
 
 
+@pytest.mark.safety
 def test_acl_changes_cost_only_their_difference_and_a_lost_token_removes_nothing(agents):
     primary = site(agents, "dc1").server(config={"primary_datacenter": "dc1", "acl": acls(initial_management=ROOT)})
     wait_for(lambda: ask(primary, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")

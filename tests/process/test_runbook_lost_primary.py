@@ -8,6 +8,8 @@ from support.agent import wait_for
 from support.replication import METRICS, gauge, keys, rebuild, replicators, wait_for_state
 from support.sites import site, wan_address
 
+pytestmark = pytest.mark.safety
+
 REPLICATION = "22222222-2222-3333-4444-555555555555"
 
 

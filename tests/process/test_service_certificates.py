@@ -9,6 +9,7 @@ import threading
 import pytest
 
 from support.agent import BINARY, wait_for
+from support.sanitizers import SANITIZER_OPTIONS
 from support.sites import site, wan_address
 
 OTHER_ROOTS = [
@@ -150,6 +151,7 @@ def test_settings_that_cannot_be_used_are_named_and_leave_an_authority(agents, w
     assert "connect.ca_config: " in agent.log_text()
 
 
+@pytest.mark.safety
 def test_only_who_may_write_a_service_gets_its_certificate(agents):
     agent = agents(config={"acl": {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": "root"}}}, wait=False)
     root = {"X-Consul-Token": "root"}
@@ -172,7 +174,7 @@ def test_commands_show_and_change_the_authority(agents, tmp_path):
     wait_for(lambda: agent.get("/v1/connect/ca/roots").json()["Roots"], what="the authority")
 
     def run(*words):
-        given = {"CONSUL_HTTP_ADDR": f"127.0.0.1:{agent.port}"}
+        given = {**SANITIZER_OPTIONS, "CONSUL_HTTP_ADDR": f"127.0.0.1:{agent.port}"}
         return subprocess.run([BINARY, "connect", "ca", *words], capture_output=True, text=True, check=False, env=given, timeout=30)
 
     shown = run("get-config").stdout

@@ -9,6 +9,8 @@ import pytest
 from support.access import DENY, ROOT, ask, made, token_for
 from support.agent import wait_for
 
+pytestmark = pytest.mark.safety
+
 WEB = {"Name": "web", "Check": {"TTL": "1h", "Status": "passing"}}
 
 

@@ -1,6 +1,8 @@
 """Sessions and locks over a real agent: who may lock, what ends a session, what outlives a kill -9."""
 import time
 
+import pytest
+
 from support.agent import wait_for
 
 
@@ -25,6 +27,7 @@ def ready(agents):
     return server
 
 
+@pytest.mark.safety
 def test_a_lock_is_one_sessions_until_it_lets_go(agents):
     server = ready(agents)
     first, second = session(server), session(server)
@@ -53,6 +56,7 @@ def test_the_end_of_a_session_releases_or_deletes_its_keys_and_wakes_watchers(ag
     assert server.get("/v1/kv/dropped").status == 404
 
 
+@pytest.mark.safety
 def test_a_lock_that_was_lost_stays_refused_for_its_delay(agents):
     server = ready(agents)
     first, second = session(server, LockDelay="2s"), session(server)
@@ -97,6 +101,7 @@ def test_a_check_that_turns_critical_ends_the_sessions_that_named_it(agents):
     assert holder(server, "free") == free
 
 
+@pytest.mark.safety
 def test_sessions_and_locks_outlive_a_kill(agents):
     server = ready(agents)
     owner = session(server, TTL="60s")

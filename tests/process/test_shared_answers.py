@@ -72,6 +72,7 @@ def locked(agents):
     return server
 
 
+@pytest.mark.safety
 def test_each_sees_what_they_may_also_when_that_changes_while_they_wait(agents):
     server = locked(agents)
     for name in ("web", "db"):
@@ -166,6 +167,7 @@ def test_a_stream_tells_each_state_and_goes_on_where_it_was_left(agents):
     assert server.get("/v1/kv/app/a?raw").text == "1"
 
 
+@pytest.mark.safety
 def test_a_stream_shows_what_may_be_seen_or_refuses(agents):
     server = locked(agents)
     assert ask(server, "PUT", "/v1/catalog/register", ROOT, row("m1")).status == 200
@@ -225,6 +227,7 @@ def test_all_who_wait_for_a_large_list_are_told_of_a_change(agents):
     assert len(told) == 30 and all('"new"' in each.text and int(each.headers["x-consul-index"]) > int(index) for each in told)
 
 
+@pytest.mark.safety
 def test_all_who_ask_for_a_large_list_are_answered_while_policies_change(agents):
     server = locked(agents)
     register_nodes(server, ROOT)

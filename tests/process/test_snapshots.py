@@ -238,6 +238,8 @@ def live_keys(agent):
     return [int(key.split("/")[1]) for key in found.json()] if found.status == 200 else []
 
 
+@pytest.mark.safety
+@pytest.mark.alone
 def test_writes_go_on_and_are_before_or_after_a_restore_of_40_megabytes(three, tmp_path):
     client = three.client(config=ROOMY)
     many_keys(client, 150, 270_000)
@@ -260,6 +262,8 @@ def test_writes_go_on_and_are_before_or_after_a_restore_of_40_megabytes(three, t
         wait_for(lambda each=each: live_keys(each) == left, what="the same state on every server")
 
 
+@pytest.mark.safety
+@pytest.mark.alone
 def test_a_leader_that_is_killed_in_the_middle_only_holds_a_restore_up(three, tmp_path):
     client = three.client(config=ROOMY)
     many_keys(client, 150, 270_000)
@@ -285,6 +289,8 @@ def test_a_leader_that_is_killed_in_the_middle_only_holds_a_restore_up(three, tm
     wait_for(lambda: value(lead, "k", "&stale") == "saved", seconds=30, what="the state on who led")
 
 
+@pytest.mark.safety
+@pytest.mark.alone
 def test_the_agent_that_restores_is_killed_and_the_state_stays(three, tmp_path):
     client = three.client(config=ROOMY)
     many_keys(client, 150, 270_000)

@@ -153,6 +153,7 @@ def test_validate_says_what_is_wrong(tmp_path):
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="a small file system needs root")
+@pytest.mark.safety
 def test_a_full_disk_ends_the_server_with_one_line_and_nothing_acknowledged_is_lost(agents, tmp_path):
     small = tmp_path / "small"
     small.mkdir()

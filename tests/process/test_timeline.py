@@ -140,6 +140,7 @@ def test_the_log_tells_each_change_once_and_nothing_again_after_a_restart(server
     assert len(entries(server, "kind=leader")) == 3
 
 
+@pytest.mark.safety
 def test_a_token_sees_what_it_may_read(agents):
     server = agents(config=DENY)
     wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the first token")

@@ -10,6 +10,7 @@ import pytest
 from support.agent import BINARY, wait_for
 from support.certificates import authority
 from support.ports import free_port
+from support.sanitizers import SANITIZER_OPTIONS
 
 
 @pytest.fixture
@@ -28,7 +29,7 @@ def ports(**more):
 
 def run(agent, *words, **environment):
     given = {"CONSUL_HTTP_ADDR": f"https://127.0.0.1:{agent.ports['https']}", **environment}
-    return subprocess.run([BINARY, *words], capture_output=True, text=True, check=False, env=given, timeout=30)
+    return subprocess.run([BINARY, *words], capture_output=True, text=True, check=False, env=SANITIZER_OPTIONS | given, timeout=30)
 
 
 def https_agent(agents, given, **https):
@@ -174,6 +175,7 @@ def configure(agent, **more):
     file.write_text(json.dumps({**json.loads(file.read_text()), **more}))
 
 
+@pytest.mark.long
 def test_nodes_that_seal_what_they_say(agents, own, strange):
     def start(name, given, *flags, **more):
         return agents(f"-node={name}", *flags, server=False, wait=False, config={"tls": {"defaults": {**given, **more}}})
@@ -204,6 +206,7 @@ def test_nodes_that_seal_what_they_say(agents, own, strange):
     assert not any(row["Voter"] for row in rows if row["Node"] == "false")
 
 
+@pytest.mark.long
 def test_a_running_datacenter_is_changed_over(agents, own):
     """Certificates first, then sealed dials, then no plain ones any more; a node at a time."""
     names = ("s1", "s2", "s3")

@@ -13,6 +13,9 @@ import pytest
 from support.agent import BINARY, wait_for
 from support.certificates import CA, DAY, certificate
 from support.ports import free_port
+from support.sanitizers import SANITIZER_OPTIONS
+
+pytestmark = pytest.mark.safety
 
 NAME = "server.dc1.consul"
 SAN = f"subjectAltName=DNS:{NAME}"
@@ -72,7 +75,7 @@ def serving(shown, clients_of=None):
 
 def cli(url, *flags, **environment):
     command = [BINARY, "catalog", "datacenters", f"-http-addr={url}", *flags]
-    return subprocess.run(command, capture_output=True, text=True, check=False, env=environment, timeout=60)
+    return subprocess.run(command, capture_output=True, text=True, check=False, env=SANITIZER_OPTIONS | environment, timeout=60)
 
 
 def check_result(agent, url, **more):

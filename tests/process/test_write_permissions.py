@@ -5,6 +5,8 @@ import pytest
 from support.access import DENY, ROOT, ask, token_for
 from support.agent import wait_for
 
+pytestmark = pytest.mark.safety
+
 WEB = 'service_prefix "web" { policy = "write" } '
 NODE_ID = "aaaaaaaa-2222-3333-4444-555555555555"
 NODE = {"Node": "ext", "ID": NODE_ID, "Address": "127.0.0.9"}

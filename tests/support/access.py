@@ -4,6 +4,7 @@ import subprocess
 import uuid
 
 from support.agent import BINARY
+from support.sanitizers import SANITIZER_OPTIONS
 
 ROOT = "11111111-2222-3333-4444-555555555555"
 DENY = {"acl": {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": ROOT}}}
@@ -26,4 +27,5 @@ def token_for(agent, rules):
 
 def run(agent, *arguments, token=ROOT, **more):
     command = [BINARY, *arguments[0].split(), f"-http-addr=127.0.0.1:{agent.port}", *arguments[1:]]
-    return subprocess.run(command, capture_output=True, text=True, check=False, env={"CONSUL_HTTP_TOKEN": token}, timeout=60, **more)
+    environment = {**SANITIZER_OPTIONS, "CONSUL_HTTP_TOKEN": token}
+    return subprocess.run(command, capture_output=True, text=True, check=False, env=environment, timeout=60, **more)

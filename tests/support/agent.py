@@ -10,6 +10,7 @@ import tempfile
 import time
 
 from support.ports import free_port
+from support.sanitizers import TIMEOUT_FACTOR
 from support.sealing import IS_WANTED, sealing
 
 BINARY = os.environ.get("TROUPE") or str(
@@ -18,6 +19,7 @@ BINARY = os.environ.get("TROUPE") or str(
 
 def wait_for(condition, seconds=10.0, every=0.02, what="the condition"):
     """The first truthy value of condition(); an assertion if there is none in time."""
+    seconds *= TIMEOUT_FACTOR
     deadline = time.monotonic() + seconds
     while True:
         try:
@@ -48,7 +50,7 @@ class agent:
     """agent(...) starts; close() ends it; kill() is kill -9; start() again is a restart."""
 
     def __init__(self, *flags, config=None, data_dir=None, server=True, environment=None, port=None, wait=True,
-                 under=()):
+                 under=(), binary=BINARY):
         self.port = port or free_port()
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="troupe-test-"))
         self.data_dir = pathlib.Path(data_dir) if data_dir else self.home / "data"
@@ -60,7 +62,7 @@ class agent:
         folder = sealing(BINARY, self.home / "sealed", settings, flags, server) if IS_WANTED else None
         (self.home / "agent.json").write_text(json.dumps(settings))
         # `under`: a program that becomes the agent.
-        self.command = [*under, BINARY, "agent", "-node=n1", "-bind=127.0.0.1", "-data-dir", str(self.data_dir),
+        self.command = [*under, binary, "agent", "-node=n1", "-bind=127.0.0.1", "-data-dir", str(self.data_dir),
                         *(["-config-dir", str(folder)] if folder else []),
                         "-config-file", str(self.home / "agent.json"), *flags]
         if server:
@@ -109,7 +111,7 @@ class agent:
     def stop(self, how=signal.SIGTERM, seconds=10):
         """Ends the agent by a signal; its exit code."""
         self.process.send_signal(how)
-        return self.process.wait(seconds)
+        return self.process.wait(seconds * TIMEOUT_FACTOR)
 
     def close(self):
         if self.process and self.process.poll() is None:

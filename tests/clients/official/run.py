@@ -4,6 +4,7 @@
     run.py BINARY              the tests of must_pass.txt; exit 1 if one fails
     run.py BINARY --all        all of the client's tests; says how many pass
     run.py BINARY --only RE    tests whose name matches, with their output if they fail
+    run.py --compile           only downloads and compiles; the others then need no network
 
 The test programs are compiled once and kept below the cache directory. Each test is a process of its
 own and starts the binary itself, under the name `consul`.
@@ -28,6 +29,8 @@ PACKAGES = {
 TEST_SECONDS_MAX = 90
 # An agent that starts on a busy machine may miss one of the client's fixed times: tried again, alone.
 TRIES = 3
+# A failure of access control is never retried.
+NEVER_RETRIED = re.compile("ACL")
 
 
 def go(*args):
@@ -117,9 +120,11 @@ class runner:
             for test, (passed, output) in zip(tests, pool.map(self.run, tests)):
                 if not passed:
                     failed[test] = output
+                for skipped in re.findall(r"--- SKIP: .*", output):
+                    print(skipped)
         if len(failed) <= 25:
             for _ in range(TRIES - 1):
-                for test in list(failed):
+                for test in [test for test in failed if not NEVER_RETRIED.search(test)]:
                     passed, output = self.run(test)
                     if passed:
                         print(f"passed when tried again: {test}")
@@ -129,14 +134,19 @@ class runner:
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("binary", type=pathlib.Path)
+    parser.add_argument("binary", type=pathlib.Path, nargs="?")
+    parser.add_argument("--compile", action="store_true")
     parser.add_argument("--all", action="store_true")
     parser.add_argument("--only")
     parser.add_argument("--jobs", type=int, default=2)
     options = parser.parse_args()
     if not shutil.which("go"):
         sys.exit("no go on this machine: tests/run installs one")
+    if not options.binary and not options.compile:
+        parser.error("name the agent's binary")
     programs = compiled()
+    if options.compile:
+        return 0
     must_pass = [line for line in (HERE / "must_pass.txt").read_text().split("\n") if line and line[0] != "#"]
     tests = all_tests(programs) if options.all or options.only else must_pass
     if options.only:

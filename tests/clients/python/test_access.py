@@ -17,6 +17,7 @@ def locked():
     running.close()
 
 
+@pytest.mark.safety
 def test_tokens_policies_and_roles(locked):
     root = consul.Consul(port=locked.port, token=ROOT)
     policy = root.acl.policy.create("reader", rules='key_prefix "app/" { policy = "read" }')

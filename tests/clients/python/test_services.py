@@ -122,6 +122,7 @@ def test_an_instance_critical_for_too_long_is_deregistered(client):
     wait_for(lambda: "gone1" not in client.agent.services(), seconds=100, every=0.5, what="gone1 deregistered")
 
 
+@pytest.mark.safety
 def test_services_checks_and_keys_survive_kill_and_restart(agent, client, http_server):
     client.agent.service.register("web", service_id="web1", port=80, tags=["a"],
                                   check=consul.Check().http(http_server.url, interval="1s"))

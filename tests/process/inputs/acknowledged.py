@@ -40,12 +40,13 @@ class acknowledged:
     def __init__(self):
         self.keys = {}
         self.there = set()
+        self.expiring = set()  # keys put with ?ttl: a slow run outlasts them
 
     def missing(self, found):
         keys = {name[1]: (entry["Flags"], base64.b64decode(entry["Value"] or "")) for name, entry in found.items()
                 if name[0] == "key" and not name[1].startswith(LOOSE)}
         told = [f"{name[:80]}: {str(self.keys.get(name))[:80]} was acknowledged, {str(keys.get(name))[:80]} is there"
-                for name in {**keys, **self.keys} if keys.get(name) != self.keys.get(name)]
+                for name in {**keys, **self.keys} if keys.get(name) != self.keys.get(name) and (name in keys or name not in self.expiring)]
         return told + [f"{name} was acknowledged and is not there" for name in self.there - {folded(name) for name in found if name[0] != "key"}]
 
     def add(self, kind, *names):
@@ -72,6 +73,9 @@ class acknowledged:
     def put_key(self, request, _):
         if not request.tail.startswith(LOOSE):
             self.keys[cleaned(request.tail)] = (int(request.parameters().get(b"flags") or 0), request.body)
+            self.expiring.discard(cleaned(request.tail))
+            if request.parameters().get(b"ttl"):
+                self.expiring.add(cleaned(request.tail))
 
     def delete_key(self, request, _):
         if b"recurse" in request.parameters():

@@ -1,0 +1,72 @@
+"""Process tests against an agent that is built with sanitizers. Any report fails the run, whatever the tests said."""
+
+import dataclasses
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+from runner.jobs import Pytest
+from runner.paths import AGENT, BUILD, DEPLOY_BUILD, TESTS
+
+SANITIZERS = {"address": "address,undefined", "thread": "thread"}
+PRINTED_REPORTS_MAX = 5
+
+
+def build_folder(kind):
+    return BUILD / f"sanitize-{kind}"
+
+
+def build_agents(kinds):
+    # The tests' one helper program need not be sanitized.
+    subprocess.run([DEPLOY_BUILD, "odd_peer"], check=True)
+    for kind in kinds:
+        environment = {**os.environ, "SANITIZE": SANITIZERS[kind], "BUILD_DIR": str(build_folder(kind))}
+        subprocess.run([DEPLOY_BUILD, "troupe"], env=environment, check=True)
+
+
+def sanitizer_options(reports):
+    log = f"log_path={reports}/report"
+    return {
+        "ASAN_OPTIONS": log,
+        # Linked with ASan, GCC's UBSan writes its details to stderr, and only the summary to the file.
+        "UBSAN_OPTIONS": f"{log}:print_summary=1:report_error_type=1:print_stacktrace=1:suppressions={TESTS}/support/ubsan.supp",
+        "TSAN_OPTIONS": f"{log}:second_deadlock_stack=1:suppressions={TESTS}/support/tsan.supp",
+    }
+
+
+@dataclasses.dataclass(kw_only=True)
+class SanitizedPytest(Pytest):
+    reports: pathlib.Path  # where they are kept
+
+    def run(self, scratch):
+        if not self.is_retry:
+            shutil.rmtree(self.reports, ignore_errors=True)
+        with tempfile.TemporaryDirectory(prefix="troupe-reports-") as folder:
+            os.chmod(folder, 0o1777)  # an agent may switch to another user
+            self.environment = {**self.environment, **sanitizer_options(folder)}
+            result = super().run(scratch)
+            shutil.copytree(folder, self.reports, dirs_exist_ok=True)
+        if found := sorted(self.reports.iterdir()):
+            result.passed, result.retry, result.flaky = False, None, []
+            for report in found[:PRINTED_REPORTS_MAX]:
+                result.output += f"-- {report}\n{report.read_text(errors='replace')[:20_000]}\n"
+        result.output += f"{len(found)} sanitizer reports in {self.reports}\n"
+        return result
+
+
+def sanitize_jobs(kinds, files, slots):
+    return [
+        SanitizedPytest(
+            section=f"sanitize-{kind}",
+            arguments=files or [TESTS / "process"],
+            environment={"TROUPE": str(build_folder(kind) / AGENT), "TROUPE_SANITIZER": kind},
+            reports=build_folder(kind) / "reports",
+            workers=slots // 4,
+            timeout=900,
+            needs=("python", "seaweedfs"),
+            alone=True,
+        )
+        for kind in kinds
+    ]

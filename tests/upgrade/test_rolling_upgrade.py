@@ -1,0 +1,92 @@
+"""A rolling upgrade from 0.10.0 to this build."""
+
+import contextlib
+
+import pytest
+
+from support.access import ROOT, ask
+from support.agent import wait_for
+from upgrade.cluster import SECONDS, eventually, read, write
+from upgrade.load import Load
+
+pytestmark = pytest.mark.safety
+
+STATE = [
+    "kv/?recurse&",
+    "catalog/nodes?",
+    "catalog/service/web?",
+    "catalog/service/api?",
+    "health/state/any?",
+    "config/service-resolver?",
+    "session/list?",
+    "acl/tokens?",
+    "acl/policies?",
+]
+MESH = {"Kind": "mesh"}
+
+
+def upgrade_order(cluster, leader):
+    """Leader first, every step may cause an election; leader last, an old server leads new ones."""
+    name = wait_for(cluster.leader, SECONDS)
+    followers = sorted(set(cluster.servers) - {name})
+    return [name, *followers] if leader == "first" else [*followers, name]
+
+
+def check_servers_agree(cluster):
+    for path in STATE:
+        first, *others = (read(node, f"/v1/{path}stale") for node in cluster.servers.values())
+        assert all(other == first for other in others), f"the servers differ in {path}"
+
+
+@pytest.mark.parametrize("leader", ["first", "last"])
+def test_nothing_is_lost_under_load(cluster, leader):
+    with contextlib.ExitStack() as cleanup:
+        load = Load(cluster)
+        cleanup.callback(load.stop)
+        load.wait_for_progress()
+        for name in [*upgrade_order(cluster, leader), "c1"]:
+            cluster.upgrade(name)
+            load.wait_for_progress()
+        compared = cluster.state_checks("compared")
+        wait_for(lambda: cluster.state_checks("compared") >= compared + 2, SECONDS, every=0.2, what="two comparisons of state hashes")
+    print(f"successful requests: {load.successes}")
+    assert not load.errors, load.errors[:10]
+    # A server that differs repairs itself, which would hide the difference from the comparison below.
+    assert cluster.state_checks("diverged") == 0
+    assert [name for name, node in cluster.servers.items() if "diverged" in node.log_text()] == []
+    for name, node in cluster.nodes.items():
+        eventually(lambda node=node: load.check_nothing_is_lost(node), f"every acknowledged write at {name}")
+        assert ask(node, "GET", "/v1/kv/lock").status == 403
+    eventually(lambda: check_servers_agree(cluster), "the same state on all servers")
+
+
+def check_mesh_is_refused(cluster):
+    for name, node in cluster.nodes.items():
+        response = ask(node, "PUT", "/v1/config", ROOT, MESH)
+        assert response.status >= 400, f"{name} accepted it: {response.text}"
+    # Neither did it end a server, nor does the cluster stop at it.
+    assert write(cluster.client, "/v1/kv/after", "1") is True
+    cluster.wait_until_healthy()
+
+
+def test_a_new_config_entry_kind_waits_for_the_last_server(cluster):
+    *early, last = upgrade_order(cluster, "first")
+    check_mesh_is_refused(cluster)
+    for name in ["c1", *early]:
+        cluster.upgrade(name)
+        check_mesh_is_refused(cluster)
+
+    # An old leader cannot know the kind; a new one has to hold it back.
+    def new_server_leads():
+        if cluster.leader() == last:
+            cluster.servers[last].stop(seconds=SECONDS)
+            cluster.servers[last].start(wait=False)
+            cluster.wait_until_healthy()
+        return cluster.leader() in early
+
+    wait_for(new_server_leads, SECONDS, what="an upgraded leader")
+    check_mesh_is_refused(cluster)
+    cluster.upgrade(last)
+    eventually(lambda: write(cluster.client, "/v1/config", MESH), "the acceptance of the mesh entry")
+    for node in cluster.servers.values():
+        eventually(lambda node=node: read(node, "/v1/config/mesh/mesh?stale"), "the mesh entry on every server")
