@@ -81,6 +81,7 @@ ACL = [
 ]
 MESH = [
     *gets("connect/ca/roots connect/ca/configuration agent/connect/ca/roots config/service-resolver config/exported-services/default"),
+    *gets("config/mesh config/mesh/mesh"),
     *gets("agent/connect/ca/leaf/{} config/service-resolver/{} discovery-chain/{}", SERVICES),
     *gets("discovery-chain/db?cached"),
     Case("POST /v1/discovery-chain/db", {"OverrideProtocol": "http"}),

@@ -122,6 +122,7 @@ def seed(server, client):
         server.manage("PUT", "/v1/config", {"Kind": "service-resolver", "Name": service})
         server.manage("PUT", f"/v1/event/fire/event-{service}")
     server.manage("PUT", "/v1/config", {"Kind": "exported-services", "Name": "default"})
+    server.manage("PUT", "/v1/config", {"Kind": "mesh"})
     for agent in (server, client):
         register_local(agent)
         # Otherwise it depends on timing whether the agents have reported coordinates.

@@ -1,5 +1,6 @@
 """Requests that change something. Each prepares what it needs, so that no token's result depends on another's."""
 
+import base64
 import uuid
 
 from acl_matrix import seed
@@ -13,6 +14,10 @@ DB_AS_WEB = {**instance("web"), "ID": "db1"}
 DB_CHECK_AS_WEB = {**check("web"), "CheckID": "check-db"}
 WEB = {"Name": "web", "ID": "web2", "Port": 80}
 AUTH_METHOD = {"Type": "jwt", "Config": {"JWTValidationPubKeys": ["$public_key"]}}
+FOREIGN_JOIN_TOKEN = ".".join(
+    base64.urlsafe_b64encode(part).rstrip(b"=").decode()
+    for part in (b'{"alg":"ES256"}', b'{"iss":"troupe","jti":"1","dc":"dc1","ca":"00"}', b"signature")
+)
 
 
 def created(method, path, body, name=None, key="ID"):
@@ -71,7 +76,7 @@ def query_cases(prefix):
 
 
 def config_cases(kind, name, **fields):
-    entry = {"Kind": kind, "Name": name, **fields}
+    entry = {"Kind": kind, **({} if kind == "mesh" else {"Name": name}), **fields}
 
     def prepare(agent):
         agent.manage("PUT", "/v1/config", entry)
@@ -162,6 +167,7 @@ MESH = [
     *config_cases("service-resolver", "db"),
     *config_cases("service-resolver", "web", Redirect={"Service": "db"}),
     *config_cases("exported-services", "default"),
+    *config_cases("mesh", "mesh"),
     Case("PUT /v1/connect/ca/configuration", {"Provider": "consul", "Config": {"LeafCertTTL": "72h", "IntermediateCertTTL": "8760h"}}),
     Case("POST /v1/connect/intentions", INTENTION),
     Case("PUT /v1/connect/intentions/$unknown", INTENTION),
@@ -184,6 +190,7 @@ OPERATOR = [
     Case("DELETE /v1/operator/keyring", {"Key": "B" + GOSSIP_KEY[1:]}),
     Case("PUT /v1/operator/replication/source/dc2?cluster-id=none", in_consul=False),
     Case("PUT /v1/operator/join-token", in_consul=False),
+    Case("PUT /v1/operator/join-token/revoke", {"Token": FOREIGN_JOIN_TOKEN}, in_consul=False),
     Case("PUT /v1/snapshot", prepare=lambda agent: {"raw_body": agent.manage("GET", "/v1/snapshot")}),
 ]
 LEAVE = Case("PUT /v1/agent/leave")

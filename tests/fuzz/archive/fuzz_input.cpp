@@ -27,7 +27,7 @@
 #include "storage/archive/packed_file.hpp"
 #include "storage/archive/table_rows.hpp"
 #include "storage/archive/tar_header.hpp"
-#include "storage/tables.hpp"
+#include "storage/assembly/tables.hpp"
 
 namespace troupe::tests::fuzz {
 
