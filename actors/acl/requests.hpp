@@ -54,9 +54,10 @@ struct rule<m::AclLogin>
   static bool route(m::AclLogin& request, router::router_state& router);
 };
 
-// Of the token that comes with it.
+// Of the token that comes with it. It waits beside a client agent's cached catalog queries, so that
+// the agent learns of a grant before the rows that it would otherwise filter out again.
 template <>
-struct rule<m::AclRightsQuery> : answered<m::AclRights, answerer::state_reader>, for_everybody {
+struct rule<m::AclRightsQuery> : answered<m::AclRights, answerer::catalog>, for_everybody {
   static constexpr bool uses_token = true;
   static constexpr bool describes_token = true;
   // Every client agent follows the servers' ACL settings; that is no API caller's request.

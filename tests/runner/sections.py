@@ -11,7 +11,7 @@ OPTIONAL = ["upgrade"]
 # These run once more, in datacenters that `troupe secure` has made.
 SECURED = "client_agent joining operator health_checks sessions"
 QUICK = "start blocking sessions client_agent health_checks config_entries write_permissions acl_commands dns_queries joining"
-SLOW_UNIT_TESTS = r"^(simulation\.clusters_under_faults|gossip_simulation_test$|actors_gossip_member_(pool|serf)_test$|simulation_sanitized)"
+SLOW_UNIT_TESTS = r"clusters_under_faults|gossip_(simulation|member_pool|member_serf)_test|simulation_sanitized"
 
 
 def process_files(names):

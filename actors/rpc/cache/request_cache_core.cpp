@@ -253,6 +253,8 @@ bool request_cache_core::refetch_if_changed(entry& kept, const std::string& righ
   if (rights.empty() || kept.access->rights == rights)
     return false;
   kept.access->rights = rights;
+  // The rows may have arrived first, and been filtered by the former permissions.
+  kept.content_hash = 0;
   refetch(kept, now);
   return true;
 }
