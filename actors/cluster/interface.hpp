@@ -1,7 +1,6 @@
 // The actors that look after a datacenter's servers and snapshots.
 #pragma once
 
-#include "actors/cluster/requests.hpp"
 #include "actors/rpc/interface.hpp"
 #include "messages/gossip/gossip.pb.h"
 
@@ -29,16 +28,20 @@ using server_keeper_actor = caf::typed_actor<
     caf::reacts_to<m::ServerTick>>;
 
 // How the servers do, and what operators do to them. It judges and cleans up on the leader alone.
-using autopilot_actor = answering<requests_for<answerer::autopilot, cluster_requests>,
-                                  // From the raft_peer.
-                                  caf::reacts_to<m::LeadershipChanged>,
-                                  // INTERNAL: the servers are asked again.
-                                  caf::reacts_to<m::AutopilotTick>>;
+using autopilot_actor =
+    caf::typed_actor<caf::replies_to<m::AutopilotStateQuery>::with<m::AutopilotState>,
+                     caf::replies_to<m::RaftServersQuery>::with<m::RaftServerRows>,
+                     caf::replies_to<m::OperateRaft>::with<m::Done>,
+                     // From the raft_peer.
+                     caf::reacts_to<m::LeadershipChanged>,
+                     // INTERNAL: the servers are asked again.
+                     caf::reacts_to<m::AutopilotTick>>;
 
 // Saved states on their way to who asked for them, in files of this server. Detached.
-using archive_keeper_actor = answering<requests_for<answerer::archives, cluster_requests>,
-                                       // INTERNAL: what nobody fetches any more is dropped.
-                                       caf::reacts_to<m::ArchiveTick>>;
+using archive_keeper_actor =
+    caf::typed_actor<caf::replies_to<m::ReadArchive>::with<m::ArchivePiece>,
+                     // INTERNAL: what nobody fetches any more is dropped.
+                     caf::reacts_to<m::ArchiveTick>>;
 
 // Saves the state to a folder every so often, while this server leads. Detached: it writes files.
 using snapshot_schedule_actor = caf::typed_actor<

@@ -1,7 +1,6 @@
 // The actors of the gossip pools.
 #pragma once
 
-#include "actors/gossip_member/requests.hpp"
 #include "actors/rpc/interface.hpp"
 #include "messages/gossip/event.pb.h"
 
@@ -26,11 +25,13 @@ using gossip_member_actor = caf::typed_actor<
 // What concerns more than one pool, or a pool from outside: joins and forced leaves by an operator,
 // the keyrings, the map of all datacenters.
 using pool_operator_actor =
-    answering<requests_for<answerer::pools, gossip_member_requests>,  // events go into the pool of
-                                                                      // this datacenter From the
-                                                                      // gateway.
-              caf::replies_to<m::JoinPool>::with<m::PoolJoined>,
-              caf::replies_to<m::ForceLeave>::with<m::Done>>;
+    caf::typed_actor<caf::replies_to<m::DatacenterMapsQuery>::with<m::DatacenterMaps>,
+                     caf::replies_to<m::OperateKeyrings>::with<m::Keyrings>,
+                     caf::replies_to<m::FireUserEvent>::with<m::Done>,  // events go into the pool
+                                                                        // of this datacenter From
+                                                                        // the gateway.
+                     caf::replies_to<m::JoinPool>::with<m::PoolJoined>,
+                     caf::replies_to<m::ForceLeave>::with<m::Done>>;
 
 // The user events that concern this agent: fires them, and keeps the latest that the pool brought.
 using event_actor = caf::typed_actor<caf::replies_to<m::FireEvent>::with<m::AgentEvent>,
@@ -44,9 +45,9 @@ using event_actor = caf::typed_actor<caf::replies_to<m::FireEvent>::with<m::Agen
 
 // Gathers what nodes say of where they are, and puts it into the log a batch at a time.
 using coordinate_batcher_actor =
-    answering<requests_for<answerer::coordinates, gossip_member_requests>,
-              // INTERNAL: the next batch is due.
-              caf::reacts_to<m::CoordinateTick>>;
+    caf::typed_actor<caf::replies_to<m::UpdateCoordinate>::with<m::Done>,
+                     // INTERNAL: the next batch is due.
+                     caf::reacts_to<m::CoordinateTick>>;
 
 // Tells the catalog, now and then, where this node is.
 using coordinate_sender_actor = caf::typed_actor<

@@ -3,6 +3,7 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/gossip_member/interface.hpp"
 #include "actors/gossip_member/pools/all_keyrings.hpp"
 #include "actors/gossip_member/requests.hpp"
 #include "actors/rpc/request_types.hpp"
@@ -46,6 +47,11 @@ early_response<m::Done> rule<m::UpdateCoordinate>::settle(m::UpdateCoordinate& r
     return m::failure{m::errc::failed, "incompatible coordinate"};
   return std::nullopt;
 }
+
+static_assert(
+    answers_all<pool_operator_actor, requests_for<answerer::pools, gossip_member_requests>>);
+static_assert(answers_all<coordinate_batcher_actor,
+                          requests_for<answerer::coordinates, gossip_member_requests>>);
 
 template void add_request_types<gossip_member_requests>(request_types& all);
 

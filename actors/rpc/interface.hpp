@@ -42,22 +42,14 @@ using catalog_actor = reader_handle<answerer::catalog>;
 // Every other feature's tables.
 using state_reader_actor = reader_handle<answerer::state_reader>;
 
-namespace detail {
-
-template <class Requests, class... More>
-struct answering;
-template <class... Requests, class... More>
-struct answering<request_list<Requests...>, More...> {
-  using type =
-      caf::typed_actor<typename caf::replies_to<Requests>::template with<answer_to<Requests>>...,
-                       More...>;
-};
-
-}  // namespace detail
-
-// Answers what their rules say, and takes more.
-template <class Requests, class... More>
-using answering = typename detail::answering<Requests, More...>::type;
+// Whether an actor's interface has these requests, with the responses that their rules name. An
+// interface spells them out, so that including it does not mean depending on all of the rules.
+template <class Actor, class Requests>
+inline constexpr bool answers_all = false;
+template <class Actor, class... Requests>
+inline constexpr bool answers_all<Actor, request_list<Requests...>> = std::is_convertible_v<
+    Actor,
+    caf::typed_actor<typename caf::replies_to<Requests>::template with<answer_to<Requests>>...>>;
 
 namespace detail {
 

@@ -2,21 +2,20 @@
 #pragma once
 
 #include "actors/rpc/interface.hpp"
-#include "actors/session/requests.hpp"
 
 namespace troupe::actors {
 
 // What depends on the leader's clock: how long sessions live and locks stay refused. Locks,
 // transactions and the commands of sessions pass it on their way to the raft_peer.
 using session_keeper_actor =
-    answering<requests_for<answerer::session_keeper, session_requests>,
-              caf::replies_to<m::Propose>::with<m::CommandResult>,
-              // From the raft_peer.
-              caf::reacts_to<m::LeadershipChanged>,
-              // From the state machine: sessions that began or ended, locks that were lost.
-              caf::reacts_to<m::ChangeSet>,
-              // INTERNAL: a session's time is over, or a retry is due.
-              caf::reacts_to<m::SessionTick>>;
+    caf::typed_actor<caf::replies_to<m::SessionRenew>::with<m::Sessions>,
+                     caf::replies_to<m::Propose>::with<m::CommandResult>,
+                     // From the raft_peer.
+                     caf::reacts_to<m::LeadershipChanged>,
+                     // From the state machine: sessions that began or ended, locks that were lost.
+                     caf::reacts_to<m::ChangeSet>,
+                     // INTERNAL: a session's time is over, or a retry is due.
+                     caf::reacts_to<m::SessionTick>>;
 
 static_assert(are_told_who_asks<session_keeper_actor>);
 

@@ -1,6 +1,7 @@
 // Registers the requests of sessions, and defines what the router does with them.
 #include "actors/rpc/request_types.hpp"
 #include "actors/session/commands.hpp"
+#include "actors/session/interface.hpp"
 #include "actors/session/requests.hpp"
 #include "actors/session/session_queries.hpp"
 
@@ -9,6 +10,9 @@ namespace troupe::actors {
 m::result<void> rule<m::SessionRenew>::permit(const m::SessionRenew& request, const asking& who) {
   return permit_session(request.id(), who);
 }
+
+static_assert(
+    answers_all<session_keeper_actor, requests_for<answerer::session_keeper, session_requests>>);
 
 template void add_request_types<session_requests>(request_types& all);
 

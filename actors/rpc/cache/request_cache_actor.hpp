@@ -18,10 +18,14 @@
 #pragma GCC diagnostic ignored "-Wshadow"
 #include "actors/runtime/io_actor.hpp"
 #pragma GCC diagnostic pop
+#include "actors/acl/requests.hpp"
 #include "actors/acl/token_resolver.hpp"
+#include "actors/ca/requests.hpp"
+#include "actors/catalog/requests.hpp"
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/rpc/cache/request_cache_core.hpp"
 #include "actors/runtime/shared_answers.hpp"
+#include "actors/wan_federator/requests.hpp"
 
 namespace troupe::actors::cache {
 
