@@ -122,7 +122,7 @@ def test_a_revoked_token_enrolls_nobody(sealed):
     revoked, kept = datacenter.new_line(), datacenter.new_line()
     head, body, signature = kept[1].split(".")
     claims = json.loads(base64.urlsafe_b64decode(body + "=" * (-len(body) % 4)))
-    foreign = base64.urlsafe_b64encode(json.dumps({**claims, "ca": "0" * 64}).encode()).rstrip(b"=").decode()
+    foreign = base64.urlsafe_b64encode(json.dumps({**claims, "jti": "mistyped"}).encode()).rstrip(b"=").decode()
 
     def revoke(token, secret=datacenter.token):
         done = run("secure", "revoke", f"-http-addr=127.0.0.1:{datacenter.first.port}", f"-token={secret}", token)

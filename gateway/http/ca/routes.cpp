@@ -16,7 +16,7 @@ constexpr route routes[] = {
     {"/v1/connect/ca/roots", {{get<connect_ca_roots>}}},
     {"/v1/connect/ca/configuration", {{get<connect_ca_configuration>, put<connect_ca_configure>}}},
     {"/v1/operator/join-token", {{put<make_join_token>}}},
-    {"/v1/operator/join-token/revoke", {{put<revoke_join_token>}}},
+    {"/v1/operator/join-token/revoke", {{{PUT, &serve_join_token_revoke}}}},
     {"/v1/internal/service-virtual-ip", {{put<assign_virtual_ips>}}},
 };
 // clang-format on
