@@ -21,6 +21,7 @@
 #include "actors/gossip_member/gossip_pool.hpp"
 #include "actors/gossip_member/gossip_sockets.hpp"
 #include "actors/gossip_member/interface.hpp"
+#include "actors/gossip_member/requests.hpp"
 #include "actors/runtime/io_actor.hpp"
 
 namespace troupe::actors {

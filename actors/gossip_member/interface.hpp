@@ -2,7 +2,9 @@
 #pragma once
 
 #include "actors/rpc/interface.hpp"
+#include "messages/agent/agent.pb.h"
 #include "messages/gossip/event.pb.h"
+#include "messages/gossip/gossip.pb.h"
 
 namespace troupe::actors {
 

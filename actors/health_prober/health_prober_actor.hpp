@@ -14,7 +14,9 @@
 
 #include <caf/fwd.hpp>
 
+#include "actors/acl/requests.hpp"
 #include "actors/agent/interface.hpp"
+#include "actors/catalog/requests.hpp"
 #include "actors/health_prober/check_alias.hpp"
 #include "actors/health_prober/check_core.hpp"
 #include "actors/health_prober/check_validation.hpp"

@@ -16,6 +16,7 @@
 #include "actors/runtime/patience.hpp"
 #include "storage/data_dir/remedy.hpp"
 #include "storage/log_command.hpp"
+#include "messages/version.hpp"
 
 namespace troupe::actors::raft {
 
@@ -119,7 +120,9 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
     return to_caf(data.error());
   if (storage::needed_vocabulary(request.command()) > core_->common_vocabulary())
     return to_caf({messages::errc::unknown_request,
-                   "a server of this datacenter is of a version that does not know it yet"});
+                   "a server of this datacenter is of a version that does not know it yet: upgrade "
+                   "all servers to " +
+                       std::string(m::troupe_version) + " first"});
   auto promise = self_->make_response_promise<m::CommandResult>();
   const auto hold = std::min<std::chrono::nanoseconds>(needs_->hold_timeout,
                                                        patience_passed_on(patience_of(request)));

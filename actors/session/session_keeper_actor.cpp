@@ -15,6 +15,7 @@
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/session/requests.hpp"
 #include "actors/session/session_core.hpp"
 #include "actors/session/session_validation.hpp"
 #include "actors/telemetry/log.hpp"

@@ -5,6 +5,7 @@
 
 #include <caf/send.hpp>
 
+#include "actors/acl/requests.hpp"
 #include "actors/runtime/errors.hpp"
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/catalog/overview.hpp"

@@ -161,3 +161,15 @@ def test_a_handler_verifies_both_proxy_and_server(agents, root, monkeypatch, pro
             logs(watching(agents, f"https://{HOOK}/"), outcome)
     assert bool(requests) == outcome.startswith("200")
     assert all(("Proxy-Authorization", "Basic bWU6c2VjcmV0") in headers for _, headers, _ in tunnels)
+
+
+def test_a_snapshot_is_restored_from_a_pipe_and_not_from_a_directory(agents, tmp_path):
+    agent = agents()
+    agent.put("/v1/kv/a", "saved")
+    saved = agent.get("/v1/snapshot").body
+    agent.put("/v1/kv/a", "later")
+    restore = [BINARY, "snapshot", "restore", f"-http-addr=127.0.0.1:{agent.port}"]
+    refused = subprocess.run([*restore, tmp_path], capture_output=True, timeout=30, check=False)
+    assert refused.returncode == 1 and b"is a directory" in refused.stderr
+    subprocess.run([*restore, "/dev/stdin"], input=saved, timeout=60, check=True)
+    assert agent.get("/v1/kv/a?raw").text == "saved"

@@ -11,6 +11,7 @@
 #include "actors/cluster/autopilot/autopilot_core.hpp"
 #include "actors/cluster/autopilot/server_members.hpp"
 #include "actors/cluster/autopilot/state_check_core.hpp"
+#include "actors/cluster/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"

@@ -19,6 +19,7 @@
 #include "actors/cluster/leader/member_reconcile.hpp"
 #include "actors/cluster/leader/node_names.hpp"
 #include "actors/cluster/leader/tombstone_timetable.hpp"
+#include "actors/cluster/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"

@@ -7,6 +7,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/cluster/requests.hpp"
 #include "actors/cluster/servers/first_servers.hpp"
 #include "actors/cluster/servers/server_changes.hpp"
 #include "actors/runtime/errors.hpp"

@@ -10,6 +10,7 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <unistd.h>
 
+#include "actors/cluster/requests.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/nameless_file.hpp"

@@ -14,6 +14,7 @@
 
 #include "actors/gossip_member/events/event_rules.hpp"
 #include "actors/gossip_member/events/kept_events.hpp"
+#include "actors/gossip_member/requests.hpp"
 #include "actors/gossip_member/wire/consul_event.hpp"
 #include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/authorize.hpp"

@@ -10,6 +10,7 @@
 #include <caf/typed_response_promise.hpp>
 
 #include "actors/gossip_member/interface.hpp"
+#include "actors/gossip_member/requests.hpp"
 
 namespace troupe::actors::router {
 

@@ -8,6 +8,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/gossip_member/pools/pool_reports.hpp"
+#include "actors/gossip_member/requests.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"

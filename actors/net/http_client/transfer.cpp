@@ -263,9 +263,12 @@ class transfer::state {
       if (!file_ || ::fstat(::fileno(file_.get()), &facts) != 0)
         return failure{errc::failed, fmt::format("open {}: {}", sent_.body_file.string(),
                                                  std::generic_category().message(errno))};
+      if (S_ISDIR(facts.st_mode))
+        return failure{errc::failed, "is a directory"};
       set(CURLOPT_UPLOAD, 1L);
       set(CURLOPT_READDATA, file_.get());
-      set(CURLOPT_INFILESIZE_LARGE, curl_off_t{facts.st_size});
+      // A pipe has no size, and is sent in chunks.
+      set(CURLOPT_INFILESIZE_LARGE, curl_off_t{S_ISREG(facts.st_mode) ? facts.st_size : -1});
     } else if (!sent_.body.empty() || method == "POST" || method == "PUT" || method == "PATCH") {
       set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(sent_.body.size()));
       set(CURLOPT_POSTFIELDS, sent_.body.c_str());

@@ -199,7 +199,7 @@ std::vector<command> config_commands() {
        "$0 config list -kind=service-resolver", list_entries},
       {"config write", "Writes a configuration entry", "[options] FILE",
        "Writes the configuration entry that stands in a file, in HCL or JSON; - is\n"
-       "standard input. Kinds: service-resolver, exported-services.",
+       "standard input. Kinds: service-resolver, exported-services, mesh.",
        "$0 config write web.hcl\n$0 config write -cas -modify-index=123 web.hcl", write_entry},
       {"config delete", "Deletes a configuration entry", "[options]",
        "Deletes a configuration entry.",

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/ca/requests.hpp"
 #include "actors/runtime/errors.hpp"
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/gateway.hpp"

@@ -3,7 +3,9 @@
 #include <memory>
 #include <utility>
 
+#include "actors/catalog/requests.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/wan_federator/requests.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/serve.hpp"
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/cluster/requests.hpp"
 #include "actors/runtime/errors.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/read_options.hpp"

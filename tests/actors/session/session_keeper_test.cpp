@@ -5,6 +5,7 @@
 #include <caf/send.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/session/requests.hpp"
 #include "actors/session/session_keeper_actor.hpp"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/virtual_system.hpp"

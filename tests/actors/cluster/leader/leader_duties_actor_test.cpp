@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/cluster/requests.hpp"
 #include "tests/actors/agent/registry/test_router.hpp"
 
 namespace troupe::actors::leader_duties_actor_cases {

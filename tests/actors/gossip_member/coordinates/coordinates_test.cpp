@@ -6,6 +6,7 @@
 #include "actors/gossip_member/coordinates/coordinate_batcher_actor.hpp"
 #include "actors/gossip_member/coordinates/coordinate_interval.hpp"
 #include "actors/gossip_member/coordinates/coordinate_sender_actor.hpp"
+#include "actors/gossip_member/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/virtual_system.hpp"

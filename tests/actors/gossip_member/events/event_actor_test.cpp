@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/gossip_member/events/kept_events.hpp"
+#include "actors/gossip_member/requests.hpp"
 #include "actors/gossip_member/wire/consul_event.hpp"
 #include "actors/runtime/outside.hpp"
 #include "tests/support/played_actor.hpp"

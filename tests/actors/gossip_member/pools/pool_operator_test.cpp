@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/gossip_member/pools/pool_operator_actor.hpp"
+#include "actors/gossip_member/requests.hpp"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/virtual_system.hpp"
 

@@ -14,10 +14,14 @@
 #include <caf/typed_response_promise.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/ca/requests.hpp"
+#include "actors/catalog/requests.hpp"
+#include "actors/cluster/requests.hpp"
 #include "actors/kv_shard/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/wan_federator/requests.hpp"
 #include "gateway/http/gateway.hpp"
 #include "tests/gateway/http/http_client.hpp"
 #include "tests/support/played_actor.hpp"
