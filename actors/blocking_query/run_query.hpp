@@ -11,6 +11,7 @@ namespace troupe::actors::reads {
 
 // Changes to a list are of no use to a caller that now sees other rows of it.
 template <class Request>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): only some instantiations modify it
 found_answer<answer_to<Request>> find_whole(const reader_needs& needs, Request request,
                                             const query_run& how) {
   if constexpr (follows_keys<Request>)

@@ -29,8 +29,7 @@ class async_transfer : public std::enable_shared_from_this<async_transfer> {
       return fail_later(started.error());
     transfer_ = *std::move(started);
     boost::system::error_code error;
-    ready_.assign(transfer_->descriptor(), error);
-    if (error)
+    if (ready_.assign(transfer_->descriptor(), error))
       return fail_later({messages::errc::io, error.message()});
     wait();
   }

@@ -594,6 +594,22 @@ TEST_F(request_cache, waiters_are_reauthorized) {
   EXPECT_EQ(core_->entries(), 0U);
 }
 
+TEST_F(request_cache, a_grant_that_arrives_after_its_rows_wakes_waiters) {
+  const auto respond = [this] {
+    core_->fetched(next_fetch().id,
+                   {.answer = answer_of("all"), .modify_index = 5, .content_hash = 1}, now_);
+    collect();
+  };
+  ask(with_rights("narrow", 0));
+  respond();
+  next_fetch();
+  ASSERT_EQ(ask(with_rights("narrow", 5)), "waits");
+  core_->reauthorize([](const auto&) { return messages::result<std::string>("broad"); }, now_);
+  collect();
+  respond();
+  EXPECT_EQ(outcome(), "all miss");
+}
+
 TEST_F(request_cache, a_denied_refresh_drops_the_entry) {
   core_->fetch_failed(filled("a", "one", 5).id, {errc::forbidden, "gone"}, now_);
   EXPECT_EQ(ask(request_for("a")), "waits");
