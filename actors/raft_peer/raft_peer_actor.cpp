@@ -14,9 +14,9 @@
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/patience.hpp"
+#include "messages/version.hpp"
 #include "storage/data_dir/remedy.hpp"
 #include "storage/log_command.hpp"
-#include "messages/version.hpp"
 
 namespace troupe::actors::raft {
 
