@@ -57,6 +57,9 @@ class io_actor : public Base {
   // CAF looks for the handler of an answer in a list, from its start. Handlers of blocking queries
   // may be many thousands: those stand in a table until their answer comes.
   caf::invoke_message_result consume(caf::mailbox_element& message) override {
+    // CAF compares IDs by signed subtraction, which overflows between a request's and a response's.
+    if (!message.mid.is_response())
+      return Base::consume(message);
     auto& listed = this->multiplexed_responses_;
     if (listed.size() > handlers_listed_max) {
       for (auto& [id, handler] : listed)

@@ -283,6 +283,8 @@ void gateway::send_request(target whom, google::protobuf::Message& message, std:
 }
 
 caf::invoke_message_result gateway::consume(caf::mailbox_element& message) {
+  if (!message.mid.is_response())
+    return io_actor::consume(message);
   const auto sent = unanswered_.extract(message.mid);
   if (!sent)
     return io_actor::consume(message);

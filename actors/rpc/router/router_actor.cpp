@@ -241,6 +241,8 @@ void router_state::send_away(const router_actor& whom, const caf::message& conte
 }
 
 caf::invoke_message_result router_state::consume(caf::mailbox_element& message) {
+  if (!message.mid.is_response())
+    return io_actor::consume(message);
   const auto answered = unanswered_.extract(message.mid);
   if (!answered)
     return io_actor::consume(message);
