@@ -7,6 +7,7 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/runtime/authorize.hpp"
+#include "actors/runtime/next_tick.hpp"
 
 namespace troupe::actors {
 
@@ -223,7 +224,7 @@ void health_prober::arm() {
   if (due >= armed_for_)
     return;
   armed_for_ = due;
-  delayed_send(this, std::max<std::chrono::nanoseconds>(due - now(), 0ns), messages::ProbeTick{});
+  delayed_send(this, delay_until(due, now()), messages::ProbeTick{});
 }
 
 check_core::time_point health_prober::now() const {

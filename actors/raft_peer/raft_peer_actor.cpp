@@ -12,6 +12,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/fatal.hpp"
+#include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/patience.hpp"
 #include "messages/version.hpp"
@@ -571,7 +572,7 @@ void raft_peer_state::arm_timer() {
   if (due >= timer_due_ || due == time_point::max())
     return;
   timer_due_ = due;
-  self_->delayed_send(self_, std::max(due - now(), nanoseconds{0}), m::RaftTick{});
+  self_->delayed_send(self_, delay_until(due, now()), m::RaftTick{});
 }
 
 }  // namespace troupe::actors::raft

@@ -7,6 +7,12 @@
 
 namespace troupe::actors {
 
+// Zero for a time in the past. Compares first: time_point::min() - now would overflow.
+template <class TimePoint>
+constexpr std::chrono::nanoseconds delay_until(TimePoint due, TimePoint now) {
+  return std::max(due, now) - now;
+}
+
 template <class Tick>
 class next_tick {
  public:
@@ -18,10 +24,7 @@ class next_tick {
     if (due >= due_)
       return;
     due_ = due;
-    self->delayed_send(
-        self,
-        std::max<std::chrono::nanoseconds>(due - self->clock().now(), std::chrono::nanoseconds{0}),
-        Tick{});
+    self->delayed_send(self, delay_until(due, self->clock().now()), Tick{});
   }
   // First of all when one has come.
   void came(time_point now) {

@@ -12,6 +12,7 @@
 #include "actors/rpc/cache/shown_answer.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/next_tick.hpp"
 
 namespace troupe::actors::cache {
 
@@ -368,10 +369,9 @@ void request_cache_state::tick_later() {
   if (armed_for_ && *armed_for_ <= at)
     return;
   armed_for_ = at;
-  home().post_after(std::max<duration>(at - now(), duration::zero()),
-                    [self = caf::actor_cast<request_cache_actor>(this)] {
-                      caf::anon_send(self, m::CacheTick{});
-                    });
+  home().post_after(delay_until(at, now()), [self = caf::actor_cast<request_cache_actor>(this)] {
+    caf::anon_send(self, m::CacheTick{});
+  });
 }
 
 time_point request_cache_state::now() const {

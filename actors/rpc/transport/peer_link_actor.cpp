@@ -13,6 +13,7 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/next_tick.hpp"
 
 namespace troupe::actors::link {
 
@@ -412,7 +413,7 @@ void peer_link::arm_timer() {
   if (due >= timer_due_ || due == time_point::max())
     return;
   timer_due_ = due;
-  const auto delay = std::max<nanoseconds>(due - now(), shortest_sweep);
+  const auto delay = std::max<nanoseconds>(delay_until(due, now()), shortest_sweep);
   home().post_after(delay, [this, due, keep = caf::strong_actor_ptr(ctrl())] {
     if (closed_)
       return;
