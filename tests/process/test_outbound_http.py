@@ -3,7 +3,7 @@
 import contextlib
 import gzip
 import os
-import select
+import selectors
 import socket
 import socketserver
 import ssl
@@ -26,10 +26,13 @@ def root(tmp_path):
 
 
 def relay(client, port):
-    with socket.create_connection(("127.0.0.1", port)) as server:
+    # select() cannot take the descriptors above 1023 that a long run reaches.
+    with socket.create_connection(("127.0.0.1", port)) as server, selectors.DefaultSelector() as readable:
+        readable.register(client, selectors.EVENT_READ)
+        readable.register(server, selectors.EVENT_READ)
         client.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
         while True:
-            source = select.select([client, server], [], [])[0][0]
+            source = readable.select()[0][0].fileobj
             if not (data := source.recv(65536)):
                 return
             (server if source is client else client).sendall(data)

@@ -55,7 +55,7 @@ def test_nodes_join_by_the_line_that_the_first_server_printed(sealed):
 def knows_the_pools_key(datacenter, agents, **shown):
     """A client agent of the pool that speaks sealed, and was given nothing by the datacenter's authority."""
     roots = datacenter.folder / "roots.pem"
-    roots.write_text(datacenter.get(datacenter.first, "/v1/connect/ca/roots?pem=true").text)
+    roots.write_text(wait_for(lambda: datacenter.get(datacenter.first, "/v1/connect/ca/roots?pem=true").text, what="a root"))
     key = re.search(r'encrypt += "(.+)"', (datacenter.folder / "first" / "troupe.secure.hcl").read_text())[1]
     settings = {
         "encrypt": key,
