@@ -7,6 +7,7 @@
 #include "actors/catalog/commands.hpp"
 #include "actors/cluster/commands.hpp"
 #include "actors/config_entry/commands.hpp"
+#include "actors/intention/commands.hpp"
 #include "actors/kv_shard/commands.hpp"
 #include "actors/prepared_query/commands.hpp"
 #include "actors/replication/commands.hpp"

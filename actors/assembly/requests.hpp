@@ -7,6 +7,7 @@
 #include "actors/cluster/requests.hpp"
 #include "actors/config_entry/requests.hpp"
 #include "actors/gossip_member/requests.hpp"
+#include "actors/intention/requests.hpp"
 #include "actors/kv_shard/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
 #include "actors/replication/requests.hpp"
@@ -20,8 +21,9 @@ namespace troupe::actors {
 template <template <class...> class Of>
 using with_request_lists =
     Of<write_requests, acl_requests, ca_requests, catalog_requests, cluster_requests,
-       config_entry_requests, gossip_member_requests, kv_shard_requests, prepared_query_requests,
-       replication_requests, session_requests, txn_requests, wan_federator_requests>;
+       config_entry_requests, gossip_member_requests, intention_requests, kv_shard_requests,
+       prepared_query_requests, replication_requests, session_requests, txn_requests,
+       wan_federator_requests>;
 
 template <class... Lists>
 using joined_requests = decltype((Lists{} + ...));

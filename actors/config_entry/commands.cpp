@@ -42,6 +42,8 @@ bool may_read_entry(const caller& who, const std::string& kind, const std::strin
 
 m::result<void> command_rule<m::ConfigEntrySet>::validate(m::ConfigEntrySet& command,
                                                           const router::settling& /*here*/) {
+  if (const auto* kind = m::config_entries::find_kind(command.entry()))
+    kind->normalize(*command.mutable_entry());
   return m::config_entries::check(command.entry());
 }
 

@@ -4,6 +4,7 @@
 #include "actors/rpc/request_rule.hpp"
 #include "messages/config_entry/config_entry.pb.h"
 #include "messages/config_entry/discovery_chain.pb.h"
+#include "messages/config_entry/service_config.pb.h"
 
 namespace troupe::actors {
 
@@ -24,13 +25,21 @@ template <>
 struct rule<m::ExportedServicesQuery> : answered<m::ResolvedExports, answerer::state_reader>,
                                         needs<resource::mesh, access::read> {};
 
-using config_entry_requests =
-    request_list<m::ConfigEntriesQuery, m::DiscoveryChainQuery, m::ExportedServicesQuery>;
+template <>
+struct rule<m::ServiceConfigQuery>
+    : answered<m::ServiceConfigEntries, answerer::state_reader>,
+      needs<resource::service, access::read, &m::ServiceConfigQuery::service> {};
+
+using config_entry_requests = request_list<m::ConfigEntriesQuery, m::DiscoveryChainQuery,
+                                           m::ExportedServicesQuery, m::ServiceConfigQuery>;
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::ConfigEntries& answer);
 // A caller that may ask for these may see all of them.
 inline bool leave_visible(const caller& /*who*/, m::DiscoveryChains& /*answer*/) {
+  return false;
+}
+inline bool leave_visible(const caller& /*who*/, m::ServiceConfigEntries& /*answer*/) {
   return false;
 }
 inline bool leave_visible(const caller& /*who*/, m::ResolvedExports& /*answer*/) {

@@ -2,6 +2,7 @@
 #include "actors/config_entry/commands.hpp"
 #include "actors/config_entry/config_entry_queries.hpp"
 #include "actors/config_entry/requests.hpp"
+#include "actors/config_entry/service_config_query.hpp"
 #include "actors/rpc/request_types.hpp"
 
 namespace troupe::actors {

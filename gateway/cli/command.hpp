@@ -58,6 +58,7 @@ std::vector<command> acl_template_commands();
 std::vector<command> acl_node_commands();
 std::vector<command> acl_why_commands();
 std::vector<command> authority_commands();  // connect ca
+std::vector<command> intention_commands();
 std::vector<command> tls_commands();
 std::vector<command> lock_commands();
 std::vector<command> watch_commands();

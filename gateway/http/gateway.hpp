@@ -49,6 +49,7 @@ struct gateway_needs {
   std::shared_ptr<actors::shared_answers>
       shared{};  // with the readers of its io_thread; null: there are none
   actors::state_restorer_actor restorer{};
+  caf::actor proxies{};  // a proxy_configs_actor
 };
 
 class gateway : public actors::io_actor<actors::gateway_actor>, public http_gateway {
@@ -144,7 +145,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
 
   gateway_options options_;
   gateway_needs needs_;
-  std::array<caf::actor, 8> targets_;     // by target
+  std::array<caf::actor, 9> targets_;     // by target
   std::array<std::string, 2> api_lines_;  // headers of every /v1 answer, by default_allow()
   std::string common_lines_;              // headers of every answer
   std::uint64_t lane_;

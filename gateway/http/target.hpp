@@ -5,7 +5,17 @@
 
 namespace troupe::gateway {
 
-enum class target : std::uint8_t { router, registry, self, node, pools, events, leaves, cache };
+enum class target : std::uint8_t {
+  router,
+  registry,
+  self,
+  node,
+  pools,
+  events,
+  leaves,
+  cache,
+  proxies
+};
 
 // Whether it may be told that whoever waits is gone: those have blocking queries.
 constexpr bool lets_wait(target whom) {

@@ -33,6 +33,8 @@ class permissions {
   bool allow(resource of, std::string_view name, access wanted) const;
   // Whether all that begins so may be.
   bool allow_under(resource of, std::string_view prefix, access wanted) const;
+  // Whether there is any name for which it is allowed.
+  bool allow_any(resource of, access wanted) const;
   // Like allow() and allow_under(), without what is merely tolerated, and without reporting. For
   // the first of several alternatives.
   bool may(resource of, std::string_view name, access wanted) const;

@@ -31,6 +31,8 @@ const std::map<std::string, rule>& keywords() {
     std::map<std::string, rule> found;
     for (std::size_t i = 0; i < resource_count; ++i) {
       const auto of = static_cast<resource>(i);
+      if (of == resource::intention)  // has no block of its own
+        continue;
       const std::string word(name_of(of));
       found[word] = {of, {}, false, access::deny};
       if (has_names(of))

@@ -26,7 +26,8 @@ constexpr std::array<language, resource_count> words = {{{"acl", false},
                                                          {"peering", false},
                                                          {"query", true},
                                                          {"service", true},
-                                                         {"session", true}}};
+                                                         {"session", true},
+                                                         {"intention", true}}};
 constexpr std::array<std::string_view, 4> levels = {"deny", "read", "list", "write"};
 
 }  // namespace

@@ -24,9 +24,10 @@ enum class resource : std::uint8_t {
   peering,
   query,
   service,
-  session
+  session,
+  intention  // by destination; granted by the `intentions` field of a service rule
 };
-inline constexpr std::size_t resource_count = 13;
+inline constexpr std::size_t resource_count = 14;
 
 // Each allows what stands before it.
 enum class access : std::uint8_t { deny, read, list, write };

@@ -11,6 +11,7 @@ struct entry_permission {
   bool is_by_name;  // the rule for the entry's name counts, not that for the whole resource
 };
 inline constexpr entry_permission service_of_that_name{acl::resource::service, true};
+inline constexpr entry_permission intentions_of_that_name{acl::resource::intention, true};
 inline constexpr entry_permission whole_mesh{acl::resource::mesh, false};
 
 // No member has a default: kinds.cpp does not compile without all of them.
@@ -23,6 +24,10 @@ inline constexpr entry_permission whole_mesh{acl::resource::mesh, false};
 //   static std::string validate(const Definition&);  // why it is refused; empty: it is valid
 //   // Other services that it leads to; its writer must be able to read them.
 //   static std::vector<std::string> referenced_services(const Definition&);
+//
+// Optional, before validate(): fills in defaults and brings values into their stored form.
+//
+//   static void normalize(Definition&);
 template <class Definition>
 struct kind_traits;
 

@@ -2,11 +2,19 @@
 
 #include <algorithm>
 #include <functional>
+#include <type_traits>
 
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/kinds/exported_services.hpp"
+#include "messages/config_entry/kinds/ingress_gateway.hpp"
 #include "messages/config_entry/kinds/mesh.hpp"
+#include "messages/config_entry/kinds/proxy_defaults.hpp"
+#include "messages/config_entry/kinds/service_defaults.hpp"
+#include "messages/config_entry/kinds/service_intentions.hpp"
 #include "messages/config_entry/kinds/service_resolver.hpp"
+#include "messages/config_entry/kinds/service_router.hpp"
+#include "messages/config_entry/kinds/service_splitter.hpp"
+#include "messages/config_entry/kinds/terminating_gateway.hpp"
 
 namespace troupe::messages::config_entries {
 
@@ -29,6 +37,13 @@ entry_kind describe_kind(const google::protobuf::FieldDescriptor* field) {
       traits::read,
       traits::write,
       traits::has_virtual_ip,
+      [](ConfigEntry& entry) {
+        if constexpr (requires { &traits::normalize; })
+          with_definition(entry, []<class Stored>(Stored& definition) {
+            if constexpr (std::is_same_v<Stored, Definition>)
+              traits::normalize(definition);
+          });
+      },
       [](const ConfigEntry& entry) { return traits::validate(definition_in<Definition>(entry)); },
       [](const ConfigEntry& entry) {
         return traits::referenced_services(definition_in<Definition>(entry));

@@ -18,6 +18,7 @@ struct entry_kind {
   std::optional<entry_permission> read;
   entry_permission write;
   bool has_virtual_ip;
+  void (*normalize)(ConfigEntry& entry);
   std::string (*validate)(const ConfigEntry& entry);
   std::vector<std::string> (*referenced_services)(const ConfigEntry& entry);
 };

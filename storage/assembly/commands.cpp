@@ -10,6 +10,7 @@
 #include "storage/catalog/commands.hpp"
 #include "storage/cluster/commands.hpp"
 #include "storage/config_entry/commands.hpp"
+#include "storage/intention/commands.hpp"
 #include "storage/kv/commands.hpp"
 #include "storage/log_command.hpp"
 #include "storage/prepared_query/commands.hpp"

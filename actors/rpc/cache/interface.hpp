@@ -3,13 +3,25 @@
 
 #include "actors/rpc/interface.hpp"
 
+// Only declared: a change to these does not rebuild all that holds a handle of the cache.
+namespace troupe::messages {
+class DiscoveryChainQuery;
+class DiscoveryChains;
+class IntentionMatchQuery;
+class IntentionMatches;
+class ServiceConfigEntries;
+class ServiceConfigQuery;
+}  // namespace troupe::messages
+
 namespace troupe::actors {
 
 // Answers of reads that may be a little old (?cached), kept up to date by blocking queries of its
 // own. One a node, on an io_thread.
-using cached_requests = request_list<m::ServicesQuery, m::ServiceNodesQuery, m::ServiceHealthQuery,
-                                     m::NodeServicesQuery, m::NodeChecksQuery, m::CaRootsQuery,
-                                     m::AclRightsQuery, m::DatacentersQuery>;
+using cached_requests =
+    request_list<m::ServicesQuery, m::ServiceNodesQuery, m::ServiceHealthQuery,
+                 m::NodeServicesQuery, m::NodeChecksQuery, m::CaRootsQuery, m::AclRightsQuery,
+                 m::DatacentersQuery, m::ConfigEntriesQuery, m::DiscoveryChainQuery,
+                 m::ServiceConfigQuery, m::IntentionMatchQuery>;
 
 using request_cache_actor =
     caf::typed_actor<caf::replies_to<m::ServicesQuery>::with<m::Services>,
@@ -20,11 +32,13 @@ using request_cache_actor =
                      caf::replies_to<m::CaRootsQuery>::with<m::CaRoots>,
                      caf::replies_to<m::AclRightsQuery>::with<m::AclRights>,
                      caf::replies_to<m::DatacentersQuery>::with<m::Datacenters>,
+                     caf::replies_to<m::ConfigEntriesQuery>::with<m::ConfigEntries>,
+                     caf::replies_to<m::DiscoveryChainQuery>::with<m::DiscoveryChains>,
+                     caf::replies_to<m::ServiceConfigQuery>::with<m::ServiceConfigEntries>,
+                     caf::replies_to<m::IntentionMatchQuery>::with<m::IntentionMatches>,
                      // From the gateway: whoever waits with this ticket is gone.
                      caf::reacts_to<m::CancelQuery>,
                      // INTERNAL: the core's next deadline has come.
                      caf::reacts_to<m::CacheTick>>;
-
-static_assert(are_told_who_asks<request_cache_actor>);
 
 }  // namespace troupe::actors

@@ -16,6 +16,8 @@
 
 namespace troupe::actors::cache {
 
+static_assert(are_told_who_asks<request_cache_actor>);
+
 namespace {
 
 using std::chrono::milliseconds;

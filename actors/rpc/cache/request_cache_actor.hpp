@@ -22,6 +22,8 @@
 #include "actors/acl/token_resolver.hpp"
 #include "actors/ca/requests.hpp"
 #include "actors/catalog/requests.hpp"
+#include "actors/config_entry/requests.hpp"
+#include "actors/intention/requests.hpp"
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/rpc/cache/request_cache_core.hpp"
 #include "actors/runtime/shared_answers.hpp"

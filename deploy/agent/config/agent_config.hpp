@@ -20,6 +20,7 @@
 #include "messages/agent/agent.pb.h"
 #include "messages/agent/config.pb.h"
 #include "messages/ca/connect.pb.h"
+#include "messages/config_entry/config_entry.pb.h"
 #include "messages/limits.hpp"
 #include "messages/network/allowed_networks.hpp"
 #include "messages/result.hpp"
@@ -296,6 +297,9 @@ struct agent_config {
   bool disable_remote_exec = true;
   bool enable_debug = false;
   bool connect_enabled = true;
+  bool hosted_sidecars = true;
+  bool central_service_config = true;
+  std::vector<messages::ConfigEntry> bootstrap_entries;
   std::string connect_cluster_id;  // a UUID; empty: a new one
   messages::CaSettings connect_ca;
 

@@ -1,0 +1,18 @@
+// The actor that computes the configurations of proxies.
+#pragma once
+
+#include "actors/rpc/interface.hpp"
+#include "messages/mesh/proxy_config.pb.h"
+
+namespace troupe::actors {
+
+using proxy_configs_actor =
+    caf::typed_actor<caf::replies_to<m::ProxyConfigQuery>::with<m::ProxyConfigs>,
+                     // From the gateway: the client with this ticket is gone.
+                     caf::reacts_to<m::CancelQuery>,
+                     // From the local registry.
+                     caf::reacts_to<m::LocalProxies>,
+                     // INTERNAL: a deadline has come.
+                     caf::reacts_to<m::ProxyConfigTick>>;
+
+}  // namespace troupe::actors
