@@ -1,0 +1,64 @@
+// The built-in L4 proxy of one service instance. `troupe connect proxy` runs one; an agent may host
+// many on one thread.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace boost::asio {
+class io_context;
+}
+namespace troupe::messages {
+class ConnectionsObserved;
+class ProxyConfig;
+}  // namespace troupe::messages
+
+namespace troupe::actors::mesh_proxy {
+
+// To be called once, on the sidecar's thread. It is safe to call after the sidecar is destroyed.
+using report_done = std::function<void(bool succeeded)>;
+
+struct sidecar_options {
+  std::string name;  // the proxy's service ID, for logs and the metric label `proxy`
+  // Sends what audit mode has observed. One report is in flight at a time.
+  std::function<void(messages::ConnectionsObserved, report_done)> report = {};
+  // Inside an agent: it opens no file and no Unix socket on behalf of whoever registered it, and
+  // writes its access log to the agent's log.
+  bool is_hosted = false;
+  std::string access_log = {};  // "stdout", "stderr" or a path; overrides Proxy.AccessLogs
+};
+
+// Construct, call and destroy it on the one thread that runs the io_context (or while none does),
+// and destroy it before the io_context. No member blocks or throws on a bad configuration.
+class sidecar {
+ public:
+  sidecar(boost::asio::io_context& context, sidecar_options options);
+  ~sidecar();  // closes the listeners and resets the open connections
+  sidecar(const sidecar&) = delete;
+  sidecar& operator=(const sidecar&) = delete;
+
+  // Nothing listens before the first call. Open connections stay, unless an intention now denies
+  // them.
+  void apply(const messages::ProxyConfig& config);
+
+  // Closes the listeners until the next apply(), so that health checks fail. Open connections stay.
+  void suspend(const std::string& reason);
+
+  // Says that the configuration cannot be refreshed (or can again). Only changes a metric.
+  void set_config_current(bool is_current);
+
+  // Closes the listeners before it returns, for good. Posts `done` once the last connection has
+  // ended, or has been reset after the timeout; `done` may destroy the sidecar.
+  void drain(std::chrono::milliseconds timeout, std::function<void()> done);
+
+  // Why it does not accept connections on all its listeners; empty if it does.
+  std::string problem() const;
+
+ private:
+  class impl;
+  std::shared_ptr<impl> impl_;
+};
+
+}  // namespace troupe::actors::mesh_proxy
