@@ -17,12 +17,6 @@ namespace troupe::actors {
 
 // Answers of reads that may be a little old (?cached), kept up to date by blocking queries of its
 // own. One a node, on an io_thread.
-using cached_requests =
-    request_list<m::ServicesQuery, m::ServiceNodesQuery, m::ServiceHealthQuery,
-                 m::NodeServicesQuery, m::NodeChecksQuery, m::CaRootsQuery, m::AclRightsQuery,
-                 m::DatacentersQuery, m::ConfigEntriesQuery, m::DiscoveryChainQuery,
-                 m::ServiceConfigQuery, m::IntentionMatchQuery>;
-
 using request_cache_actor =
     caf::typed_actor<caf::replies_to<m::ServicesQuery>::with<m::Services>,
                      caf::replies_to<m::ServiceNodesQuery>::with<m::ServiceNodes>,
