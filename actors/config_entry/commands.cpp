@@ -22,6 +22,14 @@ std::optional<m::config_entries::entry_permission> permission_for(const std::str
   return wanted == access::write ? stored->write : stored->read;
 }
 
+// Runs on the leader. Only a server's own write may go unchecked: replication copies a valid set of
+// entries one by one, in no particular order.
+template <class Command>
+void require_checks(Command& command, const m::RequestContext& context) {
+  if (context.token_only() || (!context.this_node() && !context.other_node().server()))
+    command.set_check_chains(true);
+}
+
 }  // namespace
 
 m::result<void> authorize_entry(const caller& who, const std::string& kind, const std::string& name,
@@ -70,6 +78,14 @@ bool command_rule<m::ConfigEntrySet>::is_for_the_primary(const m::ConfigEntrySet
   return true;
 }
 
+bool command_rule<m::ConfigEntrySet>::route(m::Propose& request, router::router_state& /*router*/) {
+  auto& command = *request.mutable_command();
+  require_checks(command.has_config_entry_set() ? *command.mutable_config_entry_set()
+                                                : *command.mutable_newer_config_entry_set(),
+                 request.context());
+  return false;
+}
+
 m::result<void> command_rule<m::ConfigEntryDelete>::permit(const m::ConfigEntryDelete& command,
                                                            const m::RequestContext& /*context*/,
                                                            const asking& who) {
@@ -79,6 +95,12 @@ m::result<void> command_rule<m::ConfigEntryDelete>::permit(const m::ConfigEntryD
 bool command_rule<m::ConfigEntryDelete>::is_for_the_primary(
     const m::ConfigEntryDelete& /*command*/, const router::router_state& /*router*/) {
   return true;
+}
+
+bool command_rule<m::ConfigEntryDelete>::route(m::Propose& request,
+                                               router::router_state& /*router*/) {
+  require_checks(*request.mutable_command()->mutable_config_entry_delete(), request.context());
+  return false;
 }
 
 }  // namespace troupe::actors

@@ -17,6 +17,7 @@ struct command_rule<m::ConfigEntrySet> {
                                 const asking& who);
   static bool is_for_the_primary(const m::ConfigEntrySet& command,
                                  const router::router_state& router);
+  static bool route(m::Propose& request, router::router_state& router);
 };
 
 template <>
@@ -25,6 +26,7 @@ struct command_rule<m::ConfigEntryDelete> : not_validated {
                                 const m::RequestContext& context, const asking& who);
   static bool is_for_the_primary(const m::ConfigEntryDelete& command,
                                  const router::router_state& router);
+  static bool route(m::Propose& request, router::router_state& router);
 };
 
 }  // namespace troupe::actors

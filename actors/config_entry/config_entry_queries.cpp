@@ -13,7 +13,6 @@
 #include "messages/config_entry/discovery_chain.hpp"
 #include "messages/config_entry/entry_filter.hpp"
 #include "messages/config_entry/kinds/exported_services.hpp"
-#include "messages/config_entry/kinds/service_resolver.hpp"
 #include "storage/ca/read_authority.hpp"
 #include "storage/ca/tables.hpp"
 #include "storage/catalog/tables.hpp"
@@ -31,15 +30,10 @@ namespace config_entries = messages::config_entries;
 
 namespace {
 
-constexpr auto resolver_kind = config_entries::kind_traits<messages::ServiceResolver>::name;
-
-std::optional<messages::ServiceResolver> stored_resolver(const storage::read_transaction& txn,
-                                                         const std::string& service) {
-  messages::ConfigEntries found;
-  storage::read_config_entries(txn, resolver_kind, service, found);
-  if (found.entries().empty())
-    return std::nullopt;
-  return std::move(*found.mutable_entries(0)->mutable_service_resolver());
+std::optional<messages::ConfigEntry> stored_chain_entry(const storage::read_transaction& txn,
+                                                        std::string_view kind,
+                                                        const std::string& name) {
+  return txn.get<storage::config_entry_table>(storage::config_entry_table::key(kind, name));
 }
 
 }  // namespace
@@ -81,9 +75,10 @@ std::uint64_t query<DiscoveryChainQuery>::run(const storage::read_transaction& t
                                               messages::DiscoveryChains& out) {
   messages::CaRoots roots;
   const auto roots_index = storage::read_ca_roots(txn, roots);
-  auto chain = config_entries::compile_chain(
-      request, roots.trust_domain(),
-      [&](const std::string& service) { return stored_resolver(txn, service); });
+  auto chain = config_entries::compile_chain(request, roots.trust_domain(),
+                                             [&](std::string_view kind, const std::string& name) {
+                                               return stored_chain_entry(txn, kind, name);
+                                             });
   if (chain)
     *out.mutable_chain() = *std::move(chain);
   else
@@ -95,10 +90,11 @@ std::uint64_t query<DiscoveryChainQuery>::run(const storage::read_transaction& t
 watch_interest query<DiscoveryChainQuery>::interest(const storage::read_transaction& txn,
                                                     const DiscoveryChainQuery& request) {
   std::set<std::string> topics{storage::topics::ca_roots};
-  (void)config_entries::compile_chain(request, "", [&](const std::string& service) {
-    topics.insert(storage::topics::config_entry(resolver_kind, service));
-    return stored_resolver(txn, service);
-  });
+  (void)config_entries::compile_chain(request, "",
+                                      [&](std::string_view kind, const std::string& name) {
+                                        topics.insert(storage::topics::config_entry(kind, name));
+                                        return stored_chain_entry(txn, kind, name);
+                                      });
   return {.topics = {topics.begin(), topics.end()}, .prefixes = {}};
 }
 

@@ -68,9 +68,7 @@ result<ConfigEntry> read(const result<hcl::value>& from) {
   if (!entry)
     return entry;
   result<void> filled;
-  with_definition(*entry, [&](auto& definition) {
-    filled = hcl::fill(*from, definition, hcl::key_texts::quoted);
-  });
+  with_definition(*entry, [&](auto& definition) { filled = hcl::fill_weakly(*from, definition); });
   if (!filled)
     return filled.error();
   return entry;

@@ -51,6 +51,14 @@ entry_kind describe_kind(const google::protobuf::FieldDescriptor* field) {
 }
 
 const entry_kind* find_stored_kind(const std::function<bool(const entry_kind&)>& matches) {
+  const auto& all = stored_kinds();
+  const auto found = std::ranges::find_if(all, matches);
+  return found == all.end() ? nullptr : &*found;
+}
+
+}  // namespace
+
+const std::vector<entry_kind>& stored_kinds() {
   static const auto all = [] {
     std::vector<entry_kind> kinds;
     const auto& cases = *ConfigEntry::descriptor()->oneof_decl(0);
@@ -63,11 +71,8 @@ const entry_kind* find_stored_kind(const std::function<bool(const entry_kind&)>&
     }
     return kinds;
   }();
-  const auto found = std::ranges::find_if(all, matches);
-  return found == all.end() ? nullptr : &*found;
+  return all;
 }
-
-}  // namespace
 
 const entry_kind* find_kind(std::string_view name) {
   return find_stored_kind([&](const entry_kind& kind) { return kind.name == name; });

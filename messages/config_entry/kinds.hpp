@@ -23,6 +23,8 @@ struct entry_kind {
   std::vector<std::string> (*referenced_services)(const ConfigEntry& entry);
 };
 
+const std::vector<entry_kind>& stored_kinds();
+
 // Null: this version does not store that kind.
 const entry_kind* find_kind(std::string_view name);
 const entry_kind* find_kind(const ConfigEntry& entry);

@@ -1,5 +1,7 @@
 #include "messages/hcl/fill.hpp"
 
+#include <array>
+#include <charconv>
 #include <cmath>
 #include <limits>
 #include <string>
@@ -12,8 +14,10 @@
 #include <google/protobuf/struct.pb.h>
 
 #include "messages/catalog/catalog.pb.h"
+#include "messages/filter/go_text.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/go_compat/go_time.hpp"
 #include "messages/json/json_options.pb.h"
 #include "messages/text/error_list.hpp"
 #include "messages/text/utf8.hpp"
@@ -142,9 +146,53 @@ void add_fill_error(std::vector<std::string>& errors, std::string text) {
     errors.emplace_back("further errors are not shown");
 }
 
+bool is_number(const value& from) {
+  return from.is == kind::integer || from.is == kind::number;
+}
+
+double number_of(const value& from) {
+  return from.is == kind::integer ? static_cast<double>(from.integer) : from.number;
+}
+
+std::string weak_text(const value& from) {
+  if (from.is == kind::boolean)
+    return from.boolean ? "1" : "0";
+  if (from.is == kind::integer)
+    return std::to_string(from.integer);
+  std::array<char, 400> digits{};  // the longest double without an exponent has 327
+  char* const start = digits.data();
+  return {start,
+          std::to_chars(start, start + digits.size(), from.number, std::chars_format::fixed).ptr};
+}
+
+// A number, boolean or text as the Go type `wanted`. Empty text is zero.
+result<value> weakly_converted(const value& from, std::string_view wanted) {
+  value to;
+  const auto store = [&to](kind is, auto& into, const auto& parsed) -> result<value> {
+    if (!parsed)
+      return parsed.error();
+    to.is = is;
+    into = *parsed;
+    return to;
+  };
+  auto text = from.is == kind::text ? from.text : weak_text(from);
+  if (wanted == "string")
+    return store(kind::text, to.text, result<std::string>(text));
+  if (text.empty())
+    text = "0";
+  if (wanted == "bool")
+    return store(
+        kind::boolean, to.boolean,
+        is_number(from) ? result<bool>(number_of(from) != 0) : filter::go_parse_bool(text));
+  if (wanted == "float64")
+    return store(kind::number, to.number, filter::go_parse_float(text));
+  return store(kind::integer, to.integer, filter::go_parse_int(text));
+}
+
 class filler {
  public:
-  explicit filler(key_texts keys) : keys_(keys) {}
+  filler() = default;
+  explicit filler(unknown_keys unknown) : is_weak_(true), unknown_keys_(unknown) {}
 
   void object(const value& from, Message& into, const std::string& path) {
     const auto& type = *into.GetDescriptor();
@@ -153,8 +201,7 @@ class filler {
       below.append(path.empty() ? "" : ".").append(key);
       const auto* known = field_for(type, key);
       if (known == nullptr)
-        add_fill_error(unknown_, "invalid config key " +
-                                     (keys_ == key_texts::quoted ? go_quote(below) : below));
+        unknown_key(key, below);
       else if (what.is != kind::null)
         field(what, into, *known, below);
     }
@@ -168,7 +215,7 @@ class filler {
         text += "\n" + each;
     } else if (!durations_.empty() || !unknown_.empty()) {
       text = error_list(unknown_.empty() ? durations_ : unknown_);
-      if (keys_ == key_texts::plain)
+      if (!is_weak_)
         text.resize(text.find_last_not_of('\n') + 1);
     }
     if (text.empty())
@@ -177,6 +224,15 @@ class filler {
   }
 
  private:
+  void unknown_key(std::string_view key, const std::string& path) {
+    if (unknown_keys_ == unknown_keys::ignored)
+      return;
+    auto text = "invalid config key " + (is_weak_ ? go_quote(path) : path);
+    if (is_weak_ && plain(key) == "namespace")
+      text += ", namespaces are a consul enterprise feature";
+    add_fill_error(unknown_, std::move(text));
+  }
+
   void field(const value& from, Message& into, const FieldDescriptor& known,
              const std::string& path) {
     if (known.is_map())
@@ -215,6 +271,8 @@ class filler {
     // One object is a list of one, as one block is.
     if (from.is == kind::object && known.cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE)
       return message(from, *into.GetReflection()->AddMessage(&into, &known), path);
+    if (is_weak_ && from.is != kind::list && known.cpp_type() != FieldDescriptor::CPPTYPE_MESSAGE)
+      return scalar(from, into, known, path);
     if (from.is != kind::list)
       return wrong(path,
                    "source data must be an array or slice, got " + std::string(go_kind(from)));
@@ -262,7 +320,9 @@ class filler {
 
   void scalar(const value& from, Message& into, const FieldDescriptor& known,
               const std::string& path) {
-    const bool number = from.is == kind::integer || from.is == kind::number;
+    const bool number = is_number(from);
+    if (from.is == kind::text && known.options().GetExtension(notation) == TIME)
+      return put_time(from, into, known, path);
     if (from.is == kind::text && known.options().GetExtension(notation) == DURATION_NUMBER)
       return put_duration(from, into, known, path);
     if (number && known.options().GetExtension(notation) == DURATION)
@@ -271,6 +331,9 @@ class filler {
     const bool fits = wanted == "string" ? from.is == kind::text
                       : wanted == "bool" ? from.is == kind::boolean
                                          : number;
+    if (!fits && is_weak_ && known.options().GetExtension(notation) == PLAIN &&
+        (number || from.is == kind::text || from.is == kind::boolean))
+      return put_converted(from, into, known, path);
     if (!fits)
       return wrong(path, "expected type '" + std::string(wanted) + "', got unconvertible type '" +
                              std::string(go_kind(from)) + "'");
@@ -287,12 +350,30 @@ class filler {
       reflection.SetString(&into, &known, from.text);
   }
 
+  void put_converted(const value& from, Message& into, const FieldDescriptor& known,
+                     const std::string& path) {
+    const auto wanted = go_kind(known);
+    if (const auto converted = weakly_converted(from, wanted))
+      scalar(*converted, into, known, path);
+    else
+      wrong(path,
+            "cannot parse value as '" + std::string(wanted) + "': " + converted.error().detail);
+  }
+
+  void put_time(const value& from, Message& into, const FieldDescriptor& known,
+                const std::string& path) {
+    if (const auto parsed = parse_go_time(from.text))
+      into.GetReflection()->SetInt64(&into, &known, *parsed);
+    else
+      wrong(path, parsed.error().detail);
+  }
+
   void put_duration(const value& from, Message& into, const FieldDescriptor& known,
                     const std::string& path) {
     const auto parsed = parse_go_duration(from.text);
     if (parsed)
       into.GetReflection()->SetInt64(&into, &known, parsed->count());
-    else if (keys_ == key_texts::quoted)  // without the value
+    else if (is_weak_)  // without the value
       wrong(path, parsed.error().detail.substr(0, parsed.error().detail.find(" \"")));
     else
       add_fill_error(durations_, path + ": invalid duration: " + go_quote(from.text) + ": " +
@@ -303,7 +384,7 @@ class filler {
   // meant as seconds, or as milliseconds: nobody knows.
   void put_nanoseconds(const value& from, Message& into, const FieldDescriptor& known,
                        const std::string& path) {
-    const double count = from.is == kind::integer ? static_cast<double>(from.integer) : from.number;
+    const double count = number_of(from);
     constexpr double millisecond = 1e6;
     if (count != 0 && std::fabs(count) < millisecond)
       return wrong(path, "is a duration and needs a unit, as in \"10s\"");
@@ -314,10 +395,21 @@ class filler {
   void put_number(const value& from, Message& into, const FieldDescriptor& known,
                   const std::string& path) {
     const auto& reflection = *into.GetReflection();
-    const double number =
-        from.is == kind::integer ? static_cast<double>(from.integer) : from.number;
+    const double number = number_of(from);
     if (known.cpp_type() == FieldDescriptor::CPPTYPE_DOUBLE)
       return reflection.SetDouble(&into, &known, number);
+    if (known.cpp_type() == FieldDescriptor::CPPTYPE_FLOAT) {
+      if (!(std::fabs(number) <= std::numeric_limits<float>::max()))
+        return wrong(path, "number is out of range");
+      return reflection.SetFloat(&into, &known, static_cast<float>(number));
+    }
+    if (known.cpp_type() == FieldDescriptor::CPPTYPE_UINT32) {
+      if (!(number >= 0 && number <= std::numeric_limits<std::uint32_t>::max()))
+        return wrong(path, "number is out of range");
+      const auto count = static_cast<std::uint32_t>(number);
+      return known.is_repeated() ? reflection.AddUInt32(&into, &known, count)
+                                 : reflection.SetUInt32(&into, &known, count);
+    }
     const bool wide = known.cpp_type() == FieldDescriptor::CPPTYPE_INT64;
     const double limit = wide ? 9.2e18 : std::numeric_limits<std::int32_t>::max();
     if (!(std::fabs(number) <= limit))
@@ -334,7 +426,8 @@ class filler {
     add_fill_error(wrong_, "'" + path + "' " + why);
   }
 
-  key_texts keys_;
+  bool is_weak_ = false;
+  unknown_keys unknown_keys_ = unknown_keys::refused;
   std::vector<std::string> wrong_;      // does not fit its field
   std::vector<std::string> unknown_;    // has no field
   std::vector<std::string> durations_;  // is no duration
@@ -342,8 +435,14 @@ class filler {
 
 }  // namespace
 
-result<void> fill(const value& from, Message& into, key_texts keys) {
-  filler work(keys);
+result<void> fill(const value& from, Message& into) {
+  filler work;
+  work.object(from, into, "");
+  return work.outcome();
+}
+
+result<void> fill_weakly(const value& from, Message& into, unknown_keys unknown) {
+  filler work(unknown);
   work.object(from, into, "");
   return work.outcome();
 }

@@ -1,8 +1,8 @@
 // Fills a message from what a configuration file says: a key is a field's name, whatever its case
 // and underscores (service_id, ServiceID), or one of its `also` names.
 //
-// Strict: an unknown key is an error. Nothing is converted from one kind into another but numbers,
-// and one object into a list of one.
+// fill() is strict: an unknown key is an error. Nothing is converted from one kind into another but
+// numbers, and one object into a list of one.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,14 @@ namespace troupe::messages::hcl {
 // `from` is an object; null and what is absent leave a field alone. Fails with errc::bad_request
 // and everything that is wrong, in the texts of Consul 1.22.7: "decoding failed due to the
 // following error(s):\n\n'ports.http' expected type ..." or "1 error occurred:\n\t* invalid config
-// key zonk"; of configuration entries it ends with two line ends, and the key stands in quotes.
-enum class key_texts : std::uint8_t { plain, quoted };
-result<void> fill(const value& from, google::protobuf::Message& into,
-                  key_texts keys = key_texts::plain);
+// key zonk".
+result<void> fill(const value& from, google::protobuf::Message& into);
+
+// As Consul decodes config entries: numbers, booleans and text convert into each other ("10" for
+// 10), and a single value is a list of one. In the list of errors keys are quoted, and it ends
+// with two line ends.
+enum class unknown_keys : std::uint8_t { refused, ignored };
+result<void> fill_weakly(const value& from, google::protobuf::Message& into,
+                         unknown_keys unknown = unknown_keys::refused);
 
 }  // namespace troupe::messages::hcl

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "messages/config_entry/definition.hpp"
-#include "messages/config_entry/kinds/service_resolver.hpp"
+#include "messages/config_entry/kinds.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/commands.hpp"
 #include "storage/catalog/tables.hpp"
@@ -79,6 +79,13 @@ std::string number_of(apply_context& batch, std::string_view service) {
   return number;
 }
 
+bool has_entry_with_address(const transaction& txn, std::string_view service) {
+  return std::ranges::any_of(messages::config_entries::stored_kinds(), [&](const auto& kind) {
+    return kind.has_virtual_ip &&
+           txn.contains<config_entry_table>(config_entry_table::key(kind.name, service));
+  });
+}
+
 }  // namespace
 
 void give_virtual_address(apply_context& batch, std::string_view service) {
@@ -103,8 +110,7 @@ void free_virtual_address_if_unused(apply_context& batch, std::string_view servi
   const auto number = txn.get<virtual_ip_table>(key);
   if (!number || txn.scan<service_by_name_table>(service_by_name_table::of_name(service)).next() ||
       txn.scan<service_by_connect_table>(service_by_connect_table::of_name(service)).next() ||
-      txn.contains<config_entry_table>(config_entry_table::key(
-          messages::config_entries::kind_traits<messages::ServiceResolver>::name, service)))
+      has_entry_with_address(txn, service))
     return;
   txn.erase<virtual_ip_table>(key);
   txn.erase<virtual_ip_table>(virtual_ip_table::given_to(service));

@@ -1,6 +1,6 @@
 // Virtual addresses of the services of the mesh: from 240.0.0.1 on, a service the lowest that is
-// free. Given with the first proxy or native instance, or with a resolver; taken back once the
-// service has neither an instance, nor a proxy, nor a resolver.
+// free. Given with the first proxy or native instance, or with a config entry of a kind that has
+// `has_virtual_ip`; taken back once the service has no instance, proxy or such entry.
 #pragma once
 
 #include <string>
@@ -19,7 +19,7 @@ void tag_virtual_address(apply_context& batch, messages::NodeService& row);
 // Unless it has one.
 void give_virtual_address(apply_context& batch, std::string_view service);
 
-// After an instance of it, a proxy for it, or its resolver was erased.
+// After an instance of it, a proxy for it, or one of its config entries was erased.
 void free_virtual_address_if_unused(apply_context& batch, std::string_view service);
 
 }  // namespace troupe::storage

@@ -9,6 +9,7 @@
 
 namespace troupe::storage {
 
+// With `check_chains`, both refuse a change that conflicts with other entries.
 messages::CommandResult apply_config_entry_set(apply_context& batch,
                                                messages::ConfigEntrySet command);
 messages::CommandResult apply_config_entry_delete(apply_context& batch,

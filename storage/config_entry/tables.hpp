@@ -26,7 +26,23 @@ struct config_entry_table {
   static std::string of_kind(std::string_view kind) { return key_prefix({kind}); }
 };
 
-using config_entry_tables = table_list<config_entry_table>;
+// Which routers, splitters, resolvers and ingress gateways lead to a service: entry_links.hpp.
+struct config_link_table {
+  static constexpr const char* name = "config_links";
+  static constexpr std::size_t slot = 48;
+  static constexpr unsigned feature_level = 7;
+  using value = nothing;
+  static std::string key(std::string_view service, std::string_view kind, std::string_view entry) {
+    return composite_key({folded(service), kind, folded(entry)});
+  }
+  static std::string to(std::string_view service, std::string_view kind) {
+    return key_prefix({folded(service), kind});
+  }
+  // Present once the links of all entries are.
+  static std::string complete() { return "complete"; }
+};
+
+using config_entry_tables = table_list<config_entry_table, config_link_table>;
 
 namespace index_names {
 

@@ -69,6 +69,15 @@ def check_mesh_is_refused(cluster):
     cluster.wait_until_healthy()
 
 
+def has_new_leader(cluster, old):
+    """Restarts the one old server if it leads."""
+    if cluster.leader() == old:
+        cluster.servers[old].stop(seconds=SECONDS)
+        cluster.servers[old].start(wait=False)
+        cluster.wait_until_healthy()
+    return cluster.leader() not in (old, None)
+
+
 def test_a_new_config_entry_kind_waits_for_the_last_server(cluster):
     *early, last = upgrade_order(cluster, "first")
     check_mesh_is_refused(cluster)
@@ -77,16 +86,43 @@ def test_a_new_config_entry_kind_waits_for_the_last_server(cluster):
         check_mesh_is_refused(cluster)
 
     # An old leader cannot know the kind; a new one has to hold it back.
-    def new_server_leads():
-        if cluster.leader() == last:
-            cluster.servers[last].stop(seconds=SECONDS)
-            cluster.servers[last].start(wait=False)
-            cluster.wait_until_healthy()
-        return cluster.leader() in early
-
-    wait_for(new_server_leads, SECONDS, what="an upgraded leader")
+    wait_for(lambda: has_new_leader(cluster, last), SECONDS, what="an upgraded leader")
     check_mesh_is_refused(cluster)
     cluster.upgrade(last)
     eventually(lambda: write(cluster.client, "/v1/config", MESH), "the acceptance of the mesh entry")
     for node in cluster.servers.values():
         eventually(lambda node=node: read(node, "/v1/config/mesh/mesh?stale"), "the mesh entry on every server")
+
+
+def redirect(name, to):
+    return {"Kind": "service-resolver", "Name": name, "Redirect": {"Service": to}}
+
+
+def test_chains_are_checked_once_no_old_server_is_left(cluster):
+    *early, last = upgrade_order(cluster, "first")
+    assert write(cluster.client, "/v1/config", redirect("a", "b")) and write(cluster.client, "/v1/config", redirect("b", "a"))
+    for name in early:
+        cluster.upgrade(name)
+    wait_for(lambda: has_new_leader(cluster, last), SECONDS, what="an upgraded leader")
+    # The old server would store this loop, so the others must too.
+    assert write(cluster.client, "/v1/config", redirect("c", "d")) and write(cluster.client, "/v1/config", redirect("d", "c"))
+    cluster.upgrade(last)
+
+    def new_loop_is_refused():
+        ask(cluster.client, "DELETE", "/v1/config/service-resolver/e", ROOT)
+        assert "circular" in ask(cluster.client, "PUT", "/v1/config", ROOT, redirect("e", "a")).text
+
+    eventually(new_loop_is_refused, "the checks")
+    for node in cluster.servers.values():
+        eventually(lambda node=node: check_resolvers(node, "abcd"), "the same resolvers on every server")
+    assert write(cluster.client, "/v1/config", {"Kind": "proxy-defaults", "Config": {"protocol": "http"}})
+    assert write(cluster.client, "/v1/config", redirect("b", "web"))
+    assert ask(cluster.client, "DELETE", "/v1/config/service-resolver/d", ROOT).status == 200
+    assert [list(read(cluster.client, f"/v1/discovery-chain/{name}")["Chain"]["Targets"]) for name in "ac"] == [
+        ["web.default.default.dc1"],
+        ["d.default.default.dc1"],
+    ]
+
+
+def check_resolvers(node, names):
+    assert [entry["Name"] for entry in read(node, "/v1/config/service-resolver?stale")] == list(names)

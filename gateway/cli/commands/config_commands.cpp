@@ -9,6 +9,7 @@
 #include "gateway/cli/json_text.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_text.hpp"
+#include "messages/config_entry/kinds.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/limits.hpp"
 
@@ -31,7 +32,9 @@ struct entry_name {
   }
 };
 
-entry_name name_of(const ConfigEntry& entry) {
+// As the server will store it: proxy-defaults needs no name in its file.
+entry_name name_of(ConfigEntry entry) {
+  config_entries::find_kind(entry)->normalize(entry);
   return {config_entries::kind_of(entry), config_entries::name_of(entry)};
 }
 
@@ -57,13 +60,17 @@ struct cas_flags {
 };
 
 // A file, or - for standard input; HCL, which JSON is as well.
-result<ConfigEntry> entry_in(const std::string& file, const terminal& with) {
+// Unset: the error was printed.
+std::optional<ConfigEntry> entry_in(const std::string& file, const terminal& with) {
   const auto text = file == "-" ? actors::decode_text("standard input", with.read_input())
                                 : actors::read_text_file(
                                       file, {.bytes_max = messages::limits::config_file_bytes_max});
-  if (!text)
-    return text.error();
-  return config_entries::read_hcl(*text);
+  auto entry = text ? config_entries::read_hcl(*text) : result<ConfigEntry>(text.error());
+  if (entry)
+    return *std::move(entry);
+  failed_request(with, text ? "Failed to decode config entry input" : "Failed to load data",
+                 entry.error());
+  return std::nullopt;
 }
 
 int read_entry(const command& self, const std::vector<std::string>& args, const terminal& with) {
@@ -125,7 +132,7 @@ int write_entry(const command& self, const std::vector<std::string>& args, const
                   "write");
   const auto entry = entry_in(flags.rest().front(), with);
   if (!entry)
-    return failed_request(with, "Failed to decode config entry input", entry.error());
+    return 1;
   std::string body;
   config_entries::with_definition(
       *entry, [&](const auto& definition) { body = messages::to_json(definition); });
@@ -175,7 +182,7 @@ int delete_entry(const command& self, const std::vector<std::string>& args, cons
   if (!file.empty()) {
     const auto entry = entry_in(file, with);
     if (!entry)
-      return failed_request(with, "Failed to decode config entry input", entry.error());
+      return 1;
     doomed = name_of(*entry);
   }
   const auto answer = client.expect("DELETE", doomed.path(), only.query());
@@ -199,7 +206,9 @@ std::vector<command> config_commands() {
        "$0 config list -kind=service-resolver", list_entries},
       {"config write", "Writes a configuration entry", "[options] FILE",
        "Writes the configuration entry that stands in a file, in HCL or JSON; - is\n"
-       "standard input. Kinds: service-resolver, exported-services, mesh.",
+       "standard input. Kinds: service-defaults, proxy-defaults, service-router,\n"
+       "service-splitter, service-resolver, service-intentions, ingress-gateway,\n"
+       "terminating-gateway, exported-services, mesh.",
        "$0 config write web.hcl\n$0 config write -cas -modify-index=123 web.hcl", write_entry},
       {"config delete", "Deletes a configuration entry", "[options]",
        "Deletes a configuration entry.",

@@ -168,10 +168,12 @@ result<m::DiscoveryChainQuery> discovery_chain::parse(api_request& http) {
   const auto wrong = [](const std::string& why) {
     return failure{errc::bad_request, "Request decoding failed: " + why};
   };
+  if (http.body.empty())
+    return wrong("EOF");
   const auto body = m::hcl::parse_json(http.body);
   if (!body)
     return wrong(body.error().detail);
-  if (auto read = m::hcl::fill(*body, overrides, m::hcl::key_texts::quoted); !read)
+  if (auto read = m::hcl::fill_weakly(*body, overrides, m::hcl::unknown_keys::ignored); !read)
     return wrong(read.error().detail);
   const auto& mode = overrides.override_mesh_gateway().mode();
   if (!mode.empty() && mode != "none" && mode != "local" && mode != "remote")

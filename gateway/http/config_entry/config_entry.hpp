@@ -52,11 +52,11 @@ struct exported_services {
   static api_response render(reply& answer, const api_request& http);
 };
 
-// Where a service is to be found, as its resolver says.
 struct discovery_chain {
   using message = m::DiscoveryChainQuery;
   using reply = m::DiscoveryChains;
   static constexpr auto ask = target::router;
+  static constexpr auto cached = cache_use::when_asked;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

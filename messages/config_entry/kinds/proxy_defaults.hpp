@@ -10,6 +10,8 @@
 
 namespace troupe::messages::config_entries {
 
+inline constexpr const char* proxy_defaults_name = "global";
+
 template <>
 struct kind_traits<ProxyDefaults> {
   static constexpr const char* name = "proxy-defaults";

@@ -16,7 +16,7 @@ struct kind_traits<ServiceIntentions> {
   static constexpr unsigned feature_level = 7;
   static constexpr std::optional<entry_permission> read = intentions_of_that_name;
   static constexpr entry_permission write = intentions_of_that_name;
-  static constexpr bool has_virtual_ip = false;
+  static constexpr bool has_virtual_ip = true;
   static void normalize(ServiceIntentions& entry);
   static std::string validate(const ServiceIntentions& entry);
   static std::vector<std::string> referenced_services(const ServiceIntentions& entry);

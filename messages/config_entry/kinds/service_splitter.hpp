@@ -10,6 +10,9 @@
 
 namespace troupe::messages::config_entries {
 
+// To the nearest 0.01 percent.
+float rounded_weight(float weight);
+
 template <>
 struct kind_traits<ServiceSplitter> {
   static constexpr const char* name = "service-splitter";

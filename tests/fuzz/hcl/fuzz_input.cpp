@@ -52,7 +52,7 @@ void check_hcl_tree(const hcl::value& tree, std::size_t lines, std::size_t depth
 }
 
 void check_hcl_fill(const hcl::value& tree, google::protobuf::Message&& message) {
-  if (const auto filled = hcl::fill(tree, message, hcl::key_texts::quoted); !filled)
+  if (const auto filled = hcl::fill_weakly(tree, message); !filled)
     check_hcl_failure(filled.error(), errc::bad_request);
 }
 

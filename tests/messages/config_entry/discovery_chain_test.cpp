@@ -10,18 +10,26 @@ namespace {
 
 class discovery_chain_test : public ::testing::Test {
  protected:
-  void resolver(const std::string& service, const std::string& rest) {
-    const auto entry = read_hcl("kind = \"service-resolver\"\nname = \"" + service + "\"\n" + rest);
+  void store(const std::string& kind, const std::string& name, const std::string& rest) {
+    const auto entry = read_hcl("kind = \"" + kind + "\"\nname = \"" + name + "\"\n" + rest);
     ASSERT_TRUE(entry) << entry.error().detail;
-    resolvers_[service] = entry->service_resolver();
+    entries_[kind + "/" + name] = *entry;
+  }
+  void resolver(const std::string& service, const std::string& rest) {
+    store("service-resolver", service, rest);
+  }
+  void splitter(const std::string& service, const std::string& splits) {
+    store("proxy-defaults", "global", R"(config { protocol = "http" })");
+    store("service-splitter", service, "splits = [" + splits + "]");
   }
   result<DiscoveryChain> compile(const std::string& service) {
     query_.set_service(service);
     query_.set_datacenter("dc1");
-    return compile_chain(query_, "id.consul", [this](const std::string& name) {
-      const auto found = resolvers_.find(name);
-      return found == resolvers_.end() ? std::nullopt : std::optional(found->second);
-    });
+    return compile_chain(
+        query_, "id.consul", [this](std::string_view kind, const std::string& name) {
+          const auto found = entries_.find(std::string(kind) + "/" + name);
+          return found == entries_.end() ? std::nullopt : std::optional(found->second);
+        });
   }
   // "node: target -> failover, failover".
   std::string ways(const std::string& service) {
@@ -36,7 +44,7 @@ class discovery_chain_test : public ::testing::Test {
   }
 
   DiscoveryChainQuery query_;
-  std::map<std::string, ServiceResolver> resolvers_;
+  std::map<std::string, ConfigEntry> entries_;
 };
 
 TEST_F(discovery_chain_test, of_a_service_without_a_resolver_is_consuls_default) {
@@ -102,6 +110,78 @@ TEST_F(discovery_chain_test, takes_what_whoever_asks_wants_instead) {
   const auto& target = chain->targets().at("web.default.default.dc1");
   EXPECT_EQ(target.connect_timeout(), 22'000'000'000);
   EXPECT_EQ(target.mesh_gateway().mode(), "local");
+}
+
+TEST_F(discovery_chain_test, flattens_nested_splitters) {
+  splitter("web", R"({ weight = 50 },
+                     { weight = 50, service = "api", request_headers { set { a = "outer", b = "outer" } }
+                       response_headers { set { a = "outer" } } })");
+  splitter("api", R"({ weight = 33.33, service = "v1", request_headers { set { a = "inner" } }
+                       response_headers { set { a = "inner" } } },
+                     { weight = 66.67, service = "v2" })");
+  const auto chain = compile("web");
+  ASSERT_TRUE(chain) << chain.error().detail;
+  EXPECT_EQ(chain->nodes().size(), 4U) << "the nested splitter is no node";
+  const auto& splits = chain->nodes().at("splitter:web.default.default").splits();
+  ASSERT_EQ(splits.size(), 3);
+  EXPECT_EQ(splits[1].next_node(), "resolver:v1.default.default.dc1");
+  EXPECT_FLOAT_EQ(splits[1].weight(), 16.67F);
+  EXPECT_EQ(to_json(splits[1].definition()),
+            R"({"Weight":33.33,"Service":"v1","RequestHeaders":{"Set":{"a":"inner","b":"outer"}},)"
+            R"("ResponseHeaders":{"Set":{"a":"outer"}}})");
+}
+
+TEST_F(discovery_chain_test, refuses_splitters_that_form_a_loop) {
+  splitter("a", R"({ weight = 100, service = "b" })");
+  splitter("b", R"({ weight = 100, service = "a" })");
+  EXPECT_EQ(ways("a"),
+            "detected circular reference: [splitter:a.default.default -> "
+            "splitter:b.default.default -> splitter:a.default.default]");
+}
+
+TEST_F(discovery_chain_test, bounds_what_nested_splitters_expand_to) {
+  for (int i = 0; i < 40; ++i) {
+    const auto to = [i](const std::string& prefix, const std::string& weight) {
+      return "{ weight = " + weight + ", service = \"" + prefix + std::to_string(i + 1) + "\" }";
+    };
+    splitter("deep" + std::to_string(i), to("deep", "100"));
+    for (const std::string prefix : {"a", "b"})
+      splitter(prefix + std::to_string(i), to("a", "50") + ", " + to("b", "50"));
+  }
+  EXPECT_TRUE(compile("deep8"));
+  EXPECT_EQ(ways("deep7"), R"(discovery chain "deep7" nests more than 32 splitters)");
+  EXPECT_TRUE(compile("a32"));
+  EXPECT_TRUE(ways("a10").starts_with(R"(discovery chain "a10" is too large)"));
+}
+
+TEST_F(discovery_chain_test, needs_one_protocol_on_every_step_of_a_redirect) {
+  resolver("a", R"(redirect { service = "b" })");
+  resolver("b", R"(redirect { service = "c" })");
+  store("service-defaults", "b", R"(protocol = "http")");
+  EXPECT_EQ(ways("a"), R"(discovery chain "a" uses inconsistent protocols; )"
+                       R"(service "b" has "http" which is not "tcp")");
+  resolver("b", R"(redirect { service = "c", peer = "east" })");
+  EXPECT_EQ(ways("b"), "c.default.default.external.east") << "a peer's protocol is not known";
+}
+
+TEST_F(discovery_chain_test, takes_what_service_defaults_leave_open_from_proxy_defaults) {
+  store("proxy-defaults", "global",
+        R"(config { protocol = "HTTP" } mesh_gateway { mode = "remote" })");
+  store("service-defaults", "web", R"(transparent_proxy { dialed_directly = true })");
+  store("service-defaults", "out", R"(external_sni = "out.example")");
+  resolver("web", R"(failover = { "*" = { service = "out" } })");
+  query_.mutable_overrides()->mutable_override_mesh_gateway()->set_mode("remote");
+  const auto chain = compile("web");
+  ASSERT_TRUE(chain) << chain.error().detail;
+  EXPECT_EQ(chain->protocol(), "http");
+  EXPECT_EQ(chain->customization_hash(), "") << "the override changes nothing";
+  const auto& web = chain->targets().at("web.default.default.dc1");
+  EXPECT_EQ(web.mesh_gateway().mode(), "remote");
+  EXPECT_TRUE(web.transparent_proxy().dialed_directly());
+  const auto& out = chain->targets().at("out.default.default.dc1");
+  EXPECT_TRUE(out.external());
+  EXPECT_EQ(out.sni(), "out.example");
+  EXPECT_EQ(out.mesh_gateway().mode(), "");
 }
 
 }  // namespace

@@ -15,7 +15,10 @@ ConfigEntry entry_of(const std::string& text) {
   return read ? *std::move(read) : ConfigEntry();
 }
 std::string refusal(const std::string& text) {
-  const auto done = check(entry_of(text));
+  auto entry = entry_of(text);
+  if (const auto* kind = find_kind(entry))
+    kind->normalize(entry);
+  const auto done = check(entry);
   return done ? "" : done.error().detail;
 }
 std::string resolver(const std::string& rest) {
@@ -84,6 +87,73 @@ TEST(service_resolver, tells_which_services_it_leads_to) {
       "x" = { service = "a" }
     })");
   EXPECT_EQ(find_kind(entry)->referenced_services(entry), (std::vector<std::string>{"a", "b"}));
+}
+
+using refusals = std::initializer_list<std::pair<const char*, const char*>>;
+
+// Each case stands between `before` and `after`; an empty reason means that it is valid.
+void expect_refusals(const std::string& before, const std::string& after, refusals cases) {
+  for (const auto& [said, why] : cases) {
+    const auto found = refusal(before + said + after);
+    EXPECT_EQ(found.empty(), *why == '\0') << said << ": " << found;
+    EXPECT_THAT(found, ::testing::HasSubstr(why)) << said;
+  }
+}
+
+TEST(service_defaults, refuses_typos_and_what_no_proxy_enforces) {
+  expect_refusals(
+      "kind = \"service-defaults\"\nname = \"web\"\n", "",
+      {{R"(protocol = "HTTP2", mode = "direct", envoy_extensions { name = "builtin/lua" })", ""},
+       {R"(destination { addresses = ["a.example", "::1"], port = 443 })", ""},
+       {R"(protocol = "htp")", R"(invalid Protocol "htp": must be one of tcp, http, http2, grpc)"},
+       {R"(mode = "zonk")", R"(invalid Mode "zonk")"},
+       {R"(mesh_gateway { mode = "zonk" })", R"(invalid MeshGateway.Mode "zonk")"},
+       {"local_connect_timeout_ms = -1", "LocalConnectTimeoutMs cannot be negative"},
+       {"rate_limits { instance_level { requests_per_second = 1 } }",
+        "RateLimits is not supported"},
+       {R"(envoy_extensions { name = "builtin/ext-authz" })", "ext-authz is not supported"},
+       {R"(envoy_extensions { name = "builtin/lua", required = true })", "is Required"},
+       {R"(destination { addresses = ["*.a"], port = 1 })", "Could not validate address *.a"},
+       {R"(destination { addresses = ["a"] })", "Invalid Port number 0"},
+       {"upstream_config { overrides { } }", "error in upstream override for : Name is required"},
+       {"upstream_config { defaults { limits { max_connections = -1 } } }",
+        "max connections cannot be negative"}});
+}
+
+TEST(proxy_defaults, is_global_and_has_a_known_protocol) {
+  expect_refusals("kind = \"proxy-defaults\"\n", "",
+                  {{R"(config { anything = [1], protocol = "grpc" })", ""},
+                   {R"(name = "x")", R"(invalid name ("x"), only "global" is supported)"},
+                   {R"(config { Protocol = "htp" })", R"(invalid Config.protocol "htp")"},
+                   {"config { protocol = 1 }", "must be a string"},
+                   {R"(access_logs { type = "file" })", "path must be specified"}});
+}
+
+TEST(service_router, names_the_route_that_is_wrong) {
+  expect_refusals(
+      "kind = \"service-router\"\nname = \"web\"\nroutes = [{ }, { ", " }]",
+      {{R"(match { http { path_regex = "/a.*", methods = ["get"] } })", ""},
+       {R"(match { http { path_exact = "a" } })", R"(Route[1] PathExact doesn't start with '/')"},
+       {R"(match { http { path_exact = "/", path_regex = "/" } })", "at most one of PathExact"},
+       {R"(match { http { path_regex = "(" } })", "PathRegex is invalid: error parsing regexp"},
+       {R"(match { http { header { name = "a" } } })", "Header[0] should only contain one of"},
+       {R"(match { http { query_param { exact = "a" } } })", "QueryParam[0] missing required Name"},
+       {R"(match { http { methods = ["GET", "get"] } })", R"("GET" more than once)"},
+       {R"(destination { prefix_rewrite = "/" })", "cannot make use of PrefixRewrite"},
+       {R"(destination { retry_on = ["zonk"] })", "invalid retry condition"},
+       {R"(destination { namespace = "other" })", "requires Consul Enterprise"},
+       {R"(destination { request_headers { set { a = "b\r\nc: d" } } })", "control character"},
+       {R"(destination { response_headers { remove = ["a b"] } })", "not a valid header name"}});
+}
+
+TEST(service_splitter, divides_100_percent_among_distinct_destinations) {
+  expect_refusals(
+      "kind = \"service-splitter\"\nname = \"web\"\nsplits = [", "]",
+      {{R"({ weight = 99.999 }, { weight = 0.001, service = "b" })", ""},
+       {"", "no splits configured"},
+       {"{ weight = 50 }", "must be 100, not 50.000000"},
+       {R"({ weight = 50 }, { weight = 50, service = "web" })", "occurs more than once"},
+       {R"({ weight = 150 }, { weight = -50, service = "b" })", "Weight cannot be negative"}});
 }
 
 TEST(exported_services, name_peers_that_may_use_them) {

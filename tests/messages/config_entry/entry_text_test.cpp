@@ -46,13 +46,35 @@ TEST(config_entry_text, says_what_is_wrong_in_consuls_words) {
             "'ConnectTimeout' time: invalid duration");
 }
 
+TEST(config_entry_text, converts_between_numbers_booleans_and_text) {
+  const auto read = read_json(
+      R"({"Kind":"service-router","Name":7,"Routes":{"Destination":{"NumRetries":"3",)"
+      R"("RetryOnConnectFailure":"true","RetryOnStatusCodes":503}},"Meta":{"a":1.5,"b":true}})");
+  ASSERT_TRUE(read) << read.error().detail;
+  EXPECT_EQ(to_json(read->service_router()),
+            R"({"Kind":"service-router","Name":"7","Routes":[{"Destination":{"NumRetries":3,)"
+            R"("RetryOnConnectFailure":true,"RetryOnStatusCodes":[503]}}],)"
+            R"("Meta":{"a":"1.5","b":"1"},"CreateIndex":0,"ModifyIndex":0})");
+}
+
+TEST(config_entry_text, refuses_a_value_that_does_not_convert) {
+  const std::pair<const char*, const char*> wrong[] = {
+      {R"({"Kind":"service-defaults","MaxInboundConnections":"ten"})", "invalid syntax"},
+      {R"({"Kind":"service-defaults","MaxRequestHeadersKB":-1})", "out of range"},
+      {R"({"Kind":"service-splitter","Splits":[{"Weight":1e39}]})", "out of range"},
+      {R"({"Kind":"service-splitter","Splits":[{"Weight":"NaN"}]})", "'Splits[0].Weight'"},
+      {R"({"Kind":"service-resolver","ConnectTimeout":true})", "unconvertible type 'bool'"},
+      {R"({"Kind":"service-defaults","Namespace":"default"})", "a consul enterprise feature"}};
+  for (const auto& [text, why] : wrong)
+    EXPECT_NE(refusal(read_json(text)).find(why), std::string::npos) << text;
+}
+
 TEST(config_entry_text, of_a_kind_that_is_not_kept_is_refused_as_that) {
-  const auto read = read_json(R"({"Kind":"ingress-gateway","Name":"x"})");
+  const auto read = read_json(R"({"Kind":"api-gateway","Name":"x"})");
   ASSERT_FALSE(read);
   EXPECT_EQ(read.error().code, errc::unknown_request);
-  EXPECT_EQ(
-      read.error().detail,
-      "config entries of the kind ingress-gateway are not available in this version of troupe");
+  EXPECT_EQ(read.error().detail,
+            "config entries of the kind api-gateway are not available in this version of troupe");
 }
 
 TEST(config_entry_text, comes_back_as_it_was_given) {

@@ -99,6 +99,55 @@ TEST_F(config_entry_test, is_written_only_if_it_is_as_expected) {
   EXPECT_TRUE(store.run(remove("web")).result.done()) << "there is none to delete";
 }
 
+m::Command redirect(const std::string& name, const std::string& to, bool is_checked) {
+  auto command = set(name);
+  auto& write = *command.mutable_config_entry_set();
+  write.mutable_entry()->mutable_service_resolver()->mutable_redirect()->set_service(to);
+  write.set_check_chains(is_checked);
+  return command;
+}
+
+TEST_F(config_entry_test, is_checked_only_where_no_old_server_can_apply_the_log) {
+  store.run(redirect("a", "b", false));
+  EXPECT_TRUE(store.run(redirect("b", "a", true)).result.done()) << "as 0.10.0 applies it";
+  store.run(remove("b"));
+  m::Command upgraded;
+  upgraded.mutable_cluster_id()->set_id(7);
+  store.run(upgraded);
+  const auto refused = store.run(redirect("b", "a", true));
+  EXPECT_TRUE(refused.result.error().starts_with("detected circular resolver redirect"));
+  EXPECT_FALSE(refused.wakes(topics::config_entries));
+  EXPECT_EQ(modified("b"), 0);
+  EXPECT_TRUE(store.run(redirect("b", "a", false)).result.done()) << "replication, or an old log";
+}
+
+TEST_F(config_entry_test, is_guarded_by_entries_that_were_stored_unchecked) {
+  const auto use_subset = [this](const std::string& name, const std::string& of) {
+    auto with_subset = set(of);
+    auto& entry = *with_subset.mutable_config_entry_set()->mutable_entry();
+    (*entry.mutable_service_resolver()->mutable_subsets())["v1"];
+    store.run(with_subset);
+    auto user = redirect(name, of, false);
+    auto& resolver = *user.mutable_config_entry_set()->mutable_entry()->mutable_service_resolver();
+    resolver.mutable_redirect()->set_service_subset("v1");
+    store.run(user);
+  };
+  const auto may_delete = [this](const std::string& name) {
+    auto command = remove(name);
+    command.mutable_config_entry_delete()->set_check_chains(true);
+    return store.run(command).result.done();
+  };
+  m::Command upgraded;
+  upgraded.mutable_cluster_id()->set_id(7);
+  store.run(upgraded);
+  use_subset("a", "b");
+  EXPECT_FALSE(may_delete("b")) << "stored before the index of links was built";
+  use_subset("c", "d");
+  EXPECT_FALSE(may_delete("d")) << "stored after";
+  EXPECT_TRUE(may_delete("c"));
+  EXPECT_TRUE(may_delete("d"));
+}
+
 TEST_F(config_entry_test, a_resolver_gives_its_service_a_virtual_address) {
   const auto assign = [this] {
     m::Command command;
