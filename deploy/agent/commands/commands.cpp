@@ -246,8 +246,8 @@ std::vector<command> commands() {
        "Says whether an agent would start with this configuration.", "$0 validate /etc/troupe",
        validate},
   };
-  for (auto& group :
-       {secure_commands(), snapshot_commands(), debug_commands(), data_dir_commands()})
+  for (auto& group : {secure_commands(), snapshot_commands(), debug_commands(), data_dir_commands(),
+                      proxy_commands()})
     all.insert(all.end(), group.begin(), group.end());
   return all;
 }

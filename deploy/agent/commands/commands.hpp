@@ -1,5 +1,5 @@
 // The commands that need the agent's own code or that of its storage: agent, validate, secure,
-// snapshot, debug, data-dir.
+// snapshot, debug, data-dir, connect proxy.
 #pragma once
 
 #include <vector>
@@ -13,5 +13,6 @@ std::vector<gateway::cli::command> secure_commands();    // a part of them
 std::vector<gateway::cli::command> snapshot_commands();  // another one
 std::vector<gateway::cli::command> debug_commands();     // and another
 std::vector<gateway::cli::command> data_dir_commands();
+std::vector<gateway::cli::command> proxy_commands();
 
 }  // namespace troupe::agent

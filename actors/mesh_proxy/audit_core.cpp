@@ -1,0 +1,49 @@
+#include "actors/mesh_proxy/audit_core.hpp"
+
+namespace troupe::actors::mesh_proxy {
+
+bool audit_core::observe(const std::string& source, const std::string& datacenter,
+                         bool is_allowed) {
+  const std::pair key{source, is_allowed};
+  if (source.size() > name_bytes_max || (entries_.size() >= sources_max && !entries_.contains(key)))
+    return false;
+  const auto [at, is_new] = entries_.try_emplace(key);
+  at->second.datacenter = datacenter;
+  at->second.is_in_use = true;
+  return is_new;
+}
+
+messages::ConnectionsObserved audit_core::take_due(const std::string& destination, time_point now) {
+  const auto has_waited = [now](const entry& each) {
+    return !each.reported_at || now - *each.reported_at >= repeat_interval;
+  };
+  std::erase_if(entries_, [&](const auto& each) {
+    return !each.second.is_in_use && has_waited(each.second);
+  });
+  messages::ConnectionsObserved report;
+  for (auto& [key, each] : entries_) {
+    if (report.connections_size() == report_size_max)
+      break;
+    if (!has_waited(each))
+      continue;
+    auto& row = *report.add_connections();
+    row.set_source(key.first);
+    row.set_allowed(key.second);
+    row.set_destination(destination);
+    row.set_source_datacenter(each.datacenter);
+    each.is_in_use = false;
+    each.reported_at = now;
+  }
+  return report;
+}
+
+void audit_core::on_failure(const messages::ConnectionsObserved& report) {
+  for (const auto& row : report.connections()) {
+    if (const auto found = entries_.find({row.source(), row.allowed()}); found != entries_.end()) {
+      found->second.is_in_use = true;
+      found->second.reported_at.reset();
+    }
+  }
+}
+
+}  // namespace troupe::actors::mesh_proxy

@@ -1,0 +1,115 @@
+#include "actors/mesh_proxy/balancer_core.hpp"
+
+#include <algorithm>
+
+namespace troupe::actors::mesh_proxy {
+
+void balancer::update(const messages::ProxyUpstream& upstream) {
+  splits_.clear();
+  for (const auto& split : upstream.splits()) {
+    if (split.weight() > 0)
+      splits_.push_back(split);
+  }
+  auto before = std::exchange(targets_, {});
+  for (const auto& [id, given] : upstream.targets()) {
+    auto& made = targets_[id];
+    made.sni = given.sni();
+    made.spiffe_id = given.spiffe_id();
+    made.connect_timeout = std::chrono::nanoseconds(given.connect_timeout());
+    for (const auto& each : given.endpoints()) {
+      if (each.healthy() && !each.address().empty() && each.port() > 0 && each.port() <= 65'535)
+        made.endpoints[{each.address(), static_cast<std::uint16_t>(each.port())}].weight +=
+            std::max(1, each.weight());
+    }
+    const auto& known = before[id].endpoints;
+    for (auto& [key, each] : made.endpoints) {
+      if (const auto found = known.find(key); found != known.end()) {
+        each.ejected_until = found->second.ejected_until;
+        each.credit = found->second.weight == each.weight ? found->second.credit : 0;
+      }
+    }
+  }
+}
+
+dial_plan balancer::plan() {
+  double total = 0;
+  for (const auto& split : splits_)
+    total += split.weight();
+  double point = std::uniform_real_distribution<double>(0, 1)(random_) * total;
+  for (const auto& split : splits_) {
+    point -= split.weight();
+    if (point < 0 || &split == &splits_.back())
+      return {.targets = {split.targets().begin(), split.targets().end()}, .tried = {}};
+  }
+  return {};
+}
+
+std::optional<endpoint_choice> balancer::next(dial_plan& plan, time_point now) {
+  // At the end of time no endpoint is ejected.
+  for (const auto when : {now, time_point::max()}) {
+    for (const auto& id : plan.targets) {
+      if (auto choice = pick(id, plan, when)) {
+        plan.tried.emplace_back(id, choice->address);
+        return choice;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<endpoint_choice> balancer::pick(const std::string& id, const dial_plan& plan,
+                                              time_point now) {
+  const auto found = targets_.find(id);
+  std::vector<endpoint_key> tried;
+  for (const auto& [target_id, address] : plan.tried) {
+    if (target_id == id)
+      tried.emplace_back(address.host, address.port);
+  }
+  if (found == targets_.end() || tried.size() >= attempts_per_target)
+    return std::nullopt;
+  auto& from = found->second;
+  std::pair<const endpoint_key, endpoint>* best = nullptr;
+  std::int64_t total = 0;
+  std::uint32_t ties = 0;
+  for (auto& each : from.endpoints) {
+    auto& [key, candidate] = each;
+    if (candidate.ejected_until > now || std::ranges::find(tried, key) != tried.end())
+      continue;
+    total += candidate.weight;
+    candidate.credit += candidate.weight;
+    if (best == nullptr || candidate.credit > best->second.credit) {
+      best = &each;
+      ties = 1;
+    } else if (candidate.credit == best->second.credit && random_() % ++ties == 0) {
+      best = &each;  // at random, or all proxies would begin with the same endpoint
+    }
+  }
+  if (best == nullptr)
+    return std::nullopt;
+  best->second.credit -= total;
+  return endpoint_choice{.target = id,
+                         .address = {.host = best->first.first, .port = best->first.second},
+                         .sni = from.sni,
+                         .spiffe_id = from.spiffe_id,
+                         .connect_timeout = from.connect_timeout};
+}
+
+void balancer::eject(const endpoint_choice& failed, time_point now) {
+  set_ejection(failed, now + ejection_time);
+}
+
+void balancer::restore(const endpoint_choice& reached) {
+  set_ejection(reached, time_point::min());
+}
+
+void balancer::set_ejection(const endpoint_choice& choice, time_point until) {
+  const auto found = targets_.find(choice.target);
+  if (found == targets_.end())
+    return;
+  auto& endpoints = found->second.endpoints;
+  if (const auto at = endpoints.find({choice.address.host, choice.address.port});
+      at != endpoints.end())
+    at->second.ejected_until = until;
+}
+
+}  // namespace troupe::actors::mesh_proxy

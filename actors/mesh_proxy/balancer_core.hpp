@@ -1,0 +1,76 @@
+// Which endpoint of an upstream gets a connection, and which is tried next. Pure.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/mesh_proxy/socket_address.hpp"
+#include "messages/mesh/proxy_config.pb.h"
+
+namespace troupe::actors::mesh_proxy {
+
+struct endpoint_choice {
+  std::string target;
+  socket_address address;
+  std::string sni;
+  std::string spiffe_id;
+  std::chrono::nanoseconds connect_timeout{0};
+};
+
+// Of one connection. It stays valid when the configuration changes.
+struct dial_plan {
+  std::vector<std::string> targets;                           // the first, then its failovers
+  std::vector<std::pair<std::string, socket_address>> tried;  // with their targets
+};
+
+class balancer {
+ public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  static constexpr std::size_t attempts_per_target = 5;
+  static constexpr std::chrono::seconds ejection_time{5};
+
+  explicit balancer(std::uint64_t seed) : random_(static_cast<std::uint32_t>(seed)) {}
+
+  // Endpoints that stay keep their turn and their ejection.
+  void update(const messages::ProxyUpstream& upstream);
+
+  // Chooses a split by weight.
+  dial_plan plan();
+  // Smooth weighted round robin within the first target that has an endpoint left. Ejected
+  // endpoints come after those of all targets. Unset: nothing is left to try.
+  std::optional<endpoint_choice> next(dial_plan& plan, time_point now);
+
+  void eject(const endpoint_choice& failed, time_point now);
+  void restore(const endpoint_choice& reached);
+
+ private:
+  using endpoint_key = std::pair<std::string, std::uint16_t>;
+  struct endpoint {
+    std::int64_t weight = 0;
+    std::int64_t credit = 0;
+    time_point ejected_until = time_point::min();
+  };
+  struct target {
+    std::string sni;
+    std::string spiffe_id;
+    std::chrono::nanoseconds connect_timeout{0};
+    std::map<endpoint_key, endpoint> endpoints;  // the healthy ones
+  };
+
+  std::optional<endpoint_choice> pick(const std::string& id, const dial_plan& plan, time_point now);
+  void set_ejection(const endpoint_choice& choice, time_point until);
+
+  std::minstd_rand random_;
+  std::vector<messages::ProxySplit> splits_;  // those with a weight
+  std::map<std::string, target> targets_;
+};
+
+}  // namespace troupe::actors::mesh_proxy

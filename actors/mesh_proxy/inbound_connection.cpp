@@ -1,0 +1,152 @@
+#include "actors/mesh_proxy/inbound_connection.hpp"
+
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/mesh/intention_rules.hpp"
+
+namespace troupe::actors::mesh_proxy {
+
+namespace {
+
+constexpr std::size_t cached_sources_max = 1'024;
+
+std::string denial_reason(const messages::intentions::decision& decided) {
+  if (decided.rule == nullptr)
+    return "no intention allows it, and the default is deny";
+  const auto rule = fmt::format("the intention {} => {}", decided.rule->source_name(),
+                                decided.rule->destination_name());
+  return rule + (decided.needs_l7 ? " has L7 rules, which need Envoy" : " denies it");
+}
+
+}  // namespace
+
+void inbound_connection::start(int descriptor) {
+  move_to(state_.handshaking);
+  timer_.start(state_.settings.inbound.handshake_timeout);
+  remote_.adopt(descriptor, false);
+  if (remote_.is_broken())
+    fail("descriptors", remote_.error());
+}
+
+void inbound_connection::set_up() {
+  if (source_)
+    await_service();
+  else
+    shake_hands();
+}
+
+void inbound_connection::shake_hands() {
+  if (!state_.accepts_inbound)
+    return abort("refused", "the public listener is closed");
+  // Before the handshake, so that the caller's proxy tries another instance.
+  if (!tls_ && is_at_limit()) {
+    auto& buffer = state_.loop->buffers.received;
+    const auto read = remote_.read(buffer);
+    has_tls_input_ = !buffer.take().empty();
+    if (read == read_status::data)
+      refuse_at_limit();
+    else if (read != read_status::would_block)
+      abort("closed");
+    return;
+  }
+  std::string_view early_input;
+  std::string error;
+  const auto status = continue_handshake(early_input, error);
+  if (status == tls_status::failed)
+    return give_up_handshake("handshake", error);
+  if (status == tls_status::needs_input)
+    return;
+  source_ = tls_->authenticate(*state_.server_tls);
+  if (!source_)
+    return give_up_handshake("handshake", tls_->error());
+  peer_ = source_->service;
+  state_.metrics->count_handshake(direction::inbound, tls_->is_resumed());
+  if (!authorize())
+    return;
+  if (is_at_limit())
+    return refuse_at_limit();
+  dial_service(early_input);
+}
+
+void inbound_connection::give_up_handshake(std::string_view cause, const std::string& why) {
+  if (!has_tls_input_)
+    return abort("closed");
+  if (state_.handshake_lines.may_tell())
+    state_.log(log_level::warn,
+               fmt::format("TLS handshake with {} failed: {}", client_address_, why));
+  fail(cause, why);
+}
+
+bool inbound_connection::authorize() {
+  const auto decided =
+      messages::intentions::decide(state_.intentions, source_->service, state_.default_allow);
+  if (state_.audit)
+    state_.audit->observe(*source_, decided.is_allowed);
+  if (decided.is_allowed)
+    return true;
+  const auto reason = denial_reason(decided);
+  if (state_.denial_lines.may_tell())
+    state_.log(log_level::warn, fmt::format("denied a connection from {} at {}: {}",
+                                            messages::go_quote(peer_), client_address_, reason));
+  state_.metrics->count_denial(peer_);
+  abort("denied", reason);
+  return false;
+}
+
+bool inbound_connection::is_at_limit() const {
+  const auto limit = state_.settings.inbound.connections_max;
+  return limit != 0 && state_.inbound.size() >= limit;
+}
+
+void inbound_connection::refuse_at_limit() {
+  const auto why = fmt::format("max_inbound_connections ({}) is reached",
+                               state_.settings.inbound.connections_max);
+  if (state_.limit_lines.may_tell())
+    state_.log(log_level::warn, "refused a connection: " + why);
+  fail("limit", why);
+}
+
+void inbound_connection::dial_service(std::string_view early_input) {
+  const auto& settings = state_.settings.inbound;
+  move_to(state_.inbound);
+  auto& cache = state_.source_metrics;
+  if (!cache.contains(peer_)) {
+    if (cache.size() >= cached_sources_max)
+      cache.clear();
+    cache.emplace(peer_, state_.metrics->of_peer(direction::inbound, peer_));
+  }
+  count_established(cache.at(peer_));
+  tls_->offer_resumption();
+  server_address_ = settings.local_service.text();
+  timer_.start(settings.connect_timeout);
+  local_.connect(settings.local_service);
+  receive(early_input);
+  await_service();
+}
+
+void inbound_connection::await_service() {
+  remote_.flush();
+  if (local_.is_connected())
+    start_relay(state_.settings.inbound.idle_timeout);
+  else if (local_.is_broken())
+    fail_to_connect(local_.error());
+}
+
+void inbound_connection::fail_to_connect(const std::string& why) {
+  if (state_.local_lines.may_tell())
+    state_.log(log_level::error,
+               fmt::format("cannot connect to the local service at {}: {}", server_address_, why));
+  fail("local_connect", why);
+}
+
+void inbound_connection::on_setup_timeout() {
+  if (source_)
+    fail_to_connect("timeout");
+  else
+    give_up_handshake("handshake_timeout", "timeout");
+}
+
+bool inbound_connection::on_end(std::string_view /*outcome*/) {
+  return source_ || (has_tls_input_ && state_.settings.logs_failed_handshakes);
+}
+
+}  // namespace troupe::actors::mesh_proxy

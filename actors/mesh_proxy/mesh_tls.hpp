@@ -1,0 +1,105 @@
+// Mutual TLS between services, on buffers: the connection does the reading and writing.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include <openssl/types.h>
+
+#include "actors/mesh_proxy/byte_buffer.hpp"
+#include "actors/mesh_proxy/identity_core.hpp"
+#include "messages/mesh/proxy_config.pb.h"
+#include "messages/result.hpp"
+
+struct ssl_session_st;
+
+namespace troupe::actors::mesh_proxy {
+
+enum class tls_role : std::uint8_t { server, client };
+
+// One leaf, set of roots and TLS policy. Sessions are resumed only within one context.
+class mesh_tls_context {
+ public:
+  static messages::result<std::shared_ptr<mesh_tls_context>> make(
+      const messages::ProxyConfig& config, tls_role role);
+  // Equal for two configurations that would make the same context.
+  static std::string digest_of(const messages::ProxyConfig& config, tls_role role);
+
+  std::int64_t leaf_expiry_unix_s() const { return leaf_expiry_unix_s_; }
+
+ private:
+  friend class mesh_tls_session;
+  using session_pointer = std::unique_ptr<ssl_session_st, void (*)(ssl_session_st*)>;
+
+  // Each says why it fails.
+  std::string load_leaf(const messages::LeafCertificate& leaf);
+  std::string load_roots(const messages::ProxyConfig& config);
+
+  std::shared_ptr<SSL_CTX> native_;
+  std::string trust_domain_;
+  std::set<std::string> root_fingerprints_;
+  std::map<std::string, session_pointer> client_sessions_;  // by peer
+  std::int64_t leaf_expiry_unix_s_ = 0;
+};
+
+// Whom a client expects.
+struct tls_peer {
+  std::string address;
+  std::string sni;
+  std::string spiffe_id;
+};
+
+enum class tls_status : std::uint8_t { needs_input, done, failed };
+
+// All members append what is to be sent to `output`.
+class mesh_tls_session {
+ public:
+  // Without a peer it is the server.
+  mesh_tls_session(std::shared_ptr<mesh_tls_context> context, byte_buffer& output,
+                   const tls_peer* peer = nullptr);
+  ~mesh_tls_session();
+  mesh_tls_session(const mesh_tls_session&) = delete;
+  mesh_tls_session& operator=(const mesh_tls_session&) = delete;
+
+  // Leaves in `input` what follows the handshake.
+  tls_status handshake(std::string_view& input);
+  // After every handshake, resumed ones too: the peer, if its chain is unexpired and its root is
+  // among those of `current`.
+  std::optional<service_identity> authenticate(const mesh_tls_context& current);
+  // A server lets this client resume.
+  void offer_resumption();
+  bool is_resumed() const;
+
+  // Consumes all input. Done: close_notify has arrived.
+  tls_status decrypt(std::string_view input, byte_buffer& plaintext);
+  bool encrypt(std::string_view plaintext);
+  void send_close_notify();
+
+  // A client's next connection to this peer makes a full handshake.
+  void forget_session();
+  const std::string& error() const { return error_; }
+
+ private:
+  friend class mesh_tls_context;
+
+  static const BIO_METHOD* buffer_method();
+  static int verify_chain(X509_STORE_CTX* store, void* unused);
+  static int keep_session(SSL* ssl, ssl_session_st* session);
+  std::optional<service_identity> check_uri(const std::string& uri, const mesh_tls_context& by);
+  tls_status status_of(int outcome);
+
+  std::shared_ptr<mesh_tls_context> context_;
+  byte_buffer& output_;
+  std::string_view input_;
+  SSL* ssl_ = nullptr;
+  std::string expected_uri_;
+  std::string session_key_;  // empty: it is the server
+  std::string error_;
+};
+
+}  // namespace troupe::actors::mesh_proxy

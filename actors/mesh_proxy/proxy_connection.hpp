@@ -1,0 +1,86 @@
+// One proxied connection: a plaintext socket to the application and a TLS socket to the peer.
+// Subclasses set it up; this class relays and ends it.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "actors/mesh_proxy/native_address.hpp"
+#include "actors/mesh_proxy/proxy_state.hpp"
+#include "actors/mesh_proxy/socket_stream.hpp"
+
+namespace troupe::actors::mesh_proxy {
+
+// The sidecar's lists own it. A caller of a public member holds a reference for the call.
+class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
+ public:
+  virtual ~proxy_connection() = default;
+
+  // Resets both sockets. `outcome` is a word for the access log.
+  void abort(std::string_view outcome, std::string_view detail = {});
+  // As abort(), and counted as a failure with that cause.
+  void fail(std::string_view cause, std::string_view detail);
+
+ protected:
+  proxy_connection(proxy_state& state, direction way, const native_address& client);
+
+  // Until start_relay(), for events and for the timer.
+  virtual void set_up() = 0;
+  virtual void on_setup_timeout() = 0;
+  // False: the access log leaves it out.
+  virtual bool on_end(std::string_view outcome) = 0;
+
+  void move_to(connection_list& list);
+  // Feeds the handshake what has arrived. Done: what followed it is in `early_input`, and its last
+  // flight is not sent yet. Failed: `error` says why.
+  tls_status continue_handshake(std::string_view& early_input, std::string& error);
+  // Decrypts for the application, and sends the TLS output that is due.
+  void receive(std::string_view ciphertext);
+  void send_tls_output();
+  void count_established(const peer_metrics& metrics);
+  void start_relay(std::chrono::milliseconds idle_timeout);
+
+  proxy_state& state_;
+  socket_stream local_;
+  socket_stream remote_;
+  std::optional<mesh_tls_session> tls_;
+  loop_timer timer_;
+  std::string client_address_;
+  std::string server_address_;
+  std::string peer_;  // the source or the upstream
+  std::uint64_t received_bytes_ = 0;
+  bool has_tls_input_ = false;
+
+ private:
+  enum class flow : std::uint8_t { open, ended, truncated };
+
+  void on_change();
+  void on_timer();
+  void relay();
+  void relay_to_local();
+  void relay_to_remote();
+  void finish_if_over();
+  void wind_down();
+  void end(std::string_view outcome, std::string_view detail);
+  void write_access_log(std::string_view outcome, std::string_view detail);
+
+  direction way_;
+  connection_list* list_ = nullptr;  // null once it has ended
+  connection_list::iterator place_;
+  std::optional<peer_metrics> metrics_;
+  std::uint64_t sent_bytes_ = 0;
+  event_loop::time_point started_;
+  event_loop::time_point last_progress_;
+  std::chrono::milliseconds idle_timeout_{0};
+  std::uint64_t delivered_ = 0;  // only compared with itself, while winding down
+  flow from_local_ = flow::open;
+  flow from_remote_ = flow::open;
+  bool is_relaying_ = false;
+  bool is_winding_down_ = false;
+};
+
+}  // namespace troupe::actors::mesh_proxy

@@ -1,0 +1,76 @@
+// What the connections of one sidecar share. The sidecar writes it; it outlives them.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "actors/mesh_proxy/access_log.hpp"
+#include "actors/mesh_proxy/audit_reporter.hpp"
+#include "actors/mesh_proxy/balancer_core.hpp"
+#include "actors/mesh_proxy/event_loop.hpp"
+#include "actors/mesh_proxy/mesh_tls.hpp"
+#include "actors/mesh_proxy/proxy_metrics.hpp"
+#include "actors/mesh_proxy/settings_core.hpp"
+#include "actors/telemetry/log_limit.hpp"
+
+namespace troupe::actors::mesh_proxy {
+
+class proxy_connection;
+using connection_list = std::list<std::shared_ptr<proxy_connection>>;
+
+// Of one upstream listener; its connections keep it.
+struct upstream_state {
+  upstream_state(const peer_metrics& of_peer, std::uint64_t seed)
+      : metrics(of_peer), endpoints(seed) {}
+
+  upstream_settings settings;
+  peer_metrics metrics;
+  balancer endpoints;
+  std::size_t connections = 0;
+  log_limit attempt_lines;
+  log_limit failure_lines;
+};
+
+struct proxy_state {
+  explicit proxy_state(std::shared_ptr<event_loop> shared) : loop(std::move(shared)) {}
+
+  // "proxy NAME:", which begins its log lines.
+  std::string label() const { return "proxy " + name + ":"; }
+  void log(log_level level, const std::string& text) const {
+    loop->log(level, label() + ' ' + text);
+  }
+
+  std::shared_ptr<event_loop> loop;
+  std::string name;
+  std::string service;
+
+  proxy_settings settings;
+  // Null while that direction is refused.
+  std::shared_ptr<mesh_tls_context> server_tls;
+  std::shared_ptr<mesh_tls_context> client_tls;
+  google::protobuf::RepeatedPtrField<messages::Intention> intentions;
+  bool default_allow = false;
+  bool accepts_inbound = false;
+
+  std::optional<proxy_metrics> metrics;
+  std::map<std::string, peer_metrics> source_metrics;  // a cache
+  std::unique_ptr<access_log> access;                  // null if hosted
+  std::shared_ptr<audit_reporter> audit;
+  log_limit handshake_lines;
+  log_limit denial_lines;
+  log_limit limit_lines;
+  log_limit local_lines;
+
+  // Each connection is in one of them, oldest first.
+  connection_list handshaking;  // inbound, not yet authenticated
+  connection_list inbound;
+  connection_list outbound;
+  std::function<void()> on_connection_end;
+};
+
+}  // namespace troupe::actors::mesh_proxy

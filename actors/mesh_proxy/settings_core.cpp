@@ -1,0 +1,345 @@
+#include "actors/mesh_proxy/settings_core.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+
+#include <fmt/format.h>
+
+#include "messages/go_compat/go_flags.hpp"
+#include "messages/go_compat/go_quote.hpp"
+
+namespace troupe::actors::mesh_proxy {
+
+namespace {
+
+using google::protobuf::Struct;
+using google::protobuf::Value;
+using messages::go_quote;
+
+constexpr std::int64_t config_number_max = 2'147'483'647;
+constexpr std::int64_t port_max = 65'535;
+
+std::optional<std::int64_t> parse_whole(std::string_view text, std::int64_t max, int base = 10) {
+  std::int64_t number = 0;
+  const auto* end = text.data() + text.size();
+  const auto read = std::from_chars(text.data(), end, number, base);
+  if (read.ec != std::errc{} || read.ptr != end || number < 0 || number > max)
+    return std::nullopt;
+  return number;
+}
+
+// Consul reads max_connections and MaxConnections alike.
+std::string folded_key(std::string_view key) {
+  std::string folded;
+  for (const char c : key) {
+    if (c != '_')
+      folded += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  }
+  return folded;
+}
+
+// Reads an opaque Config. A value of the wrong type reads as absent and adds a line to `errors`.
+class config_reader {
+ public:
+  config_reader(const Struct& config, std::string prefix, std::vector<std::string>& errors)
+      : config_(config), prefix_(std::move(prefix)), errors_(errors) {}
+
+  const Value* find(const std::string& key) const {
+    auto found = config_.fields().find(key);
+    if (found == config_.fields().end())
+      found = std::find_if(config_.fields().begin(), config_.fields().end(),
+                           [wanted = folded_key(key)](const auto& field) {
+                             return folded_key(field.first) == wanted;
+                           });
+    const bool is_set = found != config_.fields().end() && !found->second.has_null_value();
+    return is_set ? &found->second : nullptr;
+  }
+
+  std::optional<std::int64_t> number(const std::string& key, std::int64_t max = config_number_max) {
+    const auto* value = find(key);
+    if (value == nullptr)
+      return std::nullopt;
+    const double given = value->number_value();
+    if (value->has_number_value() && given >= 0 && given <= static_cast<double>(max) &&
+        given == std::floor(given))
+      return static_cast<std::int64_t>(given);
+    if (const auto parsed = parse_whole(value->string_value(), max))
+      return parsed;
+    reject(key, fmt::format("a whole number from 0 to {}", max));
+    return std::nullopt;
+  }
+
+  // Zero selects the default, as in Consul.
+  void timeout(const std::string& key, std::chrono::milliseconds& into) {
+    if (const auto given = number(key).value_or(0); given > 0)
+      into = std::chrono::milliseconds(given);
+  }
+
+  std::string text(const std::string& key) {
+    const auto* value = find(key);
+    if (value != nullptr && !value->has_string_value())
+      reject(key, "a string");
+    return value == nullptr ? "" : value->string_value();
+  }
+
+  bool flag(const std::string& key) {
+    const auto* value = find(key);
+    if (value == nullptr || value->has_bool_value())
+      return value != nullptr && value->bool_value();
+    const auto parsed = messages::parse_go_bool(value->string_value());
+    if (!parsed)
+      reject(key, "true or false");
+    return parsed.value_or(false);
+  }
+
+  // An HCL block arrives as a list of one object.
+  const Struct& object(const std::string& key) {
+    const auto* value = find(key);
+    if (value == nullptr)
+      return Struct::default_instance();
+    if (value->list_value().values_size() == 1)
+      value = &value->list_value().values(0);
+    if (!value->has_struct_value())
+      reject(key, "an object");
+    return value->struct_value();
+  }
+
+  void reject(const std::string& key, std::string_view wanted) {
+    errors_.push_back(fmt::format("{}{} must be {}", prefix_, key, wanted));
+  }
+
+ private:
+  const Struct& config_;
+  std::string prefix_;
+  std::vector<std::string>& errors_;
+};
+
+std::string joined_causes(const std::vector<std::string>& causes) {
+  return fmt::format("{}", fmt::join(causes, "; "));
+}
+
+bool uses_gateway(const std::string& mode) {
+  return mode == "local" || mode == "remote";
+}
+
+void warn_of_envoy_keys(const Struct& config, const std::string& prefix,
+                        std::vector<std::string>& warnings) {
+  for (const auto& [key, value] : config.fields()) {
+    if (key.starts_with("envoy_") && key != "envoy_prometheus_bind_addr" &&
+        key != "envoy_public_listener_json")
+      warnings.push_back(fmt::format("{}Config key {} needs Envoy", prefix, go_quote(key)));
+  }
+}
+
+// Why no listener may open.
+std::vector<std::string> required_extensions(const messages::ServiceProxy& proxy) {
+  std::vector<std::string> refusals;
+  for (const auto& extension : proxy.envoy_extensions()) {
+    if (extension.required())
+      refusals.push_back(
+          fmt::format("the required extension {} needs Envoy", go_quote(extension.name())));
+  }
+  return refusals;
+}
+
+// Lua and Wasm filters can reject requests too.
+bool may_authorize(const messages::EnvoyExtension& extension) {
+  return extension.name() == "builtin/ext-authz" || extension.name() == "builtin/lua" ||
+         extension.name() == "builtin/wasm";
+}
+
+socket_address local_service_of(const messages::ServiceProxy& proxy, bool is_hosted,
+                                std::vector<std::string>& refusals) {
+  if (!proxy.local_service_socket_path().empty()) {
+    if (is_hosted)
+      refusals.emplace_back("a hosted sidecar does not connect to Unix sockets");
+    return {.path = proxy.local_service_socket_path()};
+  }
+  if (proxy.local_service_port() <= 0 || proxy.local_service_port() > port_max)
+    refusals.emplace_back("Proxy.LocalServicePort must be a port from 1 to 65535");
+  const auto& host = proxy.local_service_address();
+  return {.host = host.empty() ? "127.0.0.1" : host,
+          .port = static_cast<std::uint16_t>(proxy.local_service_port())};
+}
+
+inbound_settings read_inbound(const messages::NodeService& service, bool is_hosted,
+                              std::vector<std::string>& warnings) {
+  const auto& proxy = service.proxy();
+  auto refusals = required_extensions(proxy);
+  config_reader lenient(proxy.config(), "Config.", warnings);
+  config_reader strict(proxy.config(), "Config.", refusals);
+  inbound_settings made;
+  lenient.timeout("handshake_timeout_ms", made.handshake_timeout);
+  lenient.timeout("local_connect_timeout_ms", made.connect_timeout);
+  lenient.timeout("idle_timeout_ms", made.idle_timeout);
+  made.connections_max = strict.number("max_inbound_connections").value_or(0);
+
+  const auto host = strict.text("bind_address");
+  auto port = strict.number("bind_port", port_max).value_or(0);
+  if (port == 0)
+    port = service.port();
+  if (port < 0 || port > port_max)
+    refusals.emplace_back("Port must be from 1 to 65535");
+  if (port != 0)
+    made.bind = {.host = host.empty() ? service.address() : host,
+                 .port = static_cast<std::uint16_t>(port)};
+  else if (!service.socket_path().empty())
+    warnings.emplace_back("the public listener needs a port; SocketPath is not supported");
+  made.local_service = local_service_of(proxy, is_hosted, refusals);
+
+  for (const auto& extension : proxy.envoy_extensions()) {
+    if (extension.required())
+      continue;
+    if (may_authorize(extension))
+      refusals.push_back(fmt::format("the extension {} can deny requests and needs Envoy",
+                                     go_quote(extension.name())));
+    else
+      warnings.push_back(fmt::format("the extension {} needs Envoy", go_quote(extension.name())));
+  }
+  if (!strict.text("envoy_public_listener_json").empty())
+    refusals.emplace_back("Config.envoy_public_listener_json can deny requests and needs Envoy");
+  made.refusal = joined_causes(refusals);
+  return made;
+}
+
+socket_address upstream_bind(const messages::Upstream& definition, bool is_hosted,
+                             std::vector<std::string>& refusals) {
+  if (definition.local_bind_socket_path().empty()) {
+    if (definition.local_bind_port() <= 0 || definition.local_bind_port() > port_max)
+      refusals.emplace_back("LocalBindPort must be a port from 1 to 65535");
+    const auto& host = definition.local_bind_address();
+    return {.host = host.empty() ? "127.0.0.1" : host,
+            .port = static_cast<std::uint16_t>(definition.local_bind_port())};
+  }
+  if (is_hosted)
+    refusals.emplace_back("a hosted sidecar does not listen on Unix sockets");
+  socket_address bind{.path = definition.local_bind_socket_path()};
+  if (const auto& mode = definition.local_bind_socket_mode(); !mode.empty()) {
+    if (const auto bits = parse_whole(mode, 0777, 8))
+      bind.mode = static_cast<unsigned>(*bits);
+    else
+      refusals.emplace_back("LocalBindSocketMode must be an octal mode such as 0600");
+  }
+  return bind;
+}
+
+void warn_of_upstream(const messages::ProxyUpstream& upstream, const std::string& prefix,
+                      std::vector<std::string>& warnings) {
+  warn_of_envoy_keys(upstream.definition().config(), prefix, warnings);
+  if (upstream.has_routes())
+    warnings.push_back(prefix + "L7 routes need Envoy; all connections take the default route");
+  if (!upstream.problem().empty())
+    warnings.push_back(prefix + upstream.problem());
+  for (const auto& [id, target] : upstream.targets()) {
+    if (!target.problem().empty())
+      warnings.push_back(fmt::format("{}target {}: {}", prefix, go_quote(id), target.problem()));
+  }
+  const auto& targets = upstream.chain().targets();
+  if (uses_gateway(upstream.definition().mesh_gateway().mode()) ||
+      std::any_of(targets.begin(), targets.end(),
+                  [](const auto& each) { return uses_gateway(each.second.mesh_gateway().mode()); }))
+    warnings.push_back(prefix + "mesh gateways need Envoy; instances are dialled directly");
+}
+
+void read_upstream(const messages::ProxyConfig& config, int index, bool is_hosted,
+                   proxy_settings& into) {
+  const auto& upstream = config.upstreams(index);
+  const auto& definition = upstream.definition();
+  const auto prefix = fmt::format("upstream {}: ", go_quote(upstream.name()));
+  if (definition.local_bind_port() == 0 && definition.local_bind_socket_path().empty()) {
+    if (!definition.centrally_configured())
+      into.warnings.push_back(prefix + "no LocalBindPort or LocalBindSocketPath, so no listener");
+    return;
+  }
+  auto refusals = required_extensions(config.service().proxy());
+  upstream_settings made;
+  made.index = index;
+  made.name = upstream.name();
+  made.bind = upstream_bind(definition, is_hosted, refusals);
+  made.idle_timeout = into.inbound.idle_timeout;
+  config_reader lenient(definition.config(), prefix + "Config.", into.warnings);
+  lenient.timeout("connect_timeout_ms", made.connect_timeout);
+  if (const auto idle = lenient.number("idle_timeout_ms"))
+    made.idle_timeout = std::chrono::milliseconds(*idle);
+
+  const auto& limits = config_reader(definition.config(), "Config.", refusals).object("limits");
+  config_reader strict(limits, "Config.limits.", refusals);
+  made.connections_max = strict.number("max_connections").value_or(0);
+  for (const auto& [key, value] : limits.fields()) {
+    const auto folded = folded_key(key);
+    if (folded == "maxpendingrequests" || folded == "maxconcurrentrequests") {
+      if (strict.number(key).value_or(0) > 0)
+        into.warnings.push_back(fmt::format("{}Config.limits.{} needs Envoy", prefix, key));
+    } else if (folded != "maxconnections") {
+      refusals.push_back(fmt::format("Config.limits has the unknown key {}", go_quote(key)));
+    }
+  }
+  warn_of_upstream(upstream, prefix, into.warnings);
+  made.refusal = joined_causes(refusals);
+  into.upstreams.push_back(std::move(made));
+}
+
+void read_access_log(const messages::AccessLogs& logs, bool is_hosted, proxy_settings& into) {
+  if (!logs.enabled())
+    return;
+  into.logs_failed_handshakes = !logs.disable_listener_logs();
+  into.access_log = logs.type() == "stderr" ? "stderr" : "stdout";
+  if (logs.type() == "file" && is_hosted)
+    into.warnings.emplace_back("a hosted sidecar writes its access log to the agent's log");
+  else if (logs.type() == "file" && !logs.path().empty())
+    into.access_log = logs.path().starts_with('/') ? logs.path() : "./" + logs.path();
+  if (!logs.json_format().empty() || !logs.text_format().empty())
+    into.warnings.emplace_back("custom access log formats need Envoy; the default format is used");
+}
+
+void warn_of_proxy(const messages::ServiceProxy& proxy, std::vector<std::string>& warnings) {
+  warn_of_envoy_keys(proxy.config(), "", warnings);
+  if (proxy.mode() == "transparent")
+    warnings.emplace_back("transparent mode needs Envoy; only explicit upstreams are served");
+  if (proxy.expose().checks() || !proxy.expose().paths().empty())
+    warnings.emplace_back("Expose paths need Envoy; none is exposed");
+  if (uses_gateway(proxy.mesh_gateway().mode()))
+    warnings.emplace_back("mesh gateways need Envoy; instances are dialled directly");
+  if (proxy.mutual_tls_mode() == "permissive")
+    warnings.emplace_back("permissive mTLS needs Envoy; the public listener stays strict");
+}
+
+}  // namespace
+
+proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted) {
+  const auto& proxy = config.service().proxy();
+  proxy_settings made;
+  made.inbound = read_inbound(config.service(), is_hosted, made.warnings);
+  for (int index = 0; index < config.upstreams_size(); ++index)
+    read_upstream(config, index, is_hosted, made);
+  config_reader lenient(proxy.config(), "Config.", made.warnings);
+  made.audits = lenient.flag("audit_connections");
+  if (const auto address = lenient.text("envoy_prometheus_bind_addr"); !address.empty()) {
+    made.metrics_bind = parse_socket_address(address);
+    if (!made.metrics_bind)
+      lenient.reject("envoy_prometheus_bind_addr", "host:port");
+    else if (is_hosted)
+      made.warnings.emplace_back("a hosted sidecar's metrics are at the agent's /v1/agent/metrics");
+  }
+  read_access_log(proxy.access_logs(), is_hosted, made);
+  warn_of_proxy(proxy, made.warnings);
+  return made;
+}
+
+std::optional<socket_address> parse_socket_address(std::string_view text) {
+  const auto colon = text.rfind(':');
+  if (colon == std::string_view::npos)
+    return std::nullopt;
+  auto host = text.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']'))
+    host = host.substr(1, host.size() - 2);
+  else if (host.find(':') != std::string_view::npos)
+    return std::nullopt;
+  const auto port = parse_whole(text.substr(colon + 1), port_max).value_or(0);
+  if (port == 0)
+    return std::nullopt;
+  return socket_address{.host = std::string(host), .port = static_cast<std::uint16_t>(port)};
+}
+
+}  // namespace troupe::actors::mesh_proxy

@@ -1,0 +1,52 @@
+// What a ProxyConfig asks of the built-in proxy, and which of it the proxy cannot do. Pure.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/mesh_proxy/socket_address.hpp"
+#include "messages/mesh/proxy_config.pb.h"
+
+namespace troupe::actors::mesh_proxy {
+
+// In both, a refusal says why the listener must stay closed. Zero limits and timeouts mean none.
+struct inbound_settings {
+  std::optional<socket_address> bind;  // unset: no public listener
+  socket_address local_service;
+  std::chrono::milliseconds handshake_timeout{10'000};
+  std::chrono::milliseconds connect_timeout{5'000};
+  std::chrono::milliseconds idle_timeout{0};
+  std::size_t connections_max = 0;
+  std::string refusal;
+};
+
+struct upstream_settings {
+  int index = 0;  // in ProxyConfig.upstreams
+  std::string name;
+  socket_address bind;
+  std::chrono::milliseconds connect_timeout{0};  // zero: the target's
+  std::chrono::milliseconds idle_timeout{0};
+  std::size_t connections_max = 0;
+  std::string refusal;
+};
+
+struct proxy_settings {
+  inbound_settings inbound;
+  std::vector<upstream_settings> upstreams;
+  bool audits = false;
+  std::string access_log;  // "stdout", "stderr" or a path; empty: none
+  bool logs_failed_handshakes = true;
+  std::optional<socket_address> metrics_bind;
+  std::vector<std::string> warnings;
+};
+
+proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted);
+
+// "host:port", "[::1]:port" or ":port".
+std::optional<socket_address> parse_socket_address(std::string_view text);
+
+}  // namespace troupe::actors::mesh_proxy

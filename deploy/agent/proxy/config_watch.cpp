@@ -1,0 +1,81 @@
+#include "deploy/agent/proxy/config_watch.hpp"
+
+#include <algorithm>
+
+#include "actors/telemetry/log.hpp"
+#include "messages/json/json_codec.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+constexpr std::chrono::milliseconds poll_retry_min{100};
+constexpr std::chrono::milliseconds poll_retry_max{2'000};
+constexpr std::chrono::seconds poll_timeout{330};  // the wait of 5m, and the agent's jitter
+
+messages::result<messages::ProxyConfig> poll_config(agent_requests& agent, proxy_subject& subject,
+                                                    const std::string& version) {
+  if (subject.proxy_id.empty() && !subject.described) {
+    auto found = agent.find_sidecar(subject.sidecar_for);
+    if (!found)
+      return found.error();
+    subject.proxy_id = *std::move(found);
+  }
+  const std::string path = "/v1/agent/connect/proxy";
+  const gateway::cli::api_client::parameters query{{"version", version}, {"wait", "5m"}};
+  const auto body =
+      subject.described
+          ? agent.send("POST", path, query, messages::to_json(*subject.described), poll_timeout)
+          : agent.send("GET", path + '/' + gateway::cli::escape(subject.proxy_id, false), query, {},
+                       poll_timeout);
+  if (!body)
+    return body.error();
+  messages::ProxyConfig config;
+  // The parser's message could quote the private key.
+  if (!messages::from_json(*body, config, {.ignore_unknown = true}) || config.version().empty())
+    return messages::failure{messages::errc::io, "the response is not a proxy configuration"};
+  return config;
+}
+
+}  // namespace
+
+void watch_proxy_config(agent_requests& agent, proxy_subject subject, const config_events& events) {
+  std::string version;  // empty after a failure, so that the recovery shows at once
+  std::string logged_failure;
+  bool has_started = false;
+  auto pause = poll_retry_min;
+  while (true) {
+    auto config = poll_config(agent, subject, version);
+    if (agent.is_stopped())
+      return;
+    if (config) {
+      if (!std::exchange(logged_failure, {}).empty())
+        actors::log::info("proxy: the agent provides the configuration");
+      has_started = true;
+      pause = poll_retry_min;
+      if (std::exchange(version, config->version()) != config->version())
+        events.on_config(*std::move(config));
+      else
+        agent.pause(poll_retry_min);
+      continue;
+    }
+    const auto& [code, why] = config.error();
+    if (!has_started && code != messages::errc::unavailable)
+      return events.on_failure(why);
+    version.clear();
+    // Connection errors differ in their wording, and are one outage.
+    const auto kind = why.find("response code") == std::string::npos ? "unreachable" : why;
+    const bool is_new = std::exchange(logged_failure, kind) != kind;
+    if (code == messages::errc::forbidden) {
+      events.on_refusal(why);
+    } else if (is_new) {
+      actors::log::warn("proxy: no configuration from the agent; {}: {}",
+                        has_started ? "keeping the last one and retrying" : "retrying", why);
+      events.on_outage();
+    }
+    agent.pause(pause);
+    pause = std::min(pause * 2, poll_retry_max);
+  }
+}
+
+}  // namespace troupe::agent

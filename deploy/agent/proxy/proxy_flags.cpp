@@ -1,0 +1,157 @@
+#include "deploy/agent/proxy/proxy_flags.hpp"
+
+#include <fmt/format.h>
+
+#include "actors/mesh_proxy/settings_core.hpp"
+#include "gateway/cli/environment.hpp"
+#include "messages/go_compat/go_quote.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+using actors::mesh_proxy::parse_socket_address;
+using actors::mesh_proxy::socket_address;
+
+messages::failure bad_proxy_flags(std::string why) {
+  return {messages::errc::bad_request, std::move(why)};
+}
+
+messages::result<socket_address> address_flag(std::string_view flag, const std::string& value) {
+  if (auto address = parse_socket_address(value))
+    return *std::move(address);
+  return bad_proxy_flags(fmt::format("-{} must be host:port with a port from 1 to 65535, not {}",
+                                     flag, messages::go_quote(value)));
+}
+
+// NAME[.service|.query]:[HOST:]PORT
+messages::result<messages::Upstream> upstream_flag(const std::string& value) {
+  const auto colon = value.find(':');
+  const auto where = colon == std::string::npos ? "" : value.substr(colon + 1);
+  const auto bind =
+      parse_socket_address(where.find(':') == std::string::npos ? ':' + where : where);
+  const auto name = value.substr(0, colon);
+  const auto dot = name.find('.');
+  if (!bind || name.empty() || dot == 0)
+    return bad_proxy_flags("Upstream value should be name:addr in " + messages::go_quote(value));
+  const auto type = dot == std::string::npos ? "" : name.substr(dot + 1);
+  if (!type.empty() && type != "service" && type != "query")
+    return bad_proxy_flags("Upstream type must be blank, 'service', or 'query'. Got: " +
+                           messages::go_quote(type));
+  messages::Upstream made;
+  made.set_destination_type(type == "query" ? "prepared_query" : "service");
+  made.set_destination_name(name.substr(0, dot));
+  made.set_local_bind_address(bind->host);
+  made.set_local_bind_port(bind->port);
+  return made;
+}
+
+messages::result<messages::NodeService> describe_proxy(const proxy_flags& given) {
+  messages::NodeService made;
+  made.set_kind("connect-proxy");
+  made.set_service(given.service + "-proxy");
+  made.set_id(made.service() + (given.register_id.empty() ? "" : "-" + given.register_id));
+  auto& proxy = *made.mutable_proxy();
+  proxy.set_destination_service_name(given.service);
+  for (const auto& each : given.upstreams) {
+    auto upstream = upstream_flag(each);
+    if (!upstream)
+      return upstream.error();
+    *proxy.add_upstreams() = *std::move(upstream);
+  }
+  if (given.listen.empty())
+    return made;
+  if (given.service_address.empty())
+    return bad_proxy_flags(
+        "-service-addr must be specified with -listen so the proxy knows the backend service "
+        "address.");
+  const auto listen = address_flag("listen", given.listen);
+  const auto local = address_flag("service-addr", given.service_address);
+  if (!listen || !local)
+    return listen ? local.error() : listen.error();
+  made.set_address(listen->host);
+  made.set_port(listen->port);
+  proxy.set_local_service_address(local->host);
+  proxy.set_local_service_port(local->port);
+  return made;
+}
+
+messages::result<proxy_subject> subject_of(const proxy_flags& given) {
+  using gateway::cli::from_environment;
+  proxy_subject made;
+  made.proxy_id = given.proxy_id;
+  made.sidecar_for = given.sidecar_for;
+  if (given.proxy_id.empty() && given.sidecar_for.empty() && given.service.empty()) {
+    made.proxy_id = from_environment("CONNECT_PROXY_ID");
+    made.sidecar_for = from_environment("CONNECT_SIDECAR_FOR");
+  }
+  if (!made.proxy_id.empty())
+    made.sidecar_for.clear();
+  if (!made.proxy_id.empty() || !made.sidecar_for.empty())
+    return made;
+  if (given.service.empty())
+    return bad_proxy_flags(
+        "-service or -proxy-id must be specified so that proxy can configure itself.");
+  auto described = describe_proxy(given);
+  if (!described)
+    return described.error();
+  made.described = *std::move(described);
+  return made;
+}
+
+}  // namespace
+
+void proxy_flags::declare(messages::go_flags& flags) {
+  flags.heading("Command Options")
+      .add("sidecar-for", &sidecar_for,
+           "ID of the local service instance whose registered sidecar to run. Also "
+           "CONNECT_SIDECAR_FOR.")
+      .add("proxy-id", &proxy_id, "ID of the registered proxy to run. Also CONNECT_PROXY_ID.")
+      .add("service", &service, "Name of the service to represent, without a registered proxy.")
+      .add("upstream", &upstreams,
+           "With -service: an upstream as name:port or name:host:port; name.query for a prepared "
+           "query. Can be repeated.")
+      .add("listen", &listen, "With -service: host:port of the public listener.")
+      .add("service-addr", &service_address, "With -listen: host:port of the local service.")
+      .add("register", &registers, "With -listen: registers the proxy while it runs.")
+      .add("register-id", &register_id, "Suffix of the service ID that -register uses.")
+      .add("log-level", &log_level, "trace, debug, info, warn or error.")
+      .add("log-json", &log_json, "Logs in JSON.")
+      .add("metrics-addr", &metrics_address, "host:port to serve /metrics and /ready on.")
+      .add("access-log", &access_log, "Logs each connection to stdout, stderr or this file.")
+      .add("drain-timeout", &drain_timeout,
+           "How long open connections may continue after SIGTERM or SIGINT; 5s by default.")
+      .add("pprof-addr", &pprof_address, "Accepted for compatibility; has no effect.")
+      .add("pprof-timeout", &pprof_timeout, "Accepted for compatibility; has no effect.");
+}
+
+messages::result<proxy_plan> plan_proxy(const proxy_flags& given) {
+  auto subject = subject_of(given);
+  if (!subject)
+    return subject.error();
+  proxy_plan made;
+  made.subject = *std::move(subject);
+  const bool is_described = made.subject.described.has_value();
+  made.registers = given.registers;
+  if (given.registers && (!is_described || given.listen.empty()))
+    return bad_proxy_flags("-register may only be specified with -service and -listen");
+  if (given.drain_timeout.count() < 0)
+    return bad_proxy_flags("-drain-timeout must not be negative");
+  made.drain_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(given.drain_timeout);
+  made.access_log = given.access_log;
+  if (!given.metrics_address.empty()) {
+    auto address = address_flag("metrics-addr", given.metrics_address);
+    if (!address)
+      return address.error();
+    made.metrics_address = *std::move(address);
+  }
+  if (!given.pprof_address.empty())
+    made.warnings.emplace_back("-pprof-addr has no effect: the proxy serves no profiles");
+  if (!is_described && (!given.service.empty() || !given.upstreams.empty() ||
+                        !given.listen.empty() || !given.service_address.empty()))
+    made.warnings.emplace_back(
+        "-service, -upstream, -listen and -service-addr have no effect on a registered proxy");
+  return made;
+}
+
+}  // namespace troupe::agent

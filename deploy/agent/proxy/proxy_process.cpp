@@ -1,0 +1,223 @@
+#include "deploy/agent/proxy/proxy_process.hpp"
+
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include "actors/mesh_proxy/settings_core.hpp"
+#include "actors/mesh_proxy/sidecar.hpp"
+#include "actors/mesh_proxy/status_server.hpp"
+#include "actors/runtime/joined_thread.hpp"
+#include "actors/telemetry/log.hpp"
+#include "deploy/agent/proxy/config_watch.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+namespace mesh = actors::mesh_proxy;
+
+constexpr std::chrono::seconds heartbeat_interval{10};
+constexpr std::chrono::seconds registration_retry_pause{1};
+
+class proxy_process {
+ public:
+  proxy_process(const proxy_plan& plan, const gateway::cli::api_client& client,
+                const gateway::cli::caught_signals& signals)
+      : plan_(plan), signals_(signals), watching_(client, stop_), writing_(client, stop_) {}
+
+  messages::result<void> run();
+
+ private:
+  // On the data plane's thread.
+  config_events events();
+  void apply(const messages::ProxyConfig& config);
+  void serve_status(const std::optional<mesh::socket_address>& address);
+  void await_signal();
+  void drain();
+  void finish_step();
+  void to_data_plane(std::function<void()> work) { boost::asio::post(data_, std::move(work)); }
+
+  // On the control thread.
+  void send_report(const messages::ConnectionsObserved& observed, const mesh::report_done& done);
+  void keep_registered();
+  void deregister();
+  void to_control(std::function<void()> work) { boost::asio::post(control_, std::move(work)); }
+
+  const proxy_plan& plan_;
+  const gateway::cli::caught_signals& signals_;
+  actors::bell stop_;
+  agent_requests watching_;
+  agent_requests writing_;
+
+  boost::asio::io_context data_{1};
+  std::shared_ptr<mesh::event_loop> loop_ = mesh::event_loop::of(data_);
+  boost::asio::posix::stream_descriptor signal_events_{data_};
+  std::optional<mesh::sidecar> sidecar_;
+  std::optional<mesh::status_server> status_;
+  messages::result<void> outcome_;
+  int steps_to_exit_ = 0;  // not zero while it drains
+
+  boost::asio::io_context control_{1};
+  boost::asio::steady_timer heartbeat_{control_};
+  std::string registration_error_;
+  bool is_registered_ = false;
+  bool is_leaving_ = false;
+  bool has_report_failed_ = false;
+};
+
+messages::result<void> proxy_process::run() {
+  signal_events_.assign(signals_.descriptor());
+  await_signal();
+  serve_status(plan_.metrics_address);
+  const auto keeps_running = boost::asio::make_work_guard(control_);
+  const actors::joined_thread control([this] { control_.run(); });
+  const actors::joined_thread watch(
+      [this] { watch_proxy_config(watching_, plan_.subject, events()); });
+  data_.run();
+  sidecar_.reset();
+  signal_events_.release();
+  stop_.ring();
+  control_.stop();
+  return outcome_;
+}
+
+config_events proxy_process::events() {
+  return {.on_config =
+              [this](messages::ProxyConfig config) {
+                to_data_plane([this, config = std::move(config)] { apply(config); });
+              },
+          .on_outage =
+              [this] {
+                to_data_plane([this] {
+                  if (sidecar_)
+                    sidecar_->set_config_current(false);
+                });
+              },
+          .on_refusal =
+              [this](const std::string& why) {
+                to_data_plane([this, why] {
+                  if (sidecar_)
+                    sidecar_->suspend(why);
+                });
+              },
+          .on_failure =
+              [this](const std::string& why) {
+                to_data_plane([this, why] {
+                  outcome_ = messages::failure{messages::errc::failed, why};
+                  data_.stop();
+                });
+              }};
+}
+
+void proxy_process::apply(const messages::ProxyConfig& config) {
+  if (steps_to_exit_ > 0 && !sidecar_)
+    return;
+  const bool is_first = !sidecar_;
+  if (is_first) {
+    const auto report = [this](messages::ConnectionsObserved observed, mesh::report_done done) {
+      to_control([this, observed = std::move(observed), done = std::move(done)] {
+        send_report(observed, done);
+      });
+    };
+    sidecar_.emplace(data_, mesh::sidecar_options{.name = config.service().id(),
+                                                  .report = report,
+                                                  .access_log = plan_.access_log});
+  }
+  sidecar_->apply(config);
+  if (!plan_.metrics_address)
+    serve_status(mesh::read_settings(config, false).metrics_bind);
+  if (!is_first)
+    return;
+  loop_->log(actors::log_level::info, "proxy: Proxy loaded config and ready to serve");
+  if (plan_.registers)
+    to_control([this] { keep_registered(); });
+}
+
+void proxy_process::serve_status(const std::optional<mesh::socket_address>& address) {
+  if (!address)
+    status_.reset();
+  else if (!status_ || status_->address() != *address)
+    status_.emplace(data_, *address,
+                    [this] { return sidecar_ ? sidecar_->problem() : "no configuration yet"; });
+}
+
+void proxy_process::await_signal() {
+  signal_events_.async_wait(boost::asio::posix::descriptor_base::wait_read,
+                            [this](const boost::system::error_code& error) {
+                              if (error)
+                                return;
+                              while (signals_.next())
+                                steps_to_exit_ > 0 ? data_.stop() : drain();
+                              await_signal();
+                            });
+}
+
+void proxy_process::drain() {
+  steps_to_exit_ = 2;
+  to_control([this] {
+    deregister();
+    to_data_plane([this] { finish_step(); });
+  });
+  if (!sidecar_)
+    return finish_step();
+  loop_->log(actors::log_level::info,
+             fmt::format("proxy: draining for up to {} ms; a second signal exits at once",
+                         plan_.drain_timeout.count()));
+  sidecar_->drain(plan_.drain_timeout, [this] { finish_step(); });
+}
+
+void proxy_process::finish_step() {
+  if (--steps_to_exit_ == 0)
+    data_.stop();
+}
+
+void proxy_process::send_report(const messages::ConnectionsObserved& observed,
+                                const mesh::report_done& done) {
+  const auto sent = writing_.report(observed);
+  if (!std::exchange(has_report_failed_, !sent) && !sent && !writing_.is_stopped())
+    actors::log::warn("proxy: cannot report observed connections; retrying: {}",
+                      sent.error().detail);
+  to_data_plane([done, succeeded = sent.has_value()] { done(succeeded); });
+}
+
+void proxy_process::keep_registered() {
+  if (is_leaving_)
+    return;
+  const auto& proxy = *plan_.subject.described;
+  // The heartbeat fails if the agent has lost the registration.
+  if (!is_registered_ || !writing_.pass_check(proxy.id())) {
+    const auto registered = writing_.register_proxy(proxy);
+    const auto error = registered ? "" : registered.error().detail;
+    if (registered)
+      actors::log::info("proxy: registered the service {}", proxy.id());
+    else if (error != registration_error_)
+      actors::log::warn("proxy: cannot register the service {}; retrying: {}", proxy.id(), error);
+    registration_error_ = error;
+    is_registered_ = is_registered_ || registered;
+  }
+  heartbeat_.expires_after(registration_error_.empty() ? heartbeat_interval
+                                                       : registration_retry_pause);
+  heartbeat_.async_wait([this](const boost::system::error_code&) { keep_registered(); });
+}
+
+void proxy_process::deregister() {
+  is_leaving_ = true;
+  if (!is_registered_)
+    return;
+  const auto& id = plan_.subject.described->id();
+  if (const auto done = writing_.deregister(id); !done)
+    actors::log::warn("proxy: cannot deregister the service {}: {}", id, done.error().detail);
+}
+
+}  // namespace
+
+messages::result<void> run_proxy_process(const proxy_plan& plan,
+                                         const gateway::cli::api_client& client,
+                                         const gateway::cli::caught_signals& signals) {
+  return proxy_process(plan, client, signals).run();
+}
+
+}  // namespace troupe::agent
