@@ -56,7 +56,8 @@ class event_loop : public std::enable_shared_from_this<event_loop> {
   void post(std::function<void()> work);
   // Calls `done` later. Answers are kept for a few seconds.
   void resolve(const std::string& host, resolved done);
-  // Never waits: another thread writes the line. False: the queue is full and it is dropped.
+  // Any thread. Never waits: another thread writes the line. False: the queue is full and it is
+  // dropped.
   bool log(log_level level, const std::string& line);
 
   scratch_buffers buffers;

@@ -1,20 +1,12 @@
 #include "actors/mesh_proxy/identity_core.hpp"
 
-#include <algorithm>
 #include <charconv>
+
+#include "messages/text/ascii.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
 namespace {
-
-std::string lower_domain(std::string_view domain) {
-  std::string lower(domain);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c - 'A' + 'a');
-  }
-  return lower;
-}
 
 bool skip_prefix(std::string_view& rest, std::string_view prefix) {
   const bool has_it = rest.starts_with(prefix);
@@ -51,14 +43,14 @@ std::string unescaped_segment(std::string_view segment) {
 }  // namespace
 
 bool service_identity::is_in(std::string_view domain) const {
-  return trust_domain == lower_domain(domain);
+  return trust_domain == messages::folded(domain);
 }
 
 std::optional<service_identity> parse_service_identity(std::string_view uri) {
   if (uri.find_first_of("?#") != std::string_view::npos || !skip_prefix(uri, "spiffe://"))
     return std::nullopt;
   service_identity made;
-  made.trust_domain = lower_domain(take_segment(uri));
+  made.trust_domain = messages::folded(take_segment(uri));
   skip_prefix(uri, "/ap/default");
   if (!skip_prefix(uri, "/ns/default/dc/"))
     return std::nullopt;

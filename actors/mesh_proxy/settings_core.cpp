@@ -8,6 +8,7 @@
 
 #include "messages/go_compat/go_flags.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -31,11 +32,8 @@ std::optional<std::int64_t> parse_whole(std::string_view text, std::int64_t max,
 
 // Consul reads max_connections and MaxConnections alike.
 std::string folded_key(std::string_view key) {
-  std::string folded;
-  for (const char c : key) {
-    if (c != '_')
-      folded += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
+  auto folded = messages::folded(key);
+  std::erase(folded, '_');
   return folded;
 }
 

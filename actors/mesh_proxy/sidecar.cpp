@@ -112,19 +112,19 @@ sidecar::impl::~impl() {
 }
 
 void sidecar::impl::apply(const messages::ProxyConfig& config) {
-  if (is_draining_)
-    return;
-  closed_because_.clear();
-  apply_identity(config.service().proxy().destination_service_name());
-  state_.settings = read_settings(config, options_.is_hosted);
+  if (!is_draining_) {
+    closed_because_.clear();
+    apply_identity(config.service().proxy().destination_service_name());
+    state_.settings = read_settings(config, options_.is_hosted);
+    apply_tls(config, tls_role::server);
+    apply_tls(config, tls_role::client);
+    apply_reporting();
+    apply_listeners(config);
+    log_new_findings();
+    set_config_current(true);
+  }
   state_.intentions = config.intentions();
   state_.default_allow = config.default_allow();
-  apply_tls(config, tls_role::server);
-  apply_tls(config, tls_role::client);
-  apply_reporting();
-  apply_listeners(config);
-  log_new_findings();
-  set_config_current(true);
   for (const auto& each : connection_list(state_.inbound))
     static_cast<inbound_connection&>(*each).authorize();
 }

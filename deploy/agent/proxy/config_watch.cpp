@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "actors/telemetry/log.hpp"
 #include "messages/json/json_codec.hpp"
 
 namespace troupe::agent {
@@ -50,7 +49,7 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
       return;
     if (config) {
       if (!std::exchange(logged_failure, {}).empty())
-        actors::log::info("proxy: the agent provides the configuration");
+        events.log(actors::log_level::info, "proxy: the agent provides the configuration");
       has_started = true;
       pause = poll_retry_min;
       if (std::exchange(version, config->version()) != config->version())
@@ -69,8 +68,9 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
     if (code == messages::errc::forbidden) {
       events.on_refusal(why);
     } else if (is_new) {
-      actors::log::warn("proxy: no configuration from the agent; {}: {}",
-                        has_started ? "keeping the last one and retrying" : "retrying", why);
+      events.log(actors::log_level::warn,
+                 fmt::format("proxy: no configuration from the agent; {}: {}",
+                             has_started ? "keeping the last one and retrying" : "retrying", why));
       events.on_outage();
     }
     agent.pause(pause);

@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include "actors/telemetry/log.hpp"
 #include "deploy/agent/proxy/agent_requests.hpp"
 #include "deploy/agent/proxy/proxy_flags.hpp"
 #include "messages/mesh/proxy_config.pb.h"
@@ -12,6 +13,7 @@ namespace troupe::agent {
 
 // Called on the watch's thread.
 struct config_events {
+  std::function<void(actors::log_level, const std::string&)> log;
   std::function<void(messages::ProxyConfig)> on_config;
   std::function<void()> on_outage;                     // the last configuration still holds
   std::function<void(const std::string&)> on_refusal;  // it no longer does

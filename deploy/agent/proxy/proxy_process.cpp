@@ -85,31 +85,33 @@ messages::result<void> proxy_process::run() {
 }
 
 config_events proxy_process::events() {
-  return {.on_config =
-              [this](messages::ProxyConfig config) {
-                to_data_plane([this, config = std::move(config)] { apply(config); });
-              },
-          .on_outage =
-              [this] {
-                to_data_plane([this] {
-                  if (sidecar_)
-                    sidecar_->set_config_current(false);
-                });
-              },
-          .on_refusal =
-              [this](const std::string& why) {
-                to_data_plane([this, why] {
-                  if (sidecar_)
-                    sidecar_->suspend(why);
-                });
-              },
-          .on_failure =
-              [this](const std::string& why) {
-                to_data_plane([this, why] {
-                  outcome_ = messages::failure{messages::errc::failed, why};
-                  data_.stop();
-                });
-              }};
+  return {
+      .log = [this](actors::log_level level, const std::string& line) { loop_->log(level, line); },
+      .on_config =
+          [this](messages::ProxyConfig config) {
+            to_data_plane([this, config = std::move(config)] { apply(config); });
+          },
+      .on_outage =
+          [this] {
+            to_data_plane([this] {
+              if (sidecar_)
+                sidecar_->set_config_current(false);
+            });
+          },
+      .on_refusal =
+          [this](const std::string& why) {
+            to_data_plane([this, why] {
+              if (sidecar_)
+                sidecar_->suspend(why);
+            });
+          },
+      .on_failure =
+          [this](const std::string& why) {
+            to_data_plane([this, why] {
+              outcome_ = messages::failure{messages::errc::failed, why};
+              data_.stop();
+            });
+          }};
 }
 
 void proxy_process::apply(const messages::ProxyConfig& config) {

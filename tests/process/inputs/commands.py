@@ -80,6 +80,7 @@ COMMANDS = {
     "catalog datacenters": texts, "catalog nodes": texts, "catalog services": texts,
     "config delete": texts, "config list": texts, "config read": texts, "config write": file_of(bodies.config_entry),
     "connect ca get-config": texts, "connect ca set-config": file_of(bodies.authority),
+    "connect proxy": None,  # listens until it is ended: see test_mesh_proxy.py
     "data-dir export": None, "data-dir inspect": None, "data-dir recover": None,  # need no agent: see test_quorum_loss.py
     "debug": None,  # writes files where it is called: see test_debug_command.py
     "event": texts,
