@@ -3,11 +3,13 @@
 #include <optional>
 #include <string>
 
+#include "actors/intention/requests.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "actors/runtime/authorize_writes.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_rules.hpp"
 #include "messages/config_entry/kinds.hpp"
+#include "messages/config_entry/kinds/service_intentions.hpp"
 
 namespace troupe::actors {
 
@@ -56,13 +58,15 @@ m::result<void> command_rule<m::ConfigEntrySet>::validate(m::ConfigEntrySet& com
 }
 
 m::result<void> command_rule<m::ConfigEntrySet>::permit(const m::ConfigEntrySet& command,
-                                                        const m::RequestContext& /*context*/,
+                                                        const m::RequestContext& context,
                                                         const asking& who) {
   const auto& entry = command.entry();
   if (auto own = authorize_entry(who.by, m::config_entries::kind_of(entry),
                                  m::config_entries::name_of(entry), access::write);
       !own)
     return own;
+  if (entry.has_service_intentions())
+    return authorize_intentions_entry(entry.service_intentions(), context, who);
   const auto* kind = m::config_entries::find_kind(entry);
   if (kind == nullptr)
     return invalid_write("an entry without a kind");
@@ -89,6 +93,8 @@ bool command_rule<m::ConfigEntrySet>::route(m::Propose& request, router::router_
 m::result<void> command_rule<m::ConfigEntryDelete>::permit(const m::ConfigEntryDelete& command,
                                                            const m::RequestContext& /*context*/,
                                                            const asking& who) {
+  if (command.kind() == m::config_entries::kind_traits<m::ServiceIntentions>::name)
+    return authorize_intention_write(command.name(), who);
   return authorize_entry(who.by, command.kind(), command.name(), access::write);
 }
 

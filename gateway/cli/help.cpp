@@ -28,6 +28,7 @@ const std::map<std::string_view, group> groups{
      {"Looks after configuration entries", "config read -kind=service-resolver -name=web"}},
     {"connect", {"Runs mesh proxies and manages their CA", "connect ca get-config"}},
     {"connect ca", {"Manages the CA that signs service certificates", "connect ca get-config"}},
+    {"intention", {"Controls which services may connect", "intention create -deny web db"}},
     {"secure", {"Makes and extends sealed datacenters", "secure -bind=10.0.0.1"}},
     {"tls", {"Makes certificates", "tls ca create"}},
     {"tls ca", {"Makes authorities", "tls ca create"}},

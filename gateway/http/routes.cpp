@@ -19,6 +19,7 @@ route_table catalog_routes();
 route_table cluster_routes();
 route_table config_entry_routes();
 route_table gossip_routes();
+route_table intention_routes();
 route_table kv_routes();
 route_table prepared_query_routes();
 route_table session_routes();
@@ -38,11 +39,6 @@ constexpr auto no_peering = no_for<actors::resource::peering, actors::access::re
 
 // clang-format off
 constexpr route routes[] = {
-    {"/v1/connect/intentions", {{no(GET), no(POST)}}},
-    {"/v1/connect/intentions/match", {{no(GET)}}},
-    {"/v1/connect/intentions/check", {{no(GET)}}},
-    {"/v1/connect/intentions/exact", {{no(GET), no(PUT), no(DELETE)}}},
-    {"/v1/connect/intentions/", {{no(GET), no(PUT), no(DELETE)}}},
     {"/v1/imported-services", {{no(GET)}}},
     {"/v1/peering/token", {{no(POST)}}},
     {"/v1/peering/establish", {{no(POST)}}},
@@ -71,8 +67,8 @@ const route_index& by_pattern() {
     using namespace routing;
     for (const auto table :
          {acl_routes(), agent_routes(), ca_routes(), catalog_routes(), cluster_routes(),
-          config_entry_routes(), gossip_routes(), kv_routes(), prepared_query_routes(),
-          session_routes(), txn_routes(), route_table(routes)}) {
+          config_entry_routes(), gossip_routes(), intention_routes(), kv_routes(),
+          prepared_query_routes(), session_routes(), txn_routes(), route_table(routes)}) {
       for (const auto& each : table)
         m::ensure(all.emplace(each.pattern, &each).second);
     }

@@ -4,6 +4,20 @@
 
 namespace troupe::messages::acl {
 
+namespace {
+
+// The field needs a service rule around it, which must not take away what the token has.
+std::string rule_granting_intentions(const permissions& may, std::string_view name, access wanted) {
+  const bool is_wildcard = name == "*";
+  const std::string service(is_wildcard ? "" : name);
+  const auto kept =
+      may.may(resource::service, service, access::write) ? access::write : access::read;
+  auto text = to_text(rule{resource::service, service, is_wildcard, kept});
+  return text.insert(text.size() - 1, "intentions = " + go_quote(name_of(wanted)) + " ");
+}
+
+}  // namespace
+
 explanation explain(const permissions& may, resource of, std::string_view name, access wanted) {
   explanation why;
   why.allowed = may.allow(of, name, wanted);
@@ -12,7 +26,8 @@ explanation explain(const permissions& may, resource of, std::string_view name, 
     why.policy = *found.policy;
   }
   if (!why.allowed)
-    why.to_add = to_text(rule{of, std::string(name), false, wanted});
+    why.to_add = of == resource::intention ? rule_granting_intentions(may, name, wanted)
+                                           : to_text(rule{of, std::string(name), false, wanted});
   return why;
 }
 

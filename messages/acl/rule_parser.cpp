@@ -186,9 +186,13 @@ class rule_decoder {
       else
         report_unknown(subject + " field", each, fields);
     }
-    // Only validated: there is no intentions API to authorize.
-    assigned_level(subject + " intentions", intentions);
-    if (const auto level = assigned_level(subject, policies))
+    const auto on_intentions = assigned_level(subject + " intentions", intentions);
+    const auto level = assigned_level(subject, policies);
+    // Of a stored rule without a policy, only a denial counts.
+    if (pattern.of == resource::service && on_intentions &&
+        (level || on_intentions == access::deny))
+      rules.push_back({resource::intention, name, pattern.for_prefix, *on_intentions});
+    if (level)
       rules.push_back({pattern.of, name, pattern.for_prefix, *level});
     else
       report(errors, block,

@@ -62,7 +62,8 @@ bool has_names(resource of) {
 
 std::string to_text(const rule& one) {
   const std::string level = go_quote(name_of(one.allowed));
-  std::string text(name_of(one.of));
+  const bool is_intention = one.of == resource::intention;
+  std::string text(name_of(is_intention ? resource::service : one.of));
   if (!has_names(one.of))
     return text + " = " + level;
   if (one.for_prefix)
@@ -71,7 +72,7 @@ std::string to_text(const rule& one) {
   auto name = go_quote(one.name);
   for (auto at = name.find("${"); at != std::string::npos; at = name.find("${", at))
     name.replace(at, 1, "\\u0024");
-  return text + " " + name + " { policy = " + level + " }";
+  return text + " " + name + (is_intention ? " { intentions = " : " { policy = ") + level + " }";
 }
 
 }  // namespace troupe::messages::acl

@@ -17,8 +17,11 @@ struct decision {
 };
 
 // `matching`: the intentions of one destination, highest precedence first. `source` is a service of
-// this cluster.
+// this cluster. An allow applies to its exact spelling only, any other rule in any case.
 decision decide(const google::protobuf::RepeatedPtrField<Intention>& matching,
                 std::string_view source, bool default_allow);
+
+// Whether the rule is about that source, in the sense of decide().
+bool applies_to(const Intention& rule, std::string_view source);
 
 }  // namespace troupe::messages::intentions

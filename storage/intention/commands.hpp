@@ -1,32 +1,31 @@
 // The log commands of intentions.
 #pragma once
 
+#include <string_view>
+
 #include "storage/apply.hpp"
 
 namespace troupe::storage {
 
 template <>
 struct command_traits<messages::IntentionWrite> : at_feature_level<7> {
-  static messages::CommandResult apply(apply_context& /*batch*/,
-                                       messages::IntentionWrite& /*command*/) {
-    return refused("not available in this version of troupe");
+  static messages::CommandResult apply(apply_context& batch, messages::IntentionWrite& command);
+  static std::string_view unknown_part(const messages::IntentionWrite& command) {
+    return messages::IntentionWrite::Verb_IsValid(command.verb()) ? "" : "a verb of intentions";
   }
 };
 
+// Unlike other commands it may be refused in part: it keeps the rows for which there is room.
 template <>
 struct command_traits<messages::ConnectionsObserved> : at_feature_level<7> {
-  static messages::CommandResult apply(apply_context& /*batch*/,
-                                       messages::ConnectionsObserved& /*command*/) {
-    return refused("not available in this version of troupe");
-  }
+  static messages::CommandResult apply(apply_context& batch,
+                                       messages::ConnectionsObserved& command);
 };
 
 template <>
 struct command_traits<messages::ObservedConnectionsClear> : at_feature_level<7> {
-  static messages::CommandResult apply(apply_context& /*batch*/,
-                                       messages::ObservedConnectionsClear& /*command*/) {
-    return refused("not available in this version of troupe");
-  }
+  static messages::CommandResult apply(apply_context& batch,
+                                       messages::ObservedConnectionsClear& command);
 };
 
 }  // namespace troupe::storage

@@ -56,6 +56,8 @@ constexpr auto audited_messages = std::to_array<audited_fields>({
     {"JoinTokenRevoke", "join-token", "", "token_id"},
     {"AssignVirtualIps", "service", "service", ""},
     {"ConnectAuthorization", "service", "target", ""},
+    {"IntentionWrite", "intention", "destination", "id"},
+    {"SourceIntention", "intention-source", "name", ""},
 });
 
 class object_collector {

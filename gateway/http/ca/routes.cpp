@@ -11,7 +11,6 @@ namespace {
 // clang-format off
 constexpr route routes[] = {
     {"/v1/agent/connect/ca/roots", {{get<agent_ca_roots>}}},
-    {"/v1/agent/connect/authorize", {{{POST, &serve_authorize}}}},
     {"/v1/agent/connect/ca/leaf/", {{get<agent_ca_leaf>}}},
     {"/v1/connect/ca/roots", {{get<connect_ca_roots>}}},
     {"/v1/connect/ca/configuration", {{get<connect_ca_configuration>, put<connect_ca_configure>}}},

@@ -22,4 +22,9 @@ struct kind_traits<ServiceIntentions> {
   static std::vector<std::string> referenced_services(const ServiceIntentions& entry);
 };
 
+// Whether the legacy intention API made it. Such an entry keeps its IDs when it is replicated.
+bool has_legacy_ids(const ServiceIntentions& entry);
+// Any other write ends that: the sources lose their IDs and times.
+void drop_legacy_ids(ServiceIntentions& entry);
+
 }  // namespace troupe::messages::config_entries

@@ -1,0 +1,193 @@
+#include "gateway/cli/commands/intention_audit_commands.hpp"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/commands/intention_suggestions.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "gateway/cli/table.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/go_compat/go_time.hpp"
+#include "messages/json/json_codec.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+constexpr const char* observed_path = "/v1/connect/intentions/observed";
+constexpr const char* nothing_observed =
+    "No connections have been observed. To turn audit mode on, set audit_connections = true in "
+    "the\n"
+    "Config of the destinations' proxies, or for all of them in the proxy-defaults entry.\n";
+
+// The flags of both commands.
+struct audit_request {
+  api_client client;
+  output_format format;
+  messages::go_flags flags;
+  std::optional<std::string> destination;
+
+  std::optional<int> read(const command& self, const std::vector<std::string>& args,
+                          const terminal& with) {
+    flags.add("destination", &destination, "Only the connections to this service.");
+    format.add_flag(flags, "pretty or json.");
+    client.add_flags(flags);
+    if (const auto done = format.read_flags(self, flags, args, with))
+      return done;
+    if (!flags.rest().empty())
+      return wrong_words(self, flags, "Error: this command takes no arguments", with);
+    return std::nullopt;
+  }
+
+  api_client::parameters query() const {
+    return destination ? api_client::parameters{{"destination", *destination}}
+                       : api_client::parameters{};
+  }
+};
+
+messages::result<observed_rows> decode_observed(const messages::result<http_answer>& answer) {
+  if (!answer)
+    return answer.error();
+  messages::ObservedPairs wrapper;
+  if (auto read = messages::from_json("{\"Pairs\":" + answer->body + "}", wrapper,
+                                      {.ignore_unknown = true});
+      !read)
+    return read.error();
+  return std::move(*wrapper.mutable_pairs());
+}
+
+std::string observed_table(const observed_rows& observed) {
+  const auto time_text = [](std::int64_t unix_ns) {
+    std::string text;
+    messages::append_go_time(text, unix_ns - unix_ns % 1'000'000'000);
+    return text;
+  };
+  std::vector<std::vector<std::string>> rows{
+      {"Source", "Destination", "Result", "Source DC", "First Seen", "Last Seen"}};
+  for (const auto& pair : observed)
+    rows.push_back({pair.source(), pair.destination(), pair.allowed() ? "allowed" : "denied",
+                    pair.source_datacenter(), time_text(pair.first_seen()),
+                    time_text(pair.last_seen())});
+  return table(rows);
+}
+
+int show_observed(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  audit_request request;
+  bool clears = false;
+  request.flags.add("clear", &clears, "Forget the connections instead of listing them.");
+  if (const auto done = request.read(self, args, with))
+    return *done;
+  const auto answer =
+      request.client.expect(clears ? "DELETE" : "GET", observed_path, request.query());
+  if (clears) {
+    if (!answer)
+      return failed_request(with, "Error clearing the observed connections", answer.error());
+    with.out("Observed connections cleared.\n");
+    return 0;
+  }
+  const auto observed = decode_observed(answer);
+  if (!observed)
+    return failed_request(with, "Error listing the observed connections", observed.error());
+  if (observed->empty())
+    with.err(nothing_observed);
+  if (request.format.is_json())
+    show_json(std::string_view(answer->body), with);
+  else if (!observed->empty())
+    with.out(observed_table(*observed));
+  return 0;
+}
+
+messages::result<std::vector<std::string>> audited_datacenters(const api_client& client) {
+  if (!client.datacenter().empty())
+    return std::vector{client.datacenter()};
+  const auto answer = client.expect("GET", "/v1/catalog/datacenters");
+  if (!answer)
+    return answer.error();
+  auto names = strings_in(object_of("{\"All\":" + answer->body + "}"), "All");
+  if (names.empty())
+    return messages::failure{messages::errc::failed, "the agent knows no datacenter"};
+  return names;
+}
+
+void print_suggestions(const suggestions& found, bool as_json, const terminal& with) {
+  boost::json::array rules;
+  for (const auto& rule : found.to_create) {
+    if (as_json)
+      rules.push_back(boost::json::object{{"SourceName", rule.source_name()},
+                                          {"DestinationName", rule.destination_name()},
+                                          {"Action", rule.action()}});
+    else
+      with.out(create_command(with.program, rule) + "\n");
+  }
+  if (as_json)
+    show_json(boost::json::value(std::move(rules)), with);
+  for (const auto& note : found.notes)
+    (as_json ? with.err : with.out)("# " + note + "\n");
+}
+
+int suggest(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  audit_request request;
+  if (const auto done = request.read(self, args, with))
+    return *done;
+  const auto& client = request.client;
+  const auto datacenters = audited_datacenters(client);
+  if (!datacenters)
+    return failed_request(with, "Error listing the datacenters", datacenters.error());
+  observed_rows observed;
+  std::vector<std::string> truncated;
+  for (const auto& name : *datacenters) {
+    auto query = request.query();
+    query.emplace_back("complete", "");
+    if (client.datacenter().empty())
+      query.emplace_back("dc", name);
+    const auto rows = decode_observed(client.expect("GET", observed_path, std::move(query)));
+    if (!rows)
+      return failed_request(
+          with, "Error reading the connections observed in datacenter " + messages::go_quote(name),
+          rows.error());
+    if (may_be_truncated(*rows))
+      truncated.push_back(name);
+    observed.MergeFrom(*rows);
+  }
+  const auto listed = client.expect("GET", "/v1/connect/intentions");
+  const auto existing = listed ? decode_intentions(listed->body) : listed.error();
+  if (!existing)
+    return failed_request(with, "Error listing the intentions", existing.error());
+  const auto found = suggest_intentions(observed, *existing);
+  print_suggestions(found, request.format.is_json(), with);
+  if (observed.empty())
+    with.err(nothing_observed);
+  else if (found.to_create.empty())
+    with.err("There is no intention to add.\n");
+  for (const auto& name : truncated)
+    with.err(
+        fmt::format("Error: the list may be incomplete: datacenter {} has reached a limit on "
+                    "observed connections\n",
+                    messages::go_quote(name)));
+  return truncated.empty() ? 0 : 1;
+}
+
+}  // namespace
+
+std::vector<command> intention_audit_commands() {
+  return {
+      {"intention observed", "Lists the connections that proxies have seen", "[options]",
+       "Lists which services have connected to which in this datacenter, as reported\n"
+       "by proxies with audit_connections = true in their Config.",
+       "$0 intention observed\n$0 intention observed -clear -destination=db", show_observed},
+      {"intention suggest", "Prints the intentions that observed traffic needs", "[options]",
+       "Prints the commands that would allow exactly the observed, allowed traffic\n"
+       "under default deny. It reads all datacenters unless -datacenter names one,\n"
+       "and fails if one is unreachable or ACLs hide a connection. Denied pairs\n"
+       "appear as comments. \"$0 intention create -file\" takes the JSON format.",
+       "$0 intention suggest > allow.sh\n$0 intention suggest -destination=db -format=json",
+       suggest},
+  };
+}
+
+}  // namespace troupe::gateway::cli

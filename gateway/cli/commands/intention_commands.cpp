@@ -1,0 +1,365 @@
+// intention create, list, get, delete, match, check and why.
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/commands/intention_audit_commands.hpp"
+#include "gateway/cli/commands/intention_text.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/json/json_codec.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+using messages::errc;
+using messages::failure;
+using messages::go_quote;
+using messages::Intention;
+using messages::result;
+using word_list = std::vector<std::string>;
+
+constexpr const char* intentions_path = "/v1/connect/intentions";
+constexpr const char* exact_intention_path = "/v1/connect/intentions/exact";
+// For `check` and `why`, 1 means denied.
+constexpr int check_failed = 2;
+
+int complain(const terminal& with, std::string_view why, int exit_code = 1) {
+  with.err(fmt::format("{}\n", why));
+  return exit_code;
+}
+
+std::string intention_path(std::string_view id) {
+  return std::string(intentions_path) + "/" + escape(id, false);
+}
+
+api_client::parameters pair_query(const std::string& source, const std::string& destination) {
+  return {{"source", source}, {"destination", destination}};
+}
+
+// `names`: an ID, or source and destination. Unset: there is none.
+result<std::optional<Intention>> find_intention(const api_client& client, const word_list& names) {
+  const auto answer = names.size() == 1
+                          ? client.expect("GET", intention_path(names[0]), {}, {}, {200, 404})
+                          : client.expect("GET", exact_intention_path,
+                                          pair_query(names[0], names[1]), {}, {200, 404});
+  if (!answer)
+    return answer.error();
+  if (answer->status == 404)
+    return std::optional<Intention>();
+  Intention found;
+  if (auto read = messages::from_json(answer->body, found, {.ignore_unknown = true}); !read)
+    return read.error();
+  return std::optional(std::move(found));
+}
+
+// -- create ----------------------------------------------------------------------------
+
+// [[PARTITION/]NAMESPACE/]NAME
+result<void> split_target(std::string text, std::string& partition, std::string& name_space,
+                          std::string& name) {
+  for (auto* part : {&name, &name_space, &partition}) {
+    const auto slash = text.rfind('/');
+    *part = text.substr(slash + 1);
+    if (slash == std::string::npos)
+      return {};
+    text.resize(slash);
+  }
+  return failure{errc::bad_request, "input can contain at most two '/'"};
+}
+
+struct create_options {
+  bool allow = false;
+  bool deny = false;
+  bool from_files = false;
+  bool replace = false;
+  std::map<std::string, std::string> meta;
+};
+
+result<intention_rows> intention_of_arguments(const word_list& names,
+                                              const create_options& options) {
+  if (names.size() != 2)
+    return failure{errc::bad_request, "Must specify two arguments: source and destination"};
+  intention_rows rules;
+  auto& rule = *rules.Add();
+  if (auto split = split_target(names[0], *rule.mutable_source_partition(),
+                                *rule.mutable_source_ns(), *rule.mutable_source_name());
+      !split)
+    return failure{errc::bad_request, "Invalid intention source: " + split.error().detail};
+  if (auto split = split_target(names[1], *rule.mutable_destination_partition(),
+                                *rule.mutable_destination_ns(), *rule.mutable_destination_name());
+      !split)
+    return failure{errc::bad_request, "Invalid intention destination: " + split.error().detail};
+  rule.set_action(options.deny ? "deny" : "allow");
+  rule.mutable_meta()->insert(options.meta.begin(), options.meta.end());
+  return rules;
+}
+
+result<intention_rows> intentions_of_files(const word_list& files, const create_options& options,
+                                           const terminal& with) {
+  if (files.empty())
+    return failure{errc::bad_request, "Must specify at least one file"};
+  if (options.allow || options.deny || !options.meta.empty())
+    return failure{errc::bad_request, "-allow, -deny and -meta cannot be used with -file"};
+  intention_rows all;
+  for (const auto& file : files) {
+    const auto text = text_argument(file == "-" ? file : "@" + file, with);
+    const auto rules = text ? decode_intentions(*text) : text.error();
+    if (!rules)
+      return rules.error();
+    for (const auto& rule : *rules) {
+      if (!rule.permissions().empty())
+        return failure{errc::bad_request,
+                       fmt::format("cannot create L7 intention from file {} using this CLI; use "
+                                   "'{} config write' instead",
+                                   go_quote(file), with.program)};
+    }
+    all.MergeFrom(*rules);
+  }
+  return all;
+}
+
+result<http_answer> put_intention(const api_client& client, const Intention& rule,
+                                  const std::string& id) {
+  if (!id.empty())
+    return client.expect("PUT", intention_path(id), {}, messages::to_json(rule));
+  return client.expect("PUT", exact_intention_path,
+                       pair_query(rule.source_name(), rule.destination_name()),
+                       messages::to_json(rule));
+}
+
+// Returns whether it is new. The legacy API comes first, since only it assigns an ID and takes
+// Meta; a destination that was edited in another way refuses it.
+result<bool> store_intention(const api_client& client, const Intention& rule, bool replace) {
+  if (!replace) {
+    const auto created = client.expect("POST", intentions_path, {}, messages::to_json(rule));
+    if (created)
+      return true;
+    if (created.error().detail.find("cannot use legacy intention API") == std::string::npos)
+      return created.error();
+  }
+  const auto before = find_intention(client, {rule.source_name(), rule.destination_name()});
+  if (!before)
+    return before.error();
+  if (!*before && replace)
+    return store_intention(client, rule, false);
+  if (*before && !replace)
+    return failure{errc::conflict, intention_summary(**before) + " exists; use -replace"};
+  const auto written = put_intention(client, rule, *before ? (*before)->id() : std::string());
+  return written ? result<bool>(!*before) : written.error();
+}
+
+int create_intention(const command& self, const word_list& args, const terminal& with) {
+  create_options options;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("allow", &options.allow, "Allow the connections. This is the default.")
+      .add("deny", &options.deny, "Deny the connections.")
+      .add("file", &options.from_files, "The arguments are JSON files; - is standard input.")
+      .add("meta", &options.meta, "Metadata as key=value. May be repeated.")
+      .add("replace", &options.replace,
+           "Replace an intention with the same source and destination.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (options.allow && options.deny)
+    return complain(with, "Only one of -allow or -deny may be specified.");
+  const auto rules = options.from_files ? intentions_of_files(flags.rest(), options, with)
+                                        : intention_of_arguments(flags.rest(), options);
+  if (!rules)
+    return failed_request(with, "Error", rules.error());
+  client.never_stale();
+  for (const auto& rule : *rules) {
+    const auto is_new = store_intention(client, rule, options.replace);
+    if (!is_new)
+      return failed_request(with, "Error creating intention " + go_quote(intention_summary(rule)),
+                            is_new.error());
+    if (*is_new)
+      with.out("Created: " + intention_summary(rule) + "\n");
+  }
+  return 0;
+}
+
+// -- the others ------------------------------------------------------------------------
+
+struct intention_request {
+  api_client client;
+  output_format format;
+  messages::go_flags flags;
+
+  std::optional<int> read(const command& self, const word_list& args, const terminal& with) {
+    format.add_flag(flags);
+    client.add_flags(flags);
+    return format.read_flags(self, flags, args, with);
+  }
+};
+
+int list_intentions(const command& self, const word_list& args, const terminal& with) {
+  intention_request request;
+  if (const auto done = request.read(self, args, with))
+    return *done;
+  const auto answer = request.client.expect("GET", intentions_path);
+  const auto rules = answer ? decode_intentions(answer->body) : answer.error();
+  if (!rules)
+    return failed_request(with, "Failed to retrieve the intentions list", rules.error());
+  if (request.format.is_json())
+    show_json(std::string_view(answer->body), with);
+  else if (rules->empty())
+    return complain(with, "There are no intentions.", 2);
+  else
+    with.out(intention_table(*rules));
+  return 0;
+}
+
+int get_intention(const command& self, const word_list& args, const terminal& with) {
+  intention_request request;
+  if (const auto done = request.read(self, args, with))
+    return *done;
+  const auto& names = request.flags.rest();
+  if (names.empty() || names.size() > 2)
+    return complain(with, "command requires exactly 1 or 2 arguments");
+  const auto found = find_intention(request.client, names);
+  if (!found)
+    return failed_request(with, "Error reading the intention", found.error());
+  if (!*found && names.size() == 1)
+    return complain(with, "Intention not found with ID " + go_quote(names[0]));
+  if (!*found)
+    return complain(with, fmt::format("Intention not found with source {} and destination {}",
+                                      go_quote(names[0]), go_quote(names[1])));
+  with.out(request.format.is_json() ? messages::to_json(**found, true) + "\n"
+                                    : intention_details(**found));
+  return 0;
+}
+
+// By ID where there is one: a delete by name takes the IDs of the destination's other intentions,
+// and fails if one of them has Meta.
+result<http_answer> remove_intention(const api_client& client, const word_list& names) {
+  if (names.size() == 1)
+    return client.expect("DELETE", intention_path(names[0]));
+  const auto found = find_intention(client, names);
+  if (found && *found && !(*found)->id().empty())
+    return client.expect("DELETE", intention_path((*found)->id()));
+  return client.expect("DELETE", exact_intention_path, pair_query(names[0], names[1]));
+}
+
+int delete_intention(const command& self, const word_list& args, const terminal& with) {
+  api_client client;
+  messages::go_flags flags;
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (flags.rest().empty() || flags.rest().size() > 2)
+    return complain(with, "command requires exactly 1 or 2 arguments");
+  client.never_stale();
+  if (const auto deleted = remove_intention(client, flags.rest()); !deleted)
+    return failed_request(with, "Error deleting the intention", deleted.error());
+  with.out("Intention deleted.\n");
+  return 0;
+}
+
+int match_intentions(const command& self, const word_list& args, const terminal& with) {
+  intention_request request;
+  bool by_source = false;
+  bool by_destination = false;
+  request.flags.add("source", &by_source, "The service is the source.")
+      .add("destination", &by_destination, "The service is the destination. This is the default.");
+  if (const auto done = request.read(self, args, with))
+    return *done;
+  if (request.flags.rest().size() != 1)
+    return complain(with, "Error: command requires exactly one argument: src or dst");
+  if (by_source && by_destination)
+    return complain(with, "Error: only one of -source or -destination may be specified");
+  const auto answer = request.client.expect(
+      "GET", std::string(intentions_path) + "/match",
+      {{"by", by_source ? "source" : "destination"}, {"name", request.flags.rest()[0]}});
+  if (!answer)
+    return failed_request(with, "Error matching the connection", answer.error());
+  if (request.format.is_json()) {
+    show_json(std::string_view(answer->body), with);
+    return 0;
+  }
+  for (const auto& list : object_of(answer->body)) {
+    const auto rules = decode_intentions(boost::json::serialize(list.value()));
+    if (!rules)
+      return failed_request(with, "Error matching the connection", rules.error());
+    for (const auto& rule : *rules)
+      with.out(intention_summary(rule) + "\n");
+  }
+  return 0;
+}
+
+template <bool explains>
+int check_connection(const command& self, const word_list& args, const terminal& with) {
+  intention_request request;
+  if (const auto done = request.read(self, args, with))
+    return *done == 0 ? 0 : check_failed;
+  const auto& names = request.flags.rest();
+  if (names.size() != 2)
+    return complain(with, "Error: command requires exactly two arguments: src and dst",
+                    check_failed);
+  auto query = pair_query(names[0], names[1]);
+  if (explains)
+    query.emplace_back("explain", "");
+  const auto answer =
+      request.client.expect("GET", std::string(intentions_path) + "/check", std::move(query));
+  messages::IntentionCheck checked;
+  const auto read = answer ? messages::from_json(answer->body, checked, {.ignore_unknown = true})
+                           : answer.error();
+  if (!read) {
+    failed_request(with, "Error checking the connection", read.error());
+    return check_failed;
+  }
+  if (request.format.is_json())
+    show_json(std::string_view(answer->body), with);
+  else if (explains)
+    with.out(decision_explanation(checked));
+  else
+    with.out(checked.allowed() ? "Allowed\n" : "Denied\n");
+  return checked.allowed() ? 0 : 1;
+}
+
+}  // namespace
+
+std::vector<command> intention_commands() {
+  std::vector<command> all = {
+      {"intention create", "Allows or denies connections between two services",
+       "[options] SRC DST | -file FILE...",
+       "Creates an intention from SRC to DST; * stands for every service. With -file,\n"
+       "each file holds one intention in JSON, or an array of them.",
+       "$0 intention create web db\n$0 intention create -deny -replace '*' db", create_intention},
+      {"intention list", "Lists the intentions", "[options]",
+       "Lists the intentions, highest precedence first. Exits with 2 if there are\nnone.",
+       "$0 intention list", list_intentions},
+      {"intention get", "Shows an intention", "[options] SRC DST | ID",
+       "Shows the intention with exactly this source and destination, or this ID.",
+       "$0 intention get web db", get_intention},
+      {"intention delete", "Deletes an intention", "[options] SRC DST | ID",
+       "Deletes the intention with exactly this source and destination, or this ID.",
+       "$0 intention delete web db", delete_intention},
+      {"intention match", "Lists the intentions that apply to a service", "[options] SERVICE",
+       "Lists the intentions that apply to a destination or a source, in the order\n"
+       "in which they are evaluated.",
+       "$0 intention match db\n$0 intention match -source web", match_intentions},
+      {"intention check", "Tells whether a service may connect to another", "[options] SRC DST",
+       "Tells whether SRC may connect to DST. Exits with 0 if it is allowed, 1 if it\n"
+       "is denied, and 2 on an error.",
+       "$0 intention check web db", check_connection<false>},
+      {"intention why", "Tells why a connection is allowed or denied", "[options] SRC DST",
+       "Names the intention or default policy that decides whether SRC may connect\n"
+       "to DST, and what it overrides. Exits with 0 if it is allowed, 1 if it is\n"
+       "denied, and 2 on an error.",
+       "$0 intention why web db", check_connection<true>},
+  };
+  for (auto& each : intention_audit_commands())
+    all.push_back(std::move(each));
+  return all;
+}
+
+}  // namespace troupe::gateway::cli

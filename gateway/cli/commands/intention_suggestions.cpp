@@ -1,0 +1,83 @@
+#include "gateway/cli/commands/intention_suggestions.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "messages/mesh/intention_limits.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+using destination_and_source = std::pair<std::string, std::string>;
+
+// An entry holds one intention for all spellings of a pair.
+destination_and_source intention_slot(std::string_view destination, std::string_view source) {
+  return {messages::folded(destination), messages::folded(source)};
+}
+
+std::string shell_word(std::string_view text) {
+  const auto is_plain = [](char c) {
+    return messages::is_alphanumeric(c) || c == '-' || c == '_' || c == '.';
+  };
+  if (!text.empty() && std::ranges::all_of(text, is_plain))
+    return std::string(text);
+  std::string word = "'";
+  for (const char c : text)
+    word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return word + "'";
+}
+
+}  // namespace
+
+suggestions suggest_intentions(const observed_rows& observed, const intention_rows& existing) {
+  std::map<destination_and_source, messages::Intention> taken;
+  for (const auto& rule : existing) {
+    if (rule.source_peer().empty())
+      taken[intention_slot(rule.destination_name(), rule.source_name())] = rule;
+  }
+  std::map<destination_and_source, bool> was_allowed;
+  for (const auto& pair : observed)
+    was_allowed[{pair.destination(), pair.source()}] |= pair.allowed();
+  suggestions found;
+  for (const auto& [pair, allowed] : was_allowed) {
+    const auto& [destination, source] = pair;
+    const auto label = printable_name(source) + " => " + printable_name(destination);
+    if (!allowed) {
+      found.notes.push_back(label + " was denied");
+      continue;
+    }
+    const auto [at, is_new] = taken.try_emplace(intention_slot(destination, source));
+    auto& rule = at->second;
+    if (is_new) {
+      rule.set_source_name(source);
+      rule.set_destination_name(destination);
+      rule.set_action("allow");
+      found.to_create.push_back(rule);
+    } else if (rule.action() != "allow" || rule.source_name() != source) {
+      found.notes.push_back(label + " was allowed, but conflicts with " + intention_summary(rule));
+    }
+  }
+  return found;
+}
+
+std::string create_command(std::string_view program, const messages::Intention& rule) {
+  return fmt::format("{} intention create {}{} {}", shell_word(program),
+                     rule.source_name().starts_with('-') ? "-- " : "",
+                     shell_word(rule.source_name()), shell_word(rule.destination_name()));
+}
+
+bool may_be_truncated(const observed_rows& observed) {
+  std::map<std::string_view, std::size_t> rows;
+  for (const auto& pair : observed) {
+    if (++rows[pair.destination()] >= messages::intentions::observed_rows_per_destination_max)
+      return true;
+  }
+  return static_cast<std::size_t>(observed.size()) >= messages::intentions::observed_rows_max;
+}
+
+}  // namespace troupe::gateway::cli

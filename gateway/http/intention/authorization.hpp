@@ -1,0 +1,31 @@
+// /v1/agent/connect/authorize: the request, and the decision about it. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "messages/mesh/intention.pb.h"
+#include "messages/result.hpp"
+
+namespace troupe::gateway {
+
+// The parts of a service's SPIFFE ID.
+struct client_identity {
+  std::string trust_domain;
+  std::string partition = "default";
+  std::string name_space;
+  std::string service;
+};
+
+// Fails with errc::bad_request and Consul's text.
+messages::result<client_identity> parse_client_identity(std::string_view uri);
+
+struct authorization {
+  bool is_authorized = false;
+  std::string reason;
+};
+
+authorization authorize_client(const client_identity& client, std::string_view trust_domain,
+                               const messages::IntentionList& matching, bool default_allow);
+
+}  // namespace troupe::gateway

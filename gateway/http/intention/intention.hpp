@@ -1,0 +1,62 @@
+// /v1/connect/intentions: the intentions of the service mesh.
+#pragma once
+
+#include "actors/intention/requests.hpp"
+#include "actors/rpc/writes.hpp"
+#include "gateway/http/endpoint.hpp"
+
+namespace troupe::gateway {
+
+struct intention_list {
+  using message = m::IntentionsQuery;
+  using reply = m::Intentions;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+struct intention_by_id : intention_list {
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+struct intention_by_name : intention_by_id {
+  static m::result<message> parse(api_request& http);
+};
+
+struct intention_match {
+  using message = m::IntentionMatchQuery;
+  using reply = m::IntentionMatches;
+  static constexpr auto ask = target::router;
+  static constexpr auto cached = cache_use::when_asked;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+// Its route adds the agent's default policy.
+struct intention_check {
+  using message = m::IntentionCheckQuery;
+  using reply = m::IntentionCheck;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+// The legacy API: POST creates, PUT and DELETE name an ID.
+struct intention_write_by_id {
+  using message = m::Propose;
+  using reply = m::CommandResult;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+// PUT and DELETE of /exact.
+struct intention_write_by_name {
+  using message = m::Propose;
+  using reply = m::CommandResult;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+}  // namespace troupe::gateway

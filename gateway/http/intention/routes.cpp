@@ -1,0 +1,29 @@
+// The routes of this folder's endpoints.
+#include "gateway/http/intention/intention.hpp"
+#include "gateway/http/intention/observed.hpp"
+#include "gateway/http/intention/serve_decisions.hpp"
+#include "gateway/http/route_table.hpp"
+
+namespace troupe::gateway::routing {
+
+namespace {
+
+// clang-format off
+constexpr route routes[] = {
+    {"/v1/agent/connect/authorize", {{{POST, &serve_authorize}}}},
+    {"/v1/connect/intentions", {{get<intention_list>, post<intention_write_by_id>}}},
+    {"/v1/connect/intentions/match", {{get<intention_match>}}},
+    {"/v1/connect/intentions/check", {{{GET, &serve_intention_check}}}},
+    {"/v1/connect/intentions/exact", {{get<intention_by_name>, put<intention_write_by_name>, del<intention_write_by_name>}}},
+    {"/v1/connect/intentions/observed", {{get<observed_list>, put<observed_report>, del<observed_clear>}}},
+    {"/v1/connect/intentions/", {{get<intention_by_id>, put<intention_write_by_id>, del<intention_write_by_id>}}},
+};
+// clang-format on
+
+}  // namespace
+
+route_table intention_routes() {
+  return routes;
+}
+
+}  // namespace troupe::gateway::routing
