@@ -85,6 +85,10 @@ def config_cases(kind, name, **fields):
     yield Case(f"DELETE /v1/config/{kind}/{name}", prepare=prepare)
 
 
+def observe_connection(agent):
+    agent.manage("PUT", "/v1/connect/intentions/observed", [{"Source": "web", "Destination": "db", "Allowed": True}])
+
+
 def acl_cases(kind, body, prepare, update=None):
     yield Case(f"PUT /v1/acl/{kind}", body, compare_names=False)
     yield Case(f"PUT /v1/acl/{kind}/$id", update or body, prepare, compare_names=False)
@@ -174,6 +178,9 @@ MESH = [
     Case("DELETE /v1/connect/intentions/$unknown"),
     Case("PUT /v1/connect/intentions/exact?source=web&destination=db", {"Action": "allow"}),
     Case("DELETE /v1/connect/intentions/exact?source=web&destination=db"),
+    Case("PUT /v1/connect/intentions/observed", [{"Source": "db", "Destination": "web", "Allowed": True}], in_consul=False),
+    Case("GET /v1/connect/intentions/observed?destination=db", prepare=observe_connection, in_consul=False),
+    Case("DELETE /v1/connect/intentions/observed?destination=web", in_consul=False),
     Case("POST /v1/peering/token", {"PeerName": "other"}),
     Case("POST /v1/peering/establish", {"PeerName": "other", "PeeringToken": "invalid"}),
     Case("DELETE /v1/peering/other"),

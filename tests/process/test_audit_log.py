@@ -114,6 +114,8 @@ def test_a_line_names_the_objects_in_the_body(server):
     assert objects("/v1/query", {"Name": "q", "Service": {"Service": "web"}}, method="POST") == ["query:q", "service:web"]
     question = {"Target": "db", "ClientCertURI": "spiffe://a.consul/ns/default/dc/dc1/svc/web"}
     assert objects("/v1/agent/connect/authorize", question, method="POST") == ["service:db"]
+    intention = {"SourceName": "web", "DestinationName": "db", "Action": "deny"}
+    assert objects("/v1/connect/intentions", intention, method="POST") == ["intention:db", "intention-source:web"]
     session = objects("/v1/session/create", {"Name": "s", "Node": "x", "NodeChecks": []})
     assert session == ["session:s:" + ask(server, "GET", "/v1/session/list", ROOT).json()[0]["ID"], "node:x"]
     assert objects("/v1/acl/policy", {"Name": "ops"}, token="") == ["policy:ops"]

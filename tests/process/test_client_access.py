@@ -78,7 +78,10 @@ def test_a_client_without_an_acl_block_adopts_and_remembers_the_servers_settings
     secret = token_for(server, WEB)["SecretID"]
     assert [register(client, "web"), register(client, "db", secret), register(client, "web", secret)] == [403, 403, 200]
     assert ask(client, "GET", "/v1/acl/token/self", secret).headers["x-consul-default-acl-policy"] == "deny"
-    assert ask(client, "POST", "/v1/agent/connect/authorize", secret, CONNECTION).json()["Authorized"] is False
+    domain = wait_for(lambda: client.get("/v1/agent/connect/ca/roots").json()["TrustDomain"], what="the CA")
+    connection = {**CONNECTION, "ClientCertURI": CONNECTION["ClientCertURI"].replace("x.consul", domain)}
+    decision = ask(client, "POST", "/v1/agent/connect/authorize", secret, connection).json()
+    assert decision == {"Authorized": False, "Reason": "Default behavior configured by ACLs"}
     assert [ask(client, "GET", "/v1/acl/templated-policies", each).status for each in (secret, ROOT)] == [403, 200]
     server.kill()
     client.kill()

@@ -4,11 +4,12 @@ import pytest
 
 from support.agent import wait_for
 
-WEB = "spiffe://11111111-2222-3333-4444-555555555555.consul/ns/default/dc/dc1/svc/web"
+WEB = "spiffe://{}/ns/default/dc/dc1/svc/web"
 ROOT = "11111111-2222-3333-4444-555555555555"
 
 
 def authorize(agent, target="db", uri=WEB, **more):
+    uri = uri.format(wait_for(lambda: agent.get("/v1/agent/connect/ca/roots").json()["TrustDomain"], what="the CA"))
     return agent.request("POST", "/v1/agent/connect/authorize", {"Target": target, "ClientCertURI": uri, "ClientCertSerial": "a"}, **more)
 
 

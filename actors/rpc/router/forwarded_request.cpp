@@ -152,7 +152,10 @@ void forwarded_request::on_refused(const std::string& by, messages::failure why)
     router_.servers().failed(by, router_.now());
   else if (router_.servers().learned_leader(why.detail))
     return send();
-  if (!may_be_repeated(why.code))
+  // Users of the request cache have a fallback for old servers, and must not wait to learn of one.
+  const auto* options = request_.options();
+  const bool is_for_cache = options != nullptr && options->cache().use();
+  if (!may_be_repeated(why.code) || (is_for_cache && why.code == errc::unknown_request))
     return end(why);
   was_taken_ = was_taken_ || why.code == errc::maybe_done;
   if (router_.asks_other_datacenter(request_) && why.code != errc::no_leader) {

@@ -27,6 +27,16 @@ TEST(acl_explanation, names_the_rule_that_decides_and_the_one_that_would_allow_i
             R"(node "a" { policy = "read" })");
 }
 
+TEST(acl_explanation, offers_an_intentions_rule_that_keeps_the_service_permission) {
+  const auto may = of(R"(service_prefix "" { policy = "write" }
+                         service "db" { policy = "read" intentions = "deny" })");
+  const auto implied = explain(may, resource::intention, "web", access::write);
+  EXPECT_EQ(implied.rule, R"(service_prefix "" { policy = "write" })");
+  EXPECT_EQ(implied.to_add, R"(service "web" { policy = "write" intentions = "write" })");
+  EXPECT_EQ(explain(may, resource::intention, "db", access::read).rule,
+            R"(service "db" { intentions = "deny" })");
+}
+
 TEST(acl_explanation, names_the_operator_rule_that_mesh_and_peering_fall_back_to) {
   const auto may = of(R"(operator = "read" peering = "deny")");
   const auto mesh = explain(may, resource::mesh, "", access::write);

@@ -28,15 +28,60 @@ TEST(acl_rules, are_the_same_in_hcl_and_json) {
                             operator = "write" service "web" { policy = "write" intentions = "deny" })");
   const auto json =
       rules(R"({"key": {"a": {"policy": "read"}}, "key_prefix": {"b/": {"policy": "list"}},
-                              "operator": "write", "service": [{"web": [{"policy": "write"}]}]})");
-  ASSERT_EQ(hcl.size(), 4U);
-  ASSERT_EQ(json.size(), 4U);
+                              "operator": "write", "service": [{"web": [{"policy": "write", "intentions": "deny"}]}]})");
+  ASSERT_EQ(hcl.size(), 5U);
+  ASSERT_EQ(json.size(), 5U);
   for (std::size_t i = 0; i < hcl.size(); ++i) {
     EXPECT_EQ(hcl[i].of, json[i].of);
     EXPECT_EQ(hcl[i].name, json[i].name);
     EXPECT_EQ(hcl[i].for_prefix, json[i].for_prefix);
     EXPECT_EQ(hcl[i].allowed, json[i].allowed);
   }
+}
+
+TEST(permissions, take_intentions_from_the_most_specific_service_rule) {
+  const auto may = with({R"(service_prefix "" { policy = "read" intentions = "write" }
+                            service "web" { policy = "write" } service "db" { policy = "deny" }
+                            service_prefix "x" { policy = "write" intentions = "deny" }
+                            identity "web" { policy = "write" intentions = "write" })"});
+  EXPECT_TRUE(may.allow(resource::intention, "api", access::write));
+  EXPECT_TRUE(may.allow(resource::intention, "web", access::read));
+  EXPECT_FALSE(may.allow(resource::intention, "web", access::write));
+  EXPECT_FALSE(may.allow(resource::intention, "db", access::read));
+  EXPECT_FALSE(may.allow(resource::intention, "xy", access::read));
+  EXPECT_FALSE(with({R"(service "web" { policy = "write" })"}, true)
+                   .allow(resource::intention, "web", access::write));
+}
+
+TEST(permissions, prefer_a_stated_intentions_level_to_that_implied_by_another_policy) {
+  const std::string denied = R"(service "web" { policy = "deny" })";
+  const std::string stated = R"(service "web" { policy = "read" intentions = "write" })";
+  const std::string forbidden = R"(service "web" { policy = "read" intentions = "deny" })";
+  EXPECT_TRUE(with({denied, stated}).allow(resource::intention, "web", access::write));
+  EXPECT_TRUE(with({stated, denied}).allow(resource::intention, "web", access::write));
+  EXPECT_FALSE(with({stated, forbidden}).allow(resource::intention, "web", access::read));
+  EXPECT_FALSE(with({denied, R"(service "web" { policy = "write" })"})
+                   .allow(resource::intention, "web", access::read));
+}
+
+TEST(permissions, need_any_destination_to_read_the_wildcard_and_all_to_write_it) {
+  const std::string all = R"(service_prefix "" { policy = "read" intentions = "write" })";
+  const std::string one = R"(service "web" { policy = "write" })";
+  const auto reads = [](const permissions& may) {
+    return may.allow(resource::intention, "*", access::read);
+  };
+  const auto writes = [](const permissions& may) {
+    return may.allow(resource::intention, "*", access::write);
+  };
+  EXPECT_TRUE(reads(with({one})));
+  EXPECT_FALSE(reads(with({})));
+  EXPECT_FALSE(reads(with({R"(service_prefix "" { policy = "deny" })"}, true)));
+  EXPECT_FALSE(reads(with({R"(service "web" { policy = "write" intentions = "deny" })"})));
+  EXPECT_TRUE(writes(with({all})));
+  EXPECT_TRUE(writes(with({}, true)));
+  EXPECT_FALSE(writes(with({all, one})));
+  EXPECT_FALSE(writes(with({one}, true)));
+  EXPECT_FALSE(writes(with({R"(service "*" { policy = "write" intentions = "write" })"})));
 }
 
 TEST(permissions, prefer_the_name_and_then_the_longest_prefix) {

@@ -86,6 +86,7 @@ COMMANDS = {
     "event": texts,
     "exec": lambda f, _: [b"-wait=10ms", b"-wait-repl=1ms", *texts(f, _)],  # which no agent here runs
     "force-leave": texts, "help": texts, "info": texts,
+    **{f"intention {name}": texts for name in ("check", "create", "delete", "get", "list", "match", "observed", "suggest", "why")},
     "join": lambda f, _: [f.closed], "keygen": texts, "keyring": texts,
     "kv delete": key, "kv export": key, "kv get": key, "kv import": lambda *_: [b"-"],
     "kv put": lambda f, _: [loose_key(f), f.text(b"-", b"abc")],

@@ -77,6 +77,7 @@ PARAMETERS = {
     "summary": lambda f: f.text(b""), "ttl": lambda f: f.duration(b"30s"),
     "hash": lambda f: f.text(), "after": lambda f: f.text(), "index": index, "wait": lambda f: f.duration(b"1ms", b"10ms"),
     "kind": lambda f: f.text(b"check", b"session"), "since": lambda f: f.duration(b"10m", b"2026-01-02T03:04:05Z"),
+    "source": lambda f: f.text(), "destination": lambda f: f.text(), "by": lambda f: f.text(b"source", b"destination"), "explain": lambda f: f.text(b""),
     "compile-dc": lambda f: f.text(b"dc2"), "check": lambda f: f.text(), "new": lambda f: f.text(b""),
     "merge-central-config": lambda f: f.text(b""), "peer": lambda f: f.text(b""), "ns": lambda f: f.text(), "partition": lambda f: f.text(),
 }
@@ -104,6 +105,10 @@ def asked_query(f):
 
 def value(f):
     return f.text(b"abc", b"", b"a" * 5000) if f.chance(0.99) else b"a" * f.any_of([524_288, 524_289])
+
+
+def intention(f):
+    return {"SourceName": f.word(), "DestinationName": f.word(), "Action": f.word(b"allow", b"deny"), "Description": f.word(), "Meta": f.pairs()}
 
 
 ROUTES = {
@@ -225,6 +230,13 @@ ROUTES = {
     "/v1/internal/service-virtual-ip": route(PUT=lambda f: {"Service": f.word(), "ManualVIPs": f.several(lambda: f.word(b"1.1.1.1", b"2.2.2.2"))}),
     "/v1/agent/connect/authorize": route(POST=lambda f: {
         "Target": f.word(), "ClientCertURI": f.text(b"spiffe://a.consul/ns/default/dc/dc1/svc/web"), "ClientCertSerial": f.word()}),
+    "/v1/connect/intentions": route(None, READ, POST=intention),
+    "/v1/connect/intentions/": route(name, READ, PUT=intention),
+    "/v1/connect/intentions/exact": route(None, "source destination", PUT=intention),
+    "/v1/connect/intentions/match": route(None, READ + " by name"),
+    "/v1/connect/intentions/check": route(None, "source destination explain"),
+    "/v1/connect/intentions/observed": route(None, READ + " destination", PUT=lambda f: f.several(lambda: {
+        "Source": f.word(), "Destination": f.word(), "Allowed": f.chance(0.5), "SourceDatacenter": f.word()})),
     "/v1/internal/ui/services": route(None, READ + " failing changed"),
     "/v1/internal/ui/nodes": route(None, READ + " summary"),
     "/v1/internal/ui/node/": route(name, READ),
