@@ -103,7 +103,12 @@ def outcome(done):
 def test_the_most_specific_intention_decides_and_else_the_default(server):
     uri = spiffe_id(server, "web")
     assert authorize(server, uri, "db").json() == {"Authorized": False, "Reason": "Default behavior configured by ACLs"}
-    for source, destination, action, precedence in [("*", "*", "allow", 5), ("web", "*", "deny", 6), ("*", "db", "allow", 8), ("web", "db", "deny", 9)]:
+    for source, destination, action, precedence in [
+        ("*", "*", "allow", 5),
+        ("web", "*", "deny", 6),
+        ("*", "db", "allow", 8),
+        ("web", "db", "deny", 9),
+    ]:
         put_all(server, f"{source} {destination} {action}")
         assert check(server, "web", "db") is (action == "allow")
         reason = f"Matched L4 intention: default/{source} => default/{destination} (Precedence: {precedence}, Action: {action.upper()})"
@@ -175,7 +180,9 @@ def test_least_privilege_tokens(server):
     assert [authorize(server, uri, "db", token).status for token in (identity, reader, blind)] == [200, 403, 403]
     questions = [{"Resource": "intention", "Segment": name, "Access": "write"} for name in ("db", "*")]
     assert [each["Allow"] for each in ok(server, "POST", "/v1/internal/acl/authorize", questions, writer)] == [True, False]
-    assert 'service "db" { policy = "write" intentions = "write" }' in run(server, "acl why", "intention:write", "db", token=identity).stdout
+    assert (
+        'service "db" { policy = "write" intentions = "write" }' in run(server, "acl why", "intention:write", "db", token=identity).stdout
+    )
 
 
 @pytest.mark.safety
@@ -241,12 +248,21 @@ def test_commands(server):
         return outcome(run(server, f"intention {name}", *arguments, **more))
 
     assert intention("list") == (2, "", "There are no intentions.\n")
-    assert intention("why web db") == (1, "Denied\n  Decided by: the default policy (deny), from acl.default_policy\n  No intention applies.\n", "")
+    assert intention("why web db") == (
+        1,
+        "Denied\n  Decided by: the default policy (deny), from acl.default_policy\n  No intention applies.\n",
+        "",
+    )
     assert intention("create web db") == (0, "Created: web => db (allow)\n", "")
     assert intention("create -deny web db")[0] == 1
     assert intention("create -deny -replace web db") == (0, "", "")
     assert intention("create -meta owner=me * db") == (0, "Created: * => db (allow)\n", "")
-    assert [intention(f"check {words}")[:2] for words in ("web db", "api db", "web", "-zonk a b")] == [(1, "Denied\n"), (0, "Allowed\n"), (2, ""), (2, "")]
+    assert [intention(f"check {words}")[:2] for words in ("web db", "api db", "web", "-zonk a b")] == [
+        (1, "Denied\n"),
+        (0, "Allowed\n"),
+        (2, ""),
+        (2, ""),
+    ]
     assert intention("check web db", token=str(uuid.uuid4()))[0] == 2
     assert intention("why web db")[1].splitlines() == [
         "Denied",
@@ -263,7 +279,10 @@ def test_commands(server):
 
     # A destination that the legacy API may not edit.
     put_all(server, "web api deny")
-    assert intention("create -file -", input='{"SourceName": "a", "DestinationName": "api", "Action": "allow"}')[1] == "Created: a => api (allow)\n"
+    assert (
+        intention("create -file -", input='{"SourceName": "a", "DestinationName": "api", "Action": "allow"}')[1]
+        == "Created: a => api (allow)\n"
+    )
     assert "web => api (deny) exists; use -replace" in intention("create web api")[2]
     assert intention("create -replace web api") == (0, "", "")
     assert check(server, "web", "api") is True
@@ -290,7 +309,10 @@ def test_observed_connections_are_authorized_validated_and_bounded(server):
     assert run(server, "intention suggest", "-destination=db", token=proxy).stdout.endswith(" intention create web db\n")
 
     full = ask(server, "PUT", OBSERVED, proxy, [seen(f"s{number}", "db") for number in range(2000)])
-    assert (full.status, full.text.split(";")[0]) == (500, '2 of 2000 observed connections were not recorded: "db" has reached its limit of 2000')
+    assert (full.status, full.text.split(";")[0]) == (
+        500,
+        '2 of 2000 observed connections were not recorded: "db" has reached its limit of 2000',
+    )
     ok(server, "PUT", OBSERVED, [seen("web", "db")], proxy)
     incomplete = run(server, "intention suggest")
     assert incomplete.returncode == 1 and "may be incomplete" in incomplete.stderr
@@ -308,7 +330,9 @@ def test_suggested_commands_allow_exactly_the_observed_traffic(server, tmp_path)
     put_all(server, "known db allow", "banned db deny")
     odd = ["-dash", "it's $(touch made) `touch made`; a"]
     ok(server, "PUT", OBSERVED, [*(seen(name, "db") for name in ("known", "banned", *odd)), seen("web", "api"), seen("evil", "db", False)])
-    assert [row.split()[:4] for row in run(server, "intention observed", "-destination=api").stdout.splitlines()[1:]] == [["web", "api", "allowed", "dc1"]]
+    assert [row.split()[:4] for row in run(server, "intention observed", "-destination=api").stdout.splitlines()[1:]] == [
+        ["web", "api", "allowed", "dc1"]
+    ]
     as_json = json.loads(run(server, "intention suggest", "-format=json").stdout)
     assert summary(as_json) == ["web api allow", *(f"{name} db allow" for name in odd)]
     script = run(server, "intention suggest").stdout
