@@ -11,19 +11,27 @@ namespace troupe::actors::router {
 
 using messages::errc;
 
-void configure_authority(router_state& router, const state_reader_actor& reader,
-                         m::CaConfigure request,
-                         caf::typed_response_promise<m::CaConfigured> answer) {
+namespace {
+
+// The leader changes the CA too, as after a start. A plan that lost to such a write is made again.
+constexpr int ca_plans_max = 4;
+
+void plan_and_write_authority(router_state& router, const state_reader_actor& reader,
+                              const m::CaConfigure& request,
+                              caf::typed_response_promise<m::CaConfigured> answer, int attempt) {
   const auto refuse = [answer](const caf::error& why) mutable { answer.deliver(why); };
-  const auto on_written = [answer](const m::CommandResult& outcome) mutable {
+  const auto on_written = [&router, reader, request, answer,
+                           attempt](const m::CommandResult& outcome) mutable {
     if (!outcome.error().empty())
       answer.deliver(to_caf({errc::failed, outcome.error()}));
+    else if (!outcome.done() && attempt < ca_plans_max)
+      plan_and_write_authority(router, reader, request, answer, attempt + 1);
     else if (!outcome.done())
-      answer.deliver(to_caf({errc::conflict, "somebody else has just configured the authority"}));
+      answer.deliver(to_caf({errc::conflict, "the CA configuration keeps changing; try again"}));
     else
       answer.deliver(m::CaConfigured());
   };
-  router.request(reader, caf::infinite, std::move(request))
+  router.request(reader, caf::infinite, request)
       .then(
           [&router, refuse, on_written, answer](m::CaConfigured& planned) mutable {
             if (planned.refused_with() != 0) {
@@ -40,6 +48,14 @@ void configure_authority(router_state& router, const state_reader_actor& reader,
             }
           },
           refuse);
+}
+
+}  // namespace
+
+void configure_authority(router_state& router, const state_reader_actor& reader,
+                         m::CaConfigure request,
+                         caf::typed_response_promise<m::CaConfigured> answer) {
+  plan_and_write_authority(router, reader, request, std::move(answer), 1);
 }
 
 }  // namespace troupe::actors::router
