@@ -136,12 +136,12 @@ messages::result<std::unique_ptr<http_front>> http_front::open(caf::actor_system
     auto settings = gateway_options_of(config);
     settings.data_dir = needs.data_dir;
     settings.tokens = needs.tokens;
-    made->gateways.push_back(
-        spawn_gateway(system, thread, std::move(settings),
-                      {needs.routers[i], needs.registry, needs.self, needs.node, needs.cache,
-                       needs.pools, needs.events, needs.leaves, needs.limits, needs.access,
-                       needs.shared.empty() ? nullptr : needs.shared[i], needs.restorer},
-                      static_cast<std::uint8_t>(i)));
+    made->gateways.push_back(spawn_gateway(
+        system, thread, std::move(settings),
+        {needs.routers[i], needs.registry, needs.self, needs.node, needs.cache, needs.pools,
+         needs.events, needs.leaves, needs.limits, needs.access,
+         needs.shared.empty() ? nullptr : needs.shared[i], needs.restorer, needs.proxies},
+        static_cast<std::uint8_t>(i)));
     lanes.push_back({&thread, made->gateways.back().entry});
     if (!config.audit_sinks.empty())
       lanes.back().audit = std::make_shared<gateway::auditor>(

@@ -47,6 +47,7 @@ struct http_front_needs {
   std::vector<std::shared_ptr<actors::shared_answers>> shared = {};
   actors::state_restorer_actor restorer = {};
   std::filesystem::path data_dir = {};
+  caf::actor proxies = {};
 };
 
 class http_front {

@@ -52,6 +52,7 @@ void node::parts::stop() {
   ends->ring();
   stop_listening();
   http.reset();
+  end_mesh();
   const auto end = [](auto&... actors) {
     const auto end_one = [](auto& actor) {
       if (actor)
@@ -77,6 +78,7 @@ void node::parts::stop() {
   system->await_all_actors_done();
   for (auto& each : threads)
     each->stop();
+  sidecar_thread.reset();
   raft_threads.reset();
   watches.reset();
   jobs.reset();
@@ -127,10 +129,11 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
     return started.error();
   if (made->config.server)
     made->start_leader_duties();
-  if (auto registered = made->register_configured(); !registered)
-    return registered.error();
   made->start_keeper(std::move(tell.on_leave));
   made->start_leaves();
+  made->start_mesh();
+  if (auto registered = made->register_configured(); !registered)
+    return registered.error();
   made->record_servers();
   made->start_restorer();
   if (auto opened = made->start_http(); !opened)

@@ -30,6 +30,7 @@
 #include "deploy/agent/node/dns_front.hpp"
 #include "deploy/agent/node/gossip_pools.hpp"
 #include "deploy/agent/node/http_front.hpp"
+#include "deploy/agent/node/mesh_actors.hpp"
 #include "deploy/agent/node/node.hpp"
 #include "deploy/agent/node/prober_factory.hpp"
 #include "storage/data_dir/data_directory.hpp"
@@ -76,6 +77,7 @@ struct node::parts {
   caf::actor_system_config settings;
   std::unique_ptr<caf::actor_system> system;
   std::vector<std::unique_ptr<actors::io_thread>> threads;
+  std::unique_ptr<actors::io_thread> sidecar_thread;  // null: no sidecars are hosted
   std::unique_ptr<prober_factory> probers;
   std::shared_ptr<actors::request_limits> limits = std::make_shared<actors::request_limits>(&leads);
   std::shared_ptr<actors::rate_limit> calls = std::make_shared<actors::rate_limit>();
@@ -124,6 +126,7 @@ struct node::parts {
   std::vector<actors::router_actor> own_routers;
   actors::request_cache_actor cache;
   actors::local_registry_actor registry;
+  shared_mesh_actors mesh = std::make_shared<actors::latest<mesh_actors>>();
   actors::agent_self_actor self;
   actors::leader_duties_actor duties;
   actors::node_actor keeper;
@@ -158,6 +161,8 @@ struct node::parts {
   messages::result<void> start_registry();
   void start_events();
   void start_leaves();
+  void start_mesh();
+  void end_mesh();
   void start_restorer();
   messages::result<void> start_self();
   messages::result<void> give_telemetry(actors::agent_self_needs& needs);

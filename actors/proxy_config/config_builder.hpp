@@ -1,0 +1,26 @@
+// Computes a proxy's configuration from its service record. Pure.
+#pragma once
+
+#include <string>
+
+#include "actors/proxy_config/watch_source.hpp"
+#include "messages/mesh/proxy_config.pb.h"
+
+namespace troupe::actors::proxy_config {
+
+struct agent_facts {
+  std::string datacenter;
+  std::string node;
+  bool default_allow = false;  // for a connection that no intention matches
+};
+
+// The service whose certificate the proxy presents.
+const std::string& identity_of(const m::NodeService& proxy);
+
+// Without a version. An upstream whose inputs have not arrived stays as it is in `previous` (null:
+// there is none), so that it neither loses its endpoints nor delays a new intention. Fails with
+// errc::forbidden if the token may not act for the service, else with errc::unavailable.
+m::result<m::ProxyConfig> build_config(const m::NodeService& proxy, const agent_facts& agent,
+                                       const m::ProxyConfig* previous, watch_source& watches);
+
+}  // namespace troupe::actors::proxy_config

@@ -1,0 +1,201 @@
+#include "actors/proxy_config/proxy_config_core.hpp"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "actors/rpc/cache/request_key.hpp"
+#include "messages/go_compat/go_quote.hpp"
+
+namespace troupe::actors::proxy_config {
+
+namespace {
+
+std::string sized(const std::string& part) {
+  return std::to_string(part.size()) + ":" + part;
+}
+
+}  // namespace
+
+m::failure unknown_proxy(const std::string& proxy_id) {
+  return {m::errc::not_found,
+          "no proxy with the service ID " + m::go_quote(proxy_id) + " is registered on this agent"};
+}
+
+class proxy_config_core::recording_source final : public watch_source {
+ public:
+  recording_source(watch_table& table, const std::string& token, subscriber_id subscriber)
+      : table_(table), token_(token), subscriber_(subscriber) {}
+  std::set<watch_id> take_used() { return std::move(used_); }
+
+ private:
+  watched<google::protobuf::Message> look_up(watch_request request) override {
+    const auto id = table_.subscribe(std::move(request), token_, subscriber_);
+    used_.insert(id);
+    return table_.state_of(id);
+  }
+
+  watch_table& table_;
+  const std::string& token_;
+  subscriber_id subscriber_;
+  std::set<watch_id> used_;
+};
+
+proxy_config_core::proxy_config_core(agent_facts agent, std::uint64_t epoch)
+    : agent_(std::move(agent)), epoch_(fmt::format("{:x}", epoch)) {}
+
+void proxy_config_core::set_default_allow(bool allow) {
+  if (std::exchange(agent_.default_allow, allow) == allow)
+    return;
+  for (const auto& [id, entry] : proxies_)
+    outdated_.insert(id);
+}
+
+void proxy_config_core::set_local(const m::LocalProxies& changes) {
+  const auto outdate = [this](const std::string& proxy_id, bool is_removed) {
+    const auto prefix = sized(proxy_id);
+    for (auto at = by_key_.lower_bound(prefix);
+         at != by_key_.end() && at->first.starts_with(prefix); ++at) {
+      outdated_.insert(at->second);
+      proxies_.at(at->second).missing = is_removed ? unknown_proxy(proxy_id) : proxy().missing;
+    }
+  };
+  for (const auto& proxy_id : changes.removed()) {
+    local_.erase(proxy_id);
+    outdate(proxy_id, true);
+  }
+  for (const auto& changed : changes.changed()) {
+    local_[changed.service().id()] = changed.service();
+    outdate(changed.service().id(), false);
+  }
+}
+
+const m::NodeService* proxy_config_core::find_local(const std::string& proxy_id) const {
+  const auto found = local_.find(proxy_id);
+  return found == local_.end() ? nullptr : &found->second;
+}
+
+void proxy_config_core::ask(config_query query, time_point now) {
+  const auto key = sized(query.proxy_id) + sized(query.token) +
+                   (query.record ? cache::request_key(*query.record) : std::string());
+  auto known = by_key_.find(key);
+  if (known == by_key_.end()) {
+    if (proxies_.size() >= proxies_max) {
+      responses_.emplace_back(
+          query.id,
+          m::failure{m::errc::too_many_requests,
+                     fmt::format("this agent already configures {} proxies", proxies_max)});
+      return;
+    }
+    known = by_key_.emplace(key, ++last_id_).first;
+    auto& added = proxies_[last_id_];
+    added.key = key;
+    added.token = std::move(query.token);
+    added.proxy_id = std::move(query.proxy_id);
+    added.record = std::move(query.record);
+    outdated_.insert(last_id_);
+  }
+  const auto id = known->second;
+  auto& entry = proxies_.at(id);
+  unused_.erase({entry.expires, id});
+  const auto deadline =
+      entry.config ? query.deadline : std::min(query.deadline, now + incomplete_wait);
+  entry.waiters.insert(query.id);
+  deadlines_.emplace(deadline, query.id);
+  const bool has_news = entry.config && entry.config->version() != query.version;
+  waiters_[query.id] = {id, std::move(query.version), deadline};
+  if (has_news && !outdated_.contains(id))
+    respond(query.id, now);
+}
+
+void proxy_config_core::cancel(query_id id, time_point now) {
+  if (waiters_.contains(id))
+    end_wait(id, now);
+}
+
+void proxy_config_core::run(time_point now) {
+  watches_.on_time(now);
+  outdated_.merge(watches_.take_outdated());
+  for (const auto id : std::exchange(outdated_, {})) {
+    if (proxies_.contains(id))
+      rebuild(id, now);
+  }
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now)
+    respond(deadlines_.begin()->second, now);
+  while (!unused_.empty() && unused_.begin()->first <= now)
+    drop(unused_.begin()->second);
+}
+
+time_point proxy_config_core::next_deadline() const {
+  auto next = watches_.next_deadline();
+  if (!deadlines_.empty())
+    next = std::min(next, deadlines_.begin()->first);
+  if (!unused_.empty())
+    next = std::min(next, unused_.begin()->first);
+  return next;
+}
+
+void proxy_config_core::rebuild(subscriber_id id, time_point now) {
+  auto& entry = proxies_.at(id);
+  const auto* record = entry.record ? &*entry.record : find_local(entry.proxy_id);
+  recording_source source(watches_, entry.token, id);
+  ++builds_;
+  auto built = record == nullptr ? m::result<m::ProxyConfig>(entry.missing)
+                                 : build_config(*record, agent_, entry.config.get(), source);
+  keep_watches(id, source.take_used());
+  if (!built) {
+    entry.config = nullptr;
+    entry.missing = built.error();
+  } else if (auto content = cache::request_key(*built); !entry.config || content != entry.content) {
+    built->set_version(fmt::format("{}-{}", epoch_, builds_));
+    entry.config = std::make_shared<const m::ProxyConfig>(*std::move(built));
+    entry.content = std::move(content);
+  }
+  const bool is_refused = !entry.config && entry.missing.code != m::errc::unavailable;
+  for (const auto waiting : std::set(entry.waiters)) {
+    if (is_refused || (entry.config && entry.config->version() != waiters_.at(waiting).version))
+      respond(waiting, now);
+  }
+  // The next query starts afresh: its token may have been granted what it lacked.
+  if (is_refused)
+    drop(id);
+}
+
+void proxy_config_core::keep_watches(subscriber_id id, std::set<watch_id> wanted) {
+  auto& entry = proxies_.at(id);
+  for (const auto watch : entry.watches) {
+    if (!wanted.contains(watch))
+      watches_.unsubscribe(watch, id);
+  }
+  entry.watches = std::move(wanted);
+}
+
+void proxy_config_core::respond(query_id id, time_point now) {
+  const auto& entry = proxies_.at(waiters_.at(id).of);
+  if (entry.config)
+    responses_.emplace_back(id, entry.config);
+  else
+    responses_.emplace_back(id, entry.missing);
+  end_wait(id, now);
+}
+
+void proxy_config_core::end_wait(query_id id, time_point now) {
+  const auto ended = std::move(waiters_.extract(id).mapped());
+  deadlines_.erase({ended.deadline, id});
+  auto& entry = proxies_.at(ended.of);
+  entry.waiters.erase(id);
+  if (entry.waiters.empty()) {
+    entry.expires = now + linger;
+    unused_.emplace(entry.expires, ended.of);
+  }
+}
+
+void proxy_config_core::drop(subscriber_id id) {
+  keep_watches(id, {});
+  const auto& entry = proxies_.at(id);
+  unused_.erase({entry.expires, id});
+  by_key_.erase(entry.key);
+  proxies_.erase(id);
+}
+
+}  // namespace troupe::actors::proxy_config

@@ -1,0 +1,106 @@
+// Which proxies have a configuration, when one is rebuilt, and who waits for it. Pure.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "actors/proxy_config/config_builder.hpp"
+#include "actors/proxy_config/watch_table.hpp"
+
+namespace troupe::actors::proxy_config {
+
+using config_ptr = std::shared_ptr<const m::ProxyConfig>;
+using query_id = std::uint64_t;
+
+// Already authorized.
+struct config_query {
+  query_id id = 0;
+  std::string token;
+  std::string proxy_id;                  // of a local proxy, or else:
+  std::optional<m::NodeService> record;  // any service record
+  std::string version;                   // what the client has
+  time_point deadline;
+};
+
+class proxy_config_core {
+ public:
+  static constexpr std::size_t proxies_max = 16'384;
+  // A configuration outlives its last query by this much, so that a proxy can poll again.
+  static constexpr std::chrono::seconds linger{30};
+  // A client learns after this long why there is no configuration.
+  static constexpr std::chrono::seconds incomplete_wait{5};
+
+  // `epoch` tells this run's versions from those of an earlier one.
+  proxy_config_core(agent_facts agent, std::uint64_t epoch);
+
+  void set_default_allow(bool allow);
+  void set_local(const m::LocalProxies& changes);
+  const m::NodeService* find_local(const std::string& proxy_id) const;
+
+  void ask(config_query query, time_point now);
+  void cancel(query_id id, time_point now);
+
+  watch_table& watches() { return watches_; }
+  // Rebuilds what is outdated, once however many of its inputs have changed, and ends what is due.
+  void run(time_point now);
+  bool has_work() const { return !outdated_.empty() || watches_.has_outdated(); }
+  time_point next_deadline() const;
+  std::vector<std::pair<query_id, m::result<config_ptr>>> take_responses() {
+    return std::exchange(responses_, {});
+  }
+
+  std::size_t proxies() const { return proxies_.size(); }
+  std::uint64_t builds() const { return builds_; }
+
+ private:
+  struct proxy {
+    std::string key;
+    std::string token;
+    std::string proxy_id;
+    std::optional<m::NodeService> record;
+    std::set<watch_id> watches;
+    config_ptr config;
+    std::string content;  // of `config`, without its version
+    m::failure missing{m::errc::unavailable, "waiting for the proxy's registration"};
+    std::set<query_id> waiters;
+    time_point expires;  // without waiters
+  };
+  struct waiter {
+    subscriber_id of = 0;
+    std::string version;
+    time_point deadline;
+  };
+  class recording_source;
+
+  void rebuild(subscriber_id id, time_point now);
+  void keep_watches(subscriber_id id, std::set<watch_id> wanted);
+  void respond(query_id id, time_point now);
+  void end_wait(query_id id, time_point now);
+  void drop(subscriber_id id);
+
+  agent_facts agent_;
+  std::string epoch_;
+  watch_table watches_;
+  std::unordered_map<std::string, m::NodeService> local_;
+  std::unordered_map<subscriber_id, proxy> proxies_;
+  std::map<std::string, subscriber_id> by_key_;  // those of one proxy ID are adjacent
+  std::unordered_map<query_id, waiter> waiters_;
+  std::set<std::pair<time_point, query_id>> deadlines_;
+  std::set<std::pair<time_point, subscriber_id>> unused_;
+  std::set<subscriber_id> outdated_;
+  std::vector<std::pair<query_id, m::result<config_ptr>>> responses_;
+  subscriber_id last_id_ = 0;
+  std::uint64_t builds_ = 0;
+};
+
+m::failure unknown_proxy(const std::string& proxy_id);
+
+}  // namespace troupe::actors::proxy_config

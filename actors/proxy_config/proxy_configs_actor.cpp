@@ -1,0 +1,280 @@
+#include "actors/proxy_config/proxy_configs_actor.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <random>
+#include <type_traits>
+#include <unordered_map>
+#include <utility>
+#include <variant>
+
+#include <caf/actor_clock.hpp>
+#include <caf/send.hpp>
+#include <caf/typed_response_promise.hpp>
+
+#include "actors/ca/requests.hpp"
+#include "actors/catalog/requests.hpp"
+#include "actors/config_entry/requests.hpp"
+#include "actors/intention/requests.hpp"
+#include "actors/prepared_query/requests.hpp"
+#include "actors/proxy_config/proxy_config_core.hpp"
+#include "actors/runtime/access_changes.hpp"
+#include "actors/runtime/cancelled.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/runtime/query_time.hpp"
+#include "actors/telemetry/metrics.hpp"
+
+namespace troupe::actors::proxy_config {
+
+namespace {
+
+// Apart from the gateways' lanes and from the request cache's own tickets.
+constexpr std::uint64_t watch_tickets = (std::uint64_t{255} << 56) | (std::uint64_t{1} << 54);
+
+// A timer cannot be cancelled, so none is long.
+constexpr std::chrono::seconds timer_max{1};
+
+template <class Response>
+watch_response to_watch_response(Response& response) {
+  std::uint64_t index = 0;
+  if constexpr (std::is_same_v<Response, m::LeafCertificate>) {
+    index = response.modify_index();
+  } else {
+    index = response.meta().index();
+    const bool is_filtered = response.meta().filtered();
+    response.clear_meta();
+    response.mutable_meta()->set_filtered(is_filtered);
+  }
+  return {std::make_shared<const Response>(std::move(response)), index};
+}
+
+class proxy_configs final : public io_actor<proxy_configs_actor> {
+ public:
+  proxy_configs(caf::actor_config& config, io_thread& thread, proxy_configs_needs needs)
+      : io_actor(config, thread),
+        needs_(std::move(needs)),
+        core_({needs_.datacenter, needs_.node, false}, needs_.random_seed),
+        jitter_(static_cast<std::minstd_rand::result_type>(needs_.random_seed)) {}
+
+  behavior_type make_behavior() override {
+    access_changes_ = send_on_change<m::ProxyConfigTick>(needs_.access, this);
+    return {
+        // From the gateway, and from the hosted sidecars.
+        [this](m::ProxyConfigQuery& query) { return on_query(query); },
+        [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
+        // From the local registry.
+        [this](const m::LocalProxies& changes) {
+          core_.set_local(changes);
+          carry_out();
+        },
+        // From itself, and when permissions change.
+        [this](const m::ProxyConfigTick&) { on_tick(); },
+    };
+  }
+
+  void on_exit() override {
+    access_changes_.reset();
+    open_.clear();
+    needs_ = {};
+  }
+
+ private:
+  using promise = caf::typed_response_promise<m::ProxyConfigs>;
+  struct open_query {
+    promise response;
+    m::RequestContext caller;
+  };
+
+  caf::result<m::ProxyConfigs> on_query(m::ProxyConfigQuery& query) {
+    auto response = make_response_promise<m::ProxyConfigs>();
+    const auto* record =
+        query.has_service() ? &query.service() : core_.find_local(query.proxy_id());
+    if (record != nullptr)
+      admit(query, identity_of(*record), response);
+    else
+      ask_registry(query, response);
+    return response;
+  }
+
+  // The registry reports a new proxy only with its central configuration, so it may be on its way.
+  void ask_registry(const m::ProxyConfigQuery& query, promise response) {
+    if (const auto known = identify(needs_.access, query.context()); !known) {
+      response.deliver(to_caf(unless_outage(known.error())));
+      return;
+    }
+    auto lookup = as_this_node<m::LocalServiceQuery>();
+    lookup.set_service_id(query.proxy_id());
+    request(needs_.registry, caf::infinite, std::move(lookup))
+        .then(
+            [this, query, response](const m::LocalService& found) mutable {
+              if (found.service().kind() == "connect-proxy")
+                admit(query, found.service().proxy().destination_service_name(), response);
+              else if (found.service().kind().ends_with("-gateway"))
+                admit(query, found.service().service(), response);
+              else
+                response.deliver(to_caf(unknown_proxy(query.proxy_id())));
+            },
+            [id = query.proxy_id(), response](const caf::error& why) mutable {
+              response.deliver(from_caf(why).code == m::errc::not_found ? to_caf(unknown_proxy(id))
+                                                                        : why);
+            });
+  }
+
+  m::result<void> may_act_for(const m::RequestContext& caller, const std::string& service) const {
+    const auto allowed =
+        authorize(needs_.access, caller, resource::service, service, access::write);
+    return allowed ? allowed : unless_outage(allowed.error());
+  }
+
+  void admit(const m::ProxyConfigQuery& query, const std::string& service, promise& response) {
+    const auto& caller = query.context();
+    if (const auto allowed = may_act_for(caller, service); !allowed) {
+      response.deliver(to_caf(allowed.error()));
+      return;
+    }
+    const auto id = ++last_id_;
+    open_[id] = {response, caller};
+    if (caller.ticket() != 0)
+      by_ticket_[caller.ticket()] = id;
+    const auto wait = with_jitter(query_time(query.wait_ms()), jitter_);
+    core_.ask({.id = id,
+               .token = caller.token(),
+               .proxy_id = query.proxy_id(),
+               .record = query.has_service() ? std::optional(query.service()) : std::nullopt,
+               .version = query.hash(),
+               .deadline = now() + until_expiry(needs_.access, caller, wait)},
+              now());
+    carry_out();
+  }
+
+  void on_cancel(std::uint64_t ticket) {
+    const auto found = by_ticket_.find(ticket);
+    if (found == by_ticket_.end())
+      return;
+    const auto id = found->second;
+    core_.cancel(id, now());
+    take(id).response.deliver(to_caf(cancelled()));
+    carry_out();
+  }
+
+  void on_tick() {
+    is_run_queued_ = false;
+    if (armed_for_ <= now())
+      armed_for_ = time_point::max();
+    core_.set_default_allow(
+        needs_.default_allow.value_or(!needs_.access || needs_.access->default_allow()));
+    const auto before = core_.builds();
+    core_.run(now());
+    if (core_.builds() > before)
+      builds_.add(static_cast<double>(core_.builds() - before));
+    proxies_.set(static_cast<double>(core_.proxies()));
+    watches_.set(static_cast<double>(core_.watches().size()));
+    carry_out();
+  }
+
+  open_query take(query_id id) {
+    auto taken = std::move(open_.extract(id).mapped());
+    by_ticket_.erase(taken.caller.ticket());
+    return taken;
+  }
+
+  // Authorized again: the token may have expired, or the proxy may now stand for another service.
+  void deliver(query_id id, const m::result<config_ptr>& config) {
+    auto [response, caller] = take(id);
+    const auto allowed = config ? may_act_for(caller, identity_of((*config)->service()))
+                                : m::result<void>(config.error());
+    if (!allowed) {
+      response.deliver(to_caf(allowed.error()));
+      return;
+    }
+    m::ProxyConfigs reply;
+    *reply.mutable_config() = **config;
+    response.deliver(std::move(reply));
+  }
+
+  void carry_out() {
+    for (const auto& [id, config] : core_.take_responses())
+      deliver(id, config);
+    for (auto& fetch : core_.watches().take_fetches())
+      std::visit([&](auto& query) { start(fetch.id, query); }, fetch.request);
+    for (const auto& ended : core_.watches().take_cancelled()) {
+      m::CancelQuery cancel;
+      cancel.set_ticket(watch_tickets | ended.id);
+      if (std::holds_alternative<m::LeafQuery>(ended.request))
+        send(needs_.leaves, std::move(cancel));
+      else
+        send(needs_.cache, std::move(cancel));
+    }
+    schedule();
+  }
+
+  // A run goes through the mailbox, so responses that are already there count in it.
+  void schedule() {
+    auto self = caf::actor_cast<proxy_configs_actor>(this);
+    if (core_.has_work() && !std::exchange(is_run_queued_, true))
+      caf::anon_send(self, m::ProxyConfigTick{});
+    const auto next = core_.next_deadline();
+    const auto due = std::min(next, now() + timer_max);
+    if (next == time_point::max() || due >= armed_for_)
+      return;
+    armed_for_ = due;
+    home().post_after(delay_until(due, now()),
+                      [self = std::move(self)] { caf::anon_send(self, m::ProxyConfigTick{}); });
+  }
+
+  template <class Query>
+  void start(watch_id id, Query& query) {
+    query.mutable_context()->set_ticket(watch_tickets | id);
+    if constexpr (std::is_same_v<Query, m::LeafQuery>)
+      await<m::LeafCertificate>(id, needs_.leaves, query);
+    else if constexpr (std::is_same_v<Query, m::PreparedQueryExecute>)
+      await<answer_to<Query>>(id, needs_.router, query);
+    else
+      await<answer_to<Query>>(id, needs_.cache, query);
+  }
+
+  template <class Response, class Handle, class Query>
+  void await(watch_id id, const Handle& from, Query& query) {
+    request(from, caf::infinite, std::move(query))
+        .then(
+            [this, id](Response& response) {
+              core_.watches().on_response(id, to_watch_response(response), now());
+              carry_out();
+            },
+            [this, id](const caf::error& why) {
+              core_.watches().on_failure(id, from_caf(why), now());
+              carry_out();
+            });
+  }
+
+  time_point now() const { return system().clock().now(); }
+
+  proxy_configs_needs needs_;
+  proxy_config_core core_;
+  std::minstd_rand jitter_;
+  access_control::subscription access_changes_;
+  std::unordered_map<query_id, open_query> open_;
+  std::unordered_map<std::uint64_t, query_id> by_ticket_;
+  query_id last_id_ = 0;
+  bool is_run_queued_ = false;
+  time_point armed_for_ = time_point::max();
+  counter_metric& builds_ = process_metrics().counter(
+      {"proxy_config.builds"}, "Proxy configurations that this agent has computed.");
+  gauge_metric& proxies_ = process_metrics().gauge(
+      {"proxy_config.proxies"}, "Proxies whose configuration this agent keeps up to date.");
+  gauge_metric& watches_ =
+      process_metrics().gauge({"proxy_config.watches"}, "Watches that those proxies share.");
+};
+
+}  // namespace
+
+proxy_configs_actor spawn_proxy_configs(caf::actor_system& system, io_thread& home,
+                                        proxy_configs_needs needs) {
+  return system.spawn<proxy_configs>(std::ref(home), std::move(needs));
+}
+
+}  // namespace troupe::actors::proxy_config

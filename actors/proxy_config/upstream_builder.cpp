@@ -1,0 +1,236 @@
+#include "actors/proxy_config/upstream_builder.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+#include <tuple>
+#include <utility>
+
+#include "actors/runtime/http_text.hpp"
+#include "messages/failure_text.hpp"
+
+namespace troupe::actors::proxy_config {
+
+namespace {
+
+constexpr std::int64_t ns_per_ms = 1'000'000;
+constexpr std::int64_t query_connect_timeout = 5'000 * ns_per_ms;
+constexpr double connect_timeout_ms_max = 24.0 * 3600 * 1000;
+
+const google::protobuf::Value* upstream_setting(const m::Upstream& upstream, const char* key) {
+  const auto& fields = upstream.config().fields();
+  const auto found = fields.find(key);
+  return found == fields.end() ? nullptr : &found->second;
+}
+
+// 0: it sets none. Consul takes a number in quotes too.
+std::int64_t connect_timeout_of(const m::Upstream& upstream) {
+  const auto* value = upstream_setting(upstream, "connect_timeout_ms");
+  if (value == nullptr)
+    return 0;
+  const double ms = value->has_string_value() ? std::strtod(value->string_value().c_str(), nullptr)
+                                              : value->number_value();
+  return ms > 0 ? static_cast<std::int64_t>(std::min(ms, connect_timeout_ms_max)) * ns_per_ms : 0;
+}
+
+std::string upstream_name(const m::Upstream& upstream) {
+  auto name = upstream.destination_name();
+  if (upstream.destination_type() == "prepared_query")
+    name = "prepared_query:" + name;
+  if (!upstream.destination_peer().empty())
+    return name + "?peer=" + upstream.destination_peer();
+  return upstream.datacenter().empty() ? name : name + "?dc=" + upstream.datacenter();
+}
+
+// An instance in another datacenter is dialled at its WAN address, if it has one.
+void set_endpoint_address(const m::CheckServiceNode& instance, bool is_remote,
+                          m::ProxyEndpoint& out) {
+  const auto& service = instance.service();
+  out.set_address(service.address());
+  out.set_port(service.port());
+  if (const auto wan = service.tagged_addresses().find("wan");
+      is_remote && wan != service.tagged_addresses().end()) {
+    out.set_address(wan->second.address());
+    if (wan->second.port() != 0)
+      out.set_port(wan->second.port());
+  }
+  if (!out.address().empty())
+    return;
+  const auto& of_node = instance.node().tagged_addresses();
+  const auto wan = of_node.find("wan");
+  out.set_address(is_remote && wan != of_node.end() ? wan->second : instance.node().address());
+}
+
+void set_endpoint_health(const m::CheckServiceNode& instance, bool only_passing,
+                         m::ProxyEndpoint& out) {
+  const auto has_check = [&](const char* status) {
+    return std::ranges::any_of(instance.checks(),
+                               [&](const auto& check) { return check.status() == status; });
+  };
+  const bool warns = has_check("warning");
+  const auto& weights = instance.service().weights();
+  int weight = 1;
+  if (weights.passing() > 0)
+    weight = warns ? weights.warning() : weights.passing();
+  out.set_weight(std::max(weight, 1));
+  out.set_healthy(weight > 0 && !has_check("critical") && !(warns && only_passing));
+}
+
+void add_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
+                   const upstream_origin& origin, bool only_passing, m::ProxyTarget& out) {
+  out.set_spiffe_id("spiffe://" + origin.trust_domain + "/ns/default/dc/" +
+                    percent_encoded(out.datacenter()) + "/svc/" + percent_encoded(out.service()));
+  for (const auto& instance : instances) {
+    m::ProxyEndpoint endpoint;
+    set_endpoint_address(instance, out.datacenter() != origin.datacenter, endpoint);
+    set_endpoint_health(instance, only_passing, endpoint);
+    if (endpoint.port() > 0)
+      *out.add_endpoints() = std::move(endpoint);
+  }
+  // The same instances in another order are no change.
+  std::sort(out.mutable_endpoints()->begin(), out.mutable_endpoints()->end(),
+            [](const m::ProxyEndpoint& one, const m::ProxyEndpoint& other) {
+              return std::forward_as_tuple(one.address(), one.port()) <
+                     std::forward_as_tuple(other.address(), other.port());
+            });
+}
+
+// Dialling such a target directly would bypass what the operator has asked for.
+std::string why_unreachable(const m::ChainTarget& target, const upstream_origin& origin) {
+  if (!target.peer().empty())
+    return "cluster peering is not available in this version";
+  if (target.external())
+    return "its service-defaults set ExternalSNI, which needs Envoy";
+  const auto& mode = target.mesh_gateway().mode();
+  if (target.datacenter() != origin.datacenter && (mode == "local" || mode == "remote"))
+    return "mesh gateways are not available in this version; set the mesh gateway mode to none";
+  return {};
+}
+
+bool build_target(const m::ChainTarget& target, const upstream_origin& origin,
+                  watch_source& watches, m::ProxyTarget& out) {
+  out.set_service(target.service());
+  out.set_datacenter(target.datacenter());
+  out.set_sni(target.sni());
+  out.set_connect_timeout(target.connect_timeout());
+  out.set_problem(why_unreachable(target, origin));
+  if (!out.problem().empty())
+    return true;
+  m::ServiceHealthQuery query;
+  query.mutable_context()->set_datacenter(target.datacenter());
+  query.mutable_options()->set_filter(target.subset().filter());
+  query.mutable_selection()->set_service(target.service());
+  query.mutable_selection()->set_by(m::ServiceSelection::CONNECT);
+  const auto [health, failure] = watches.get<m::ServiceHealth>(std::move(query));
+  if (health == nullptr) {
+    out.set_problem(failure != nullptr ? m::text_of(*failure) : "waiting for its instances");
+    return failure != nullptr;
+  }
+  add_endpoints(health->instances(), origin, target.subset().only_passing(), out);
+  if (health->instances().empty() && health->meta().filtered())
+    out.set_problem("the token lacks service:read or node:read for its instances");
+  return true;
+}
+
+// A router's last route matches every request.
+void add_splits(const m::DiscoveryChain& chain, const std::string& name, double weight,
+                m::ProxyUpstream& out) {
+  const auto found = chain.nodes().find(name);
+  if (found == chain.nodes().end() || weight <= 0)
+    return;
+  const auto& node = found->second;
+  if (!node.routes().empty()) {
+    out.set_has_routes(node.routes_size() > 1);
+    add_splits(chain, node.routes().rbegin()->next_node(), weight, out);
+  }
+  for (const auto& split : node.splits())
+    add_splits(chain, split.next_node(), weight * split.weight() / 100, out);
+  if (!node.has_resolver())
+    return;
+  auto& split = *out.add_splits();
+  split.set_weight(weight);
+  split.add_targets(node.resolver().target());
+  for (const auto& failover : node.resolver().failover().targets())
+    split.add_targets(failover);
+}
+
+bool build_chain_upstream(const upstream_origin& origin, watch_source& watches,
+                          m::ProxyUpstream& out) {
+  const auto& definition = out.definition();
+  m::DiscoveryChainQuery query;
+  query.set_service(definition.destination_name());
+  query.set_datacenter(definition.datacenter().empty() ? origin.datacenter
+                                                       : definition.datacenter());
+  auto& overrides = *query.mutable_overrides();
+  overrides.mutable_override_mesh_gateway()->set_mode(definition.mesh_gateway().mode());
+  overrides.set_override_connect_timeout(connect_timeout_of(definition));
+  if (const auto* protocol = upstream_setting(definition, "protocol"))
+    overrides.set_override_protocol(protocol->string_value());
+  const auto [compiled, failure] = watches.get<m::DiscoveryChains>(std::move(query));
+  if (compiled == nullptr) {
+    out.set_problem(failure != nullptr ? m::text_of(*failure) : "waiting for its discovery chain");
+    return failure != nullptr;
+  }
+  out.set_problem(compiled->refused());
+  if (!compiled->has_chain())
+    return true;
+  const auto& chain = *out.mutable_chain() = compiled->chain();
+  add_splits(chain, chain.start_node(), 100, out);
+  // A failover target that is slow to answer does not hold up the one that takes the traffic.
+  bool is_complete = true;
+  for (const auto& [id, target] : chain.targets()) {
+    const bool is_known = build_target(target, origin, watches, (*out.mutable_targets())[id]);
+    const bool is_first = std::ranges::any_of(
+        out.splits(), [&id = id](const m::ProxySplit& split) { return split.targets(0) == id; });
+    is_complete = is_complete && (is_known || !is_first);
+  }
+  return is_complete;
+}
+
+bool build_query_upstream(const upstream_origin& origin, watch_source& watches,
+                          m::ProxyUpstream& out) {
+  const auto& definition = out.definition();
+  m::PreparedQueryExecute query;
+  query.mutable_context()->set_datacenter(definition.datacenter());
+  query.mutable_options()->set_consistency(m::STALE);
+  query.set_id_or_name(definition.destination_name());
+  query.set_connect(true);
+  query.set_agent_node(origin.node);
+  const auto [found, failure] = watches.get<m::PreparedQueryResult>(std::move(query));
+  if (found == nullptr) {
+    out.set_problem(failure != nullptr ? m::text_of(*failure) : "waiting for its prepared query");
+    return failure != nullptr;
+  }
+  out.set_problem(found->known() ? found->refused() : "no such prepared query");
+  if (!out.problem().empty())
+    return true;
+  auto& target = (*out.mutable_targets())[out.name()];
+  target.set_service(found->service());
+  target.set_datacenter(found->datacenter().empty() ? origin.datacenter : found->datacenter());
+  target.set_sni(found->service() + ".default." + target.datacenter() + ".internal." +
+                 origin.trust_domain);
+  const auto timeout = connect_timeout_of(definition);
+  target.set_connect_timeout(timeout > 0 ? timeout : query_connect_timeout);
+  add_endpoints(found->instances(), origin, false, target);
+  auto& split = *out.add_splits();
+  split.set_weight(100);
+  split.add_targets(out.name());
+  return true;
+}
+
+}  // namespace
+
+bool build_upstream(const m::Upstream& definition, const upstream_origin& origin,
+                    watch_source& watches, m::ProxyUpstream& out) {
+  out.set_name(upstream_name(definition));
+  *out.mutable_definition() = definition;
+  if (!definition.destination_peer().empty()) {
+    out.set_problem("cluster peering is not available in this version");
+    return true;
+  }
+  return definition.destination_type() == "prepared_query"
+             ? build_query_upstream(origin, watches, out)
+             : build_chain_upstream(origin, watches, out);
+}
+
+}  // namespace troupe::actors::proxy_config

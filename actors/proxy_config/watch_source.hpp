@@ -1,0 +1,46 @@
+// The inputs of a proxy configuration: responses that are kept up to date.
+#pragma once
+
+#include <utility>
+#include <variant>
+
+#include "messages/ca/connect.pb.h"
+#include "messages/catalog/catalog.pb.h"
+#include "messages/config_entry/config_entry.pb.h"
+#include "messages/config_entry/discovery_chain.pb.h"
+#include "messages/mesh/intention.pb.h"
+#include "messages/prepared_query/query.pb.h"
+#include "messages/result.hpp"
+
+namespace troupe::actors::proxy_config {
+
+namespace m = messages;
+
+using watch_request =
+    std::variant<m::CaRootsQuery, m::LeafQuery, m::IntentionMatchQuery, m::ConfigEntriesQuery,
+                 m::DiscoveryChainQuery, m::ServiceHealthQuery, m::PreparedQueryExecute>;
+
+// With neither member, the first response has not arrived. A response outlasts later failures, but
+// not a denial.
+template <class Response>
+struct watched {
+  const Response* response = nullptr;
+  const m::failure* failure = nullptr;
+};
+
+// Whatever a computation looks up here is what it depends on.
+class watch_source {
+ public:
+  virtual ~watch_source() = default;
+
+  template <class Response>
+  watched<Response> get(watch_request request) {
+    const auto found = look_up(std::move(request));
+    return {static_cast<const Response*>(found.response), found.failure};
+  }
+
+ private:
+  virtual watched<google::protobuf::Message> look_up(watch_request request) = 0;
+};
+
+}  // namespace troupe::actors::proxy_config

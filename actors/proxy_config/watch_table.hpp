@@ -1,0 +1,86 @@
+// The watches of all proxies. Equal requests with the same token share one. Pure.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "actors/proxy_config/watch_source.hpp"
+
+namespace troupe::actors::proxy_config {
+
+using time_point = std::chrono::steady_clock::time_point;
+using watch_id = std::uint64_t;
+using subscriber_id = std::uint64_t;
+
+// A request to send. Its outcome goes to on_response() or on_failure().
+struct watch_fetch {
+  watch_id id = 0;
+  watch_request request;
+};
+
+struct watch_response {
+  std::shared_ptr<const google::protobuf::Message> content;  // without what varies by the moment
+  std::uint64_t index = 0;
+};
+
+// A denial by acl.down_policy says nothing about the token, and proxies must outlast an outage: it
+// becomes errc::unavailable.
+m::failure unless_outage(m::failure why);
+
+class watch_table {
+ public:
+  // Prepared queries do not block.
+  static constexpr std::chrono::seconds poll_interval{5};
+  static constexpr std::chrono::milliseconds retry_min{125};
+  static constexpr std::chrono::milliseconds retry_max{4000};
+
+  // Starts the watch unless it exists.
+  watch_id subscribe(watch_request request, const std::string& token, subscriber_id subscriber);
+  // The last subscriber ends the watch.
+  void unsubscribe(watch_id id, subscriber_id subscriber);
+  watched<google::protobuf::Message> state_of(watch_id id) const;
+
+  void on_response(watch_id id, watch_response response, time_point now);
+  void on_failure(watch_id id, m::failure why, time_point now);
+  void on_time(time_point now);
+  time_point next_deadline() const;
+
+  // Those whose inputs differ from what they last saw.
+  std::set<subscriber_id> take_outdated() { return std::exchange(outdated_, {}); }
+  bool has_outdated() const { return !outdated_.empty(); }
+  std::vector<watch_fetch> take_fetches() { return std::exchange(fetches_, {}); }
+  // Ended watches whose request is still open.
+  std::vector<watch_fetch> take_cancelled() { return std::exchange(cancelled_, {}); }
+  std::size_t size() const { return watches_.size(); }
+
+ private:
+  struct watch {
+    std::string key;
+    watch_request request;
+    std::set<subscriber_id> subscribers;
+    watch_response latest;
+    std::optional<m::failure> failure;
+    int failures = 0;
+    std::optional<time_point> due;  // unset: a request is open
+  };
+
+  void fetch(watch_id id, const watch& entry);
+  void fetch_at(watch_id id, watch& entry, time_point due);
+
+  std::unordered_map<watch_id, watch> watches_;
+  std::unordered_map<std::string, watch_id> by_key_;
+  std::set<std::pair<time_point, watch_id>> due_;
+  std::set<subscriber_id> outdated_;
+  std::vector<watch_fetch> fetches_;
+  std::vector<watch_fetch> cancelled_;
+  watch_id last_id_ = 0;
+};
+
+}  // namespace troupe::actors::proxy_config

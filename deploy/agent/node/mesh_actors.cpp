@@ -1,0 +1,71 @@
+#include "deploy/agent/node/mesh_actors.hpp"
+
+#include <optional>
+#include <utility>
+
+#include <caf/send.hpp>
+
+#include "actors/mesh_proxy/hosted_sidecars_actor.hpp"
+#include "actors/proxy_config/proxy_configs_actor.hpp"
+#include "actors/runtime/outside.hpp"
+#include "deploy/agent/node/node_parts.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+std::optional<bool> configured_default_allow(const agent_config& config) {
+  if (!config.default_intention_policy.empty())
+    return config.default_intention_policy == "allow";
+  if (!config.server)
+    return std::nullopt;
+  return !config.acl.enabled || config.acl.default_policy == "allow";
+}
+
+}  // namespace
+
+std::function<void(messages::LocalProxies)> proxy_reporter(shared_mesh_actors mesh) {
+  return [mesh = std::move(mesh)](messages::LocalProxies changes) {
+    const auto to = mesh->load();
+    if (!to)
+      return;
+    caf::anon_send(to->configs, changes);
+    if (to->hosted)
+      caf::anon_send(to->hosted, std::move(changes));
+  };
+}
+
+void node::parts::start_mesh() {
+  const auto configs =
+      actors::proxy_config::spawn_proxy_configs(*system, *threads.front(),
+                                                {.datacenter = config.datacenter,
+                                                 .node = config.node_name,
+                                                 .default_allow = configured_default_allow(config),
+                                                 .router = routers.front(),
+                                                 .cache = cache,
+                                                 .leaves = leaves,
+                                                 .registry = registry,
+                                                 .access = access,
+                                                 .random_seed = actors::random_seed()});
+  mesh_actors started{caf::actor_cast<caf::actor>(configs), nullptr};
+  if (config.hosted_sidecars) {
+    sidecar_thread = std::make_unique<actors::io_thread>(*system);
+    sidecar_thread->start();
+    started.hosted = caf::actor_cast<caf::actor>(actors::mesh_proxy::spawn_hosted_sidecars(
+        *system, *sidecar_thread,
+        {.configs = configs, .router = routers.front(), .cache = cache, .access = access}));
+  }
+  mesh->store(std::make_shared<const mesh_actors>(std::move(started)));
+}
+
+void node::parts::end_mesh() {
+  const auto ending = mesh->load();
+  mesh->store(nullptr);
+  if (!ending)
+    return;
+  if (ending->hosted)
+    caf::anon_send_exit(ending->hosted, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(ending->configs, caf::exit_reason::user_shutdown);
+}
+
+}  // namespace troupe::agent

@@ -1,0 +1,28 @@
+// The agent's part of the service mesh: proxy configurations and hosted sidecars.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include <caf/actor.hpp>
+
+#include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/latest.hpp"
+
+namespace troupe::messages {
+class LocalProxies;
+}
+
+namespace troupe::agent {
+
+// The registry's thread reads them, and it starts before they do.
+struct mesh_actors {
+  caf::actor configs;
+  caf::actor hosted;  // null: this agent hosts no sidecars
+};
+using shared_mesh_actors = std::shared_ptr<actors::latest<mesh_actors>>;
+
+// Passes what the registry reports on to both.
+std::function<void(messages::LocalProxies)> proxy_reporter(shared_mesh_actors mesh);
+
+}  // namespace troupe::agent

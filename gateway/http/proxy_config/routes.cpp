@@ -1,0 +1,79 @@
+// /v1/agent/connect/proxy: a proxy's whole configuration, as a blocking query by ?version.
+#include <string>
+
+#include "gateway/http/route_table.hpp"
+#include "messages/mesh/proxy_config.pb.h"
+
+namespace troupe::gateway::routing {
+
+namespace {
+
+constexpr int posted_upstreams_max = 1024;
+
+m::result<void> check_posted_proxy(const m::NodeService& record) {
+  const auto refuse = [](const std::string& why) { return m::failure{m::errc::bad_request, why}; };
+  if (record.kind() != "connect-proxy")
+    return refuse("Kind must be connect-proxy");
+  const auto& destination = record.proxy().destination_service_name();
+  if (destination.empty() || destination == "*")
+    return refuse("Proxy.DestinationServiceName must name a service");
+  if (record.proxy().upstreams_size() > posted_upstreams_max)
+    return refuse("a proxy can have at most " + std::to_string(posted_upstreams_max) +
+                  " upstreams");
+  for (const auto& upstream : record.proxy().upstreams()) {
+    if (upstream.destination_name().empty())
+      return refuse("every upstream needs a DestinationName");
+  }
+  return {};
+}
+
+// Of the local proxy that the path names, or of the service record in the body.
+template <bool is_posted>
+struct proxy_config_endpoint {
+  using message = m::ProxyConfigQuery;
+  using reply = m::ProxyConfigs;
+  static constexpr auto ask = target::proxies;
+
+  static m::result<message> parse(api_request& http) {
+    const auto options = parse_read_options(http);
+    if (!options)
+      return options.error();
+    message query;
+    *query.mutable_context() = caller_of(http);
+    query.set_hash(std::string(http.value("version")));
+    query.set_wait_ms(options->wait_ms());
+    if constexpr (is_posted) {
+      if (auto read = decode_body(http, *query.mutable_service()); !read)
+        return read.error();
+      if (auto valid = check_posted_proxy(query.service()); !valid)
+        return valid.error();
+    } else {
+      auto id = required_tail(http, "Missing proxy service ID");
+      if (!id)
+        return id.error();
+      query.set_proxy_id(*id);
+    }
+    return query;
+  }
+
+  static api_response render(reply& found, const api_request& http) {
+    auto response = json_response(found.config(), http.pretty);
+    response.header("Cache-Control", "no-store");  // it has a private key
+    return response;
+  }
+};
+
+// clang-format off
+constexpr route routes[] = {
+    {"/v1/agent/connect/proxy", {{post<proxy_config_endpoint<true>>}}},
+    {"/v1/agent/connect/proxy/", {{get<proxy_config_endpoint<false>>}}},
+};
+// clang-format on
+
+}  // namespace
+
+route_table proxy_config_routes() {
+  return routes;
+}
+
+}  // namespace troupe::gateway::routing

@@ -1,0 +1,214 @@
+#include "actors/proxy_config/proxy_config_core.hpp"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include <gtest/gtest.h>
+
+namespace troupe::actors::proxy_config {
+namespace {
+
+using namespace std::chrono_literals;
+
+m::NodeService proxy_of(const std::string& service, const std::string& upstream = {}) {
+  m::NodeService record;
+  record.set_kind("connect-proxy");
+  record.set_id(service + "-proxy");
+  record.mutable_proxy()->set_destination_service_name(service);
+  if (!upstream.empty())
+    record.mutable_proxy()->add_upstreams()->set_destination_name(upstream);
+  return record;
+}
+
+m::DiscoveryChains chain_to(const std::string& service) {
+  m::DiscoveryChains compiled;
+  auto& chain = *compiled.mutable_chain();
+  chain.set_start_node("resolver");
+  (*chain.mutable_nodes())["resolver"].mutable_resolver()->set_target(service);
+  auto& target = (*chain.mutable_targets())[service];
+  target.set_service(service);
+  target.set_datacenter("dc1");
+  return compiled;
+}
+
+m::IntentionMatches denying(const std::string& source) {
+  m::IntentionMatches found;
+  auto& rule = *found.add_matches()->add_intentions();
+  rule.set_source_name(source);
+  rule.set_action("deny");
+  return found;
+}
+
+m::CheckServiceNode& add_instance(m::ServiceHealth& health, int port, const char* status) {
+  auto& instance = *health.add_instances();
+  instance.mutable_node()->set_address("10.0.0.1");
+  instance.mutable_service()->set_port(port);
+  instance.add_checks()->set_status(status);
+  return instance;
+}
+
+class proxy_config_test : public testing::Test {
+ protected:
+  void settle() {
+    core.run(now);
+    for (auto& fetch : core.watches().take_fetches())
+      open[fetch.id] = std::move(fetch.request);
+    for (const auto& ended : core.watches().take_cancelled())
+      open.erase(ended.id);
+    for (auto& [id, response] : core.take_responses())
+      responses.insert_or_assign(id, std::move(response));
+  }
+
+  query_id ask(const m::NodeService& record, const std::string& version = {}) {
+    core.ask({++last_id, "token", "", record, version, now + 5min}, now);
+    settle();
+    return last_id;
+  }
+
+  template <class Query>
+  std::vector<watch_id> open_of() const {
+    std::vector<watch_id> ids;
+    for (const auto& [id, request] : open) {
+      if (std::holds_alternative<Query>(request))
+        ids.push_back(id);
+    }
+    return ids;
+  }
+
+  template <class Response>
+  void respond(watch_id id, Response response) {
+    open.erase(id);
+    core.watches().on_response(id, {std::make_shared<const Response>(std::move(response)), 7}, now);
+    settle();
+  }
+  template <class Query, class Response>
+  void respond_to_all(const Response& response) {
+    for (const auto id : open_of<Query>())
+      respond(id, response);
+  }
+  template <class Query>
+  void fail_all(const m::failure& why) {
+    for (const auto id : open_of<Query>()) {
+      open.erase(id);
+      core.watches().on_failure(id, why, now);
+    }
+    settle();
+  }
+
+  void supply_security() {
+    m::CaRoots roots;
+    roots.set_trust_domain("t.consul");
+    roots.add_roots()->set_root_cert("root");
+    m::IntentionMatches none;
+    none.add_matches();
+    respond_to_all<m::CaRootsQuery>(roots);
+    respond_to_all<m::LeafQuery>(m::LeafCertificate());
+    respond_to_all<m::ConfigEntriesQuery>(m::ConfigEntries());
+    respond_to_all<m::IntentionMatchQuery>(none);
+  }
+
+  // Of web, whose upstream db has these instances.
+  config_ptr complete(const m::ServiceHealth& health) {
+    const auto id = ask(proxy_of("web", "db"));
+    supply_security();
+    respond_to_all<m::DiscoveryChainQuery>(chain_to("db"));
+    EXPECT_FALSE(responses.contains(id)) << "the first configuration waits for its upstreams";
+    respond_to_all<m::ServiceHealthQuery>(health);
+    return *responses.at(id);
+  }
+
+ public:
+  proxy_config_core core{{"dc1", "n1", false}, 1};
+  time_point now{1h};
+  std::map<watch_id, watch_request> open;
+  std::map<query_id, m::result<config_ptr>> responses;
+  query_id last_id = 0;
+};
+
+TEST_F(proxy_config_test, endpoints_have_the_weight_of_their_health) {
+  m::ServiceHealth health;
+  add_instance(health, 4, "critical");
+  for (const auto& [port, status, when_warning] :
+       {std::tuple(1, "passing", 2), std::tuple(2, "warning", 2), std::tuple(3, "warning", 0)}) {
+    auto& weights = *add_instance(health, port, status).mutable_service()->mutable_weights();
+    weights.set_passing(9);
+    weights.set_warning(when_warning);
+  }
+  const auto config = complete(health);
+  const auto& target = config->upstreams(0).targets().at("db");
+  EXPECT_EQ(target.spiffe_id(), "spiffe://t.consul/ns/default/dc/dc1/svc/db");
+  std::string seen;
+  for (const auto& each : target.endpoints())
+    seen += each.address() + ":" + std::to_string(each.port()) + "=" +
+            (each.healthy() ? std::to_string(each.weight()) : "down") + " ";
+  EXPECT_EQ(seen, "10.0.0.1:1=9 10.0.0.1:2=2 10.0.0.1:3=down 10.0.0.1:4=down ");
+}
+
+TEST_F(proxy_config_test, a_deny_does_not_wait_for_an_upstream_that_is_being_redirected) {
+  m::ServiceHealth health;
+  add_instance(health, 1, "passing");
+  const auto poll = ask(proxy_of("web", "db"), complete(health)->version());
+  respond_to_all<m::DiscoveryChainQuery>(chain_to("db2"));
+  EXPECT_FALSE(responses.contains(poll));
+  respond_to_all<m::IntentionMatchQuery>(denying("edge"));
+  const auto config = *responses.at(poll);
+  EXPECT_EQ(config->intentions_size(), 1);
+  EXPECT_EQ(config->upstreams(0).targets().at("db").endpoints_size(), 1);
+}
+
+TEST_F(proxy_config_test, an_outage_changes_nothing_and_a_denial_ends_the_configuration) {
+  const auto poll = ask(proxy_of("web", "db"), complete({})->version());
+  fail_all<m::IntentionMatchQuery>({m::errc::no_leader, "No cluster leader"});
+  fail_all<m::LeafQuery>({m::errc::forbidden, "Permission denied (see acl.down_policy)"});
+  EXPECT_FALSE(responses.contains(poll));
+  EXPECT_TRUE(open_of<m::LeafQuery>().empty());
+  now += watch_table::retry_min;
+  settle();
+  fail_all<m::LeafQuery>({m::errc::forbidden, "ACL not found"});
+  EXPECT_EQ(responses.at(poll).error().code, m::errc::forbidden);
+  EXPECT_EQ(core.watches().size(), 0U);
+}
+
+TEST_F(proxy_config_test, an_incomplete_configuration_is_never_sent) {
+  const auto id = ask(proxy_of("web"));
+  fail_all<m::IntentionMatchQuery>({m::errc::no_leader, "No cluster leader"});
+  supply_security();
+  EXPECT_FALSE(responses.contains(id));
+  now += proxy_config_core::incomplete_wait;
+  settle();
+  EXPECT_EQ(responses.at(id).error().code, m::errc::unavailable);
+  EXPECT_EQ(responses.at(id).error().detail, "waiting for the intentions: No cluster leader");
+}
+
+TEST_F(proxy_config_test, one_intention_rebuilds_one_of_many_proxies) {
+  constexpr std::size_t count = 100;
+  for (std::size_t i = 0; i < count; ++i)
+    ask(proxy_of("s" + std::to_string(i)));
+  supply_security();
+  EXPECT_EQ(responses.size(), count);
+  EXPECT_EQ(core.watches().size(), (2 * count) + 2);
+  const auto before = core.builds();
+  const auto watch = open_of<m::IntentionMatchQuery>().front();
+  respond(watch, denying("edge"));
+  respond(watch, denying("edge"));
+  EXPECT_EQ(core.builds(), before + 1);
+}
+
+TEST_F(proxy_config_test, watches_end_with_their_last_proxy) {
+  const auto poll = ask(proxy_of("web", "db"), complete({})->version());
+  now += 2 * proxy_config_core::linger;
+  settle();
+  EXPECT_EQ(open.size(), 6U);
+  core.cancel(poll, now);
+  now += proxy_config_core::linger;
+  settle();
+  EXPECT_TRUE(open.empty());
+  EXPECT_EQ(core.next_deadline(), time_point::max());
+}
+
+}  // namespace
+}  // namespace troupe::actors::proxy_config
