@@ -27,3 +27,10 @@ def test_the_demo_shows_two_datacenters_and_leaves_nothing(scratch):
     here, there = re.findall(r"curl -X PUT localhost:8500/v1/kv/here -d 1\n  (\w+)", done.stdout)
     assert here == there == "true", "each goes on by itself"
     assert namespaces_left() == before
+
+
+def test_the_mesh_demo_denies_fails_over_and_moves_to_default_deny():
+    done = subprocess.run([DEMO, "--mesh"], capture_output=True, text=True, timeout=140, check=False, env={**os.environ, "TROUPE": BINARY})
+    assert done.returncode == 0, done.stdout + done.stderr
+    for expected in ("the open connection: closed", "hello from db-standby", "stranger db\nDenied", "web still connects: hello from db"):
+        assert expected in done.stdout, f"{expected} is missing in:\n{done.stdout}"
