@@ -82,7 +82,7 @@ std::uint64_t query<DiscoveryChainQuery>::run(const storage::read_transaction& t
   if (chain)
     *out.mutable_chain() = *std::move(chain);
   else
-    out.set_refused(chain.error().detail);
+    out.set_refused("failed to compile discovery chain: " + chain.error().detail);
   return std::max(storage::largest_index(txn, {storage::index_names::config_entries}), roots_index);
 }
 

@@ -11,11 +11,14 @@ namespace troupe::messages::config_entries {
 
 namespace {
 
-resolution redirect_loop(const std::vector<target_name>& path, const target_name& repeated) {
-  std::string text = "detected circular resolver redirect: [";
-  for (const auto& step : path)
-    text += step.id() + " -> ";
-  return {repeated, {}, std::make_shared<const std::string>(text + repeated.id() + "]")};
+// `steps` lead from `at` back to a service and subset on the way.
+resolution redirect_loop(target_name at, const std::vector<target_name>& steps) {
+  auto text = "detected circular resolver redirect: [" + at.id();
+  for (const auto& step : steps) {
+    at = {step.service, step.subset, step.datacenter.empty() ? at.datacenter : step.datacenter, {}};
+    text += " -> " + at.id();
+  }
+  return {at, {}, std::make_shared<const std::string>(text + "]")};
 }
 
 }  // namespace
@@ -32,58 +35,60 @@ std::string target_name::sni(const std::string& trust_domain) const {
                      datacenter, trust_domain);
 }
 
-const resolution& chain_redirects::resolve(const target_name& start) {
-  std::vector<target_name> path;
-  std::set<target_name> seen;
+resolution chain_redirects::resolve(const target_name& start) {
+  if (!start.peer.empty())
+    return {start, {}, {}};
+  std::vector<step_key> path;
+  std::vector<target_name> steps;  // where each of `path` leads
+  std::set<step_key> seen;
   resolution end;
-  auto at = start;
-  for (;;) {
+  for (step_key at{start.service, start.subset};;) {
     if (const auto known = resolved_.find(at); known != resolved_.end()) {
       end = known->second;
       break;
     }
     if (!seen.insert(at).second) {
-      end = redirect_loop(path, at);
+      end = redirect_loop(start, steps);
       break;
     }
     auto next = next_step(at);
-    if (!next) {
-      end = resolved_[at] = end_at(at);
+    step_key next_key{next.service, next.subset};
+    if (!next.peer.empty() || next_key == at) {
+      end = resolved_[at] = end_at(std::move(next));
       break;
     }
-    path.push_back(std::exchange(at, *std::move(next)));
+    path.push_back(std::exchange(at, std::move(next_key)));
+    steps.push_back(std::move(next));
   }
-  for (; !path.empty(); path.pop_back()) {
-    const auto& step = path.back();
-    if (at.peer.empty() && entries_.protocol(at.service) != entries_.protocol(step.service))
-      end.other_protocol = at.service;
-    resolved_[step] = end;
-    at = step;
+  for (; !path.empty(); path.pop_back(), steps.pop_back()) {
+    const auto& next = steps.back();
+    if (entries_.protocol(next.service) != entries_.protocol(path.back().first))
+      end.other_protocol = next.service;
+    if (end.target.peer.empty() && end.target.datacenter.empty())
+      end.target.datacenter = next.datacenter;
+    resolved_[path.back()] = end;
   }
-  return resolved_.at(start);
+  if (end.target.peer.empty() && end.target.datacenter.empty())
+    end.target.datacenter = start.datacenter;
+  return end;
 }
 
-std::optional<target_name> chain_redirects::next_step(const target_name& at) {
-  if (!at.peer.empty())
-    return std::nullopt;
-  const auto& resolver = entries_.resolver(at.service);
-  if (resolver.has_redirect()) {
-    if (auto next = at.rewritten(resolver.redirect(), datacenter_); next != at)
-      return next;
-  }
-  if (!at.subset.empty() || resolver.default_subset().empty())
-    return std::nullopt;
-  auto next = at;
-  next.subset = resolver.default_subset();
+target_name chain_redirects::next_step(const step_key& at) {
+  const auto& [service, subset] = at;
+  const auto& resolver = entries_.resolver(service);
+  auto next = target_name{service, subset, {}, {}}.rewritten(resolver.redirect(), {});
+  if (next.peer.empty() && next.service == service && next.subset.empty())
+    next.subset = resolver.default_subset();
   return next;
 }
 
-resolution chain_redirects::end_at(const target_name& at) {
-  resolution end{at, {}, {}};
+resolution chain_redirects::end_at(target_name at) {
+  resolution end;
   if (at.peer.empty() && !at.subset.empty() &&
       !entries_.resolver(at.service).subsets().contains(at.subset))
     end.error = std::make_shared<const std::string>(fmt::format(
         "service {} does not have a subset named {}", go_quote(at.service), go_quote(at.subset)));
+  end.target = std::move(at);
   return end;
 }
 

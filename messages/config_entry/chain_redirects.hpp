@@ -17,8 +17,6 @@ struct target_name {
   std::string datacenter;  // empty with a peer
   std::string peer;
 
-  auto operator<=>(const target_name&) const = default;
-
   std::string id() const;
   std::string sni(const std::string& trust_domain) const;
 
@@ -58,18 +56,22 @@ class chain_redirects {
   chain_redirects(chain_entries& entries, std::string datacenter)
       : entries_(entries), datacenter_(std::move(datacenter)) {}
 
-  const resolution& resolve(const target_name& start);
+  resolution resolve(const target_name& start);
 
   chain_entries& entries() { return entries_; }
   const std::string& datacenter() const { return datacenter_; }
 
  private:
-  std::optional<target_name> next_step(const target_name& at);
-  resolution end_at(const target_name& at);
+  // The path depends on service and subset alone, so all datacenters share it.
+  using step_key = std::pair<std::string, std::string>;
+
+  // In what these two return, an empty datacenter means that it stays as it was.
+  target_name next_step(const step_key& at);
+  resolution end_at(target_name at);
 
   chain_entries& entries_;
   std::string datacenter_;
-  std::map<target_name, resolution> resolved_;
+  std::map<step_key, resolution> resolved_;  // an empty datacenter: that of the start
 };
 
 }  // namespace troupe::messages::config_entries

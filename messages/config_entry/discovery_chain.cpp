@@ -289,7 +289,7 @@ class chain_compiler {
   // -- resolvers and targets
 
   result<target_name> resolve(const target_name& from) {
-    const auto& found = redirects_.resolve(from);
+    const auto found = redirects_.resolve(from);
     if (from.peer.empty()) {
       if (auto recorded = record_protocol(from.service); !recorded)
         return recorded.error();

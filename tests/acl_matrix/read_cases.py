@@ -81,7 +81,8 @@ ACL = [
 ]
 MESH = [
     *gets("connect/ca/roots connect/ca/configuration agent/connect/ca/roots config/service-resolver config/exported-services/default"),
-    *gets("config/mesh config/mesh/mesh"),
+    *gets("config/mesh config/mesh/mesh config/proxy-defaults/global config/service-defaults/db"),
+    *gets("config/service-router/db config/service-splitter/db"),
     *gets("agent/connect/ca/leaf/{} config/service-resolver/{} discovery-chain/{}", SERVICES),
     *gets("discovery-chain/db?cached"),
     *gets("agent/connect/proxy/unknown", in_consul=False, compare_names=False),

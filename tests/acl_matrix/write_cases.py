@@ -170,6 +170,8 @@ INTENTION = {"SourceName": "$unique", "DestinationName": "web", "Action": "allow
 MESH = [
     *config_cases("service-resolver", "db"),
     *config_cases("service-resolver", "web", Redirect={"Service": "db"}),
+    *config_cases("service-defaults", "db"),
+    *config_cases("proxy-defaults", "global"),
     *config_cases("exported-services", "default"),
     *config_cases("mesh", "mesh"),
     Case("PUT /v1/connect/ca/configuration", {"Provider": "consul", "Config": {"LeafCertTTL": "72h", "IntermediateCertTTL": "8760h"}}),

@@ -77,7 +77,10 @@ def test_a_chain_leads_from_the_router_through_the_splitter_to_subsets(shared):
         {"Definition": canary("web")[3]["Routes"][0], "NextNode": v2},
         {"Definition": route("/", Service="web", Namespace="default", Partition="default"), "NextNode": "splitter:web.default.default"},
     ]
-    assert [(split["Weight"], split["NextNode"]) for split in web["Nodes"]["splitter:web.default.default"]["Splits"]] == [(99.1, v1), (0.9, v2)]
+    assert [(split["Weight"], split["NextNode"]) for split in web["Nodes"]["splitter:web.default.default"]["Splits"]] == [
+        (99.1, v1),
+        (0.9, v2),
+    ]
     target = web["Targets"]["v2.web.default.default.dc1"]
     assert target["Subset"] == {"OnlyPassing": True}
     assert target["SNI"] == "v2.web.default.dc1.internal." + shared.get("/v1/connect/ca/roots").json()["TrustDomain"]
@@ -94,9 +97,14 @@ def test_a_change_that_breaks_a_chain_is_refused(shared):
     assert refusal(shared.request("DELETE", "/v1/config/service-defaults/shop")) == NOT_HTTP.format("shop")
     assert refusal(shared.request("DELETE", "/v1/config/service-resolver/shop")) == 'service "shop" does not have a subset named "v2"'
     to_tcp = entry("splitter", "shop", Splits=[{"Weight": 50}, {"Weight": 50, "Service": "db"}])
-    assert refusal(shared.put("/v1/config", to_tcp)) == 'discovery chain "shop" uses inconsistent protocols; service "db" has "tcp" which is not "http"'
+    assert (
+        refusal(shared.put("/v1/config", to_tcp))
+        == 'discovery chain "shop" uses inconsistent protocols; service "db" has "tcp" which is not "http"'
+    )
     external = entry("defaults", "shop", Protocol="http", ExternalSNI="shop.example")
-    assert refusal(shared.put("/v1/config", external)) == 'service "shop" has an external SNI set; cannot define subsets for external services'
+    assert (
+        refusal(shared.put("/v1/config", external)) == 'service "shop" has an external SNI set; cannot define subsets for external services'
+    )
     assert chain(shared, "shop") == before
     for each in reversed(canary("shop")):
         assert shared.request("DELETE", f"/v1/config/{each['Kind']}/shop").text == "{}"
@@ -104,7 +112,9 @@ def test_a_change_that_breaks_a_chain_is_refused(shared):
 
 
 def test_an_entry_is_free_once_nothing_leads_to_it(shared):
-    write(shared, entry("resolver", "new", Subsets={"v1": {}}), entry("resolver", "old", Redirect={"Service": "NEW", "ServiceSubset": "v1"}))
+    write(
+        shared, entry("resolver", "new", Subsets={"v1": {}}), entry("resolver", "old", Redirect={"Service": "NEW", "ServiceSubset": "v1"})
+    )
     assert "does not have a subset" in refusal(shared.request("DELETE", "/v1/config/service-resolver/new"))
     write(shared, entry("resolver", "old"))
     assert shared.request("DELETE", "/v1/config/service-resolver/new").text == "{}"
@@ -118,10 +128,23 @@ def test_of_two_concurrent_writes_that_would_form_a_loop_one_is_refused(shared):
             assert responses[0].startswith("detected circular resolver redirect: [") and responses[1] == "true"
 
 
+def test_l7_intentions_keep_their_service_on_an_http_protocol(shared):
+    intentions = entry("intentions", "l7", Sources=[{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"PathExact": "/"}}]}])
+    why = 'service "l7" has protocol "tcp", which is incompatible with L7 intentions permissions'
+    assert refusal(shared.put("/v1/config", intentions)) == why
+    write(shared, entry("defaults", "l7", Protocol="http"), intentions)
+    assert refusal(shared.request("DELETE", "/v1/config/service-defaults/l7")) == why
+
+
 def test_values_are_weakly_typed(shared):
     write(shared, entry("defaults", 7, MaxInboundConnections="10", Expose={"Checks": "true"}, Meta={"version": 1.5}))
     stored = shared.get("/v1/config/service-defaults/7").json()
-    assert (stored["Name"], stored["MaxInboundConnections"], stored["Expose"], stored["Meta"]) == ("7", 10, {"Checks": True}, {"version": "1.5"})
+    assert (stored["Name"], stored["MaxInboundConnections"], stored["Expose"], stored["Meta"]) == (
+        "7",
+        10,
+        {"Checks": True},
+        {"version": "1.5"},
+    )
     write(shared, {"Kind": "mesh", "TransparentProxy": {"MeshDestinationsOnly": 1}})
     assert shared.get("/v1/config/mesh/mesh").json()["TransparentProxy"] == {"MeshDestinationsOnly": True}
 
@@ -177,9 +200,11 @@ def test_the_command_writes_hcl_and_takes_back_what_it_shows(agents):
     agent = agents()
     files = {
         "proxy-defaults/global": 'kind = "proxy-defaults"\nconfig { protocol = "http" }',
-        "service-defaults/web": 'kind = "service-defaults"\nname = "web"\nupstream_config { defaults { passive_health_check { interval = "2s", max_failures = 3 } } }',
+        "service-defaults/web": 'kind = "service-defaults"\nname = "web"\n'
+        'upstream_config { defaults { passive_health_check { interval = "2s", max_failures = 3 } } }',
         "service-splitter/web": 'kind = "service-splitter"\nname = "web"\nsplits = [{ weight = 66.67 }, { weight = 33.33, service = "b" }]',
-        "service-router/web": 'kind = "service-router"\nname = "web"\nroutes { match { http { methods = ["get"] } } destination { request_timeout = "3s" } }',
+        "service-router/web": 'kind = "service-router"\nname = "web"\n'
+        'routes { match { http { methods = ["get"] } } destination { request_timeout = "3s" } }',
     }
     for path, text in files.items():
         kind, name = path.split("/")
@@ -219,7 +244,9 @@ def test_a_restored_snapshot_has_the_entries_and_guards_them(agents):
     assert restored.put("/v1/snapshot", saved.get("/v1/snapshot").body).status == 200
     assert restored.get("/v1/config/").json() == saved.get("/v1/config/").json()
     assert chain(restored, "web")["Nodes"] == chain(saved, "web")["Nodes"]
-    assert 'discovery chain "old" uses inconsistent protocols' in refusal(restored.put("/v1/config", entry("defaults", "web", Protocol="grpc")))
+    assert 'discovery chain "old" uses inconsistent protocols' in refusal(
+        restored.put("/v1/config", entry("defaults", "web", Protocol="grpc"))
+    )
 
 
 def test_a_secondary_copies_entries_in_any_order(agents):

@@ -101,7 +101,7 @@ def redirect(name, to):
 def test_chains_are_checked_once_no_old_server_is_left(cluster):
     *early, last = upgrade_order(cluster, "first")
     assert write(cluster.client, "/v1/config", redirect("a", "b")) and write(cluster.client, "/v1/config", redirect("b", "a"))
-    for name in early:
+    for name in ["c1", *early]:
         cluster.upgrade(name)
     wait_for(lambda: has_new_leader(cluster, last), SECONDS, what="an upgraded leader")
     # The old server would store this loop, so the others must too.

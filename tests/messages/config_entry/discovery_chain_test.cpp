@@ -1,5 +1,7 @@
 #include "messages/config_entry/discovery_chain.hpp"
 
+#include <ctime>
+
 #include <gtest/gtest.h>
 
 #include "messages/config_entry/entry_text.hpp"
@@ -152,6 +154,23 @@ TEST_F(discovery_chain_test, bounds_what_nested_splitters_expand_to) {
   EXPECT_EQ(ways("deep7"), R"(discovery chain "deep7" nests more than 32 splitters)");
   EXPECT_TRUE(compile("a32"));
   EXPECT_TRUE(ways("a10").starts_with(R"(discovery chain "a10" is too large)"));
+}
+
+// Ten million steps if each datacenter took the path on its own.
+TEST_F(discovery_chain_test, follows_a_long_path_once_for_all_failover_targets) {
+  std::string datacenters;
+  for (int i = 0; i < 5000; ++i)
+    datacenters += "\"d" + std::to_string(i) + "\",";
+  for (int i = 0; i < 2000; ++i)
+    resolver("r" + std::to_string(i), "redirect { service = \"r" + std::to_string(i + 1) + "\" }");
+  resolver("web",
+           R"(failover = { "*" = { service = "r0", datacenters = [)" + datacenters + "] } }");
+  const auto started = std::clock();
+  const auto chain = compile("web");
+  EXPECT_LT(std::clock() - started, 10 * CLOCKS_PER_SEC);
+  ASSERT_TRUE(chain) << chain.error().detail;
+  EXPECT_EQ(chain->targets().size(), 5001U);
+  EXPECT_TRUE(chain->targets().contains("r2000.default.default.d4999"));
 }
 
 TEST_F(discovery_chain_test, needs_one_protocol_on_every_step_of_a_redirect) {
