@@ -10,10 +10,14 @@
 #include "actors/catalog/meta_pairs.hpp"
 #include "actors/catalog/nearest_first.hpp"
 #include "actors/catalog/requests.hpp"
+#include "messages/mesh/central_config.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/change_set.hpp"
+#include "storage/config_entry/gateway_links.hpp"
+#include "storage/config_entry/read_service_config.hpp"
+#include "storage/config_entry/tables.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::actors::reads {
@@ -60,11 +64,47 @@ watch_interest in_topic(const std::string& topic, const m::ReadOptions& options)
 // What is not there has the index of all others, and so their changes wake who waits for it, as in
 // Consul.
 watch_interest in_selection(const read_transaction& txn, const m::ServiceSelection& selection) {
-  const bool by_name = selection.by() == m::ServiceSelection::NAME;
-  auto own = by_name ? topics::service(selection.service()) : topics::connect(selection.service());
-  if (storage::has_instances(txn, selection))
-    return in_topics({std::move(own)});
-  return in_topics({std::move(own), topics::services});
+  std::vector<std::string> all;
+  bool has_gateways = false;
+  if (selection.by() == m::ServiceSelection::NAME) {
+    all.push_back(topics::service(selection.service()));
+  } else {
+    const auto gateways = storage::gateways_of(txn, selection);
+    has_gateways = !gateways.names.empty();
+    all = storage::topics_of(gateways, selection.service());
+    all.push_back(topics::connect(selection.service()));
+  }
+  if (!has_gateways && !storage::has_instances(txn, selection))
+    all.push_back(topics::services);
+  return in_topics(std::move(all));
+}
+
+// With ?merge-central-config, the config entries count too: for the rows, the index and the watch.
+template <class Rows>
+void merge_config(const read_transaction& txn, const m::ReadOptions& options, Rows& rows) {
+  if (!m::wants_merged_config(options))
+    return;
+  for (auto& row : rows) {
+    if constexpr (requires { row.checks(); })
+      storage::merge_stored_config(txn, *row.mutable_service());
+    else
+      storage::merge_stored_config(txn, row);
+  }
+}
+
+std::uint64_t with_config(const read_transaction& txn, const m::ReadOptions& options,
+                          std::uint64_t found_at) {
+  if (!m::wants_merged_config(options))
+    return found_at;
+  return std::max(found_at, storage::largest_index(txn, {storage::index_names::config_entries}));
+}
+
+watch_interest with_config(const m::ReadOptions& options, watch_interest interest) {
+  if (m::wants_merged_config(options)) {
+    const auto more = storage::all_service_config_topics();
+    interest.topics.insert(interest.topics.end(), more.begin(), more.end());
+  }
+  return interest;
 }
 
 bool is_passing(const m::CheckServiceNode& instance) {
@@ -169,17 +209,19 @@ std::uint64_t query<m::NodeServicesQuery>::run(const read_transaction& txn,
   if (!view.is_own_node(request.node()) ||
       storage::folded(out.node().node()) != storage::folded(request.node()))
     view.filter(out);
+  merge_config(txn, request.options(), *out.mutable_services());
   keep_if(*out.mutable_services(),
           [&](const m::NodeService& service) { return filter.matches(service); });
-  return found_at;
+  return with_config(txn, request.options(), found_at);
 }
 
 watch_interest query<m::NodeServicesQuery>::interest(const read_transaction& txn,
                                                      const m::NodeServicesQuery& request) {
   if (!storage::read_node(txn, request.node()).node().empty())
-    return in_topics({topics::node(request.node())});
+    return with_config(request.options(), in_topics({topics::node(request.node())}));
   // Not known by this name: found, or still to be found, by its id, under whatever name.
-  return in_topics({topics::node(request.node()), topics::nodes, topics::services});
+  return with_config(request.options(),
+                     in_topics({topics::node(request.node()), topics::nodes, topics::services}));
 }
 
 // -- services -----------------------------------------------------------------------
@@ -222,17 +264,18 @@ std::uint64_t query<m::ServiceNodesQuery>::run(const read_transaction& txn,
     return storage::read_service_nodes(txn, selection, out);
   };
   const auto found_at = read_visible(request.selection(), read, view, out, *out.mutable_nodes());
+  merge_config(txn, request.options(), *out.mutable_nodes());
   keep_if(*out.mutable_nodes(), [&](const m::ServiceNode& row) {
     return has_pairs(row.node_meta(), request.options().node_meta()) && filter.matches(row);
   });
   nearest_first(txn, request.options().near(), *out.mutable_nodes(),
                 [](const m::ServiceNode& row) { return row.node(); });
-  return found_at;
+  return with_config(txn, request.options(), found_at);
 }
 
 watch_interest query<m::ServiceNodesQuery>::interest(const read_transaction& txn,
                                                      const m::ServiceNodesQuery& request) {
-  return in_selection(txn, request.selection());
+  return with_config(request.options(), in_selection(txn, request.selection()));
 }
 
 // -- health ---------------------------------------------------------------------------
@@ -246,6 +289,7 @@ std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
   };
   const auto found_at =
       read_visible(request.selection(), read, view, out, *out.mutable_instances());
+  merge_config(txn, request.options(), *out.mutable_instances());
   keep_if(*out.mutable_instances(), [&](const m::CheckServiceNode& instance) {
     return is_wanted(instance, request, filter);
   });
@@ -253,12 +297,12 @@ std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
                 [](const m::CheckServiceNode& instance) { return instance.node().node(); });
   if (request.or_elsewhere())
     out.set_elsewhere(storage::read_elsewhere(txn, request.selection().service()));
-  return found_at;
+  return with_config(txn, request.options(), found_at);
 }
 
 watch_interest query<m::ServiceHealthQuery>::interest(const read_transaction& txn,
                                                       const m::ServiceHealthQuery& request) {
-  return in_selection(txn, request.selection());
+  return with_config(request.options(), in_selection(txn, request.selection()));
 }
 
 std::uint64_t query<m::NodeChecksQuery>::run(const read_transaction& txn,
@@ -329,11 +373,11 @@ std::uint64_t query<m::ServicesQuery>::version(const read_transaction& txn,
 }
 std::uint64_t query<m::ServiceNodesQuery>::version(const read_transaction& txn,
                                                    const m::ServiceNodesQuery& request) {
-  return storage::selection_index(txn, request.selection());
+  return with_config(txn, request.options(), storage::selection_index(txn, request.selection()));
 }
 std::uint64_t query<m::ServiceHealthQuery>::version(const read_transaction& txn,
                                                     const m::ServiceHealthQuery& request) {
-  return storage::selection_index(txn, request.selection());
+  return with_config(txn, request.options(), storage::selection_index(txn, request.selection()));
 }
 std::uint64_t query<m::ServiceChecksQuery>::version(const read_transaction& txn,
                                                     const m::ServiceChecksQuery&) {
@@ -345,8 +389,8 @@ std::uint64_t query<m::ChecksInStateQuery>::version(const read_transaction& txn,
 }
 
 std::uint64_t query<m::NodeServicesQuery>::version(const read_transaction& txn,
-                                                   const m::NodeServicesQuery&) {
-  return storage::largest_index(txn, {nodes, services});
+                                                   const m::NodeServicesQuery& request) {
+  return with_config(txn, request.options(), storage::largest_index(txn, {nodes, services}));
 }
 
 std::uint64_t query<m::NodeChecksQuery>::version(const read_transaction& txn,
@@ -375,6 +419,7 @@ std::string query<m::ServiceHealthQuery>::followed_topic(const read_transaction&
                                                          const m::ServiceHealthQuery& request) {
   const auto& selection = request.selection();
   if (selection.by() != m::ServiceSelection::NAME || !selection.peer().empty() ||
+      m::wants_merged_config(request.options()) ||
       (request.or_elsewhere() && !storage::read_elsewhere(txn, selection.service()).empty()))
     return {};
   return topics::service(selection.service());

@@ -14,4 +14,11 @@ bool leave_visible(const caller& who, m::ConfigEntries& answer) {
   });
 }
 
+// Summaries are made of the links that are left.
+bool leave_visible(const caller& who, m::GatewayServices& answer) {
+  return reads::keep_if(*answer.mutable_services(), [&](const auto& link) {
+    return may_read(who, resource::service, link.service().name());
+  });
+}
+
 }  // namespace troupe::actors

@@ -4,6 +4,7 @@
 #include "actors/rpc/request_rule.hpp"
 #include "messages/config_entry/config_entry.pb.h"
 #include "messages/config_entry/discovery_chain.pb.h"
+#include "messages/config_entry/gateway_services.pb.h"
 #include "messages/config_entry/service_config.pb.h"
 
 namespace troupe::actors {
@@ -30,11 +31,20 @@ struct rule<m::ServiceConfigQuery>
     : answered<m::ServiceConfigEntries, answerer::state_reader>,
       needs<resource::service, access::read, &m::ServiceConfigQuery::service> {};
 
-using config_entry_requests = request_list<m::ConfigEntriesQuery, m::DiscoveryChainQuery,
-                                           m::ExportedServicesQuery, m::ServiceConfigQuery>;
+template <>
+struct rule<m::GatewayServicesQuery>
+    : answered<m::GatewayServices, answerer::state_reader>,
+      needs<resource::service, access::read, &m::GatewayServicesQuery::gateway> {
+  static bool varies_by_caller(const m::GatewayServicesQuery& /*request*/) { return true; }
+};
+
+using config_entry_requests =
+    request_list<m::ConfigEntriesQuery, m::DiscoveryChainQuery, m::ExportedServicesQuery,
+                 m::ServiceConfigQuery, m::GatewayServicesQuery>;
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::ConfigEntries& answer);
+bool leave_visible(const caller& who, m::GatewayServices& answer);
 // A caller that may ask for these may see all of them.
 inline bool leave_visible(const caller& /*who*/, m::DiscoveryChains& /*answer*/) {
   return false;

@@ -1,6 +1,7 @@
 // Registers the requests of config entries, and defines what the router does with them.
 #include "actors/config_entry/commands.hpp"
 #include "actors/config_entry/config_entry_queries.hpp"
+#include "actors/config_entry/gateway_services_query.hpp"
 #include "actors/config_entry/requests.hpp"
 #include "actors/config_entry/service_config_query.hpp"
 #include "actors/rpc/request_types.hpp"

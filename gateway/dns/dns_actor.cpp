@@ -283,7 +283,8 @@ struct digest_instances {
 
 struct digest_virtual {
   using reply = m::ServiceHealth;
-  findings operator()(const reply& rows) const { return found_virtual(rows); }
+  std::string service;
+  findings operator()(const reply& rows) const { return found_virtual(rows, service); }
 };
 
 struct digest_nameservers {
@@ -352,7 +353,7 @@ void dns_lane::ask_for_instances(const std::string& key) {
     selection.add_tags(asked_.tag);
   query.set_or_elsewhere(selection.by() == m::ServiceSelection::NAME && asked_.datacenter.empty());
   if (asked_.kind == asked_kind::virtual_ip)
-    ask_by_cache(std::move(query), key, digest_virtual{});
+    ask_by_cache(std::move(query), key, digest_virtual{asked_.name});
   else
     ask_by_cache(std::move(query), key, digest_instances{settings_.only_passing});
 }

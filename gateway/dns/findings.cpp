@@ -123,11 +123,17 @@ findings found_instances(const messages::ServiceHealth& answer, bool only_passin
   return found;
 }
 
-findings found_virtual(const messages::ServiceHealth& answer) {
+findings found_virtual(const messages::ServiceHealth& answer, const std::string& service) {
   findings found;
+  const auto linked_tag = virtual_address_tag + (":" + messages::folded(service));
   for (const auto& row : answer.instances()) {
     instance made;
-    made.address = tagged(row.service().tagged_addresses(), virtual_address_tag, 4);
+    const auto& addresses = row.service().tagged_addresses();
+    const bool is_gateway = row.service().kind() == "terminating-gateway";
+    for (const auto& [tag, address] : addresses) {
+      if (is_gateway ? messages::folded(tag) == linked_tag : tag == virtual_address_tag)
+        made.address = tagged(addresses, tag.c_str(), 4);
+    }
     if (made.address.length == 0)
       continue;
     found.instances.push_back(std::move(made));

@@ -46,7 +46,7 @@ findings found_instances(const messages::ServiceHealth& answer, bool only_passin
 
 // The service's virtual address, told by its instances in the mesh, however they do; none: it has
 // none.
-findings found_virtual(const messages::ServiceHealth& answer);
+findings found_virtual(const messages::ServiceHealth& answer, const std::string& service);
 
 // All that the prepared query gave: it has judged their health. None if there is no such query.
 findings found_by_query(const messages::PreparedQueryResult& answer);

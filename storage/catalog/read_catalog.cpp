@@ -9,8 +9,10 @@
 
 #include "messages/network/ip_address.hpp"
 #include "storage/catalog/catalog_counts.hpp"
+#include "storage/catalog/catalog_indexes.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
+#include "storage/config_entry/gateway_links.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::storage {
@@ -82,17 +84,37 @@ std::string instances_at(std::string_view address) {
   return address_table::of_instances(messages::ip_address_bytes(address));
 }
 
-// Ordered by node, then by id of the instance. No service is imported from a peer and no gateway
-// carries one as long as neither can be configured.
+// Proxies and native instances, then gateways. What only has a gateway's name is no gateway.
+std::vector<instance> mesh_instances(const read_transaction& txn, node_reader& nodes,
+                                     const ServiceSelection& selection) {
+  const auto tags = tags_of(selection);
+  const auto name = folded(selection.service());
+  const bool with_proxies = selection.by() == ServiceSelection::CONNECT;
+  std::vector<instance> found;
+  if (with_proxies)
+    found = instances_under<service_by_connect_table>(
+        txn, nodes, service_by_connect_table::of_name(name), tags);
+  const auto gateways = gateways_of(txn, selection);
+  for (const auto& gateway : gateways.names) {
+    for (auto& one : instances_under<service_by_name_table>(
+             txn, nodes, service_by_name_table::of_name(gateway), tags)) {
+      const bool is_listed = with_proxies && folded(connect_target(one.service)) == name;
+      if (one.service.kind() == gateways.kind && !is_listed)
+        found.push_back(std::move(one));
+    }
+  }
+  return found;
+}
+
+// Ordered by node, then by id of the instance. No service is imported from a peer.
 std::vector<instance> selected(const read_transaction& txn, node_reader& nodes,
                                const ServiceSelection& selection) {
-  if (!selection.peer().empty() || selection.by() == ServiceSelection::INGRESS)
+  if (!selection.peer().empty())
     return {};
+  if (selection.by() != ServiceSelection::NAME)
+    return mesh_instances(txn, nodes, selection);
   const auto tags = tags_of(selection);
   const auto& name = selection.service();
-  if (selection.by() == ServiceSelection::CONNECT)
-    return instances_under<service_by_connect_table>(txn, nodes,
-                                                     service_by_connect_table::of_name(name), tags);
   if (selection.at_address().empty())
     return instances_under<service_by_name_table>(txn, nodes, service_by_name_table::of_name(name),
                                                   tags);
@@ -228,7 +250,11 @@ std::optional<Node> node_by_name_or_id(const read_transaction& txn, std::string_
 // Every service has an index of its own, so that a watcher does not wake for its neighbours.
 std::uint64_t selection_index(const read_transaction& txn, const ServiceSelection& selection) {
   if (selection.by() == ServiceSelection::CONNECT)
-    return connect_index(txn, selection.service());
+    return std::max(connect_index(txn, selection.service()), gateways_of(txn, selection).index);
+  if (selection.by() == ServiceSelection::INGRESS) {
+    if (const auto index = gateways_of(txn, selection).index; index != 0)
+      return std::max(index, largest_index(txn, {index_names::services}));
+  }
   std::optional<std::uint64_t> own;
   if (selection.peer().empty() && selection.by() == ServiceSelection::NAME)
     own = txn.get<index_table>(index_names::service(selection.service()));

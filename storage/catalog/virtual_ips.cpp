@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <iterator>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/commands.hpp"
 #include "storage/catalog/tables.hpp"
+#include "storage/config_entry/gateway_links.hpp"
 #include "storage/config_entry/tables.hpp"
 
 namespace troupe::storage {
@@ -68,6 +70,26 @@ std::string next_number(apply_context& batch) {
   return std::to_string(number);
 }
 
+std::string linked_address_tag(const std::string& service) {
+  return std::string(virtual_address_tag) + ":" + service;
+}
+
+// Without an entry the row stays as it is, as in 0.10.0.
+void tag_linked_addresses(apply_context& batch, messages::NodeService& gateway) {
+  const auto& txn = batch.txn();
+  const auto entry =
+      txn.get<config_entry_table>(config_entry_table::key(gateway.kind(), gateway.service()));
+  if (!entry)
+    return;
+  untag_linked_addresses(gateway);
+  for (const auto& service : entry->terminating_gateway().services()) {
+    const auto number = txn.get<virtual_ip_table>(virtual_ip_table::of_service(service.name()));
+    if (number && service.name() != "*")
+      (*gateway.mutable_tagged_addresses())[linked_address_tag(service.name())].set_address(
+          address_text(number_in(*number)));
+  }
+}
+
 // Gives it one if it has none. Empty: there is none left.
 std::string number_of(apply_context& batch, std::string_view service) {
   const auto key = virtual_ip_table::of_service(service);
@@ -92,7 +114,16 @@ void give_virtual_address(apply_context& batch, std::string_view service) {
   (void)number_of(batch, service);
 }
 
+void untag_linked_addresses(messages::NodeService& row) {
+  const auto prefix = linked_address_tag({});
+  auto& tagged = *row.mutable_tagged_addresses();
+  for (auto each = tagged.begin(); each != tagged.end();)
+    each = each->first.starts_with(prefix) ? tagged.erase(each) : std::next(each);
+}
+
 void tag_virtual_address(apply_context& batch, messages::NodeService& row) {
+  if (row.kind() == "terminating-gateway")
+    tag_linked_addresses(batch, row);
   const auto service = connect_target(row);
   if (service.empty())
     return;
@@ -111,6 +142,8 @@ void free_virtual_address_if_unused(apply_context& batch, std::string_view servi
   if (!number || txn.scan<service_by_name_table>(service_by_name_table::of_name(service)).next() ||
       txn.scan<service_by_connect_table>(service_by_connect_table::of_name(service)).next() ||
       has_entry_with_address(txn, service))
+    return;
+  if (is_named_by_terminating_gateway(txn, service))
     return;
   txn.erase<virtual_ip_table>(key);
   txn.erase<virtual_ip_table>(virtual_ip_table::given_to(service));

@@ -13,8 +13,10 @@ namespace troupe::storage {
 inline constexpr const char* virtual_address_tag = "consul-virtual";
 
 // Tags an instance in the mesh with the virtual address of the service that it serves; once all of
-// 240.0.0.0/4 is given, it goes without.
+// 240.0.0.0/4 is given, it goes without. A terminating gateway gets one tag for each service that
+// its entry names, such as "consul-virtual:db".
 void tag_virtual_address(apply_context& batch, messages::NodeService& row);
+void untag_linked_addresses(messages::NodeService& row);
 
 // Unless it has one.
 void give_virtual_address(apply_context& batch, std::string_view service);

@@ -5,6 +5,7 @@
 #include "messages/config_entry/definition.hpp"
 #include "storage/apply.hpp"
 #include "storage/catalog/virtual_ips.hpp"
+#include "storage/config_entry/apply_gateway_entry.hpp"
 #include "storage/config_entry/commands.hpp"
 #include "storage/config_entry/entry_links.hpp"
 #include "storage/config_entry/tables.hpp"
@@ -77,6 +78,7 @@ CommandResult apply_config_entry_set(apply_context& batch, messages::ConfigEntry
   if (has_virtual_ip(entry))
     give_virtual_address(batch, name);
   touch_config_entries(batch, config_entries::kind_of(entry), name);
+  apply_gateway_entry(batch, before ? &*before : nullptr, &entry);
   return done();
 }
 
@@ -98,6 +100,7 @@ CommandResult apply_config_entry_delete(apply_context& batch,
   if (has_virtual_ip(*before))
     free_virtual_address_if_unused(batch, command.name());
   touch_config_entries(batch, command.kind(), command.name());
+  apply_gateway_entry(batch, &*before, nullptr);
   return done();
 }
 

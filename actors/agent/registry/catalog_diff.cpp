@@ -1,6 +1,7 @@
 #include "actors/agent/registry/catalog_diff.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 
@@ -22,13 +23,17 @@ constexpr std::string_view leaders_check = messages::serf_health_id;
 constexpr std::string_view leaders_service = "consul";
 // The servers' to give: see storage/catalog/virtual_ips.hpp.
 constexpr const char* virtual_address_tag = "consul-virtual";
+constexpr const char* linked_address_tags = "consul-virtual:";
 
 // Unset and empty messages are the same to the catalog.
 NodeService comparable(NodeService service) {
   service.clear_node();
   service.clear_create_index();
   service.clear_modify_index();
-  service.mutable_tagged_addresses()->erase(virtual_address_tag);
+  auto& tagged = *service.mutable_tagged_addresses();
+  tagged.erase(virtual_address_tag);
+  for (auto each = tagged.begin(); each != tagged.end();)
+    each = each->first.starts_with(linked_address_tags) ? tagged.erase(each) : std::next(each);
   service.mutable_weights();
   auto& proxy = *service.mutable_proxy();
   proxy.mutable_config();
@@ -186,7 +191,7 @@ void add_check(const local_state::check_entry& check, sync_step& step) {
 }
 
 bool sends_service(const local_state& state, const std::string& id) {
-  return state.services_to_sync().contains(id) &&
+  return state.services_to_sync().contains(id) && !state.is_held(id) &&
          !state.is_denied(sync_item::service, id, state.services().at(id).sync.version);
 }
 
@@ -211,7 +216,7 @@ void add_registrations(const local_state& state, const Node& node, std::vector<s
   }
   for (const auto& id : state.checks_to_sync()) {
     const auto& check = state.checks().at(id);
-    if (sends_service(state, check.shown.service_id()) ||
+    if (sends_service(state, check.shown.service_id()) || state.is_held(check.shown.service_id()) ||
         state.is_denied(sync_item::check, id, check.sync.version))
       continue;
     steps.push_back(registration_step(state, registration(state, node), check.credential, {}));

@@ -42,8 +42,8 @@ bool shows_checks(const local_state& state, const messages::HealthChecks& catalo
                   const std::set<std::string>& seen_before = {});
 
 // A command for everything that is not in sync: a service together with its checks. They may be
-// proposed side by side, in this order. Left out is what ACLs denied, and what must follow one of
-// these commands.
+// proposed side by side, in this order. Left out is what ACLs denied, what is held, and what must
+// follow one of these commands.
 std::vector<sync_step> pending_steps(const local_state& state, const messages::Node& node);
 
 // Whether pending_steps() leaves something for a second round.

@@ -153,7 +153,7 @@ hash of_upstream(const messages::Upstream& u) {
       .add("LocalBindSocketMode", u.local_bind_socket_mode())
       .add_hash("Config", of_struct(u.config()))
       .add_hash("MeshGateway", of_mesh_gateway(u.mesh_gateway()))
-      .add("CentrallyConfigured", false)
+      .add("CentrallyConfigured", u.centrally_configured())
       .sum();
 }
 
@@ -203,8 +203,11 @@ hash of_access_logs(const messages::AccessLogs& logs) {
 }
 
 hash of_proxy(const messages::ServiceProxy& p) {
-  return fields{"AgentServiceConnectProxyConfig"}
-      .add_hash("EnvoyExtensions", of_list(p.envoy_extensions(), of_extension))
+  fields proxy{"AgentServiceConnectProxyConfig"};
+  // Consul's hash lacks this field, and would miss a change of it.
+  if (!p.mutual_tls_mode().empty())
+    proxy.add("MutualTLSMode", p.mutual_tls_mode());
+  return proxy.add_hash("EnvoyExtensions", of_list(p.envoy_extensions(), of_extension))
       .add("DestinationServiceName", p.destination_service_name())
       .add("DestinationServiceID", p.destination_service_id())
       .add("LocalServiceAddress", p.local_service_address())

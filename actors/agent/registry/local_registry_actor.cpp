@@ -61,9 +61,11 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
   random_.seed(settings_.random_seed);
   state_.emplace(local_state_options{.datacenter = settings_.node.datacenter(),
                                      .check_update_interval = settings_.check_update_interval,
-                                     .discard_check_output = settings_.discard_check_output},
+                                     .discard_check_output = settings_.discard_check_output,
+                                     .sidecar_ports = settings_.sidecar_ports},
                  random_);
   core_.emplace(settings_.anti_entropy, random_, now());
+  central_.emplace(random_);
   reap_due_ = now() + settings_.reap_interval;
   subscribe_to_acl_changes();
   restore_services();
@@ -106,7 +108,10 @@ caf::result<m::Done> local_registry_state::on_register_service(const m::Register
   if (auto kept = keep(*plan, request); !kept)
     return to_caf(kept.error());
   apply(*plan, by_api, token_fallback::default_token, request.replace_existing_checks());
-  return changed_by_request();
+  std::set<std::string> services{plan->main.service.id()};
+  for (const auto& sidecar : plan->sidecar)
+    services.insert(sidecar.service.id());
+  return changed_by_request(std::move(services));
 }
 
 caf::result<m::Done> local_registry_state::on_deregister_service(
@@ -395,7 +400,8 @@ void local_registry_state::answer_waiters() {
 }
 
 local_registry_state::time_point local_registry_state::next_deadline() const {
-  auto next = std::min({core_->next_deadline(), state_->next_deadline(), reap_due_});
+  auto next = std::min(
+      {core_->next_deadline(), state_->next_deadline(), central_->next_deadline(), reap_due_});
   for (const auto& waiter : waiters_)
     next = std::min({next, waiter.deadline, waiter.token_expires});
   for (const auto& waiter : change_waiters_)

@@ -16,10 +16,12 @@
 #include "actors/agent/interface.hpp"
 #include "actors/agent/registry/anti_entropy_core.hpp"
 #include "actors/agent/registry/check_rules.hpp"
+#include "actors/agent/registry/sidecar.hpp"
 #include "actors/health_prober/interface.hpp"
 #include "actors/runtime/agent_tokens.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/limits.hpp"
+#include "messages/mesh/proxy_config.pb.h"
 
 namespace troupe::actors {
 
@@ -32,6 +34,9 @@ struct local_registry_settings {
   std::chrono::nanoseconds reap_interval = m::limits::check_reap_interval;
   std::uint64_t random_seed = 0;
   bool own_thread = true;  // false: on CAF's pool, for tests in virtual time
+  bool central_service_config = false;
+  bool hosted_sidecars = true;
+  port_range sidecar_ports = {};
 };
 
 // What a prober starts from.
@@ -56,6 +61,10 @@ struct local_registry_needs {
   access_rules access = {};                    // null: everybody may do everything
   std::shared_ptr<agent_tokens> tokens = std::make_shared<agent_tokens>();
   metrics_registry* metrics = &process_metrics();
+  // Proxies and gateways whose merged record or caller changed, or that are gone. The first call
+  // has all that were persisted or configured, also if there is none. Called on the registry's
+  // thread; may be empty.
+  std::function<void(m::LocalProxies)> on_proxies = {};
 };
 
 local_registry_actor spawn_local_registry(caf::actor_system& system,

@@ -56,6 +56,7 @@ void local_registry_state::on_acl_change(const m::RegistryTick& change) {
     return;
   tokens_are_tested_ = false;
   core_->on_tokens_changed();
+  state_->mark_proxies_changed();
   for (const auto& id : state_->aliases()) {
     if (const auto& alias = *state_->find_check(id); alias.credential.token.empty())
       start_prober(alias);

@@ -63,14 +63,15 @@ void local_registry_state::changed() {
   turn();
 }
 
-caf::result<m::Done> local_registry_state::changed_by_request() {
+caf::result<m::Done> local_registry_state::changed_by_request(std::set<std::string> services) {
   const std::uint64_t round = rounds_ + 1;
   changed();
   // Nobody waits while there is no way to a server: the change is kept, and sent once there is.
   if (!core_->reaches_catalog())
     return m::Done{};
   auto promise = self_->make_response_promise<m::Done>();
-  change_waiters_.push_back({round, now() + change_answer_max, promise});
+  std::erase_if(services, [this](const auto& id) { return !state_->is_held(id); });
+  change_waiters_.push_back({round, now() + change_answer_max, promise, std::move(services)});
   answer_change_waiters();
   schedule_tick();
   return promise;
@@ -79,7 +80,7 @@ caf::result<m::Done> local_registry_state::changed_by_request() {
 void local_registry_state::answer_change_waiters() {
   const std::uint64_t ended = sending_now_ ? rounds_ - 1 : rounds_;
   std::erase_if(change_waiters_, [&](change_waiter& waiter) {
-    if (waiter.round > ended && now() < waiter.deadline)
+    if ((waiter.round > ended || !waiter.held.empty()) && now() < waiter.deadline)
       return false;
     waiter.promise.deliver(m::Done{});
     return true;
@@ -95,6 +96,7 @@ void local_registry_state::turn() {
     core_->on_tokens_changed();
     tell_aliases({});
   }
+  follow_proxies();
   const auto duties = core_->take_output(now());
   if (duties.retry_denied)
     state_->retry_denied();
@@ -136,6 +138,8 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
             watched_index_ = checks.meta().index();
             restored_ = checks.meta().restored();
             answer_waiters();  // tags may have been taken over
+            if (!std::exchange(has_read_catalog_, true) || !core_->reaches_catalog())
+              central_->retry_all();
             core_->on_catalog(true, needs_.cluster_nodes(), now());
             turn();
           },
@@ -218,11 +222,13 @@ void local_registry_state::send_next_steps() {
 
 void local_registry_state::propose(step_group group, contexts untried) {
   m::Propose proposal;
-  *proposal.mutable_context() = std::move(untried.front());
+  const auto context = untried.front();
+  *proposal.mutable_context() = context;
   untried.erase(untried.begin());
   *proposal.mutable_command() = command_of(sending_.steps, group);
   self_->request(needs_.router, catalog_timeout, std::move(proposal))
-      .then([this, group](const m::CommandResult& outcome) { on_proposed(group, outcome); },
+      .then([this, group,
+             context](const m::CommandResult& outcome) { on_proposed(group, outcome, context); },
             [this, group, untried](const caf::error& why) {
               if (!untried.empty() && from_caf(why).code == errc::forbidden)
                 propose(group, untried);
@@ -231,7 +237,8 @@ void local_registry_state::propose(step_group group, contexts untried) {
             });
 }
 
-void local_registry_state::on_proposed(const step_group& group, const m::CommandResult& outcome) {
+void local_registry_state::on_proposed(const step_group& group, const m::CommandResult& outcome,
+                                       const m::RequestContext& context) {
   for (std::size_t i = 0; i < group.size(); ++i) {
     const auto& step = sending_.steps[group[i]];
     const auto& refusal =
@@ -239,6 +246,7 @@ void local_registry_state::on_proposed(const step_group& group, const m::Command
     if (refusal.empty()) {
       mark_done(*state_, step);
       log_done(step);
+      note_sync_context(step, context);
     } else {
       log::warn("registry: the catalog refuses a change: {}{}", refusal, items_of(step));
       sending_.outcome = std::max(sending_.outcome, send_outcome::refused);

@@ -27,7 +27,9 @@ service_plan_context local_registry_state::plan_context(definition_origin origin
   return {.node = settings_.node.node(),
           .rules = needs_.rules,
           .origin = origin,
-          .sidecar_port = [this](const std::string& id) { return state_->sidecar_port(id); }};
+          .sidecar_port = [this](const std::string& id) { return state_->sidecar_port(id); },
+          .sidecar_ports = settings_.sidecar_ports,
+          .hosted_sidecars = settings_.hosted_sidecars};
 }
 
 m::result<void> local_registry_state::check_write_allowed(const m::RequestContext& asked,

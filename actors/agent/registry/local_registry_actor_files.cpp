@@ -5,8 +5,21 @@
 #include "actors/agent/registry/sidecar.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/catalog/check_ids.hpp"
+#include "messages/mesh/central_config.hpp"
 
 namespace troupe::actors {
+
+namespace {
+
+void drop_hosting(m::NodeService& service) {
+  if (!m::is_hosted(service))
+    return;
+  log::warn("agent: Proxy is not hosted, as connect.hosted_sidecars is false: service={}",
+            service.id());
+  service.mutable_proxy()->mutable_config()->mutable_fields()->erase(m::hosted_key);
+}
+
+}  // namespace
 
 m::KeptCheck local_registry_state::kept_check(const planned_check& planned,
                                               const sync_credential& credential) {
@@ -36,7 +49,7 @@ m::result<void> local_registry_state::keep(const service_plan& plan,
   else if (const auto* earlier = state_->find_sidecar(definition.id()))
     // It stays, though this registration names none.
     *definition.mutable_connect()->mutable_sidecar_service() =
-        whole_sidecar(earlier->service, earlier->credential.token);
+        whole_sidecar(state_->registered_service(earlier->service.id()), earlier->credential.token);
   std::vector<m::KeptCheck> checks;
   for (const auto* planned : {&plan.main, plan.sidecar.empty() ? nullptr : plan.sidecar.data()}) {
     if (planned == nullptr)
@@ -100,10 +113,16 @@ void local_registry_state::restore_checks() {
 void local_registry_state::restore_service(const m::KeptService& kept) {
   auto context = plan_context(definition_origin::api);
   context.was_kept = true;
+  context.hosted_sidecars = true;  // a service stays registered when hosting is turned off
   auto plan = plan_service(kept.service(), context);
   if (!plan) {
     log::warn("registry: service {} is not restored: {}", kept.service().id(), plan.error().detail);
     return;
+  }
+  if (!settings_.hosted_sidecars) {
+    drop_hosting(plan->main.service);
+    for (auto& sidecar : plan->sidecar)
+      drop_hosting(sidecar.service);
   }
   if (plan->main.token.empty())
     plan->main.token = kept.token();

@@ -1,7 +1,8 @@
 // The state of local_registry_actor; private to this folder. Requests are answered in
 // local_registry_actor.cpp and carried out in local_registry_actor_duties.cpp, with the probers;
 // _files has what outlives the process, _catalog anti-entropy, _configured what the configuration
-// names, _orders what nodes tell each other to do, _acl permissions and tokens.
+// names, _orders what nodes tell each other to do, _acl permissions and tokens, _proxies central
+// configuration.
 #pragma once
 
 #include <atomic>
@@ -19,6 +20,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/agent/registry/catalog_diff.hpp"
+#include "actors/agent/registry/central_config_core.hpp"
 #include "actors/agent/registry/joined_steps.hpp"
 #include "actors/agent/registry/local_registry_actor.hpp"
 #include "actors/agent/registry/local_state.hpp"
@@ -69,6 +71,7 @@ class local_registry_state {
     std::uint64_t round = 0;  // of commands; this one or a later one carries the change
     time_point deadline;
     caf::typed_response_promise<m::Done> promise;
+    std::set<std::string> held;  // its proxies that wait for their central configuration
   };
   // One round of commands to the catalog: at most so many are under way.
   struct sending {
@@ -174,11 +177,21 @@ class local_registry_state {
   void tell_aliases(const std::string& service_id);
   void tell_alias(const local_state::check_entry& alias);
 
+  // -- proxies and gateways ----------------------------------------------------------
+
+  void follow_proxies();
+  void query_central_config(m::ServiceConfigQuery query);
+  // Its query was answered or has failed.
+  void on_central_config(const std::string& id, bool is_changed);
+  void note_sync_context(const sync_step& step, const m::RequestContext& accepted);
+  m::LocalProxy local_proxy(const std::string& id) const;
+  void report_proxies();
+
   // -- anti-entropy ------------------------------------------------------------------
 
   void changed();
-  // changed(), and the answer to who asked for it.
-  caf::result<m::Done> changed_by_request();
+  // changed(), and the answer to who asked for it. `services`: those that it registered.
+  caf::result<m::Done> changed_by_request(std::set<std::string> services = {});
   void answer_change_waiters();
   void turn();
   void read_catalog();
@@ -188,7 +201,8 @@ class local_registry_state {
   void send_changes();
   void send_next_steps();
   void propose(step_group group, contexts untried);
-  void on_proposed(const step_group& group, const m::CommandResult& outcome);
+  void on_proposed(const step_group& group, const m::CommandResult& outcome,
+                   const m::RequestContext& context);
   void on_not_proposed(const caf::error& why, const step_group& group);
   void on_denied(const sync_step& step, const std::string& why);
   void note_seen(const m::HealthChecks& catalog);
@@ -209,6 +223,12 @@ class local_registry_state {
   std::mt19937_64 random_;
   std::optional<local_state> state_;
   std::optional<anti_entropy_core> core_;
+  std::optional<central_config_core> central_;
+  std::set<std::string> unreported_;               // proxies that may differ from `reported_`
+  std::map<std::string, m::LocalProxy> reported_;  // to on_proxies
+  std::map<std::string, m::RequestContext> sync_contexts_;  // by proxy: what the catalog accepted
+  bool has_reported_ = false;
+  bool has_read_catalog_ = false;
   std::optional<registry_store> store_;
   std::vector<m::KeptCheck> kept_checks_;  // until the configuration is known
   bool is_configured_ = false;

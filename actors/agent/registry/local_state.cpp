@@ -8,6 +8,7 @@
 
 #include "actors/agent/registry/sidecar.hpp"
 #include "messages/catalog/check_ids.hpp"
+#include "messages/mesh/central_config.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::actors {
@@ -20,12 +21,6 @@ int severity(std::string_view status) {
   if (status == "critical")
     return 2;
   return status == "warning" ? 1 : 0;
-}
-
-bool shows_proxy(const messages::NodeService& service) {
-  const auto& kind = service.kind();
-  return kind == "connect-proxy" || kind == "mesh-gateway" || kind == "terminating-gateway" ||
-         kind == "ingress-gateway" || kind == "api-gateway";
 }
 
 template <class Entries>
@@ -115,6 +110,23 @@ void local_state::show_service(const std::string& id) {
   }
 }
 
+// A proxy that is registered again keeps its entries until newer ones arrive.
+messages::NodeService local_state::note_registration(const messages::NodeService& service) {
+  if (!messages::is_proxy_or_gateway(service.kind())) {
+    forget_proxy(service.id());
+    return service;
+  }
+  auto& proxy = proxies_[service.id()];
+  proxy.registered = service.proxy();
+  changed_proxies_.insert(service.id());
+  return messages::merge_central_config(service, proxy.central);
+}
+
+void local_state::forget_proxy(const std::string& id) {
+  if (proxies_.erase(id) != 0)
+    changed_proxies_.insert(id);
+}
+
 // -- changes -----------------------------------------------------------------
 
 void local_state::put_service(const planned_service& planned, definition_origin origin,
@@ -123,9 +135,10 @@ void local_state::put_service(const planned_service& planned, definition_origin 
   auto& entry = services_[id];
   service_spellings_.emplace(messages::folded(id), id);
   auto credential = make_credential(planned.token, fallback);
+  auto merged = note_registration(planned.service);
   const bool is_same = entry.sync.version != 0 && entry.credential == credential &&
-                       MessageDifferencer::Equals(entry.service, planned.service);
-  entry.service = planned.service;
+                       MessageDifferencer::Equals(entry.service, merged);
+  entry.service = std::move(merged);
   entry.credential = std::move(credential);
   entry.origin = origin;
   entry.managed_sidecar = managed_sidecar;
@@ -177,6 +190,7 @@ local_state::removal local_state::remove_service(const std::string& id, const st
     // The caller was authorized for the service, not for its sidecar.
     const auto own = credential_of(service);
     services_.erase(service);
+    forget_proxy(service);
     service_spellings_.erase({messages::folded(service), service});
     services_to_sync_.erase(service);
     note(removed_services_, service, {{}, ++versions_, service == id ? token_or(token, own) : own});
@@ -244,6 +258,42 @@ bool local_state::tick(time_point now) {
   return any;
 }
 
+// -- proxies and gateways ----------------------------------------------------------
+
+bool local_state::set_central_config(const std::string& id,
+                                     messages::ServiceConfigEntries entries) {
+  const auto proxy = proxies_.find(id);
+  if (proxy == proxies_.end())
+    return false;
+  proxy->second.central = std::move(entries);
+  auto merged = messages::merge_central_config(registered_service(id), proxy->second.central);
+  auto& entry = services_.at(id);
+  if (MessageDifferencer::Equals(entry.service, merged))
+    return false;
+  entry.service = std::move(merged);
+  change(id, entry);
+  return true;
+}
+
+void local_state::mark_proxies_changed() {
+  for (const auto& [id, proxy] : proxies_)
+    changed_proxies_.insert(id);
+}
+
+void local_state::hold_service(const std::string& id, bool hold) {
+  if (hold)
+    held_.insert(id);
+  else
+    held_.erase(id);
+}
+
+messages::NodeService local_state::registered_service(const std::string& id) const {
+  auto service = services_.at(id).service;
+  if (const auto proxy = proxies_.find(id); proxy != proxies_.end())
+    *service.mutable_proxy() = proxy->second.registered;
+  return service;
+}
+
 // -- the catalog's side ----------------------------------------------------------
 
 void local_state::mark_service(const std::string& id, bool in_sync) {
@@ -260,6 +310,8 @@ void local_state::adopt_tags(const std::string& id,
   if (found == services_.end())
     return;
   *found->second.service.mutable_tags() = tags;
+  if (proxies_.contains(id))
+    changed_proxies_.insert(id);
   show_service(id);
 }
 
@@ -366,7 +418,7 @@ messages::AgentService local_state::agent_service(const messages::NodeService& s
   *shown.mutable_tagged_addresses() = service.tagged_addresses();
   *shown.mutable_weights() = service.weights();
   shown.set_enable_tag_override(service.enable_tag_override());
-  if (shows_proxy(service))
+  if (messages::is_proxy_or_gateway(service.kind()))
     *shown.mutable_proxy() = service.proxy();
   if (service.connect().native())
     shown.mutable_connect()->set_native(true);
@@ -411,15 +463,18 @@ std::vector<std::string> local_state::to_be_reaped(time_point now) const {
 }
 
 int local_state::sidecar_port(const std::string& sidecar_id) const {
+  const auto [min, max] = options_.sidecar_ports;
+  if (min < 1)
+    return 0;
   std::set<int> taken;
   for (const auto& [id, entry] : services_) {
     const int port = entry.service.port();
-    const bool in_range = port >= sidecar_port_min && port <= sidecar_port_max;
+    const bool in_range = port >= min && port <= max;
     if (id == sidecar_id && in_range)
       return port;
     taken.insert(port);
   }
-  for (int port = sidecar_port_min; port <= sidecar_port_max; ++port) {
+  for (int port = min; port <= max; ++port) {
     if (!taken.contains(port))
       return port;
   }

@@ -18,6 +18,7 @@
 #include "actors/agent/registry/sync_credential.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/catalog/catalog.pb.h"
+#include "messages/config_entry/service_config.pb.h"
 
 namespace troupe::actors {
 
@@ -25,6 +26,7 @@ struct local_state_options {
   std::string datacenter;
   std::chrono::nanoseconds check_update_interval{};  // 0: every change of an output is news
   bool discard_check_output = false;
+  port_range sidecar_ports = {};
 };
 
 // Whether the catalog has an item. `version` moves with every change, so that an answer about an
@@ -41,11 +43,15 @@ class local_state {
   using time_point = std::chrono::steady_clock::time_point;
 
   struct service_entry {
-    messages::NodeService service;
+    messages::NodeService service;  // with the central configuration merged in
     sync_credential credential;
     definition_origin origin = definition_origin::api;
     bool managed_sidecar = false;  // goes with the service it stands before
     sync_flag sync;
+  };
+  struct proxy_entry {
+    messages::ServiceProxy registered;
+    messages::ServiceConfigEntries central;
   };
   struct check_entry {
     messages::HealthCheck shown;
@@ -88,6 +94,20 @@ class local_state {
                     time_point now);
   // Outputs whose time has come are out of sync from now on. Whether there were any.
   bool tick(time_point now);
+
+  // -- proxies and gateways --------------------------------------------------------
+
+  // Whether the merged record changed.
+  bool set_central_config(const std::string& id, messages::ServiceConfigEntries entries);
+  // IDs that are or were proxies, and were registered, changed or removed since the last call.
+  std::set<std::string> take_changed_proxies() { return std::exchange(changed_proxies_, {}); }
+  void mark_proxies_changed();
+  // A held service is not sent to the catalog, and neither are its checks.
+  void hold_service(const std::string& id, bool hold);
+  bool is_held(const std::string& id) const { return held_.contains(id); }
+  const std::map<std::string, proxy_entry>& proxies() const { return proxies_; }
+  // Without the central configuration. The service must exist.
+  messages::NodeService registered_service(const std::string& id) const;
 
   // -- the catalog's side --------------------------------------------------------
 
@@ -169,11 +189,17 @@ class local_state {
   void plan_output(const std::string& id, check_entry& check, std::optional<time_point> due);
   void forget_places(const std::string& id, const check_entry& check);
   void show_service(const std::string& id);
+  // Records a proxy's registration, and returns the service with its central configuration.
+  messages::NodeService note_registration(const messages::NodeService& service);
+  void forget_proxy(const std::string& id);
 
   local_state_options options_;
   std::mt19937_64* random_;
   std::map<std::string, service_entry> services_;
   std::map<std::string, check_entry> checks_;
+  std::map<std::string, proxy_entry> proxies_;
+  id_set changed_proxies_;
+  id_set held_;
   id_set services_to_sync_;
   id_set checks_to_sync_;
   std::map<std::string, id_set> checks_of_;  // by service; the node's by ""

@@ -13,6 +13,7 @@
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/limits.hpp"
+#include "messages/mesh/central_config.hpp"
 #include "messages/readable.hpp"
 
 namespace troupe::actors {
@@ -126,6 +127,32 @@ std::string kind_problems(const NodeService& service) {
   return errors.empty() ? std::string{} : joined(errors);
 }
 
+bool uses_unix_socket(const NodeService& service) {
+  const auto& proxy = service.proxy();
+  return !service.socket_path().empty() || !proxy.local_service_socket_path().empty() ||
+         std::ranges::any_of(proxy.upstreams(), [](const auto& upstream) {
+           return !upstream.local_bind_socket_path().empty();
+         });
+}
+
+result<void> validate_hosting(const NodeService& service, const service_plan_context& context) {
+  const auto& config = service.proxy().config().fields();
+  const auto hosted = config.find(messages::hosted_key);
+  if (hosted != config.end() && !hosted->second.has_bool_value())
+    return refused("Proxy.Config.hosted must be true or false");
+  if (!messages::is_hosted(service))
+    return {};
+  if (service.kind() != "connect-proxy")
+    return refused("Hosted is only valid for a SidecarService or a connect-proxy");
+  if (!context.hosted_sidecars)
+    return refused("This agent does not host proxies: connect.hosted_sidecars is false");
+  if (uses_unix_socket(service))
+    return refused(
+        "A hosted proxy cannot use Unix socket paths: the agent would open them with its own "
+        "privileges");
+  return {};
+}
+
 // -- the service -----------------------------------------------------------
 
 void add_tagged_address(NodeService& service, const std::string& tag) {
@@ -166,6 +193,9 @@ NodeService to_node_service(const ServiceDefinition& d) {
   }
   service.set_enable_tag_override(d.enable_tag_override());
   *service.mutable_proxy() = d.proxy();
+  if (d.hosted())
+    (*service.mutable_proxy()->mutable_config()->mutable_fields())[messages::hosted_key]
+        .set_bool_value(true);
   service.mutable_connect()->set_native(d.connect().native());
   if (d.has_locality())
     *service.mutable_locality() = d.locality();
@@ -253,6 +283,8 @@ result<planned_service> plan_one(const ServiceDefinition& d, const service_plan_
     return valid.error();
   if (auto problems = kind_problems(planned.service); !problems.empty())
     return refused("Validation failed: " + problems);
+  if (auto valid = validate_hosting(planned.service, context); !valid)
+    return valid.error();
   int number = 0;
   for (CheckDefinition check : checks) {
     ++number;
@@ -314,7 +346,7 @@ result<service_plan> plan_service(const ServiceDefinition& definition,
   parent.set_id(plan.main.service.id());
   const int port =
       needs_sidecar_port(parent) ? context.sidecar_port(sidecar_id_of(parent.id())) : 0;
-  auto sidecar = make_sidecar(parent, port);
+  auto sidecar = make_sidecar(parent, port, context.sidecar_ports);
   if (!sidecar)
     return sidecar.error();
   auto planned = plan_one(*sidecar, context);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/agent/registry/check_rules.hpp"
+#include "actors/agent/registry/sidecar.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/result.hpp"
@@ -41,6 +42,8 @@ struct service_plan_context {
   // The port that the sidecar of this id has or may take; 0: none is left.
   std::function<int(const std::string& sidecar_id)> sidecar_port;
   bool was_kept = false;  // read back from this agent's files: a sidecar is whole
+  port_range sidecar_ports = {};
+  bool hosted_sidecars = true;
 };
 
 // Fails with errc::bad_request, or errc::failed for scripts that this agent must not run.

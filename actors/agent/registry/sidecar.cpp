@@ -74,7 +74,8 @@ bool needs_sidecar_port(const ServiceDefinition& parent) {
   return asked.port() < 1 && asked.socket_path().empty();
 }
 
-messages::result<ServiceDefinition> make_sidecar(const ServiceDefinition& parent, int port) {
+messages::result<ServiceDefinition> make_sidecar(const ServiceDefinition& parent, int port,
+                                                 port_range range) {
   const auto& asked = parent.connect().sidecar_service();
   if (!asked.id().empty())
     return failure{errc::bad_request,
@@ -86,8 +87,8 @@ messages::result<ServiceDefinition> make_sidecar(const ServiceDefinition& parent
   if (needs_sidecar_port(parent)) {
     if (port == 0)
       return failure{errc::bad_request, "Invalid SidecarService: no port is left in the range " +
-                                            std::to_string(sidecar_port_min) + "-" +
-                                            std::to_string(sidecar_port_max)};
+                                            std::to_string(range.min) + "-" +
+                                            std::to_string(range.max)};
     sidecar.set_port(port);
   }
   fill_in_names(parent, sidecar);

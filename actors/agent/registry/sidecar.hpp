@@ -8,14 +8,17 @@
 
 namespace troupe::actors {
 
-inline constexpr int sidecar_port_min = 21000;
-inline constexpr int sidecar_port_max = 21255;
+// From which a sidecar without a port gets one. A bound below 1 turns that off.
+struct port_range {
+  int min = 21000;
+  int max = 21255;
+};
 
 // `parent` has an id, a name and connect.sidecar_service. `port` is used where the sidecar names
-// neither port nor socket. Without checks of its own it gets two: does it listen, is its service
-// well. Fails with errc::bad_request.
+// neither port nor socket; 0: `range` has none left. Without checks of its own it gets two: does it
+// listen, is its service well. Fails with errc::bad_request.
 messages::result<messages::ServiceDefinition> make_sidecar(
-    const messages::ServiceDefinition& parent, int port);
+    const messages::ServiceDefinition& parent, int port, port_range range);
 
 // The sidecar as the agent keeps it: whole, so that nothing of it follows from its service any
 // more. Its id says so; no other sidecar_service has one.

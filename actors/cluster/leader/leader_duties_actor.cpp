@@ -16,10 +16,12 @@
 #include "actors/ca/requests.hpp"
 #include "actors/ca/root_review.hpp"
 #include "actors/catalog/requests.hpp"
+#include "actors/cluster/leader/bootstrap_queue.hpp"
 #include "actors/cluster/leader/member_reconcile.hpp"
 #include "actors/cluster/leader/node_names.hpp"
 #include "actors/cluster/leader/tombstone_timetable.hpp"
 #include "actors/cluster/requests.hpp"
+#include "actors/config_entry/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
@@ -31,6 +33,7 @@
 #include "messages/ca/lifecycle.hpp"
 #include "messages/catalog/check_ids.hpp"
 #include "messages/catalog/node_rows.hpp"
+#include "messages/config_entry/definition.hpp"
 
 namespace troupe::actors {
 
@@ -108,8 +111,10 @@ class leader_duties_state {
     members_ = tombstones_ = {.due = due};
     authority_ = {.due = settings_.connect_enabled ? due : time_point::max()};
     access_ = {.due = settings_.access_control ? due : time_point::max()};
+    bootstrap_ = bootstrap_queue(settings_.bootstrap_entries);
+    entries_ = {.due = bootstrap_.empty() ? time_point::max() : due};
     first_access_done_ = 0;
-    node_trust_checked_ = authority_configured_ = false;
+    node_trust_checked_ = authority_configured_ = authority_waits_ = false;
     run_what_is_due();
   }
 
@@ -134,6 +139,8 @@ class leader_duties_state {
       return;
     if (begin(members_))
       reconcile_members();
+    if (begin(entries_))
+      bootstrap_next_entry();
     if (begin(authority_))
       ensure_authority();
     if (begin(tombstones_))
@@ -158,6 +165,10 @@ class leader_duties_state {
 
   void failed(duty& what, const char* name_of_duty, const caf::error& why) {
     log::warn("leader: {}: {}", name_of_duty, text_of(why));
+    retry_later(what);
+  }
+
+  void retry_later(duty& what) {
     what.under_way = false;
     what.backoff = std::clamp(what.backoff * 2, settings_.retry_min, settings_.retry_max);
     what.due = now() + what.backoff;
@@ -329,16 +340,75 @@ class leader_duties_state {
         [this](const caf::error& why) { member_failed(why); });
   }
 
+  // -- config_entries.bootstrap ---------------------------------------------------
+
+  void bootstrap_next_entry() {
+    const auto* entry = bootstrap_.current();
+    if (entry == nullptr)
+      return end_bootstrap_attempt();
+    m::ConfigEntriesQuery query;
+    query.set_kind(m::config_entries::kind_of(*entry));
+    query.set_name(m::config_entries::name_of(*entry));
+    ask<m::ConfigEntries>(
+        needs_.router, std::move(query),
+        [this](const m::ConfigEntries& found) {
+          if (found.entries().empty())
+            return create_bootstrap_entry();
+          bootstrap_entry_exists();
+        },
+        [this](const caf::error& why) { bootstrap_entry_failed(why); });
+  }
+
+  void create_bootstrap_entry() {
+    m::Command command;
+    auto& set = *command.mutable_config_entry_set();
+    *set.mutable_entry() = *bootstrap_.current();
+    set.set_cas(0);  // an operator's write since the read wins
+    propose(
+        std::move(command), [this](const m::CommandResult&) { bootstrap_entry_exists(); },
+        [this](const caf::error& why) { bootstrap_entry_failed(why); });
+  }
+
+  void bootstrap_entry_exists() {
+    bootstrap_.on_exists();
+    bootstrap_next_entry();
+  }
+
+  void bootstrap_entry_failed(const caf::error& why) {
+    bootstrap_.on_failed(text_of(why));
+    bootstrap_next_entry();
+  }
+
+  void end_bootstrap_attempt() {
+    for (const auto& line : bootstrap_.failures())
+      log::error("leader: config_entries.bootstrap: failed to create {}", line);
+    if (authority_waits_ && bootstrap_.has_restrictions())
+      log::error(
+          "leader: the CA is not initialized until the mesh and service-intentions entries of "
+          "config_entries.bootstrap exist");
+    else if (std::exchange(authority_waits_, false))
+      authority_.due = now();
+    bootstrap_.restart();
+    if (bootstrap_.empty())
+      done(entries_, time_point::max());
+    else
+      retry_later(entries_);
+  }
+
   // -- the certificate authority --------------------------------------------------
 
   void ensure_authority() {
     ask<m::CaRoots>(
         needs_.router, m::CaRootsQuery{},
         [this](const m::CaRoots& roots) {
-          if (roots.active_root_id().empty())
-            make_authority();
+          if (!roots.active_root_id().empty())
+            return maintain_roots(roots);
+          // With a certificate a service could connect where a bootstrap intention denies it.
+          authority_waits_ = bootstrap_.has_restrictions();
+          if (authority_waits_)
+            done(authority_, now() + settings_.roots_interval);
           else
-            maintain_roots(roots);
+            make_authority();
         },
         [this](const caf::error& why) {
           failed(authority_, "whether there is a certificate authority is not known", why);
@@ -540,7 +610,7 @@ class leader_duties_state {
 
   void schedule_tick() {
     auto next = time_point::max();
-    for (const auto* what : {&members_, &authority_, &tombstones_, &access_}) {
+    for (const auto* what : {&members_, &authority_, &tombstones_, &access_, &entries_}) {
       if (!what->under_way)
         next = std::min(next, what->due);
     }
@@ -558,6 +628,9 @@ class leader_duties_state {
   duty authority_;
   duty tombstones_;
   duty access_;
+  duty entries_;
+  bootstrap_queue bootstrap_;
+  bool authority_waits_ = false;  // for bootstrap entries
   std::size_t first_access_done_ = 0;
   bool node_trust_checked_ = false;
   bool authority_configured_ = false;

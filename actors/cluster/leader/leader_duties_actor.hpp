@@ -9,6 +9,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <caf/actor_system.hpp>
 
@@ -17,6 +18,7 @@
 #include "actors/cluster/leader/heard_members.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
+#include "messages/config_entry/config_entry.pb.h"
 #include "messages/limits.hpp"
 
 namespace troupe::actors {
@@ -30,6 +32,7 @@ struct leader_duties_settings {
   bool is_secondary = false;
   bool access_control = false;     // else there are no policies and tokens
   std::string initial_management;  // the first token's secret; empty: somebody asks for one
+  std::vector<m::ConfigEntry> bootstrap_entries;  // created where they do not exist
   std::chrono::nanoseconds expiry_interval = std::chrono::seconds{60};
   std::chrono::nanoseconds roots_interval = std::chrono::seconds{10};  // expiry, retired roots
   std::chrono::nanoseconds reconcile_interval = std::chrono::seconds{60};

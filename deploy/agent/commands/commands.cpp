@@ -184,7 +184,8 @@ messages::result<void> validate_definitions(const agent_config& config) {
   const actors::service_plan_context context{.node = config.node_name,
                                              .rules = rules,
                                              .origin = actors::definition_origin::configuration,
-                                             .sidecar_port = [](const std::string&) { return 1; }};
+                                             .sidecar_port = [](const std::string&) { return 1; },
+                                             .hosted_sidecars = config.hosted_sidecars};
   const auto refused = [](std::string_view kind, const std::string& name, const std::string& why) {
     return messages::failure{messages::errc::bad_request,
                              fmt::format("{} {}: {}", kind, messages::go_quote(name), why)};

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "deploy/agent/config/agent_config_addresses.hpp"
+#include "deploy/agent/config/agent_config_mesh.hpp"
 #include "deploy/agent/config/agent_config_take.hpp"
 #include "deploy/agent/config/agent_effects.hpp"
 #include "deploy/agent/config/agent_flags.hpp"
@@ -258,9 +259,10 @@ result<agent_config> make_agent_config(Config given, bool dev) {
   if (out.ports.dns_tls > 0 && out.tls.dns.cert_file.empty() && !gets_certificate)
     out.warnings.emplace_back(
         "ports.dns_tls: nobody is served there without cert_file and key_file");
-  for (const auto step : {take_bootstrap, take_raft, take_autopilot, take_limits, take_dns, take_ui,
-                          take_checks, take_watches, take_replicates, take_acl, take_audit,
-                          take_allowed_networks, take_saved_snapshots}) {
+  for (const auto step :
+       {take_bootstrap, take_raft, take_autopilot, take_limits, take_dns, take_ui, take_checks,
+        take_watches, take_replicates, take_acl, take_audit, take_allowed_networks,
+        take_saved_snapshots, take_mesh, take_bootstrap_entries}) {
     if (const auto done = step(all, out); !done)
       return done.error();
   }

@@ -72,18 +72,16 @@ class walk {
   }
 };
 
-// A config entry that restricts access: every entry of the kind, or those that set the key.
+// A config entry that restricts access in a way that this version cannot enforce: every entry of
+// the kind, or those that set the key.
 struct protective_entry {
   std::string_view kind;
   std::string_view key;  // lowercase, without underscores
 };
 
 constexpr auto protective_entries = std::to_array<protective_entry>({
-    {"service-intentions", ""},
     {"jwt-provider", ""},
     {"control-plane-request-limit", ""},
-    {"mesh", "tls"},
-    {"mesh", "transparentproxy"},
     {"service-defaults", "ratelimits"},
 });
 

@@ -32,6 +32,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/session/session_keeper_actor.hpp"
 #include "actors/telemetry/log.hpp"
+#include "deploy/agent/config/agent_config_mesh.hpp"
 #include "deploy/agent/enrollment/enrollment.hpp"
 #include "deploy/agent/enrollment/local_ca.hpp"
 #include "deploy/agent/node/configured_tokens.hpp"
@@ -381,6 +382,9 @@ result<void> node::parts::start_registry() {
   settings_of_it.check_update_interval = config.checks.update_interval;
   settings_of_it.discard_check_output = config.checks.discard_output;
   settings_of_it.random_seed = actors::random_seed();
+  settings_of_it.central_service_config = config.central_service_config;
+  settings_of_it.hosted_sidecars = config.hosted_sidecars;
+  settings_of_it.sidecar_ports = sidecar_ports_of(config.source);
   probers = std::make_unique<prober_factory>(*system, threads, cache, config, tls.checks);
   actors::local_registry_needs needs;
   needs.router = own_routers.front();
@@ -460,6 +464,8 @@ void node::parts::start_leader_duties() {
   settings_of_it.access_control = config.acl.enabled;
   if (is_primary())
     settings_of_it.initial_management = config.acl.initial_management;
+  if (is_primary())
+    settings_of_it.bootstrap_entries = config.bootstrap_entries;
   settings_of_it.hearing.silence_is_absence = config.reconnect_timeout;
   duties = actors::spawn_leader_duties(
       *system, std::move(settings_of_it),

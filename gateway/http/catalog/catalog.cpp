@@ -147,24 +147,6 @@ api_response catalog_services::render(m::Services& answer, const api_request& ht
   return response;
 }
 
-result<m::ServicesQuery> catalog_gateway_services::parse(api_request& http) {
-  auto query = read_query<m::ServicesQuery>(http);
-  if (!query)
-    return query.error();
-  if (auto gateway = required_tail(http, "Missing gateway name"); !gateway)
-    return gateway.error();
-  // The filter is over fields that services do not have.
-  query->mutable_options()->clear_filter();
-  return query;
-}
-
-api_response catalog_gateway_services::render(m::Services& answer, const api_request& /*http*/) {
-  answer.mutable_meta()->clear_filtered();  // hidden services are not this gateway's
-  auto response = json_with_meta(answer.meta());
-  response.body = "[]";
-  return response;
-}
-
 template <m::ServiceSelection::By by>
 result<m::ServiceNodesQuery> catalog_service_by<by>::parse(api_request& http) {
   return read_selected<m::ServiceNodesQuery>(http, by);
@@ -200,7 +182,10 @@ api_response catalog_node::render(m::NodeServices& answer, const api_request& ht
 }
 
 result<m::NodeServicesQuery> catalog_node_services::parse(api_request& http) {
-  return parse_node(http);
+  auto query = parse_node(http);
+  if (query)
+    parse_merge_option(http, *query);
+  return query;
 }
 
 api_response catalog_node_services::render(m::NodeServices& answer, const api_request& http) {

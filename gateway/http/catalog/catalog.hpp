@@ -7,12 +7,20 @@
 #include "gateway/http/endpoint.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/command.pb.h"
+#include "messages/mesh/central_config.hpp"
 
 namespace troupe::gateway {
 
 // The instances of a service that a path and its parameters select.
 m::result<m::ServiceSelection> parse_service_selection(const api_request& http,
                                                        m::ServiceSelection::By by);
+
+// ?merge-central-config
+template <class Message>
+void parse_merge_option(const api_request& http, Message& query) {
+  if (http.has("merge-central-config"))
+    m::request_merged_config(*query.mutable_options());
+}
 
 // A read of them.
 template <class Message>
@@ -24,6 +32,7 @@ m::result<Message> read_selected(const api_request& http, m::ServiceSelection::B
   if (!selection)
     return selection.error();
   *query->mutable_selection() = std::move(*selection);
+  parse_merge_option(http, *query);
   return query;
 }
 
@@ -73,16 +82,6 @@ struct catalog_services {
   static constexpr row_names rows = service_row;
   static constexpr auto cached = cache_use::when_asked;
   static constexpr bool meta_on_failure = true;
-  static m::result<message> parse(api_request& http);
-  static api_response render(reply& answer, const api_request& http);
-};
-
-// Of a gateway. There are no gateways in this version, so the list is empty; its index is the
-// services'.
-struct catalog_gateway_services {
-  using message = m::ServicesQuery;
-  using reply = m::Services;
-  static constexpr auto ask = target::router;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

@@ -12,12 +12,6 @@ namespace troupe::gateway::routing {
 
 namespace {
 
-void read_gateway_services(gateway& self, exchange& what) {
-  self.when_allowed(what, actors::resource::service, std::string(what.request.path_tail()),
-                    actors::access::read,
-                    [&self](exchange& allowed) { serve<catalog_gateway_services>(self, allowed); });
-}
-
 void read_nodes_overview(gateway& self, exchange& what) {
   if (what.request.has("summary"))
     serve<node_summaries>(self, what);
@@ -47,7 +41,6 @@ constexpr route routes[] = {
     {"/v1/catalog/connect/", {{get<catalog_connect>}}},
     {"/v1/catalog/node/", {{get<catalog_node>}}},
     {"/v1/catalog/node-services/", {{get<catalog_node_services>}}},
-    {"/v1/catalog/gateway-services/", {{{GET, &read_gateway_services}}}},
     {"/v1/health/node/", {{get<health_node>}}},
     {"/v1/health/checks/", {{get<health_checks>}}},
     {"/v1/health/state/", {{get<health_state>}}},
@@ -65,7 +58,6 @@ constexpr route routes[] = {
     {"/v1/internal/ui/node/", {{get<node_overview>}}},
     {"/v1/internal/ui/catalog-overview", {{get<catalog_overview>}}},
     {"/v1/internal/ui/exported-services", {{get_mesh_page}}},
-    {"/v1/internal/ui/gateway-services-nodes/", {{get_mesh_page}}},
     {"/v1/internal/ui/gateway-intentions/", {{get_mesh_page}}},
     {"/v1/internal/ui/service-topology/", {{get_mesh_page}}},
     {"/v1/internal/ui/metrics-proxy/", {{{GET, &refuse_metrics_proxy}}}},

@@ -1,6 +1,21 @@
 // The routes of this folder's endpoints.
 #include "gateway/http/config_entry/config_entry.hpp"
+#include "gateway/http/config_entry/gateway_services.hpp"
 #include "gateway/http/route_table.hpp"
+
+namespace troupe::gateway {
+
+// Servers up to 0.10.0 do not know the request, and have no gateway entries.
+template <>
+api_response rendered_failure<gateway_services>(const m::failure& why) {
+  if (why.code != m::errc::unknown_request)
+    return render_failure(why);
+  m::GatewayServices none;
+  none.mutable_meta()->set_index(1);
+  return gateway_services::render(none, {});
+}
+
+}  // namespace troupe::gateway
 
 namespace troupe::gateway::routing {
 
@@ -17,6 +32,8 @@ void read_config_path(gateway& self, exchange& what) {
 constexpr route routes[] = {
     {"/v1/discovery-chain/", {{get<discovery_chain>, post<discovery_chain>}}},
     {"/v1/exported-services", {{get<exported_services>}}},
+    {"/v1/catalog/gateway-services/", {{get<gateway_services>}}},
+    {"/v1/internal/ui/gateway-services-nodes/", {{get<gateway_service_summaries>}}},
     {"/v1/config", {{put<config_entry_set>}}},
     {"/v1/config/", {{{GET, &read_config_path}, del<config_entry_delete>}}},
 };

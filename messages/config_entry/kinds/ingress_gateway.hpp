@@ -19,7 +19,10 @@ struct kind_traits<IngressGateway> {
   static constexpr bool has_virtual_ip = false;
   static void normalize(IngressGateway& entry);
   static std::string validate(const IngressGateway& entry);
-  static std::vector<std::string> referenced_services(const IngressGateway& entry);
+  // As in Consul, mesh:write suffices to expose any service.
+  static std::vector<std::string> referenced_services(const IngressGateway& /*entry*/) {
+    return {};
+  }
 };
 
 }  // namespace troupe::messages::config_entries

@@ -46,7 +46,9 @@ std::string validate_choice(std::string_view what, const std::string& chosen,
                      fmt::join(all, ", "));
 }
 
-std::string validate_tls(const MeshDirectionalTls& tls) {
+}  // namespace
+
+std::string validate_tls_settings(const MeshDirectionalTls& tls) {
   const auto& min = tls.tls_min_version();
   const auto& max = tls.tls_max_version();
   for (const auto* version : {&min, &max}) {
@@ -70,12 +72,10 @@ std::string validate_tls(const MeshDirectionalTls& tls) {
   return fmt::format("no matching Envoy TLS cipher suite found for {}", fmt::join(unknown, ","));
 }
 
-}  // namespace
-
 std::string kind_traits<MeshEntry>::validate(const MeshEntry& entry) {
-  if (const auto why = validate_tls(entry.tls().incoming()); !why.empty())
+  if (const auto why = validate_tls_settings(entry.tls().incoming()); !why.empty())
     return "error in incoming TLS configuration: " + why;
-  if (const auto why = validate_tls(entry.tls().outgoing()); !why.empty())
+  if (const auto why = validate_tls_settings(entry.tls().outgoing()); !why.empty())
     return "error in outgoing TLS configuration: " + why;
   const auto& http = entry.http().incoming().request_normalization();
   auto why = validate_choice("PathWithEscapedSlashesAction",

@@ -21,4 +21,7 @@ struct kind_traits<MeshEntry> {
   static std::vector<std::string> referenced_services(const MeshEntry& /*entry*/) { return {}; }
 };
 
+// Versions and cipher suites. Why they are refused; empty: they are valid.
+std::string validate_tls_settings(const MeshDirectionalTls& tls);
+
 }  // namespace troupe::messages::config_entries

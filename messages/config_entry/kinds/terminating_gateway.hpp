@@ -17,9 +17,11 @@ struct kind_traits<TerminatingGateway> {
   static constexpr std::optional<entry_permission> read = service_of_that_name;
   static constexpr entry_permission write = whole_mesh;
   static constexpr bool has_virtual_ip = false;
-  static void normalize(TerminatingGateway& entry);
   static std::string validate(const TerminatingGateway& entry);
-  static std::vector<std::string> referenced_services(const TerminatingGateway& entry);
+  // As in Consul, mesh:write suffices to link any service.
+  static std::vector<std::string> referenced_services(const TerminatingGateway& /*entry*/) {
+    return {};
+  }
 };
 
 }  // namespace troupe::messages::config_entries

@@ -77,7 +77,7 @@ dns::findings dns_zone::look_up(dns::wanted what, const dns::asked_name& asked) 
         has_tag(each, of_servers ? "" : asked.tag))
       *rows.add_instances() = each;
   if (asked.kind == dns::asked_kind::virtual_ip)
-    return dns::found_virtual(rows);
+    return dns::found_virtual(rows, asked.name);
   return of_servers ? dns::found_nameservers(rows)
                     : dns::found_instances(rows, settings.only_passing);
 }

@@ -1,0 +1,137 @@
+// Proxies and gateways: their central configuration, and the reports to `on_proxies`.
+#include <algorithm>
+#include <utility>
+
+#include <google/protobuf/util/message_differencer.h>
+
+#include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "actors/config_entry/requests.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/mesh/central_config.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+bool same_message(const google::protobuf::Message& a, const google::protobuf::Message& b) {
+  return google::protobuf::util::MessageDifferencer::Equals(a, b);
+}
+
+}  // namespace
+
+void local_registry_state::follow_proxies() {
+  for (const auto& id : state_->take_changed_proxies()) {
+    unreported_.insert(id);
+    if (!state_->proxies().contains(id)) {
+      central_->forget(id);
+      sync_contexts_.erase(id);
+    } else if (settings_.central_service_config) {
+      central_->follow(id, m::central_config_query(state_->registered_service(id)),
+                       contexts_for(state_->credential_of(id)));
+    }
+    state_->hold_service(id, central_->blocks_sync(id));
+  }
+  auto output = central_->take_output(now(), has_read_catalog_ && core_->reaches_catalog());
+  for (const auto ticket : output.cancelled) {
+    m::CancelQuery cancel;
+    cancel.set_ticket(ticket);
+    self_->send(needs_.router, std::move(cancel));
+  }
+  for (auto& query : output.queries)
+    query_central_config(std::move(query));
+  report_proxies();
+}
+
+// The router answers in any case.
+void local_registry_state::query_central_config(m::ServiceConfigQuery query) {
+  const auto ticket = query.context().ticket();
+  self_->request(needs_.router, caf::infinite, std::move(query))
+      .then(
+          [this, ticket](m::ServiceConfigEntries& entries) {
+            const auto id = central_->on_response(ticket, entries.meta().index());
+            if (!id)
+              return;
+            const bool is_changed = state_->set_central_config(*id, std::move(entries));
+            on_central_config(*id, is_changed);
+          },
+          [this, ticket](const caf::error& why) {
+            const auto code = from_caf(why).code;
+            const auto failed = central_->on_failure(ticket, code, now());
+            if (!failed)
+              return turn();
+            // Servers that do not know the request have no entries to merge.
+            if (failed->is_first && code != m::errc::unknown_request)
+              log::warn("agent: Failed to fetch central configuration: service={} error={}",
+                        failed->id, text_of(why));
+            on_central_config(failed->id, false);
+          });
+}
+
+void local_registry_state::on_central_config(const std::string& id, bool is_changed) {
+  const bool is_released = state_->is_held(id) && !central_->blocks_sync(id);
+  if (is_released) {
+    state_->hold_service(id, false);
+    for (auto& waiter : change_waiters_) {
+      if (waiter.held.erase(id) != 0)
+        waiter.round = rounds_ + 1;
+    }
+  }
+  if (is_changed) {
+    unreported_.insert(id);
+    answer_waiters();
+  }
+  if (is_changed || is_released)
+    core_->on_local_change();
+  turn();
+}
+
+void local_registry_state::note_sync_context(const sync_step& step,
+                                             const m::RequestContext& accepted) {
+  for (const auto& mark : step.marks) {
+    if (mark.what != sync_item::service || !state_->proxies().contains(mark.id))
+      continue;
+    sync_contexts_[mark.id] = accepted;
+    unreported_.insert(mark.id);
+    central_->retry(mark.id);  // a token that was denied may be valid by now
+  }
+}
+
+m::LocalProxy local_registry_state::local_proxy(const std::string& id) const {
+  m::LocalProxy proxy;
+  *proxy.mutable_service() = *state_->find_service(id);
+  const auto candidates = contexts_for(state_->credential_of(id));
+  *proxy.mutable_caller() = candidates.front();
+  const auto accepted = sync_contexts_.find(id);
+  for (const auto& candidate : candidates) {
+    if (accepted != sync_contexts_.end() && same_message(candidate, accepted->second))
+      *proxy.mutable_caller() = candidate;
+  }
+  return proxy;
+}
+
+// The first report is complete, so that its receiver may take other IDs to be unknown.
+void local_registry_state::report_proxies() {
+  if (!needs_.on_proxies)
+    unreported_.clear();
+  if (!needs_.on_proxies || (!has_reported_ && central_->has_pending()))
+    return;
+  m::LocalProxies report;
+  std::erase_if(unreported_, [&](const std::string& id) {
+    if (central_->is_pending(id))
+      return false;
+    if (!state_->proxies().contains(id)) {
+      if (reported_.erase(id) != 0)
+        report.add_removed(id);
+    } else if (auto proxy = local_proxy(id); !same_message(proxy, reported_[id])) {
+      *report.add_changed() = proxy;
+      reported_[id] = std::move(proxy);
+    }
+    return true;
+  });
+  const bool is_first = !std::exchange(has_reported_, true);
+  if (is_first || !report.changed().empty() || !report.removed().empty())
+    needs_.on_proxies(std::move(report));
+}
+
+}  // namespace troupe::actors

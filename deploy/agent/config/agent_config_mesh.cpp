@@ -1,0 +1,105 @@
+#include "deploy/agent/config/agent_config_mesh.hpp"
+
+#include <set>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "deploy/agent/config/agent_config_take.hpp"
+#include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/entry_rules.hpp"
+#include "messages/config_entry/entry_text.hpp"
+#include "messages/config_entry/kinds.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/json/json_codec.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+namespace config_entries = messages::config_entries;
+
+// config_entries.bootstrap[1] (service-defaults "web"), as far as the entry says.
+std::string bootstrap_label(int position, const google::protobuf::Struct& given) {
+  std::string kind;
+  std::string name;
+  for (const auto& [key, value] : given.fields()) {
+    if (messages::folded(key) == "kind")
+      kind = value.string_value();
+    else if (messages::folded(key) == "name")
+      name = " " + messages::go_quote(value.string_value());
+  }
+  const auto place = fmt::format("config_entries.bootstrap[{}]", position);
+  return config_entries::is_kind(kind) ? place + " (" + kind + name + ")" : place;
+}
+
+// `seen` takes its kind and name.
+messages::result<messages::ConfigEntry> read_bootstrap_entry(
+    const google::protobuf::Struct& given, std::set<std::pair<std::string, std::string>>& seen) {
+  auto entry = config_entries::read_json(messages::to_json(given));
+  if (!entry)
+    return entry;
+  auto& stored = *entry;
+  config_entries::find_kind(stored)->normalize(stored);
+  if (auto valid = config_entries::check(stored); !valid)
+    return valid.error();
+  // Only the first would be written, and the second may hold a deny.
+  if (!seen.emplace(config_entries::kind_of(stored),
+                    messages::folded(config_entries::name_of(stored)))
+           .second)
+    return messages::failure{messages::errc::bad_request,
+                             "an earlier entry has the same kind and name"};
+  return entry;
+}
+
+}  // namespace
+
+messages::result<void> take_mesh(const messages::Config& from, agent_config& to) {
+  take(from.connect().has_hosted_sidecars(), from.connect().hosted_sidecars(), to.hosted_sidecars);
+  take(from.has_enable_central_service_config(), from.enable_central_service_config(),
+       to.central_service_config);
+  constexpr int port_max = 65535;
+  const auto [min, max] = sidecar_ports_of(from);
+  if (min > port_max || max > port_max || (max > 0 && min > max))
+    return messages::failure{
+        messages::errc::bad_request,
+        fmt::format("ports.sidecar_min_port ({}) and ports.sidecar_max_port ({}) are not a range "
+                    "of ports. Set both to 0 to assign none",
+                    min, max)};
+  return {};
+}
+
+messages::result<void> take_bootstrap_entries(const messages::Config& from, agent_config& to) {
+  const auto& all = from.config_entries().bootstrap();
+  std::set<std::pair<std::string, std::string>> seen;
+  for (int i = 0; i < all.size(); ++i) {
+    auto entry = read_bootstrap_entry(all[i], seen);
+    if (entry)
+      to.bootstrap_entries.push_back(*std::move(entry));
+    else if (entry.error().code == messages::errc::unknown_request)
+      to.warnings.push_back(bootstrap_label(i, all[i]) + ": has no effect in this version");
+    else
+      return messages::failure{messages::errc::bad_request,
+                               bootstrap_label(i, all[i]) + ": " + entry.error().detail};
+  }
+  if (!all.empty() && !to.server)
+    to.warnings.emplace_back(
+        "config_entries.bootstrap: has no effect on a client agent: the servers of the primary "
+        "datacenter create these entries");
+  else if (!all.empty() && to.datacenter != to.primary_datacenter)
+    to.warnings.emplace_back(
+        "config_entries.bootstrap: has no effect in a secondary datacenter: the servers of the "
+        "primary datacenter create these entries");
+  return {};
+}
+
+actors::port_range sidecar_ports_of(const messages::Config& given) {
+  actors::port_range range;
+  take(given.ports().has_sidecar_min_port(), given.ports().sidecar_min_port(), range.min);
+  take(given.ports().has_sidecar_max_port(), given.ports().sidecar_max_port(), range.max);
+  return range;
+}
+
+}  // namespace troupe::agent

@@ -1,0 +1,28 @@
+// Central service configuration: merges proxy-defaults and service-defaults into the record of a
+// proxy or gateway. Pure.
+#pragma once
+
+#include <string>
+
+#include "messages/catalog/catalog.pb.h"
+#include "messages/config_entry/service_config.pb.h"
+
+namespace troupe::messages {
+
+// The key of Proxy.Config that asks the agent to run the proxy. Never taken from an entry.
+inline constexpr const char* hosted_key = "hosted";
+
+bool is_proxy_or_gateway(const std::string& kind);
+bool is_hosted(const NodeService& service);
+
+// The entries that the merge needs. Context and options are left unset.
+ServiceConfigQuery central_config_query(const NodeService& service);
+
+// What the registration sets wins. Without entries that apply, the result equals `service`.
+NodeService merge_central_config(NodeService service, const ServiceConfigEntries& central);
+
+// ?merge-central-config. Servers up to 0.10.0 ignore it; they have no entries to merge.
+void request_merged_config(ReadOptions& options);
+bool wants_merged_config(const ReadOptions& options);
+
+}  // namespace troupe::messages
