@@ -59,10 +59,10 @@ def test_an_agent_outside_its_own_cidrs_does_not_start(agents):
     assert "serf_lan_allowed_cidrs must include this agent's advertise address, 127.0.0.1" in agent.log_text()
 
 
-def test_bootstrap_intentions_fail_the_start_and_validation(agents, tmp_path):
-    entry = {"Kind": "service-intentions", "Name": "db", "Sources": [{"Name": "*", "Action": "deny"}]}
+def test_bootstrap_entries_that_cannot_be_enforced_fail_the_start_and_validation(agents, tmp_path):
+    entry = {"Kind": "jwt-provider", "Name": "okta"}
     config = {"config_entries": {"bootstrap": [{"Kind": "proxy-defaults", "Name": "global"}, entry]}}
-    why = "config_entries.bootstrap[1]: this version cannot enforce this service-intentions entry"
+    why = "config_entries.bootstrap[1]: this version cannot enforce this jwt-provider entry"
     agent = agents(config=config, wait=False)
     assert agent.process.wait(20) == 1
     assert why in agent.log_text()

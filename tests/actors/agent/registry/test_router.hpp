@@ -9,6 +9,7 @@
 
 #include "actors/ca/requests.hpp"
 #include "actors/catalog/requests.hpp"
+#include "actors/config_entry/requests.hpp"
 #include "actors/rpc/interface.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
@@ -19,6 +20,11 @@ namespace troupe::tests {
 
 namespace m = messages;
 
+struct open_config_query {
+  m::ServiceConfigQuery query;
+  caf::typed_response_promise<m::ServiceConfigEntries> promise;
+};
+
 struct router_script {
   m::NodeServices services;
   m::HealthChecks checks;
@@ -27,6 +33,7 @@ struct router_script {
   std::string refused_service;  // for what it is
   int refusals = 0;
   std::vector<m::Command> proposed;
+  std::vector<open_config_query> config_queries;  // for the test to answer
 };
 
 inline std::vector<m::RegisterRequest> registrations_in(const m::Command& command) {
@@ -43,7 +50,7 @@ inline actors::router_actor spawn_test_router(caf::actor_system& system, router_
                ? caf::result<reply>(actors::to_caf({m::errc::no_leader, "No cluster leader"}))
                : caf::result<reply>(script.*rows);
   };
-  return system.spawn([&script, answer] {
+  return system.spawn([&script, answer](actors::router_actor::pointer self) {
     return played<actors::router_actor>(
         [answer](const m::NodeServicesQuery&) { return answer(&router_script::services); },
         [&script, answer](const m::NodeChecksQuery& query) -> caf::result<m::HealthChecks> {
@@ -54,6 +61,11 @@ inline actors::router_actor spawn_test_router(caf::actor_system& system, router_
         },
         [answer](const m::ChecksInStateQuery&) { return answer(&router_script::checks); },
         [answer](const m::CaRootsQuery&) { return answer(&router_script::roots); },
+        [&script, self](const m::ServiceConfigQuery& query) {
+          script.config_queries.push_back(
+              {query, self->make_response_promise<m::ServiceConfigEntries>()});
+          return script.config_queries.back().promise;
+        },
         [&script](const m::Propose& proposal) -> caf::result<m::CommandResult> {
           if (script.fails)
             return actors::to_caf({m::errc::no_leader, "No cluster leader"});

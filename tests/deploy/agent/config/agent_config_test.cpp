@@ -231,13 +231,13 @@ TEST_F(agent_config_test, validates_audit_sinks) {
 
 TEST_F(agent_config_test, refuses_bootstrap_entries_that_it_cannot_enforce) {
   for (const std::string entry :
-       {R"(kind = "service-intentions")", R"(Kind = "jwt-provider")",
-        R"(KIND = "mesh" transparent_proxy { mesh_destinations_only = true })"})
+       {R"(kind = "control-plane-request-limit")", R"(Kind = "jwt-provider")",
+        R"(KIND = "service-defaults" rate_limits { instance_level {} })"})
     EXPECT_THAT(error({"-hcl", "config_entries { bootstrap { " + entry + " } }"}),
                 HasSubstr("config_entries.bootstrap[0]: this version cannot enforce"));
   EXPECT_THAT(
-      good({"-hcl", R"(config_entries { bootstrap = [{ kind = "service-defaults" }] })"}).warnings,
-      Contains("config_entries.bootstrap: has no effect in this version"));
+      good({"-hcl", R"(config_entries { bootstrap = [{ kind = "api-gateway" }] })"}).warnings,
+      Contains("config_entries.bootstrap[0] (api-gateway): has no effect in this version"));
 }
 
 TEST_F(agent_config_test, uses_the_request_cache_unless_told_not_to) {
