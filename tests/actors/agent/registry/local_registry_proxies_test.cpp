@@ -140,7 +140,7 @@ TEST_F(local_registry_proxies_test, follows_the_token_that_syncs_the_service) {
   start(web_with_sidecar);
   answer("http");
   EXPECT_FALSE(reports.back().changed(0).caller().token_only());
-  tokens->set(agent_token::config_file_service_registration, "secret");
+  ASSERT_TRUE(tokens->set(agent_token::config_file_service_registration, "secret"));
   world.run();
   EXPECT_EQ(last_query().context().agent_token(), "secret");
   fail(m::errc::forbidden);
