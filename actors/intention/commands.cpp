@@ -1,6 +1,5 @@
 #include "actors/intention/commands.hpp"
 
-#include <algorithm>
 #include <string>
 #include <string_view>
 
@@ -11,7 +10,6 @@
 #include "actors/rpc/stored_rows.hpp"
 #include "actors/runtime/authorize_writes.hpp"
 #include "messages/config_entry/kinds/service_intentions.hpp"
-#include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/intention_edit.hpp"
 #include "messages/mesh/intention_limits.hpp"
 #include "messages/mesh/intention_rules.hpp"
@@ -21,27 +19,16 @@ namespace troupe::actors {
 
 namespace {
 
-// Why it cannot be recorded; empty: it can. `troupe intention suggest` turns these names into
-// intentions, where a wildcard or a namespace would mean something else.
-std::string observed_name_error(std::string_view name) {
-  const auto is_special = [](unsigned char c) {
-    return c < 0x20 || c == 0x7f || c == '*' || c == '/';
-  };
-  if (name.size() > m::intentions::observed_name_bytes_max)
-    return fmt::format("exceeds maximum length {}", m::intentions::observed_name_bytes_max);
-  if (std::ranges::any_of(name, is_special))
-    return m::go_quote(name) + " must not contain '*', '/' or control characters";
-  return {};
-}
-
+// Why it cannot be recorded; empty: it can.
 std::string observed_row_error(const m::ObservedConnection& row) {
   if (row.source().empty() || row.destination().empty())
     return row.source().empty() ? "Source is required" : "Destination is required";
   for (const auto& [field, name] :
        {std::pair{"Source", &row.source()}, std::pair{"Destination", &row.destination()},
         std::pair{"SourceDatacenter", &row.source_datacenter()}}) {
-    if (const auto why = observed_name_error(*name); !why.empty())
-      return fmt::format("{} {}", field, why);
+    if (!m::intentions::is_observable_name(*name))
+      return fmt::format("{} must have at most {} bytes, and no '*', '/' or control character",
+                         field, m::intentions::observed_name_bytes_max);
   }
   return {};
 }

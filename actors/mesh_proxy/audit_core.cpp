@@ -1,11 +1,17 @@
 #include "actors/mesh_proxy/audit_core.hpp"
 
+#include "messages/mesh/intention_limits.hpp"
+
 namespace troupe::actors::mesh_proxy {
 
 bool audit_core::observe(const std::string& source, const std::string& datacenter,
                          bool is_allowed) {
   const std::pair key{source, is_allowed};
-  if (source.size() > name_bytes_max || (entries_.size() >= sources_max && !entries_.contains(key)))
+  // The servers would refuse every report that has such a name, and the other sources with it.
+  if (!messages::intentions::is_observable_name(source) ||
+      !messages::intentions::is_observable_name(datacenter))
+    return false;
+  if (entries_.size() >= sources_max && !entries_.contains(key))
     return false;
   const auto [at, is_new] = entries_.try_emplace(key);
   at->second.datacenter = datacenter;

@@ -19,8 +19,6 @@ class audit_core {
   static constexpr std::chrono::minutes repeat_interval{5};
   static constexpr int report_size_max = 64;
   static constexpr std::size_t sources_max = 8'192;
-  static constexpr std::size_t name_bytes_max =
-      256;  // the servers refuse a report with a longer one
 
   // True: it is new, and so due at once.
   bool observe(const std::string& source, const std::string& datacenter, bool is_allowed);

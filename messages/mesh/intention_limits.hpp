@@ -2,7 +2,9 @@
 // change needs a new feature level.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <string_view>
 
 namespace troupe::messages::intentions {
 
@@ -13,5 +15,13 @@ inline constexpr std::size_t observed_rows_max = 50'000;
 inline constexpr std::size_t observed_rows_per_destination_max = 2'000;
 inline constexpr std::size_t observed_report_rows_max = 4'096;
 inline constexpr std::size_t observed_name_bytes_max = 256;
+
+// `troupe intention suggest` turns observed names into intentions, where a wildcard or a namespace
+// would mean something else.
+inline bool is_observable_name(std::string_view name) {
+  return name.size() <= observed_name_bytes_max && std::ranges::none_of(name, [](unsigned char c) {
+           return c < 0x20 || c == 0x7f || c == '*' || c == '/';
+         });
+}
 
 }  // namespace troupe::messages::intentions

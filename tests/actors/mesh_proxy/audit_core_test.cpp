@@ -13,6 +13,12 @@ class audit_core_test : public testing::Test {
   audit_core::time_point now{};
 };
 
+TEST_F(audit_core_test, skips_a_name_that_would_fail_the_whole_report) {
+  EXPECT_FALSE(core.observe("*", "dc1", true));
+  EXPECT_FALSE(core.observe("web", "a/b", true));
+  EXPECT_EQ(due(), 0);
+}
+
 TEST_F(audit_core_test, reports_each_source_and_decision_at_once) {
   EXPECT_TRUE(core.observe("web", "dc2", true));
   EXPECT_FALSE(core.observe("web", "dc2", true));
