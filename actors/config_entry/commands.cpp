@@ -4,6 +4,7 @@
 #include <string>
 
 #include "actors/intention/requests.hpp"
+#include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "actors/runtime/authorize_writes.hpp"
 #include "messages/config_entry/definition.hpp"
@@ -24,11 +25,15 @@ std::optional<m::config_entries::entry_permission> permission_for(const std::str
   return wanted == access::write ? stored->write : stored->read;
 }
 
-// Runs on the leader. Only a server's own write may go unchecked: replication copies a valid set of
-// entries one by one, in no particular order.
+// Runs on the leader. Only a secondary server's own write may go unchecked: replication copies a
+// valid set of entries one by one, in no particular order.
 template <class Command>
-void require_checks(Command& command, const m::RequestContext& context) {
-  if (context.token_only() || (!context.this_node() && !context.other_node().server()))
+void require_checks(Command& command, const m::RequestContext& context,
+                    const router::router_state& router) {
+  const auto& primary = router.needs().primary_datacenter;
+  const bool is_primary = primary.empty() || primary == router.needs().datacenter;
+  if (is_primary || context.token_only() ||
+      (!context.this_node() && !context.other_node().server()))
     command.set_check_chains(true);
 }
 
@@ -82,11 +87,11 @@ bool command_rule<m::ConfigEntrySet>::is_for_the_primary(const m::ConfigEntrySet
   return true;
 }
 
-bool command_rule<m::ConfigEntrySet>::route(m::Propose& request, router::router_state& /*router*/) {
+bool command_rule<m::ConfigEntrySet>::route(m::Propose& request, router::router_state& router) {
   auto& command = *request.mutable_command();
   require_checks(command.has_config_entry_set() ? *command.mutable_config_entry_set()
                                                 : *command.mutable_newer_config_entry_set(),
-                 request.context());
+                 request.context(), router);
   return false;
 }
 
@@ -103,9 +108,9 @@ bool command_rule<m::ConfigEntryDelete>::is_for_the_primary(
   return true;
 }
 
-bool command_rule<m::ConfigEntryDelete>::route(m::Propose& request,
-                                               router::router_state& /*router*/) {
-  require_checks(*request.mutable_command()->mutable_config_entry_delete(), request.context());
+bool command_rule<m::ConfigEntryDelete>::route(m::Propose& request, router::router_state& router) {
+  require_checks(*request.mutable_command()->mutable_config_entry_delete(), request.context(),
+                 router);
   return false;
 }
 
