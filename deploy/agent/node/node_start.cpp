@@ -394,6 +394,7 @@ result<void> node::parts::start_registry() {
   needs.cluster_nodes = [pools_of_it = gossip.get()] { return pools_of_it->lan_members(); };
   needs.access = registry_access ? registry_access : access;
   needs.tokens = tokens;
+  needs.on_proxies = proxy_reporter(mesh);
   registry = actors::spawn_local_registry(*system, std::move(settings_of_it), std::move(needs));
   return {};
 }
