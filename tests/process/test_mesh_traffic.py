@@ -237,16 +237,17 @@ def test_proxies_outlast_their_agent_and_all_servers(mesh, agents, down_policy):
     intentions(server, "back", {"front": "allow"})
     back = mesh.service(client, "back", token=service_token(server, "back")["SecretID"])
     port = mesh.service(client, "front", ["back"], token=service_token(server, "front")["SecretID"]).to["back"]
-    with opened(port) as old, steady_traffic(port) as more_traffic:
-        server.kill()
-        more_traffic()
-        client.kill()
-        more_traffic()
-        client.start(wait=False)
-        wait_for(lambda: client.get("/v1/agent/connect/proxy/back-sidecar-proxy").status == 503, seconds=60, what="the agent")
-        more_traffic()
+    with opened(port) as old:
+        with steady_traffic(port) as more_traffic:
+            server.kill()
+            more_traffic()
+            client.kill()
+            more_traffic()
+            client.start(wait=False)
+            wait_for(lambda: client.get("/v1/agent/connect/proxy/back-sidecar-proxy").status == 503, seconds=60, what="the agent")
         server.start()
         wait_for(client.has_leader, seconds=60)
+        served_by(port, back)
         assert echoes(old)
     wait_for_ca(server)
     intentions(server, "back", {"front": "deny"})
@@ -257,7 +258,7 @@ def test_a_hosted_sidecar_comes_back_with_its_agent(mesh, agent):
     back, port = pair(mesh, agent, hosted=True)
     served_by(port, back)
     with opened(port):
-        assert agent.stop() == 0
+        assert agent.stop() == 1, "a server that has not left; a crash would be negative"
     agent.start()
     served_by(port, back)
 

@@ -34,7 +34,7 @@ def test_it_has_certificates_intentions_and_endpoints(agents):
     register(agent, "web", Proxy={"Upstreams": [{"DestinationName": "db", "LocalBindPort": 5432}]})
     intentions(agent, "web", {"*": "deny", "edge": "allow"})
     wait_for(lambda: api(agent, "GET", "health/connect/db?passing"))
-    response = agent.get(f"/v1/{PATH}/web-sidecar-proxy")
+    response = ask(agent, "GET", f"/v1/{PATH}/web-sidecar-proxy", ROOT)
     config = response.json()
     assert response.headers["cache-control"] == "no-store"
     assert config["Leaf"]["ServiceURI"] == f"spiffe://{config['TrustDomain']}/ns/default/dc/dc1/svc/web"
@@ -102,7 +102,7 @@ def test_only_a_registered_proxy_has_a_configuration(agents):
     assert [agent.get(f"/v1/{PATH}/{name}").status for name in ("web", "typo")] == [404, 404]
     version = api(agent, "GET", f"{PATH}/web-sidecar-proxy")["Version"]
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        poll = pool.submit(agent.get, f"/v1/{PATH}/web-sidecar-proxy?version={version}&wait=25s")
+        poll = pool.submit(ask, agent, "GET", f"/v1/{PATH}/web-sidecar-proxy?version={version}&wait=25s", ROOT)
         api(agent, "PUT", "agent/service/deregister/web")
         assert poll.result().status == 404
 
