@@ -63,10 +63,13 @@ struct proxy_config_endpoint {
   }
 };
 
+using posted_proxy_config = proxy_config_endpoint<true>;
+using local_proxy_config = proxy_config_endpoint<false>;
+
 // clang-format off
 constexpr route routes[] = {
-    {"/v1/agent/connect/proxy", {{post<proxy_config_endpoint<true>>}}},
-    {"/v1/agent/connect/proxy/", {{get<proxy_config_endpoint<false>>}}},
+    {"/v1/agent/connect/proxy", {{post<posted_proxy_config>}}},
+    {"/v1/agent/connect/proxy/", {{get<local_proxy_config>}}},
 };
 // clang-format on
 
