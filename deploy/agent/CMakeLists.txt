@@ -3,3 +3,7 @@ target_link_libraries(troupe_agent PUBLIC troupe_gateway)
 
 add_executable(troupe main.cpp)
 target_link_libraries(troupe PRIVATE troupe_warnings troupe_allocator troupe_agent)
+if(SANITIZE MATCHES "thread")
+  # Where tests/runner/instrumented_caf puts its library.
+  set_target_properties(troupe PROPERTIES BUILD_RPATH ${CMAKE_BINARY_DIR}/caf)
+endif()

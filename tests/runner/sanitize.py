@@ -24,6 +24,8 @@ def build_agents(kinds):
     for kind in kinds:
         environment = {**os.environ, "SANITIZE": SANITIZERS[kind], "BUILD_DIR": str(build_folder(kind))}
         subprocess.run([DEPLOY_BUILD, "troupe"], env=environment, check=True)
+        if kind == "thread":
+            subprocess.run([TESTS / "runner/instrumented_caf", build_folder(kind) / "caf"], check=True)
 
 
 def sanitizer_options(reports):
