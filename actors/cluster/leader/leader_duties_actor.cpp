@@ -363,7 +363,8 @@ class leader_duties_state {
     m::Command command;
     auto& set = *command.mutable_config_entry_set();
     *set.mutable_entry() = *bootstrap_.current();
-    set.set_cas(0);  // an operator's write since the read wins
+    set.set_cas(0);              // an operator's write since the read wins
+    set.set_check_chains(true);  // a server's own writes go unchecked otherwise
     propose(
         std::move(command), [this](const m::CommandResult&) { bootstrap_entry_exists(); },
         [this](const caf::error& why) { bootstrap_entry_failed(why); });
