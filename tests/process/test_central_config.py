@@ -97,7 +97,9 @@ def test_a_client_registers_without_servers_and_a_restart_leaves_the_catalog_alo
     call(client, "PUT", "agent/service/register", {**WEB, "Name": "api"}, None)
     server.start()
     wait_for(lambda: server.get("/v1/catalog/connect/api").json(), seconds=30, what="the new sidecar")
-    wait_for(lambda: client.log_text().count("Synced service: service=web-sidecar-proxy") >= 2, what="the restored sidecar's sync")
+    wait_for(lambda: "http" in client.get(f"/v1/{PROXY}").text, seconds=30, what="the restored sidecar's entries")
+    call(client, "PUT", "agent/service/register", {"Name": "last"}, None)
+    wait_for(lambda: server.get("/v1/catalog/service/last").json(), what="every earlier change")
     assert server.get("/v1/catalog/connect/web").json() == before
 
 

@@ -28,6 +28,7 @@ void central_config_core::follow(const std::string& id, messages::ServiceConfigQ
   auto& added = watches_[id];
   added.query = std::move(query);
   added.asking = std::move(asking);
+  added.is_pending = added.blocks_sync = !servers_lack_query_;
   schedule(id, added, time_point::min());
 }
 
@@ -49,6 +50,7 @@ std::optional<std::string> central_config_core::on_response(std::uint64_t ticket
   auto& answered = watches_.at(*id);
   answered.index = std::max<std::uint64_t>(index, 1);
   answered.failures = 0;
+  servers_lack_query_ = false;
   answered.is_pending = answered.blocks_sync = false;
   schedule(*id, answered, time_point::min());
   return id;
@@ -65,6 +67,7 @@ std::optional<central_config_core::failed_proxy> central_config_core::on_failure
     schedule(*id, failed, time_point::min());
     return std::nullopt;
   }
+  servers_lack_query_ = servers_lack_query_ || why == messages::errc::unknown_request;
   failed.caller = 0;
   failed.is_pending = false;
   if (failed.sent_in_touch || why == messages::errc::forbidden ||

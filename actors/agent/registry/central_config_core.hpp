@@ -82,6 +82,9 @@ class central_config_core {
   std::set<std::pair<time_point, std::string>> due_;
   std::vector<std::uint64_t> cancelled_;
   std::uint64_t last_ticket_ = 0;
+  // The router takes seconds to find that all servers are too old, so new proxies do not wait
+  // again.
+  bool servers_lack_query_ = false;
 };
 
 }  // namespace troupe::actors

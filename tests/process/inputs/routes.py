@@ -240,6 +240,7 @@ ROUTES = {
     "/v1/internal/ui/services": route(None, READ + " failing changed"),
     "/v1/internal/ui/nodes": route(None, READ + " summary"),
     "/v1/internal/ui/node/": route(name, READ),
+    "/v1/internal/ui/gateway-services-nodes/": route(name, READ),
     "/v1/internal/ui/catalog-overview": route(None, READ),
 
     "/v1/operator/raft/configuration": route(None, READ),

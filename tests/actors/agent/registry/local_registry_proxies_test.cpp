@@ -24,8 +24,10 @@ class local_registry_proxies_test : public testing::Test {
  protected:
   ~local_registry_proxies_test() override {
     caf::anon_send_exit(registry, caf::exit_reason::user_shutdown);
+    script.on_tick = [this] { script.config_queries.clear(); };
+    caf::anon_send(caf::actor_cast<caf::actor>(router), m::CacheTick{});
+    router = router_actor{};
     world.run();
-    script.config_queries.clear();
   }
 
   void start(const char* configured_service) {
@@ -34,7 +36,7 @@ class local_registry_proxies_test : public testing::Test {
     settings.own_thread = false;
     settings.central_service_config = true;
     local_registry_needs needs;
-    needs.router = tests::spawn_test_router(world.system, script);
+    needs.router = router = tests::spawn_test_router(world.system, script);
     needs.rules = tests::health_rules();
     needs.start_prober = [this](const prober_order&) {
       return world.system.spawn(
@@ -60,11 +62,13 @@ class local_registry_proxies_test : public testing::Test {
     auto& defaults = *entries.add_entries()->mutable_service_defaults();
     defaults.set_name("web");
     defaults.set_protocol(protocol);
-    script.config_queries.back().promise.deliver(entries);
-    world.run();
+    deliver(entries);
   }
-  void fail(m::errc why) {
-    script.config_queries.back().promise.deliver(to_caf({why, "refused"}));
+  void fail(m::errc why) { deliver(to_caf({why, "refused"})); }
+  template <class Response>
+  void deliver(const Response& response) {
+    script.on_tick = [this, response] { script.config_queries.back().promise.deliver(response); };
+    caf::anon_send(caf::actor_cast<caf::actor>(router), m::CacheTick{});
     world.run();
   }
   const m::ServiceConfigQuery& last_query() const { return script.config_queries.back().query; }
@@ -84,6 +88,7 @@ class local_registry_proxies_test : public testing::Test {
   tests::router_script script;
   std::shared_ptr<agent_tokens> tokens = std::make_shared<agent_tokens>();
   std::vector<m::LocalProxies> reports;
+  router_actor router;
   local_registry_actor registry;
 };
 
@@ -131,7 +136,11 @@ TEST_F(local_registry_proxies_test, syncs_the_registration_if_servers_do_not_kno
   start(web_with_sidecar);
   fail(m::errc::unknown_request);
   EXPECT_EQ(synced(), std::vector<std::string>{"{}"});
-  world.advance(1min);
+  m::RegisterService another;
+  ASSERT_TRUE(m::from_json(web_with_sidecar, *another.mutable_service()));
+  another.mutable_service()->set_id("web2");
+  send(another);
+  EXPECT_EQ(synced().size(), 2U) << "it does not wait for the same refusal";
   answer("http");
   EXPECT_EQ(synced().back(), R"({"protocol":"http"})");
 }

@@ -1,6 +1,7 @@
 // A router that answers from rows it is given and keeps what is proposed.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,8 @@ struct router_script {
   int refusals = 0;
   std::vector<m::Command> proposed;
   std::vector<open_config_query> config_queries;  // for the test to answer
+  // A promise is delivered by its own actor: the router runs this on a CacheTick.
+  std::function<void()> on_tick;
 };
 
 inline std::vector<m::RegisterRequest> registrations_in(const m::Command& command) {
@@ -66,6 +69,7 @@ inline actors::router_actor spawn_test_router(caf::actor_system& system, router_
               {query, self->make_response_promise<m::ServiceConfigEntries>()});
           return script.config_queries.back().promise;
         },
+        [&script](const m::CacheTick&) { script.on_tick(); },
         [&script](const m::Propose& proposal) -> caf::result<m::CommandResult> {
           if (script.fails)
             return actors::to_caf({m::errc::no_leader, "No cluster leader"});
