@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include <openssl/bio.h>
 #include <openssl/types.h>
 
 #include "actors/mesh_proxy/byte_buffer.hpp"

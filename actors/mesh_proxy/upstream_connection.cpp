@@ -80,8 +80,11 @@ void upstream_connection::set_up() {
   plan_ = {};
   state_.metrics->count_handshake(direction::upstream, tls_->is_resumed());
   count_established(upstream_->metrics);
-  receive(early_input);
+  if (!early_input.empty())
+    receive(early_input);
   start_relay(upstream_->settings.idle_timeout);
+  // The handshake's last flight, unless it has left together with the first request.
+  send_tls_output();
 }
 
 void upstream_connection::on_setup_timeout() {
