@@ -89,6 +89,7 @@ class mesh_tls_session {
   friend class mesh_tls_context;
 
   static const BIO_METHOD* buffer_method();
+  static bool add_resumption_extension(SSL_CTX* native);
   static int verify_chain(X509_STORE_CTX* store, void* unused);
   static int keep_session(SSL* ssl, ssl_session_st* session);
   std::optional<service_identity> check_uri(const std::string& uri, const mesh_tls_context& by);
@@ -101,6 +102,7 @@ class mesh_tls_session {
   std::string expected_uri_;
   std::string session_key_;  // empty: it is the server
   std::string error_;
+  bool peer_authorizes_resumption_ = false;
 };
 
 }  // namespace troupe::actors::mesh_proxy

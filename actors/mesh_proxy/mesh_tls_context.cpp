@@ -97,9 +97,9 @@ messages::result<std::shared_ptr<mesh_tls_context>> mesh_tls_context::make(
   const bool is_server = role == tls_role::server;
   auto made = std::make_shared<mesh_tls_context>();
   auto* native = SSL_CTX_new(is_server ? TLS_server_method() : TLS_client_method());
-  if (native == nullptr)
-    return messages::failure{messages::errc::failed, take_openssl_error()};
   made->native_ = {native, SSL_CTX_free};
+  if (native == nullptr || !mesh_tls_session::add_resumption_extension(native))
+    return messages::failure{messages::errc::failed, take_openssl_error()};
   made->trust_domain_ = config.trust_domain();
   SSL_CTX_set_options(native, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_clear_options(native, SSL_OP_ENABLE_MIDDLEBOX_COMPAT);

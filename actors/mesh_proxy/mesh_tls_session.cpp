@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::int64_t session_lifetime_s = 3'600;
 constexpr std::size_t client_sessions_max = 1'024;
+constexpr unsigned resumption_extension = 0xff74;  // from the range for private use
 
 // What a full handshake has verified. It stays with the session, for those that resume it.
 struct verified_chain {
@@ -129,8 +130,29 @@ mesh_tls_session::~mesh_tls_session() {
   SSL_free(ssl_);
 }
 
+// Consul's built-in proxy and Connect-native Go servers check intentions only in a full handshake.
+// So a client resumes only with a server that echoes this empty extension.
+bool mesh_tls_session::add_resumption_extension(SSL_CTX* native) {
+  const auto add = [](SSL*, unsigned, unsigned, const unsigned char**, std::size_t* size, X509*,
+                      std::size_t, int*, void*) {
+    *size = 0;
+    return 1;
+  };
+  const auto parse = [](SSL* ssl, unsigned, unsigned, const unsigned char*, std::size_t, X509*,
+                        std::size_t, int*, void*) {
+    static_cast<mesh_tls_session*>(SSL_get_app_data(ssl))->peer_authorizes_resumption_ = true;
+    return 1;
+  };
+  return SSL_CTX_add_custom_ext(native, resumption_extension,
+                                SSL_EXT_CLIENT_HELLO | SSL_EXT_TLS1_2_SERVER_HELLO |
+                                    SSL_EXT_TLS1_3_ENCRYPTED_EXTENSIONS,
+                                add, nullptr, nullptr, parse, nullptr) == 1;
+}
+
 int mesh_tls_session::keep_session(SSL* ssl, SSL_SESSION* session) {
   auto& self = *static_cast<mesh_tls_session*>(SSL_get_app_data(ssl));
+  if (!self.peer_authorizes_resumption_)
+    return 0;
   auto& sessions = self.context_->client_sessions_;
   if (sessions.size() >= client_sessions_max && !sessions.contains(self.session_key_))
     sessions.erase(sessions.begin());

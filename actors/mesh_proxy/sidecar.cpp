@@ -230,7 +230,7 @@ void sidecar::impl::apply_upstream(const upstream_settings& settings,
         if (has_room(direction::upstream))
           return std::make_shared<upstream_connection>(state_, shared, client)->start(descriptor);
         state_.metrics->count_failure(direction::upstream, shared->settings.name, "descriptors");
-        reset_descriptor(descriptor);
+        ::close(descriptor);
       });
 }
 

@@ -18,7 +18,7 @@ void upstream_connection::start(int descriptor) {
   ++upstream_->connections;
   local_.adopt(descriptor, !settings.bind.path.empty());
   if (local_.is_broken())
-    return give_up("descriptors", local_.error());
+    return give_up("descriptors", "cannot watch its socket: " + local_.error());
   if (settings.connections_max != 0 && upstream_->connections > settings.connections_max)
     return give_up("limit",
                    fmt::format("limits.max_connections ({}) is reached", settings.connections_max));
@@ -110,6 +110,8 @@ void upstream_connection::give_up(std::string_view cause, const std::string& why
   if (upstream_->failure_lines.may_tell())
     state_.log(log_level::error, fmt::format("upstream {}: refused a connection: {}",
                                              messages::go_quote(peer_), why));
+  // No stream has begun, and a reset this early would race with the application's connect().
+  local_.close();
   fail(cause, why);
 }
 

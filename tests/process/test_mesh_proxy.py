@@ -75,7 +75,7 @@ def reset(connection):
 
 def is_turned_away(mesh, port):
     try:
-        return is_reset(mesh.dial(port))
+        return mesh.dial(port).recv(1) == b""
     except ConnectionResetError:
         return True
 
@@ -298,6 +298,26 @@ def test_resumption_does_not_outlive_the_certificate(mesh, root):
     session = resumable(mesh, back, context)
     wait_for(lambda: time.time() > leaf.ends.timestamp() + 1, what="the expiry")
     assert mesh.is_refused(back, context, session)
+
+
+@pytest.mark.safety
+def test_it_resumes_only_with_its_own_kind(mesh, pair, root):
+    """Go servers check intentions in a callback that a resumed handshake skips."""
+    for _ in range(3):
+        assert passes(*reversed(mesh.connect(*pair)))
+    assert pair[0].proxy.metric("upstream_handshakes", resumed="true") == 2
+    native, names = mesh.service(), []
+    leaf = root.issue("leaf", "subjectAltName=URI:" + service_uri(mesh, native.name))
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(leaf.file, leaf.key)
+    context.sni_callback = lambda _connection, name, _context: names.append(name)
+    listener, front = mesh.keep(socket.create_server((HOST, native.port))), mesh.caller(native)
+    listener.settimeout(TIMEOUT)
+    for _ in range(3):
+        client = mesh.dial(front.upstream_port)
+        server = mesh.keep(context.wrap_socket(listener.accept()[0], server_side=True))
+        assert passes(server, client) and not server.session_reused
+    assert names[0].startswith(native.name + ".default.dc1.internal.")
 
 
 @pytest.mark.safety
