@@ -18,7 +18,7 @@ void upstream_connection::start(int descriptor) {
   ++upstream_->connections;
   local_.adopt(descriptor, !settings.bind.path.empty());
   if (local_.is_broken())
-    return give_up("descriptors", local_.error());
+    return give_up("descriptors", "cannot watch its socket: " + local_.error());
   if (settings.connections_max != 0 && upstream_->connections > settings.connections_max)
     return give_up("limit",
                    fmt::format("limits.max_connections ({}) is reached", settings.connections_max));
@@ -80,8 +80,11 @@ void upstream_connection::set_up() {
   plan_ = {};
   state_.metrics->count_handshake(direction::upstream, tls_->is_resumed());
   count_established(upstream_->metrics);
-  receive(early_input);
+  if (!early_input.empty())
+    receive(early_input);
   start_relay(upstream_->settings.idle_timeout);
+  // The handshake's last flight, unless it has left together with the first request.
+  send_tls_output();
 }
 
 void upstream_connection::on_setup_timeout() {
@@ -107,6 +110,8 @@ void upstream_connection::give_up(std::string_view cause, const std::string& why
   if (upstream_->failure_lines.may_tell())
     state_.log(log_level::error, fmt::format("upstream {}: refused a connection: {}",
                                              messages::go_quote(peer_), why));
+  // No stream has begun, and a reset this early would race with the application's connect().
+  local_.close();
   fail(cause, why);
 }
 
