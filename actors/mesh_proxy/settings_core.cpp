@@ -9,6 +9,7 @@
 #include "messages/go_compat/go_flags.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/text/nearest_word.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -117,8 +118,43 @@ std::string joined_causes(const std::vector<std::string>& causes) {
   return fmt::format("{}", fmt::join(causes, "; "));
 }
 
-bool uses_gateway(const std::string& mode) {
-  return mode == "local" || mode == "remote";
+// Config is opaque, since other proxies have other keys. So only a near miss is reported.
+void warn_of_misspelled_keys(const Struct& config, const std::string& prefix,
+                             std::vector<std::string>& warnings) {
+  static const std::vector<std::string_view> known = {"audit_connections",
+                                                      "balance_inbound_connections",
+                                                      "balance_outbound_connections",
+                                                      "bind_address",
+                                                      "bind_port",
+                                                      "connect_timeout_ms",
+                                                      "handshake_timeout_ms",
+                                                      "idle_timeout_ms",
+                                                      "limits",
+                                                      "local_connect_timeout_ms",
+                                                      "local_idle_timeout_ms",
+                                                      "local_request_timeout_ms",
+                                                      "max_inbound_connections"};
+  for (const auto& [key, value] : config.fields()) {
+    const auto is_it = [folded = folded_key(key)](std::string_view each) {
+      return folded_key(each) == folded;
+    };
+    const auto meant = messages::nearest_word(key, known);
+    if (!meant.empty() && std::ranges::none_of(known, is_it))
+      warnings.push_back(fmt::format("{}Config key {} is ignored; did you mean {}?", prefix,
+                                     go_quote(key), go_quote(meant)));
+  }
+}
+
+std::string problem_of(const messages::ProxyUpstream& upstream) {
+  for (const auto& split : upstream.splits()) {
+    for (const auto& id : split.targets()) {
+      const auto target = upstream.targets().find(id);
+      if (target != upstream.targets().end() && !target->second.problem().empty())
+        return fmt::format("no healthy instance; target {}: {}", go_quote(id),
+                           target->second.problem());
+    }
+  }
+  return upstream.problem();
 }
 
 void warn_of_envoy_keys(const Struct& config, const std::string& prefix,
@@ -225,6 +261,7 @@ socket_address upstream_bind(const messages::Upstream& definition, bool is_hoste
 void warn_of_upstream(const messages::ProxyUpstream& upstream, const std::string& prefix,
                       std::vector<std::string>& warnings) {
   warn_of_envoy_keys(upstream.definition().config(), prefix, warnings);
+  warn_of_misspelled_keys(upstream.definition().config(), prefix, warnings);
   if (upstream.has_routes())
     warnings.push_back(prefix + "L7 routes need Envoy; all connections take the default route");
   if (!upstream.problem().empty())
@@ -233,11 +270,6 @@ void warn_of_upstream(const messages::ProxyUpstream& upstream, const std::string
     if (!target.problem().empty())
       warnings.push_back(fmt::format("{}target {}: {}", prefix, go_quote(id), target.problem()));
   }
-  const auto& targets = upstream.chain().targets();
-  if (uses_gateway(upstream.definition().mesh_gateway().mode()) ||
-      std::any_of(targets.begin(), targets.end(),
-                  [](const auto& each) { return uses_gateway(each.second.mesh_gateway().mode()); }))
-    warnings.push_back(prefix + "mesh gateways need Envoy; instances are dialled directly");
 }
 
 void read_upstream(const messages::ProxyConfig& config, int index, bool is_hosted,
@@ -254,6 +286,7 @@ void read_upstream(const messages::ProxyConfig& config, int index, bool is_hoste
   upstream_settings made;
   made.index = index;
   made.name = upstream.name();
+  made.problem = problem_of(upstream);
   made.bind = upstream_bind(definition, is_hosted, refusals);
   made.idle_timeout = into.inbound.idle_timeout;
   config_reader lenient(definition.config(), prefix + "Config.", into.warnings);
@@ -293,12 +326,11 @@ void read_access_log(const messages::AccessLogs& logs, bool is_hosted, proxy_set
 
 void warn_of_proxy(const messages::ServiceProxy& proxy, std::vector<std::string>& warnings) {
   warn_of_envoy_keys(proxy.config(), "", warnings);
+  warn_of_misspelled_keys(proxy.config(), "", warnings);
   if (proxy.mode() == "transparent")
     warnings.emplace_back("transparent mode needs Envoy; only explicit upstreams are served");
   if (proxy.expose().checks() || !proxy.expose().paths().empty())
     warnings.emplace_back("Expose paths need Envoy; none is exposed");
-  if (uses_gateway(proxy.mesh_gateway().mode()))
-    warnings.emplace_back("mesh gateways need Envoy; instances are dialled directly");
   if (proxy.mutual_tls_mode() == "permissive")
     warnings.emplace_back("permissive mTLS needs Envoy; the public listener stays strict");
 }
@@ -312,6 +344,8 @@ proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted
   for (int index = 0; index < config.upstreams_size(); ++index)
     read_upstream(config, index, is_hosted, made);
   config_reader lenient(proxy.config(), "Config.", made.warnings);
+  if (!is_hosted && lenient.flag("hosted"))
+    made.warnings.emplace_back("the agent already hosts this sidecar, so its ports are taken");
   made.audits = lenient.flag("audit_connections");
   if (const auto address = lenient.text("envoy_prometheus_bind_addr"); !address.empty()) {
     made.metrics_bind = parse_socket_address(address);

@@ -32,6 +32,7 @@ struct upstream_settings {
   std::chrono::milliseconds idle_timeout{0};
   std::size_t connections_max = 0;
   std::string refusal;
+  std::string problem;  // why some of its instances are not known
 };
 
 struct proxy_settings {

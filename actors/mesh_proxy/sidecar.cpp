@@ -18,6 +18,8 @@ namespace troupe::actors::mesh_proxy {
 namespace {
 
 constexpr std::size_t pending_handshakes_max = 1'024;
+// A suspended proxy hears of no new deny. This is time to replace its token or finish a request.
+constexpr std::chrono::seconds suspension_grace{20};
 constexpr rlim_t reserved_descriptors = 48;
 
 // A connection takes two descriptors. Hosted sidecars together leave half to their agent.
@@ -88,6 +90,7 @@ class sidecar::impl {
   std::string closed_because_ = "no configuration yet";
   std::size_t connections_max_;
   loop_timer drain_timer_;
+  loop_timer suspension_timer_;
   std::vector<std::function<void()>> on_drained_;
   bool is_draining_ = false;
 };
@@ -96,7 +99,8 @@ sidecar::impl::impl(boost::asio::io_context& context, sidecar_options options)
     : options_(std::move(options)),
       state_(event_loop::of(context)),
       connections_max_(connections_by_descriptors(options_.is_hosted)),
-      drain_timer_(*state_.loop, [this] { abort_all("shutdown"); }) {
+      drain_timer_(*state_.loop, [this] { abort_all("shutdown"); }),
+      suspension_timer_(*state_.loop, [this] { abort_all("refused"); }) {
   state_.name = options_.name;
   state_.on_connection_end = [this] { finish_drain_if_empty(); };
   if (!options_.is_hosted)
@@ -112,6 +116,7 @@ sidecar::impl::~impl() {
 }
 
 void sidecar::impl::apply(const messages::ProxyConfig& config) {
+  suspension_timer_.cancel();
   if (!is_draining_) {
     closed_because_.clear();
     apply_identity(config.service().proxy().destination_service_name());
@@ -291,6 +296,8 @@ void sidecar::impl::suspend(const std::string& reason) {
   const auto because = "suspended: " + reason;
   if (std::exchange(closed_because_, because) != because)
     state_.log(log_level::error, "refusing new connections: " + reason);
+  if (!suspension_timer_.is_running())
+    suspension_timer_.start(suspension_grace);
   state_.accepts_inbound = false;
   close_listeners();
   set_config_current(false);

@@ -43,7 +43,8 @@ class sidecar {
   // them.
   void apply(const messages::ProxyConfig& config);
 
-  // Closes the listeners until the next apply(), so that health checks fail. Open connections stay.
+  // Closes the listeners until the next apply(), so that health checks fail. Open connections are
+  // reset unless that comes within 20 s.
   void suspend(const std::string& reason);
 
   // Says that the configuration cannot be refreshed (or can again). Only changes a metric.

@@ -43,7 +43,8 @@ void upstream_connection::dial_next() {
     return;
   }
   if (last_error_.empty())
-    give_up("no_endpoint", "no healthy instance");
+    give_up("no_endpoint", upstream_->settings.problem.empty() ? "no healthy instance"
+                                                               : upstream_->settings.problem);
   else
     give_up("connect",
             fmt::format("{} attempts failed, the last to {}", plan_.tried.size(), last_error_));

@@ -295,3 +295,34 @@ def test_suggested_intentions_keep_exactly_the_observed_traffic(mesh, agent, hos
         assert run(agent, "intention create", "-deny", "*", "*").returncode == 0
         stranger = mesh.identity(agent, "stranger")
         wait_for(lambda: dial(back.public, stranger)[0] is None, what="default deny")
+
+
+@pytest.mark.safety
+@pytest.mark.long
+def test_a_proxy_with_a_revoked_token_ends_its_open_connections(mesh, agents):
+    agent = wait_for_ca(agents(config=DENY))
+    intentions(agent, "*", {"*": "allow"})
+    tokens = {name: service_token(agent, name) for name in ("process", "hosted")}
+    for name, token in tokens.items():
+        mesh.service(agent, name, token=token["SecretID"], hosted=name == "hosted")
+    front = mesh.service(agent, "front", list(tokens))
+    with opened(front.to["process"]) as one, opened(front.to["hosted"]) as other:
+        for token in tokens.values():
+            api(agent, "DELETE", f"acl/token/{token['AccessorID']}")
+        wait_for(lambda: [echoes(one), echoes(other)] == [False, False], seconds=60, every=0.5, what="the end of both connections")
+
+
+def test_the_log_names_a_misspelled_key_and_why_an_upstream_has_no_instance(mesh, agent):
+    config = {"max_inbound_connection": 1, "local_request_timeout_ms": 5, "protocol": "tcp"}
+    front = mesh.service(agent, "front", [{"DestinationName": "back", "Datacenter": "dc9"}], proxy={"Config": config})
+    wait_for(lambda: caller_of(front.to["back"]) is None and "refused a connection" in mesh.log_of(front), seconds=30, every=0.2)
+    lines = mesh.log_of(front).splitlines()
+    (typo,) = [line for line in lines if "did you mean" in line]
+    assert '"max_inbound_connection" is ignored; did you mean "max_inbound_connections"?' in typo
+    assert "No path to datacenter" in next(line for line in lines if "refused a connection" in line)
+
+
+def test_creating_an_intention_twice_names_the_remedy(agent):
+    assert run(agent, "intention create", "web", "db").returncode == 0
+    again = run(agent, "intention create", "-deny", "web", "db")
+    assert again.returncode == 1 and "use -replace" in again.stderr

@@ -87,7 +87,8 @@ messages::result<std::string> agent_requests::find_sidecar(const std::string& se
   std::ranges::sort(ids);
   return messages::failure{
       messages::errc::forbidden,
-      ids.empty() ? "No sidecar proxy registered for " + service_id
+      ids.empty() ? "No sidecar proxy registered for " + service_id +
+                        ", or the token lacks service:read on it"
                   : fmt::format("More than one sidecar proxy registered for {}.\n    Start proxy "
                                 "with -proxy-id and one of the following IDs: {}",
                                 service_id, fmt::join(ids, ", "))};

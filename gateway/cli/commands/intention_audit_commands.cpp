@@ -21,9 +21,9 @@ namespace {
 
 constexpr const char* observed_path = "/v1/connect/intentions/observed";
 constexpr const char* nothing_observed =
-    "No connections have been observed. To turn audit mode on, set audit_connections = true in "
-    "the\n"
-    "Config of the destinations' proxies, or for all of them in the proxy-defaults entry.\n";
+    "No connections have been observed. To turn audit mode on, set audit_connections = true\n"
+    "in the Config of the destinations' proxies, or for all of them in proxy-defaults.\n"
+    "After -clear, proxies take up to 5 minutes to report again.\n";
 
 // The flags of both commands.
 struct audit_request {
@@ -87,7 +87,9 @@ int show_observed(const command& self, const std::vector<std::string>& args, con
   if (clears) {
     if (!answer)
       return failed_request(with, "Error clearing the observed connections", answer.error());
-    with.out("Observed connections cleared.\n");
+    with.out(
+        "Observed connections cleared. Wait 5 minutes before relying on the list: proxies\n"
+        "report a pair again only that often.\n");
     return 0;
   }
   const auto observed = decode_observed(answer);

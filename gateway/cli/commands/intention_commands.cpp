@@ -142,7 +142,9 @@ result<bool> store_intention(const api_client& client, const Intention& rule, bo
     const auto created = client.expect("POST", intentions_path, {}, messages::to_json(rule));
     if (created)
       return true;
-    if (created.error().detail.find("cannot use legacy intention API") == std::string::npos)
+    const auto& why = created.error().detail;
+    if (why.find("cannot use legacy intention API") == std::string::npos &&
+        why.find("more than once") == std::string::npos)
       return created.error();
   }
   const auto before = find_intention(client, {rule.source_name(), rule.destination_name()});
