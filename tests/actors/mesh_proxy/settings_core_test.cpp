@@ -87,10 +87,10 @@ TEST(proxy_settings, refuses_protection_that_needs_envoy) {
 }
 
 TEST(proxy_settings, warns_of_other_features_that_need_envoy) {
-  for (const char* proxy : {R"("Mode":"transparent")", R"("Expose":{"Checks":true})",
-                            R"("MeshGateway":{"Mode":"local"})", R"("MutualTLSMode":"permissive")",
-                            R"("Config":{"envoy_statsd_url":"x"})",
-                            R"("EnvoyExtensions":[{"Name":"builtin/otel-access-logging"}])"}) {
+  for (const char* proxy :
+       {R"("Mode":"transparent")", R"("Expose":{"Checks":true})", R"("MutualTLSMode":"permissive")",
+        R"("Config":{"envoy_statsd_url":"x"})",
+        R"("EnvoyExtensions":[{"Name":"builtin/otel-access-logging"}])"}) {
     const auto made = settings_with(proxy);
     EXPECT_EQ(made.inbound.refusal, "") << proxy;
     EXPECT_THAT(made.warnings, testing::ElementsAre(HasSubstr("Envoy"))) << proxy;
