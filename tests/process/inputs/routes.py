@@ -230,7 +230,7 @@ ROUTES = {
     "/v1/internal/service-virtual-ip": route(PUT=lambda f: {"Service": f.word(), "ManualVIPs": f.several(lambda: f.word(b"1.1.1.1", b"2.2.2.2"))}),
     "/v1/agent/connect/authorize": route(POST=lambda f: {
         "Target": f.word(), "ClientCertURI": f.text(b"spiffe://a.consul/ns/default/dc/dc1/svc/web"), "ClientCertSerial": f.word()}),
-    "/v1/agent/connect/proxy": route(POST=lambda f: {"Kind": f.word(b"connect-proxy"), "Service": f.word(), "Proxy": proxy(f)}),
+    "/v1/agent/connect/proxy": route(POST=lambda f: {"Kind": f.word(b"connect-proxy"), "Service": f.word(), "Proxy": bodies.proxy(f)}),
     "/v1/agent/connect/proxy/": route(name, "wait"),
     "/v1/connect/intentions": route(None, READ, POST=intention),
     "/v1/connect/intentions/": route(name, READ, PUT=intention),
