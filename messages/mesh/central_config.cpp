@@ -52,13 +52,12 @@ bool targets_service(const Upstream& upstream) {
   return upstream.destination_type().empty() || upstream.destination_type() == "service";
 }
 
-template <class Value>
-const Value& first_set(const Value& first, const Value& second) {
-  return first != Value{} ? first : second;
+std::string first_set(const std::string& first, const std::string& second) {
+  return first.empty() ? second : first;
 }
 
-template <class Value>
-const Value& first_set(const Value& first, const Value& second, const Value& third) {
+std::string first_set(const std::string& first, const std::string& second,
+                      const std::string& third) {
   return first_set(first_set(first, second), third);
 }
 
@@ -211,7 +210,7 @@ class upstream_merger {
     }
     for (const auto& [key, own] : unregistered_) {
       auto config = config_of(own->name(), *own);
-      const auto& mode = first_set(own->mesh_gateway().mode(), gateway_mode_);
+      const auto mode = first_set(own->mesh_gateway().mode(), gateway_mode_);
       if (!config.fields().empty() || !mode.empty())
         add(proxy, own->name(), std::move(config), mode).set_destination_peer(own->peer());
     }
