@@ -17,6 +17,8 @@
 #include "actors/ca/requests.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/cluster/requests.hpp"
+#include "actors/config_entry/requests.hpp"
+#include "actors/intention/requests.hpp"
 #include "actors/kv_shard/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
 #include "actors/rpc/writes.hpp"
