@@ -61,6 +61,9 @@ def blocking_queries(server):
 def server(agents):
     agent = agents(config=DENY)
     wait_for(lambda: get(agent, "acl/token/self", ROOT).status == 200, what="the management token")
+    # The leader's other first writes would end blocking queries.
+    for path, expected in (("acl/tokens", "Anonymous"), ("connect/ca/roots", "RootCert"), ("health/node/n1", "serfHealth")):
+        wait_for(lambda path=path, expected=expected: expected in get(agent, path, ROOT).text, what=path)
     register(agent, "open", "web")
     register(agent, "open", "db", "private")
     register(agent, "hidden", "web", "private")
