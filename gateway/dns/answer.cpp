@@ -68,7 +68,8 @@ class builder {
       case asked_kind::address:
         return address(asked_.address);
       case asked_kind::virtual_ip:
-        return found_.instances.empty() ? no_data() : address(found_.instances.front().address);
+        return found_.instances.empty() ? no_such_name()
+                                        : address(found_.instances.front().address);
       case asked_kind::reverse:
         return pointers();
       default:

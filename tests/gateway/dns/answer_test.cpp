@@ -36,8 +36,7 @@ TEST(virtual_address, is_told_of_a_service_that_has_one_however_its_instances_do
   const auto ask_virtual = [&](record_type type) {
     return zone.ask(tests::packet_of({.name = "web.virtual.consul", .type = type}));
   };
-  EXPECT_EQ(ask_virtual(record_type::a)[3] & 0x0f, 0);
-  EXPECT_TRUE(addresses_in(ask_virtual(record_type::a), record_type::a).empty());
+  EXPECT_EQ(ask_virtual(record_type::a)[3] & 0x0f, 3);  // no such name
   auto& proxy = zone.instance("web", "n1", "10.0.0.2", "critical");
   (*proxy.mutable_service()->mutable_tagged_addresses())["consul-virtual"].set_address("240.0.0.7");
   const auto told = addresses_in(ask_virtual(record_type::a), record_type::a);
