@@ -11,8 +11,10 @@ namespace boost::asio {
 class io_context;
 }
 namespace troupe::messages {
+// NOLINTBEGIN(readability-identifier-naming): Protobuf's names
 class ConnectionsObserved;
 class ProxyConfig;
+// NOLINTEND(readability-identifier-naming)
 }  // namespace troupe::messages
 
 namespace troupe::actors::mesh_proxy {

@@ -5,12 +5,14 @@
 
 // Only declared: a change to these does not rebuild all that holds a handle of the cache.
 namespace troupe::messages {
+// NOLINTBEGIN(readability-identifier-naming): Protobuf's names
 class DiscoveryChainQuery;
 class DiscoveryChains;
 class IntentionMatchQuery;
 class IntentionMatches;
 class ServiceConfigEntries;
 class ServiceConfigQuery;
+// NOLINTEND(readability-identifier-naming)
 }  // namespace troupe::messages
 
 namespace troupe::actors {

@@ -10,8 +10,10 @@
 #include "actors/runtime/latest.hpp"
 
 namespace troupe::messages {
+// NOLINTBEGIN(readability-identifier-naming): Protobuf's names
 class LocalProxies;
-}
+// NOLINTEND(readability-identifier-naming)
+}  // namespace troupe::messages
 
 namespace troupe::agent {
 
