@@ -53,13 +53,14 @@ def register(server, node, service, mark="public", **more):
 
 
 def blocking_queries(server):
-    gauges = get(server, "agent/metrics", ROOT).json()["Gauges"]
-    return sum(each["Value"] for each in gauges if each["Name"].endswith("rpc.queries_blocking"))
+    """As it is now: the JSON format shows the last 10 s interval."""
+    lines = get(server, "agent/metrics?format=prometheus", ROOT).text.splitlines()
+    return sum(float(line.split()[-1]) for line in lines if line.startswith("consul_rpc_queries_blocking"))
 
 
 @pytest.fixture
 def server(agents):
-    agent = agents(config=DENY)
+    agent = agents(config={**DENY, "telemetry": {"prometheus_retention_time": "1h", "disable_hostname": True}})
     wait_for(lambda: get(agent, "acl/token/self", ROOT).status == 200, what="the management token")
     # The leader's other first writes would end blocking queries.
     for path, expected in (("acl/tokens", "Anonymous"), ("connect/ca/roots", "RootCert"), ("health/node/n1", "serfHealth")):
