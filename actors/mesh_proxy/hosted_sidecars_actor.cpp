@@ -17,6 +17,7 @@
 #include "actors/runtime/io_actor.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/failure_text.hpp"
+#include "messages/mesh/central_config.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -24,12 +25,6 @@ namespace {
 
 constexpr std::chrono::seconds hosted_drain_timeout{30};
 constexpr std::chrono::milliseconds hosted_retry_delay{500};
-
-bool wants_hosting(const m::NodeService& service) {
-  const auto& config = service.proxy().config().fields();
-  const auto hosted = config.find("hosted");
-  return service.kind() == "connect-proxy" && hosted != config.end() && hosted->second.bool_value();
-}
 
 class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
  public:
@@ -68,7 +63,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     for (const auto& id : changes.removed())
       stop(id);
     for (const auto& changed : changes.changed()) {
-      if (wants_hosting(changed.service()))
+      if (changed.service().kind() == "connect-proxy" && m::is_hosted(changed.service()))
         run(changed.service().id(), presented_token(changed.caller()));
       else
         stop(changed.service().id());
