@@ -82,6 +82,8 @@ bool does_nothing(const Request&) {
 bool does_nothing(const m::Propose& request) {
   if (request.command().has_registrations() && request.command().registrations().requests().empty())
     return true;
+  if (request.command().has_connections_observed())  // validation refuses an empty report
+    return request.command().connections_observed().connections().empty();
   const auto& ops = request.command().txn().ops();
   return request.command().has_txn() && std::all_of(ops.begin(), ops.end(), [](const auto& op) {
            return op.kind_case() == m::TxnOp::KIND_NOT_SET;
