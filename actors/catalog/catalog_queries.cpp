@@ -10,7 +10,6 @@
 #include "actors/catalog/meta_pairs.hpp"
 #include "actors/catalog/nearest_first.hpp"
 #include "actors/catalog/requests.hpp"
-#include "messages/mesh/central_config.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/catalog/tables.hpp"
@@ -82,7 +81,7 @@ watch_interest in_selection(const read_transaction& txn, const m::ServiceSelecti
 // With ?merge-central-config, the config entries count too: for the rows, the index and the watch.
 template <class Rows>
 void merge_config(const read_transaction& txn, const m::ReadOptions& options, Rows& rows) {
-  if (!m::wants_merged_config(options))
+  if (!options.merge_central_config())
     return;
   for (auto& row : rows) {
     if constexpr (requires { row.checks(); })
@@ -94,13 +93,13 @@ void merge_config(const read_transaction& txn, const m::ReadOptions& options, Ro
 
 std::uint64_t with_config(const read_transaction& txn, const m::ReadOptions& options,
                           std::uint64_t found_at) {
-  if (!m::wants_merged_config(options))
+  if (!options.merge_central_config())
     return found_at;
   return std::max(found_at, storage::largest_index(txn, {storage::index_names::config_entries}));
 }
 
 watch_interest with_config(const m::ReadOptions& options, watch_interest interest) {
-  if (m::wants_merged_config(options)) {
+  if (options.merge_central_config()) {
     const auto more = storage::all_service_config_topics();
     interest.topics.insert(interest.topics.end(), more.begin(), more.end());
   }
@@ -419,7 +418,7 @@ std::string query<m::ServiceHealthQuery>::followed_topic(const read_transaction&
                                                          const m::ServiceHealthQuery& request) {
   const auto& selection = request.selection();
   if (selection.by() != m::ServiceSelection::NAME || !selection.peer().empty() ||
-      m::wants_merged_config(request.options()) ||
+      request.options().merge_central_config() ||
       (request.or_elsewhere() && !storage::read_elsewhere(txn, selection.service()).empty()))
     return {};
   return topics::service(selection.service());

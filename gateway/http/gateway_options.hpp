@@ -20,6 +20,7 @@ struct gateway_options {
   std::string node_name;
   std::string datacenter;
   std::string primary_datacenter;
+  std::string dns_domain = "consul.";
   std::string build_date = "1970-01-01T00:00:01Z";
   std::string revision;
 

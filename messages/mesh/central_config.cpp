@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <google/protobuf/struct.pb.h>
-#include <google/protobuf/unknown_field_set.h>
 
 #include "messages/json/json_codec.hpp"
 #include "messages/text/ascii.hpp"
@@ -15,8 +14,6 @@ namespace troupe::messages {
 namespace {
 
 using google::protobuf::Struct;
-
-constexpr int merge_central_config_field = 10;  // of ReadOptions
 
 // The entries that apply to one proxy. A missing entry is an empty one.
 class central_entries {
@@ -294,20 +291,6 @@ NodeService merge_central_config(NodeService service, const ServiceConfigEntries
   if (proxy.mode() == "transparent")
     upstreams.add_unregistered(proxy);
   return service;
-}
-
-void request_merged_config(ReadOptions& options) {
-  ReadOptions::GetReflection()->MutableUnknownFields(&options)->AddVarint(
-      merge_central_config_field, 1);
-}
-
-bool wants_merged_config(const ReadOptions& options) {
-  const auto& fields = ReadOptions::GetReflection()->GetUnknownFields(options);
-  for (int i = 0; i < fields.field_count(); ++i) {
-    if (fields.field(i).number() == merge_central_config_field)
-      return true;
-  }
-  return false;
 }
 
 }  // namespace troupe::messages

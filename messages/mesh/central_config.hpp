@@ -21,8 +21,4 @@ ServiceConfigQuery central_config_query(const NodeService& service);
 // What the registration sets wins. Without entries that apply, the result equals `service`.
 NodeService merge_central_config(NodeService service, const ServiceConfigEntries& central);
 
-// ?merge-central-config. Servers up to 0.10.0 ignore it; they have no entries to merge.
-void request_merged_config(ReadOptions& options);
-bool wants_merged_config(const ReadOptions& options);
-
 }  // namespace troupe::messages

@@ -23,6 +23,7 @@ gateway::gateway_options gateway_options_of(const agent_config& config) {
   gateway::gateway_options options;
   options.node_name = config.node_name;
   options.datacenter = config.datacenter;
+  options.dns_domain = config.domain;
   options.revision = fmt::format("troupe-{}", messages::troupe_version);
   options.pretty = config.dev;
   options.response_headers.assign(config.http.response_headers.begin(),

@@ -7,7 +7,6 @@
 #include "gateway/http/endpoint.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/command.pb.h"
-#include "messages/mesh/central_config.hpp"
 
 namespace troupe::gateway {
 
@@ -19,7 +18,7 @@ m::result<m::ServiceSelection> parse_service_selection(const api_request& http,
 template <class Message>
 void parse_merge_option(const api_request& http, Message& query) {
   if (http.has("merge-central-config"))
-    m::request_merged_config(*query.mutable_options());
+    query.mutable_options()->set_merge_central_config(true);
 }
 
 // A read of them.

@@ -24,8 +24,11 @@ void add_ingress_addresses(const m::GatewayService& link, const api_request& htt
   if (!link.hosts().empty())
     return;
   const auto datacenter = http.value("dc").empty() ? http.datacenter : http.value("dc");
+  auto domain = http.dns_domain;
+  if (domain.ends_with('.'))
+    domain.remove_suffix(1);
   addresses.insert(
-      fmt::format("{}.ingress.{}.consul:{}", link.service().name(), datacenter, link.port()));
+      fmt::format("{}.ingress.{}.{}:{}", link.service().name(), datacenter, domain, link.port()));
 }
 
 }  // namespace
