@@ -41,6 +41,7 @@ std::vector<command> kv_commands();
 std::vector<command> catalog_commands();
 std::vector<command> services_commands();
 std::vector<command> export_commands();  // services export
+std::vector<command> services_update_commands();
 std::vector<command> config_commands();  // configuration entries
 std::vector<command> agent_commands();   // members, info, leave, reload, monitor, version
 std::vector<command> pool_commands();    // join, force-leave, keyring, keygen
