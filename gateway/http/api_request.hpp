@@ -2,6 +2,7 @@
 // knows neither sockets nor actors.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -59,6 +60,7 @@ struct api_request {
   std::string default_token;        // for who shows none
   std::string_view acl_default_policy = "allow";
   std::string_view acl_down_policy = "extend-cache";
+  std::chrono::nanoseconds discovery_max_stale{};
 
   // Forgets the request, keeps the memory.
   void clear();

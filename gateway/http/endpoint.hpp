@@ -63,7 +63,7 @@ m::result<Message> read_query(const api_request& http) {
     return options.error();
   Message query;
   *query.mutable_context() = context_of(http);
-  if (!http.query.empty())
+  if (!http.query.empty() || options->consistency() == m::STALE)
     *query.mutable_options() = std::move(*options);
   return query;
 }

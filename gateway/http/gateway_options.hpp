@@ -45,6 +45,8 @@ struct gateway_options {
   std::string acl_down_policy = "extend-cache";
   std::shared_ptr<actors::agent_tokens> tokens = {};  // this agent's own; null: none
 
+  std::chrono::nanoseconds discovery_max_stale{};  // 0: discovery reads go to the leader
+
   bool validates_keys = true;             // those of the store
   bool filters_unprintable_paths = true;  // refuses what no screen shows
 

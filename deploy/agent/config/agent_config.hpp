@@ -231,6 +231,13 @@ struct telemetry_options {
   bool retry_failed_connection = true;  // false: no start while a server of these has no address
 };
 
+// A file or directory that the configuration was read from.
+struct watched_file {
+  bool any_extension = true;  // of a directory's files; else only .hcl and .json
+  std::string stamp;          // taken before it was read; differs after any change
+};
+using watched_files = std::map<std::string, watched_file>;  // by path
+
 struct agent_config {
   // -- the node
   bool dev = false;  // a single server in memory, with everything open
@@ -292,6 +299,8 @@ struct agent_config {
   duration max_query_time = messages::limits::max_query_time;
   duration rpc_hold_timeout = messages::limits::rpc_hold_timeout;
   duration session_ttl_min = 10s;
+  duration discovery_max_stale{};  // 0: catalog and health reads go to the leader by default
+  bool auto_reload_config = false;
   bool disable_kv_key_validation = false;
   bool disable_http_unprintable_char_filter = false;
   bool disable_remote_exec = true;
@@ -313,6 +322,7 @@ struct agent_config {
   std::vector<std::string> arguments;     // behind the word "agent", read again on a reload
   std::vector<std::string> config_paths;  // files and directories
   std::string config_format;              // "", "hcl" or "json": of files with another ending
+  watched_files inputs;                   // configuration, secret and TLS files
   messages::Config source;                // everything that was given, merged
   std::vector<std::string> warnings;      // for the log: what was given in vain
 
