@@ -35,7 +35,7 @@ bool is_empty(const Command& command) {
 std::string_view unknown_part(const Command& command) {
   if (const auto verb = unknown_verb(command); !verb.empty())
     return verb;
-  return !command.has_kv() && messages::has_unknown_case(command) ? "a part of a command" : "";
+  return !command.has_kv() && messages::has_unknown_case(command) ? "a command field" : "";
 }
 
 // 0.10.0 would store an entry of a kind that it does not know under an empty key. It stops at a
@@ -61,7 +61,7 @@ failure of_a_newer_version(const LogEntry& entry, const Command& command, std::s
 
 result<std::string> to_log(const Command& command) {
   if (is_empty(command))
-    return failure{errc::bad_request, "an empty command"};
+    return failure{errc::bad_request, "empty command"};
   if (const auto unknown = unknown_part(command); !unknown.empty())
     return failure{errc::bad_request,
                    "the leader does not know " + std::string(unknown) + " that it was sent"};
@@ -76,8 +76,8 @@ result<std::optional<Command>> from_log(const LogEntry& entry) {
   std::optional<Command> command(std::in_place);
   if (!command->ParseFromString(entry.data())) {
     if (is_damaged(entry))
-      return failure{errc::corrupt,
-                     "log entry " + std::to_string(entry.index()) + " is no command: damaged"};
+      return failure{errc::corrupt, "log entry " + std::to_string(entry.index()) +
+                                        " is damaged: not a valid command"};
     command.reset();
   } else if (is_empty(*command)) {
     command.reset();

@@ -77,7 +77,8 @@ inline messages::result<void> check_state_format(const transaction& txn,
                                                  const std::filesystem::path& file) {
   const auto format = meta_number(txn, meta_rows::format);
   if (format == 0)
-    return messages::failure{messages::errc::corrupt, file.string() + " holds no state of ours"};
+    return messages::failure{messages::errc::corrupt,
+                             file.string() + " does not contain troupe state"};
   if (format > state_format)
     return messages::failure{
         messages::errc::corrupt,

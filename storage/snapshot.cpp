@@ -261,7 +261,7 @@ result<void> verify_snapshot(const std::filesystem::path& file) {
     return file_failure(errno, "reading", file);
   const auto size = size_of(in.value());
   if (!size || *size < footer_bytes)
-    return damaged(file, "it is too short");
+    return damaged(file, "the file is truncated");
   std::string footer(footer_bytes, '\0');
   const auto content_bytes = *size - footer_bytes;
   if (::pread(in.value(), footer.data(), footer.size(), static_cast<off_t>(content_bytes)) !=
@@ -270,12 +270,12 @@ result<void> verify_snapshot(const std::filesystem::path& file) {
   const std::string_view view(footer);
   if (!view.ends_with(footer_magic) ||
       number_of_key(view.substr(0, sizeof(std::uint64_t))) != content_bytes)
-    return damaged(file, "its end is not where it was written");
+    return damaged(file, "the trailer is missing or misplaced");
   const auto digest = digest_of(in.value(), content_bytes);
   if (!digest)
     return file_failure(errno, "reading", file);
   if (std::memcmp(digest->data(), footer.data() + sizeof(std::uint64_t), digest->size()) != 0)
-    return damaged(file, "its hash differs");
+    return damaged(file, "checksum mismatch");
   return {};
 }
 

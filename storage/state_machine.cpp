@@ -37,8 +37,8 @@ failure unknown_entry(const LogEntry& entry, const std::string& what) {
 result<CommandResult> apply_configuration(apply_context& batch, const LogEntry& entry) {
   messages::RaftConfiguration configuration;
   if (!configuration.ParseFromString(entry.data()))
-    return failure{errc::corrupt,
-                   "log entry " + std::to_string(entry.index()) + " is no configuration: damaged"};
+    return failure{errc::corrupt, "log entry " + std::to_string(entry.index()) +
+                                      " is damaged: not a valid Raft configuration"};
   messages::RaftConfiguration former;
   former.ParseFromString(batch.txn().get<meta_table>(meta_rows::configuration).value_or(""));
   note_servers(batch, former, configuration);
@@ -57,7 +57,7 @@ result<CommandResult> apply_entry(apply_context& batch, const LogEntry& entry, b
       if (!command)
         return command.error();
       return *command ? apply_command(batch, **command)
-                      : refused("the command in the log cannot be read");
+                      : refused("failed to decode the command in the Raft log");
     }
     case LogEntry::NOOP:
       if (!entry.data().empty())
@@ -66,7 +66,7 @@ result<CommandResult> apply_entry(apply_context& batch, const LogEntry& entry, b
     case LogEntry::CONFIGURATION:
       return apply_configuration(batch, entry);
     default:
-      return unknown_entry(entry, "a kind of entry");
+      return unknown_entry(entry, "an entry type");
   }
 }
 
@@ -196,7 +196,7 @@ result<void> state_machine::match_with(const log_view& log) {
     const auto snapshot = snapshots_.newest_valid(report_.rejected);
     if (!snapshot || snapshot->position.index < cut) {
       std::string why = "the Raft log begins after entry " + std::to_string(cut.value) +
-                        ", but no whole snapshot reaches so far";
+                        ", but no intact snapshot reaches that index";
       for (const auto& rejected : report_.rejected)
         why += "; " + rejected;
       return failure{errc::corrupt, why};
@@ -207,15 +207,15 @@ result<void> state_machine::match_with(const log_view& log) {
       return loaded.error();
   }
   if (applied_.index > log.last_index())
-    return failure{errc::corrupt, "the state has applied entry " +
-                                      std::to_string(applied_.index.value) +
-                                      ", but the Raft log ends at " +
-                                      std::to_string(log.last_index().value) + ": it was lost"};
+    return failure{errc::corrupt,
+                   "the state has applied entry " + std::to_string(applied_.index.value) +
+                       ", but the Raft log ends at " + std::to_string(log.last_index().value) +
+                       ": log entries were lost"};
   const auto in_log = log.term_at(applied_.index);
   if (in_log && *in_log != applied_.term)
     return failure{errc::corrupt, "the state and the Raft log differ at entry " +
                                       std::to_string(applied_.index.value) +
-                                      ": they are not of one server"};
+                                      ": they come from different servers"};
   return {};
 }
 

@@ -7,10 +7,10 @@ namespace troupe::actors::tokens {
 
 struct access_metrics {
   explicit access_metrics(metrics_registry& all)
-      : known(all.counter({"acl.token.cache_hit"}, "Tokens shown that were known already.")),
-        unknown(all.counter({"acl.token.cache_miss"}, "Tokens shown that were looked up.")),
+      : known(all.counter({"acl.token.cache_hit"}, "ACL token lookups served from the cache.")),
+        unknown(all.counter({"acl.token.cache_miss"}, "ACL token lookups that missed the cache.")),
         look_ups(all.sample({"acl.ResolveToken"},
-                            "Time to look up a token with its policies, in milliseconds.")) {}
+                            "Time to resolve an ACL token and its policies, in milliseconds.")) {}
 
   counter_metric& known;
   counter_metric& unknown;

@@ -89,7 +89,7 @@ class acl_replicator final : public replicator {
       if (page.meta().index() < seen_)  // a rebuilt primary that has no cluster ID
         return restart_round();
       if (page.has_row_count() && page.row_count() == 0)
-        return fail({m::errc::failed, "ACLs are not set up in the primary datacenter"});
+        return fail({m::errc::failed, "ACLs are not initialized in the primary datacenter"});
       if (!with_tokens_)  // a primary of 0.10.0 sends them regardless
         m::acl::remove_secret_tokens(page);
       seen_ = page.more() ? page.up_to() : page.meta().index();

@@ -78,7 +78,7 @@ result<void> check_identities(const Holder& holder, const std::string& where) {
       return acl_refusal("no such ACL templated policy with Name \"" + each.template_name() + "\"");
     if (found->wants_name && !acl::is_identity_name(each.template_variables().name()))
       return acl_refusal("templated policy \"" + each.template_name() +
-                         "\" wants the name that it is for in its variables");
+                         "\" requires a name in its template variables");
   }
   return {};
 }

@@ -45,7 +45,7 @@ result<m::hcl::value> json_of(const m::AclOutsideAnswer& response, const std::st
   auto body = m::jwt::parse_object(response.body());
   if (response.status() / 100 == 2)
     return body;
-  auto why = server + " answered with status " + std::to_string(response.status());
+  auto why = server + " responded with status " + std::to_string(response.status());
   // A Kubernetes Status names the permission that the reviewer lacks.
   if (body && text_at(*body, "kind") == "Status") {
     if (const auto message = text_at(*body, "message"); message.size() <= message_bytes_max)

@@ -34,7 +34,9 @@ void login::on_found(m::AclLoggedIn& found) {
   if (!found.has_to_ask())
     return write(*found.mutable_token());
   if (!needs_.ask_outside || request_.heard_size() >= outside_questions_max)
-    return refuse(to_caf({errc::failed, "nobody can be asked who this is"}));
+    return refuse(to_caf({errc::failed,
+                          "cannot verify the bearer token: outbound HTTP requests are unavailable "
+                          "or over their limit"}));
   needs_.ask_outside(std::move(*found.mutable_to_ask()),
                      [self = shared_from_this()](m::AclOutsideAnswer answer) {
                        *self->request_.add_heard() = std::move(answer);

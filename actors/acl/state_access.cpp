@@ -101,7 +101,7 @@ messages::result<caller_ptr> state_access::look_up(const std::string& secret) {
       return std::make_shared<const caller>(caller{{}, messages::acl::permissions(true), 0});
     if (options_.from_primary && !options_.from_primary->is_primary_reachable())
       return messages::failure{messages::errc::forbidden,
-                               "Permission denied: the ACL token is not known here, and the "
+                               "Permission denied: the ACL token is not cached here, and the "
                                "primary datacenter is unreachable (see acl.down_policy)"};
     return unknown_token(rights.bootstrapped());
   }

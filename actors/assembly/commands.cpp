@@ -22,7 +22,7 @@ namespace troupe::actors {
 template <>
 struct command_rule<std::monostate> : for_servers_only {
   static m::result<void> validate(std::monostate /*none*/, const router::settling& /*here*/) {
-    return invalid_write("the write names no command");
+    return invalid_write("the write request has no command");
   }
 };
 

@@ -7,11 +7,12 @@ namespace troupe::actors::reads {
 
 struct read_metrics {
   explicit read_metrics(metrics_registry& all)
-      : queries(all.counter({"rpc.query"}, "Reads that this server was asked for.")),
-        blocking(all.gauge({"rpc.queries_blocking"}, "Blocking queries that wait here.")),
-        confirmations(all.sample({"rpc.consistentRead"},
-                                 "Time until the servers agree that a read shows the newest state, "
-                                 "in milliseconds.")) {}
+      : queries(all.counter({"rpc.query"}, "Read requests received by this server.")),
+        blocking(all.gauge({"rpc.queries_blocking"},
+                           "Blocking queries currently waiting on this server.")),
+        confirmations(all.sample(
+            {"rpc.consistentRead"},
+            "Time to confirm with a quorum that a read is consistent, in milliseconds.")) {}
 
   counter_metric& queries;
   gauge_metric& blocking;

@@ -82,10 +82,12 @@ class authority_follower final : public replicator {
     *configure.mutable_brought() = std::move(root);
     ask(std::move(configure), [this, domain, former_domain, has_followed](const m::CaConfigured&) {
       if (has_followed && domain != former_domain)
-        log::warn("certificates: the trust domain changed from {} to {}, following {}",
+        log::warn("connect.ca: the trust domain changed from {} to {}, to match datacenter {}",
                   former_domain, domain, needs().source);
-      log::info("certificates: the CA is under the root of {}, in trust domain {}", needs().source,
-                domain);
+      log::info(
+          "connect.ca: the intermediate CA is signed by the root of datacenter {}, in trust domain "
+          "{}",
+          needs().source, domain);
       finish_round(seen_);
     });
   }

@@ -72,7 +72,8 @@ result<admission> admit_without_token(const m::EnrollRequest& request,
     return new_identity(request, false);
   if (request.server() || !(terms.anybody() || has_proven(request, "client")))
     return refused(
-        "it shows neither a certificate nor a token, and auto_encrypt.allow_tls is not set here");
+        "the request has neither a certificate nor a token, and auto_encrypt.allow_tls is not set "
+        "on the server");
   const auto presented =
       node_certificate_of({request.proven_names().begin(), request.proven_names().end()},
                           {terms.datacenter(), terms.domain(), terms.anybody()});
@@ -98,14 +99,15 @@ result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_
   if (issued_by != asked.terms().datacenter())
     return refused("the token is for the datacenter " + issued_by);
   if (shown.federation.has_value() != asked.federates())
-    return refused(shown.federation ? "a federation token yields no node certificate"
-                                    : "the token is not a federation token");
+    return refused(shown.federation
+                       ? "a federation token cannot be used to obtain a node certificate"
+                       : "the token is not a federation token");
   if (shown.federation && !asked.terms().has_federation())
     return refused("this server is not in the WAN gossip pool of a primary datacenter");
   if (shown.ends_unix_s * m::certificates::ns_a_second < asked.now_ns())
-    return refused("the token has ended: `troupe secure token` makes another one");
+    return refused("the join token has expired: create a new one with `troupe secure token`");
   if (asked.server() && !shown.for_servers)
-    return refused("the token is not for servers");
+    return refused("the join token is not valid for servers");
   m::JoinTokenUse use;
   use.set_token_id(shown.id);
   use.set_uses_max(shown.uses);
@@ -120,7 +122,7 @@ result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_
 // auto_config.authorization: somebody else signs who a node is.
 result<admission> admit_by_others_token(const m::EnrollRequest& asked) {
   if (asked.server())
-    return refused("only a token of the datacenter's own authority makes a server");
+    return refused("a server can only enroll with a join token signed by this datacenter's CA");
   m::AclAuthMethod method;
   method.set_type("jwt");
   *method.mutable_config() = asked.terms().authorization();
@@ -134,7 +136,7 @@ result<admission> admit_by_others_token(const m::EnrollRequest& asked) {
   if (found->to_ask)
     return admission{.use = {}, .to_ask = std::move(found->to_ask)};
   if (!m::auth::assertion_holds(asked.terms().claim_assertions(), asked.node(), found->who))
-    return refused("the token does not say what auto_config.authorization wants");
+    return refused("the token's claims do not satisfy auto_config.authorization");
   return introduced(asked, std::nullopt);
 }
 
@@ -167,7 +169,7 @@ std::string agent_uri(const m::EnrollRequest& request, const std::string& cluste
 result<admission> admit(const m::EnrollRequest& asked, const std::vector<std::string>& authorities,
                         std::optional<std::int64_t> revoked_at_ns) {
   if (asked.node().empty())
-    return refused("the request names no node");
+    return refused("the request has no node name");
   if (asked.intro_token().empty())
     return admit_without_token(asked, revoked_at_ns);
   const auto claims = m::jwt::verified_claims(asked.intro_token(), authorities);
@@ -178,7 +180,7 @@ result<admission> admit(const m::EnrollRequest& asked, const std::vector<std::st
   }
   if (asked.terms().has_authorization())
     return revoked_at_ns ? result<admission>(node_revoked(asked)) : admit_by_others_token(asked);
-  return refused("the token was not signed by this datacenter's authority");
+  return refused("the token was not signed by this datacenter's CA");
 }
 
 result<std::vector<std::string>> names_of(const m::EnrollRequest& asked) {
@@ -189,9 +191,9 @@ result<std::vector<std::string>> names_of(const m::EnrollRequest& asked) {
   for (const auto& name : asked.names()) {
     if (name.empty() || name.find(':') != std::string::npos ||
         is_of_domain(name, asked.terms().domain()))
-      return failure{errc::bad_request, "a certificate for the name \"" + name +
-                                            "\" is not given out: the datacenter's own names say "
-                                            "who somebody is"};
+      return failure{errc::bad_request,
+                     "cannot issue a certificate for the name \"" + name +
+                         "\": names in the cluster's domain are reserved for agent identities"};
     names.push_back(name);
   }
   return names;

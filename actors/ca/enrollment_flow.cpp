@@ -40,7 +40,9 @@ void enrollment::on_found(m::Enrolled& found) {
     return;
   }
   if (!ask_outside_ || request_.heard_size() >= outside_questions_max)
-    return refuse(to_caf({errc::failed, "nobody can be asked who has signed the token"}));
+    return refuse(to_caf({errc::failed,
+                          "cannot verify the token's signature: outbound HTTP requests are "
+                          "unavailable or over their limit"}));
   ask_outside_(std::move(*found.mutable_to_ask()),
                [self = shared_from_this()](m::AclOutsideAnswer answer) {
                  *self->request_.add_heard() = std::move(answer);
@@ -60,8 +62,8 @@ void enrollment::write_use(m::Enrolled made) {
               self->refuse(to_caf({errc::failed, outcome.error()}));
             else if (!outcome.done())
               self->refuse(to_caf({errc::forbidden,
-                                   "the token is used up: as many nodes as it was made for have "
-                                   "come by it"}));
+                                   "the join token has reached its maximum number of uses: create "
+                                   "a new one with `troupe secure token`"}));
             else
               self->promise_.deliver(std::move(made));
           },

@@ -47,12 +47,12 @@ m::result<void> limit_services(const m::JoinTokenRequest& request,
   if (request.server())
     return m::failure{m::errc::bad_request, "a join token for servers cannot limit services"};
   if (request.no_services() && !request.services().empty())
-    return m::failure{m::errc::bad_request, "Services and NoServices exclude each other"};
+    return m::failure{m::errc::bad_request, "Services and NoServices are mutually exclusive"};
   std::size_t bytes = 0;
   for (const auto& name : request.services()) {
     if (name.empty() || name.find_first_of("*,") != std::string::npos)
       return m::failure{m::errc::bad_request,
-                        "each service must be one whole name, without wildcards or commas"};
+                        "each service must be an exact name, without wildcards or commas"};
     bytes += name.size() + 1;
   }
   if (bytes > m::limits::join_token_services_bytes_max)
@@ -82,15 +82,15 @@ m::result<void> grant_federation(const read_transaction& txn, const m::JoinToken
   if (!terms.has_federation())
     return invalid("only a primary datacenter with WAN gossip issues federation tokens");
   if (!is_datacenter_name(request.secondary()))
-    return invalid("a datacenter name has only lowercase letters, digits, - and _");
+    return invalid("a datacenter name may contain only lowercase letters, digits, - and _");
   if (request.secondary() == terms.datacenter())
-    return invalid("the secondary datacenter needs another name than the primary");
+    return invalid("the secondary datacenter's name must differ from the primary's");
   if (token.services)
     return invalid("a federation token cannot limit services");
   if (!request.renew() && request.uses() > 1)
     return invalid("only one server can create a datacenter: Uses must be 1 without Renew");
   if (!accessor.empty() && (!m::is_uuid(accessor) || !storage::find_acl_token(txn, accessor)))
-    return invalid("ReplicationAccessorID names no ACL token");
+    return invalid("ReplicationAccessorID does not match any ACL token");
   token.federation = certificates::federation_grant{terms.datacenter(), accessor, !request.renew()};
   token.datacenter = request.secondary();
   token.for_servers = true;
@@ -204,9 +204,7 @@ std::uint64_t query<m::JoinTokenRequest>::run(const read_transaction& txn,
   }
   const auto ttl = request.ttl() == 0 ? ttl_default : request.ttl();
   if (ttl < 0 || ttl > ttl_max || request.uses() > uses_max) {
-    refuse(
-        {m::errc::bad_request, "a token for joining is good for at most 30 days and 10000 nodes"},
-        out);
+    refuse({m::errc::bad_request, "a join token is limited to 30 days and 10000 nodes"}, out);
     return index;
   }
   certificates::join_token said;

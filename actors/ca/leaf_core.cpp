@@ -26,8 +26,9 @@ leaf_core::leaf_core(std::uint64_t random_seed)
 void leaf_core::ask(question asked, time_point now) {
   const order which{asked.service, asked.token};
   if (!kept_.contains(which) && kept_.size() >= services_max) {
-    answers_.push_back({asked.id, failure{errc::too_many_requests,
-                                          "too many services have certificates of this agent"}});
+    answers_.push_back(
+        {asked.id, failure{errc::too_many_requests,
+                           "this agent has reached its limit of cached leaf certificates"}});
     return;
   }
   auto& one = kept_[which];

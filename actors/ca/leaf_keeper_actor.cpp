@@ -213,8 +213,8 @@ class leaf_keeper_state {
     const auto cause = messages::text_of(why);
     const bool is_own = wanted.service == this_node;
     const bool is_locked_out = is_own && cause.find("tls: ") != std::string::npos;
-    log::warn("certificates: none for {}: {}{}",
-              is_own ? "this node" : "the service " + wanted.service, cause,
+    log::warn("connect.ca: failed to obtain a certificate for {}: {}{}",
+              is_own ? "this node" : "service " + wanted.service, cause,
               is_locked_out ? "; if it missed CA rotations, enroll this node again: see the "
                               "runbook \"Expired certificates\""
                             : "");

@@ -79,7 +79,7 @@ early_response<m::CaSignedAuthority> rule<m::CaSignAuthority>::settle(
 early_response<m::Enrolled> rule<m::EnrollRequest>::settle(m::EnrollRequest& request,
                                                            const router::settling& here) {
   if (!here.enrollment)
-    return m::failure{m::errc::forbidden, "no certificates are given out here"};
+    return m::failure{m::errc::forbidden, "this agent does not issue certificates"};
   request.set_now_ns(here.unix_now_ns ? here.unix_now_ns() : 0);
   *request.mutable_terms() = here.enrollment();
   return no_authority<answer>(here);
@@ -88,10 +88,9 @@ early_response<m::Enrolled> rule<m::EnrollRequest>::settle(m::EnrollRequest& req
 early_response<m::JoinToken> rule<m::JoinTokenRequest>::settle(m::JoinTokenRequest& request,
                                                                const router::settling& here) {
   if (!here.enrollment)
-    return m::failure{
-        m::errc::failed,
-        "nodes cannot join by a token here: this server's own certificate is not of the "
-        "datacenter's authority (see `troupe secure`)"};
+    return m::failure{m::errc::failed,
+                      "cannot enroll nodes with a join token: this server's certificate was not "
+                      "issued by the datacenter's CA (see `troupe secure`)"};
   request.set_now_ns(here.unix_now_ns ? here.unix_now_ns() : 0);
   *request.mutable_terms() = here.enrollment();
   return no_authority<answer>(here);

@@ -38,7 +38,7 @@ agent_scope command_rule<m::RegisterRequest>::scope(const m::RegisterRequest& co
 m::result<void> command_rule<m::Registrations>::validate(m::Registrations& command,
                                                          const router::settling& here) {
   if (command.requests().empty())
-    return invalid_write("the write names no command");
+    return invalid_write("the write request has no command");
   if (command.requests_size() > registrations_max)
     return invalid_write("more than " + std::to_string(registrations_max) +
                          " registrations in one command");

@@ -74,7 +74,7 @@ m::result<void> command_rule<m::ConfigEntrySet>::permit(const m::ConfigEntrySet&
     return authorize_intentions_entry(entry.service_intentions(), context, who);
   const auto* kind = m::config_entries::find_kind(entry);
   if (kind == nullptr)
-    return invalid_write("an entry without a kind");
+    return invalid_write("the config entry has no kind");
   for (const auto& service : kind->referenced_services(entry)) {
     if (auto other = authorize(who.by, resource::service, service, access::read); !other)
       return other;

@@ -34,7 +34,7 @@ messages::result<ip_address> ip_address::parse(std::string_view text) {
   if (inet_pton(AF_INET6, terminated.c_str(), bytes.data()) == 1)
     return from_bytes({bytes.data(), 16});
   return messages::failure{messages::errc::bad_request,
-                           fmt::format("\"{}\" is no IP address", text)};
+                           fmt::format("\"{}\" is not an IP address", text)};
 }
 
 std::string ip_address::text() const {

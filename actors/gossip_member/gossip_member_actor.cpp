@@ -69,7 +69,7 @@ gossip_member::behavior_type gossip_member::make_behavior() {
       [this](const m::PoolQuery& query) { return on_query(query); },
       [this](const m::AnswerQuestion& answer) {
         if (auto given = pool_->serf().answer({answer.ticket()}, answer.payload(), now()); !given)
-          log_once_in_a_while("an answer is not sent: " + given.error().detail);
+          log_once_in_a_while("failed to send a query response: " + given.error().detail);
         carry_out();
       },
       [this, subscribe](const m::SubscribeToMembers&) {
@@ -339,8 +339,10 @@ void gossip_member::finish_queries() {
     for (auto& each : std::exchange(leaves_, {}))
       each.deliver(m::Done());
   if (news.lost_own_name) {
-    log::error("{}: the pool knows another member by the name {}", parts_->settings.log_name,
-               pool_->name());
+    log::error(
+        "{}: node name conflict: another member is already named {}; give each agent a unique "
+        "node_name",
+        parts_->settings.log_name, pool_->name());
     // Not quit(): this may be a socket's turn, with no message after it that would notice.
     caf::anon_send_exit(this, caf::exit_reason::user_shutdown);
   }

@@ -19,7 +19,7 @@ result<join_address> parse_join_address(std::string_view text, std::uint16_t por
   join_address made{std::string{text}, {}, port};
   if (text.empty())
     return failure{errc::bad_request, "Failed to resolve : lookup : no such host"};
-  const failure bad{errc::bad_request, fmt::format("\"{}\" is no address to join", text)};
+  const failure bad{errc::bad_request, fmt::format("\"{}\" is not a valid join address", text)};
   if (const auto slash = text.find('/'); slash != std::string_view::npos)
     text.remove_prefix(slash + 1);
   std::string_view host = text;

@@ -12,33 +12,37 @@ metric_name instances(const std::string& network, std::string state) {
   return {"memberlist.node.instances", {{"network", network}, {"node_state", std::move(state)}}};
 }
 
-constexpr const char* instances_help = "Members of the pool in this state.";
+constexpr const char* instances_help = "Gossip pool members in this state.";
 
 }  // namespace
 
 gossip_metrics::gossip_metrics(metrics_registry& all, const std::string& network)
-    : received_bytes(
-          all.counter(in(network, "memberlist.udp.received"), "Bytes of packets received.")),
-      sent_bytes(all.counter(in(network, "memberlist.udp.sent"), "Bytes of packets sent.")),
+    : received_bytes(all.counter(in(network, "memberlist.udp.received"),
+                                 "Bytes received in gossip UDP packets.")),
+      sent_bytes(
+          all.counter(in(network, "memberlist.udp.sent"), "Bytes sent in gossip UDP packets.")),
       streams_accepted(
-          all.counter(in(network, "memberlist.tcp.accept"), "Streams that others dialled.")),
-      streams_dialled(all.counter(in(network, "memberlist.tcp.connect"), "Streams dialled.")),
-      events(all.counter(in(network, "serf.events"), "User events that came.")),
-      queries(all.counter(in(network, "serf.queries"), "Queries that came.")),
-      health_score(all.gauge(in(network, "memberlist.health.score"),
-                             "This node's own health: 0 is best, probes are slowed by more.")),
-      joined_(all.counter(in(network, "serf.member.join"), "Members that came.")),
-      updated_(all.counter(in(network, "serf.member.update"), "Members that changed.")),
+          all.counter(in(network, "memberlist.tcp.accept"), "Gossip TCP connections accepted.")),
+      streams_dialled(
+          all.counter(in(network, "memberlist.tcp.connect"), "Gossip TCP connections opened.")),
+      events(all.counter(in(network, "serf.events"), "User events received.")),
+      queries(all.counter(in(network, "serf.queries"), "Serf queries received.")),
+      health_score(all.gauge(
+          in(network, "memberlist.health.score"),
+          "Lifeguard health score of this node: 0 is healthy, and higher values slow its probes.")),
+      joined_(all.counter(in(network, "serf.member.join"), "Members that joined.")),
+      updated_(all.counter(in(network, "serf.member.update"),
+                           "Members whose tags or address were updated.")),
       failed_(all.counter(in(network, "serf.member.failed"), "Members that failed.")),
       left_(all.counter(in(network, "serf.member.left"), "Members that left.")),
-      reaped_(all.counter(in(network, "serf.member.reap"), "Members that were forgotten.")),
+      reaped_(all.counter(in(network, "serf.member.reap"), "Members that were reaped.")),
       alive_members_(all.gauge(instances(network, "alive"), instances_help)),
       failed_members_(all.gauge(instances(network, "dead"), instances_help)),
       left_members_(all.gauge(instances(network, "left"), instances_help)),
       suspicions_(all.counter(in(network, "memberlist.msg.suspect"),
-                              "Times that a member was suspected to have failed.")),
+                              "Times that a member was marked as suspect.")),
       flaps_(all.counter(in(network, "serf.member.flap"),
-                         "Members that failed and soon were back.")) {}
+                         "Members that failed and rejoined shortly after (flaps).")) {}
 
 void gossip_metrics::count(serf::member_event_kind kind) const {
   switch (kind) {

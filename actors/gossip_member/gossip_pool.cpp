@@ -83,11 +83,11 @@ void pool_output::clear() {
 
 result<void> validate(const pool_settings& settings) {
   if (settings.advertise.address.is_none() || settings.advertise.port == 0)
-    return failure{errc::bad_request, "a pool member needs an address and a port"};
+    return failure{errc::bad_request, "a gossip member needs an address and a port"};
   if (settings.serf.node_name.size() > limits::gossip_name_bytes_max)
-    return failure{errc::bad_request, "a pool member's name is too long"};
+    return failure{errc::bad_request, "the gossip member name is too long"};
   if (settings.frames.label.size() > limits::gossip_label_bytes_max)
-    return failure{errc::bad_request, "the pool's label is too long"};
+    return failure{errc::bad_request, "the gossip label is too long"};
   if (wire::encode_tags(settings.serf.tags).size() > limits::pool_tags_bytes_max)
     return failure{errc::bad_request, "the encoded length of the tags exceeds 512 bytes"};
   if (auto valid = serf::validate(settings.serf); !valid)

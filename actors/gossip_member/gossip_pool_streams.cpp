@@ -42,7 +42,8 @@ std::string gossip_pool::framed(wire::stream_side side, std::string_view message
   auto bytes = wire::encode_stream(settings_.frames, ring_, side, message);
   if (bytes)
     return std::move(*bytes);
-  warn(fmt::format("a stream of {} bytes is not sent: {}", message.size(), bytes.error().detail));
+  warn(fmt::format("failed to send a stream message of {} bytes: {}", message.size(),
+                   bytes.error().detail));
   return {};
 }
 
@@ -116,7 +117,7 @@ result<void> gossip_pool::on_answer(exchange_number number, const wire::stream_r
                                     swim::time_point now) {
   const auto found = exchanges_.find(number);
   if (found == exchanges_.end())
-    return failure{errc::not_found, "nobody asked for this answer"};
+    return failure{errc::not_found, "unexpected response"};
   const auto kind = found->second;
   exchanges_.erase(found);
   if (answer.type() == wire::message_type::error) {
@@ -128,13 +129,13 @@ result<void> gossip_pool::on_answer(exchange_number number, const wire::stream_r
     const auto ack = wire::decode_ack(answer.body());
     if (answer.type() != wire::message_type::ack || !ack ||
         ack->sequence_number != ping->sequence.value)
-      return failure{errc::failed, "an answer to another ping"};
+      return failure{errc::failed, "ack has the wrong sequence number"};
     if (now <= ping->deadline)
       swim_.on_stream_ping_answered(ping->sequence);
     return {};
   }
   if (answer.type() != wire::message_type::push_pull)
-    return failure{errc::failed, "an answer to no push/pull"};
+    return failure{errc::failed, "unexpected push/pull response"};
   const auto& asked = *std::get_if<push_pull_exchange>(&kind);
   if (auto taken = take_push_pull(answer.body(), asked, now); !taken)
     return taken.error();
@@ -177,7 +178,7 @@ result<std::uint32_t> gossip_pool::take_push_pull(std::string_view body, push_pu
     candidates.push_back({node->name, node->meta, node->state == wire::node_state::left});
   }
   if (!reader || reader->failed())
-    return failure{errc::bad_request, "a push/pull does not decode"};
+    return failure{errc::bad_request, "failed to decode push/pull state"};
   if (kind.is_join) {
     if (auto why = filter_.refuse(candidates)) {
       ++counters_.refused_members;

@@ -29,7 +29,7 @@ early_response<m::IntentionMatches> rule<m::IntentionMatchQuery>::settle(
 m::result<void> rule<m::IntentionMatchQuery>::permit(const m::IntentionMatchQuery& request,
                                                      const asking& who) {
   if (request.names().empty())
-    return m::failure{m::errc::bad_request, "a match needs at least one name"};
+    return m::failure{m::errc::bad_request, "at least one name is required"};
   for (const auto& name : request.names()) {
     if (auto allowed = authorize(who.by, resource::intention, name, access::read); !allowed)
       return allowed;

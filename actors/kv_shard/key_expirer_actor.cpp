@@ -85,7 +85,7 @@ class key_expirer_state {
     if (const auto txn = storage::read_transaction::open(*needs_.state); txn) {
       ended = storage::read_ended_keys(*txn, unix_now, m::limits::key_ends_at_once);
     } else {
-      log::error("keys: {}", txn.error().detail);
+      log::error("kv: failed to read expired keys: {}", txn.error().detail);
       ended.next = unix_now + nanoseconds(m::limits::key_end_retry_max).count();
     }
     core_.found(ended.keys.size(),
@@ -113,7 +113,7 @@ class key_expirer_state {
               if (asked_in != term_)
                 return;
               if (core_.failed(now()))
-                log::warn("keys: some whose time is over stay for now: {}", text_of(why));
+                log::warn("kv: failed to delete expired keys, will retry: {}", text_of(why));
               look_if_due();
             });
   }

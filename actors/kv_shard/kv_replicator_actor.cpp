@@ -33,9 +33,9 @@ class kv_replicator final : public replicator {
                            .permissions = "key:read on the whole prefix at a remote source, and "
                                           "key:write at a remote destination"}),
         way_{.from = given.source, .to = given.destination, .prefix = prefix},
-        lag_gauge_(process_metrics().gauge(
-            {"kv.replication.lag", labels_of(given, prefix)},
-            "Seconds since the replica last held every key that its source had.")),
+        lag_gauge_(
+            process_metrics().gauge({"kv.replication.lag", labels_of(given, prefix)},
+                                    "Seconds since the replica was last in sync with its source.")),
         shadowed_gauge_(process_metrics().gauge(
             {"kv.replication.shadowed", labels_of(given, prefix)},
             "Keys that are not replicated because the destination wrote its own.")) {}

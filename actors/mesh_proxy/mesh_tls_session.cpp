@@ -204,7 +204,7 @@ std::optional<service_identity> mesh_tls_session::check_uri(const std::string& u
   if (!identity)
     fault = "which is not a service";
   else if (!identity->is_in(by.trust_domain_))
-    fault = "which is of another trust domain";
+    fault = "which is in another trust domain";
   else if (!session_key_.empty() && identity != parse_service_identity(expected_uri_))
     fault = "not for " + messages::go_quote(expected_uri_);
   else

@@ -96,8 +96,9 @@ gauge_metric& proxy_metrics::certificate_expiry() const {
 }
 
 gauge_metric& proxy_metrics::config_current() const {
-  return process_metrics().gauge(name("config_current"),
-                                 "1 while the configuration follows the agent's, else 0.");
+  return process_metrics().gauge(
+      name("config_current"),
+      "1 while the proxy's configuration is in sync with the agent, else 0.");
 }
 
 void proxy_metrics::set_certificate_expiry(std::int64_t unix_s) const {

@@ -32,7 +32,7 @@ failure refused(const std::string& what, const std::string& why) {
 failure refused_by_openssl(const std::string& what) {
   const auto* reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
-  return refused(what, reason == nullptr ? "it cannot be used" : reason);
+  return refused(what, reason == nullptr ? "unknown TLS error" : reason);
 }
 
 // `why` starts with the path.
@@ -175,7 +175,7 @@ result<int> min_version_of(const std::string& name) {
       return each.number;
   }
   return refused("tls_min_version",
-                 "\"" + name + "\" is none of TLS_AUTO, TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3");
+                 "\"" + name + "\" is not one of TLS_AUTO, TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3");
 }
 
 result<void> set_min_version(SSL_CTX* context, const std::string& name) {
@@ -256,7 +256,7 @@ result<void> check_tls_parameters(const tls_settings& settings) {
   const std::unique_ptr<SSL_CTX, messages::certificates::freed_by<SSL_CTX_free>> trial(
       SSL_CTX_new(TLS_method()));
   return trial ? set_cipher_suites(trial.get(), settings.cipher_suites)
-               : refused_by_openssl("a context");
+               : refused_by_openssl("creating a TLS context");
 }
 
 tls_context::~tls_context() {
@@ -271,7 +271,7 @@ result<std::shared_ptr<const tls_context>> tls_context::make(const tls_settings&
   ERR_clear_error();
   auto* context = SSL_CTX_new(side == tls_side::dials ? TLS_client_method() : TLS_server_method());
   if (context == nullptr)
-    return refused_by_openssl("a context");
+    return refused_by_openssl("creating a TLS context");
   std::shared_ptr<tls_context> made(new tls_context(context, settings.authority_fingerprint));
   // A peer that just closes has said all: what we speak says itself where it ends.
   SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_NO_RENEGOTIATION);

@@ -151,8 +151,10 @@ class tls_stream final : public byte_stream {
       return {};
     if (refuses_plain_()) {
       if (plain_told.may_tell())
-        log::warn("tls: {} is refused: it does not seal what it says, and verify_incoming is set",
-                  peer().text());
+        log::warn(
+            "tls: rejected non-TLS connection from {}: verify_incoming is set; enable "
+            "verify_outgoing on that agent",
+            peer().text());
       return ended(boost::asio::error::connection_refused);
     }
     is_plain_ = is_shaken_ = true;

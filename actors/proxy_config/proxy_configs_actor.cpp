@@ -265,9 +265,9 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   counter_metric& builds_ = process_metrics().counter(
       {"proxy_config.builds"}, "Proxy configurations that this agent has computed.");
   gauge_metric& proxies_ = process_metrics().gauge(
-      {"proxy_config.proxies"}, "Proxies whose configuration this agent keeps up to date.");
-  gauge_metric& watches_ =
-      process_metrics().gauge({"proxy_config.watches"}, "Watches that those proxies share.");
+      {"proxy_config.proxies"}, "Proxies whose configuration this agent is watching.");
+  gauge_metric& watches_ = process_metrics().gauge({"proxy_config.watches"},
+                                                   "Watches shared by the proxies of this agent.");
 };
 
 }  // namespace

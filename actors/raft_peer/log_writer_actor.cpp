@@ -41,7 +41,7 @@ m::LogPersisted log_writer_state::on_append(m::AppendToLog& write) {
     hard_state = std::move(*write.mutable_hard_state());
   if (!entries_.empty() || hard_state) {
     if (auto done = log_->append(entries_, hard_state); !done)
-      fatal("the Raft log cannot be written: " + storage::remedy_while_running(done.error()));
+      fatal("failed to write the Raft log: " + storage::remedy_while_running(done.error()));
   }
   m::LogPersisted report;
   const auto last = log_->view().last_index();
@@ -53,12 +53,12 @@ m::LogPersisted log_writer_state::on_append(m::AppendToLog& write) {
 void log_writer_state::on_compact(const m::CompactLog& request) {
   const auto trailing = request.no_trailing() ? 0 : rules_->load()->trailing_entries;
   if (auto done = log_->compact({request.index()}, trailing); !done)
-    fatal("the Raft log cannot be cut: " + storage::remedy_while_running(done.error()));
+    fatal("failed to truncate the Raft log: " + storage::remedy_while_running(done.error()));
 }
 
 m::LogReset log_writer_state::on_reset(const m::ResetLog& request) {
   if (auto done = log_->reset_to({{request.index()}, {request.term()}}); !done)
-    fatal("the Raft log cannot be replaced by a snapshot: " +
+    fatal("failed to reset the Raft log to a snapshot: " +
           storage::remedy_while_running(done.error()));
   return {};
 }

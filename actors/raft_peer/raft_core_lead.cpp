@@ -26,9 +26,9 @@ result<log_index> raft_core::propose(std::string data, std::uint32_t format) {
   if (!std::holds_alternative<leader>(role_))
     return not_leader();
   if (is_handing_over())
-    return failure{errc::unavailable, "the leadership is being handed over"};
+    return failure{errc::unavailable, "leadership transfer in progress"};
   if (data.size() > messages::limits::log_entry_bytes_max)
-    return failure{errc::too_large, "the command is larger than a log entry may be"};
+    return failure{errc::too_large, "the command exceeds the maximum Raft log entry size"};
   append_own(LogEntry::COMMAND, std::move(data), format);
   return log_.last().index;
 }
@@ -261,7 +261,7 @@ result<void> raft_core::read_index(read_ticket ticket, bool always_confirm, time
   if (!lead)
     return not_leader();
   if (lead->reads.size() >= options_.reads_waiting_max)
-    return failure{errc::unavailable, "too many reads wait for the other servers"};
+    return failure{errc::unavailable, "too many reads are waiting for a quorum"};
   const auto index = std::max(commit_index_, lead->own_term_index);
   const auto lease = lease_until();
   if (now < lease && (!always_confirm || lease == time_point::max())) {

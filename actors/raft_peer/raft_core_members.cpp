@@ -57,7 +57,7 @@ result<void> raft_core::bootstrap(RaftConfiguration servers, time_point now, boo
   if (begins_a_datacenter() && servers.SerializeAsString() == configuration().SerializeAsString())
     return {};
   if (!is_free())
-    return failure{errc::conflict, "this server belongs to a datacenter already"};
+    return failure{errc::conflict, "this server is already part of a cluster"};
   if (servers.servers_size() > static_cast<int>(messages::limits::raft_servers_max))
     return failure{errc::bad_request, "too many servers"};
   servers_ = configuration_history({0}, std::move(servers));
@@ -76,11 +76,11 @@ result<void> raft_core::may_change_servers() const {
   if (!lead)
     return not_leader();
   if (lead->handing_over)
-    return failure{errc::unavailable, "the leadership is being handed over"};
+    return failure{errc::unavailable, "leadership transfer in progress"};
   const bool is_under_way =
       commit_index_ < lead->own_term_index || configuration_index() > commit_index_;
   if (is_under_way && !is_seeded(seeded_fault::changes_servers_two_at_a_time))
-    return failure{errc::unavailable, "another change of the servers is under way"};
+    return failure{errc::unavailable, "another Raft configuration change is in progress"};
   return {};
 }
 
@@ -88,14 +88,14 @@ result<void> raft_core::add_server(const RaftServer& server, time_point now) {
   if (auto may = may_change_servers(); !may)
     return may;
   if (server.id().empty())
-    return failure{errc::bad_request, "a server needs an id"};
+    return failure{errc::bad_request, "a server ID is required"};
   auto servers = configuration();
   const auto* there = find_in(servers, server.id());
   const bool is_voter_now = there && !there->non_voter();
   if (!there && servers.servers_size() >= static_cast<int>(messages::limits::raft_servers_max))
     return failure{errc::bad_request, "too many servers"};
   if (is_voter_now && server.non_voter() && servers_.voters().size() == 1)
-    return failure{errc::bad_request, "the last voter must stay one"};
+    return failure{errc::bad_request, "the last voter cannot be demoted"};
   if (server.non_voter() || is_voter_now) {
     auto& joining = std::get<leader>(role_).joining;
     if (joining && joining->server.id() == server.id())
@@ -106,7 +106,7 @@ result<void> raft_core::add_server(const RaftServer& server, time_point now) {
   }
   if (auto& joining = std::get<leader>(role_).joining;
       joining && joining->server.id() != server.id())
-    return failure{errc::unavailable, "another server is about to become a voter"};
+    return failure{errc::unavailable, "another server is being promoted to voter"};
   if (!there) {
     auto first = server;
     first.set_non_voter(true);
@@ -210,10 +210,10 @@ result<void> raft_core::transfer_leadership(const std::optional<server_id>& to, 
   if (!lead)
     return not_leader();
   if (lead->handing_over)
-    return failure{errc::unavailable, "the leadership is being handed over"};
+    return failure{errc::unavailable, "leadership transfer in progress"};
   const auto chosen = to ? to->value : furthest_voter();
   if (chosen == options_.self.value || !is_voter(chosen))
-    return failure{errc::bad_request, "cannot find a voter to hand the leadership to"};
+    return failure{errc::bad_request, "cannot find a voter to transfer leadership to"};
   lead->handing_over =
       handover{.to = chosen, .due = now + options_.election_timeout_max, .told = false};
   return {};

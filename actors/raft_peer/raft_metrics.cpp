@@ -9,34 +9,38 @@ using messages::AclWrite;
 
 raft_metrics::raft_metrics(metrics_registry& all)
     : applies(all.counter({"raft.apply"}, "Commands appended to the log by the leader.")),
-      commit_time(all.sample({"raft.commitTime"},
-                             "Time from a command's append to its commitment, in milliseconds.")),
-      log_write_time(all.sample({"raft.leader.dispatchLog"},
-                                "Time to make a batch of entries durable, in milliseconds.")),
-      log_write_entries(
-          all.gauge({"raft.leader.dispatchNumLogs"}, "Entries made durable in the last batch.")),
-      follower_write_time(all.sample({"raft.rpc.appendEntries.storeLogs"},
-                                     "Time to make a leader's entries durable, in milliseconds.")),
+      commit_time(
+          all.sample({"raft.commitTime"}, "Time to commit a Raft log entry, in milliseconds.")),
+      log_write_time(
+          all.sample({"raft.leader.dispatchLog"},
+                     "Time to write and fsync a batch of Raft log entries, in milliseconds.")),
+      log_write_entries(all.gauge({"raft.leader.dispatchNumLogs"},
+                                  "Raft log entries written in the last batch.")),
+      follower_write_time(
+          all.sample({"raft.rpc.appendEntries.storeLogs"},
+                     "Time for the leader to write and fsync Raft log entries, in milliseconds.")),
       apply_batch_time(all.sample({"raft.fsm.applyBatch"},
                                   "Time to apply a batch of entries, in milliseconds.")),
       apply_batch_entries(all.sample({"raft.fsm.applyBatchNum"}, "Entries applied in one batch.")),
       last_batch_entries(all.gauge({"raft.commitNumLogs"}, "Entries applied in the last batch.")),
       follower_silence(
           all.sample({"raft.leader.lastContact"},
-                     "Time since the leader last heard of a server with a vote, in milliseconds.")),
+                     "Time since the leader last had contact with a voter, in milliseconds.")),
       became_leader(all.counter({"raft.state.leader"}, "Elections won.")),
-      became_candidate(all.counter({"raft.state.candidate"}, "Elections begun.")),
-      became_follower(all.counter({"raft.state.follower"}, "Times this server began to follow.")),
-      is_leader(all.gauge({"server.isLeader"}, "Whether this server leads: 0 or 1.")),
+      became_candidate(all.counter({"raft.state.candidate"}, "Elections started.")),
+      became_follower(all.counter({"raft.state.follower"}, "Times this server became a follower.")),
+      is_leader(all.gauge({"server.isLeader"}, "1 if this server is the leader, else 0.")),
       applied_index(all.gauge({"raft.applied_index"}, "Index of the last entry applied.")),
       last_index(all.gauge({"raft.last_index"}, "Index of the last entry in the log.")),
-      kv_(all.sample({"kvs.apply"}, "Time of a key's write, in milliseconds.")),
-      txn_(all.sample({"txn.apply"}, "Time of a transaction's write, in milliseconds.")),
-      register_(all.sample({"catalog.register"}, "Time of a registration, in milliseconds.")),
-      deregister_(all.sample({"catalog.deregister"}, "Time of a deregistration, in milliseconds.")),
-      session_(all.sample({"session.apply"}, "Time of a session's write, in milliseconds.")),
+      kv_(all.sample({"kvs.apply"}, "Time to apply a KV write, in milliseconds.")),
+      txn_(all.sample({"txn.apply"}, "Time to apply a transaction, in milliseconds.")),
+      register_(all.sample({"catalog.register"},
+                           "Time to apply a catalog registration, in milliseconds.")),
+      deregister_(all.sample({"catalog.deregister"},
+                             "Time to apply a catalog deregistration, in milliseconds.")),
+      session_(all.sample({"session.apply"}, "Time to apply a session write, in milliseconds.")),
       query_(all.sample({"prepared-query.apply"},
-                        "Time of a prepared query's write, in milliseconds.")) {
+                        "Time to apply a prepared query write, in milliseconds.")) {
   for (const auto& [of, path] : {std::pair{AclWrite::kTokenSet, "acl.token.upsert"},
                                  {AclWrite::kTokenDelete, "acl.token.delete"},
                                  {AclWrite::kPolicySet, "acl.policy.upsert"},
@@ -48,7 +52,7 @@ raft_metrics::raft_metrics(metrics_registry& all)
                                  {AclWrite::kBindingRuleSet, "acl.bindingrule.upsert"},
                                  {AclWrite::kBindingRuleDelete, "acl.bindingrule.delete"},
                                  {AclWrite::kLogout, "acl.logout"}})
-    acl_[of] = &all.sample({path}, "Time of such a write, in milliseconds.");
+    acl_[of] = &all.sample({path}, "Time to apply a write of this type, in milliseconds.");
 }
 
 sample_metric* raft_metrics::time_of(const messages::Command& command) const {

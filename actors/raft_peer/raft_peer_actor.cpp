@@ -31,7 +31,7 @@ failure no_leader() {
 }
 
 failure overloaded() {
-  return {errc::unavailable, "too many requests wait for the Raft log"};
+  return {errc::unavailable, "too many requests are waiting for the Raft log"};
 }
 
 failure leadership_lost() {
@@ -121,8 +121,8 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
     return to_caf(data.error());
   if (storage::needed_vocabulary(request.command()) > core_->common_vocabulary())
     return to_caf({messages::errc::unknown_request,
-                   "a server of this datacenter is of a version that does not know it yet: upgrade "
-                   "all servers to " +
+                   "a server in this datacenter runs a version that does not support this "
+                   "operation: upgrade all servers to " +
                        std::string(m::troupe_version) + " first"});
   auto promise = self_->make_response_promise<m::CommandResult>();
   const auto hold = std::min<std::chrono::nanoseconds>(needs_->hold_timeout,
@@ -373,7 +373,7 @@ void raft_peer_state::write(raft_output&& output) {
             on_written(number, messages);
           },
           // It has ended, and this actor, being linked to it, is about to.
-          [](const caf::error&) { fatal("the log writer has gone"); });
+          [](const caf::error&) { fatal("the Raft log writer exited unexpectedly"); });
 }
 
 void raft_peer_state::on_written(write_number number, const std::vector<m::RaftMessage>& messages) {
@@ -396,7 +396,7 @@ void raft_peer_state::apply_next() {
                                       messages::limits::raft_bytes_per_message_max);
   if (entries.empty())
     fatal(storage::remedy_while_running(
-        {errc::corrupt, "the Raft log has lost an entry that is not applied yet"}));
+        {errc::corrupt, "an unapplied entry is missing from the Raft log"}));
   m::ApplyEntries batch;
   batch.mutable_entries()->Reserve(static_cast<int>(entries.size()));
   for (auto& entry : entries) {
@@ -417,7 +417,7 @@ void raft_peer_state::apply_next() {
             metrics_->apply_batch_time.add(now() - since);
             on_applied(applied);
           },
-          [](const caf::error&) { fatal("the state machine has gone"); });
+          [](const caf::error&) { fatal("the state machine exited unexpectedly"); });
 }
 
 void raft_peer_state::leave_writers(const m::ApplyEntries& batch) {

@@ -127,7 +127,7 @@ void raft_peer_state::answer_locally(read wanted) {
   if (core_->is_refilling() || known < needed || known.value == 0) {
     wanted.promise.deliver(to_caf(
         {m::errc::failed,
-         "this server's state is incomplete until it hears from a leader (it has applied index " +
+         "this server's state is incomplete until a leader contacts it (it has applied index " +
              std::to_string(applied_.value) + ", and its log ends at " +
              std::to_string(status.last.index.value) +
              "). If the quorum is lost, keep its data directory: stop the server and run `troupe "

@@ -36,7 +36,7 @@ caf::result<m::BootstrapPromise> raft_peer_state::on_promise(const m::PromiseBoo
 
 caf::result<m::RaftServersChanged> raft_peer_state::on_bootstrap(const m::BootstrapRaft& request) {
   if (request.from() != promised_to_ && now() < promised_until_)
-    return to_caf({errc::conflict, "another server was promised to begin the datacenter"});
+    return to_caf({errc::conflict, "another server is already bootstrapping the cluster"});
   tell_time();
   if (auto done = core_->bootstrap(request.configuration(), now(), request.stand_at_once()); !done)
     return to_caf(done.error());
@@ -64,7 +64,7 @@ caf::result<m::RaftServersChanged> raft_peer_state::on_remove_server(
 caf::result<m::RaftServersChanged> raft_peer_state::await_change(server_change wanted) {
   flush_soon();
   if (changes_.size() >= messages::limits::raft_server_changes_waiting_max)
-    return to_caf({errc::unavailable, "too many changes of the servers wait"});
+    return to_caf({errc::unavailable, "too many pending Raft configuration changes"});
   auto promise = self_->make_response_promise<m::RaftServersChanged>();
   wanted.promise = promise;
   wanted.deadline = now() + messages::limits::raft_server_change_timeout;
@@ -90,11 +90,11 @@ std::optional<messages::result<m::RaftServersChanged>> raft_peer_state::outcome_
     return changed;
   }
   if (core_->status().role != role_name::leader)
-    return failure{errc::failed, "leadership lost while changing the servers"};
+    return failure{errc::failed, "leadership lost while changing the Raft configuration"};
   if (is_committed && core_->catching_up() != server_id{wanted.server.id()})
-    return failure{errc::unavailable, "the server was not heard of and stays without a vote"};
+    return failure{errc::unavailable, "the server did not respond and remains a non-voter"};
   if (now() >= wanted.deadline)
-    return failure{errc::timed_out, "the servers could not be changed in time"};
+    return failure{errc::timed_out, "timed out changing the Raft configuration"};
   return std::nullopt;
 }
 

@@ -80,7 +80,7 @@ messages::result<void> snapshot_mover_state::verify_before_sending(
     verified_ = snapshot.path;
     verified_at_ = self_->clock().now();
   } else if (sound.error().code == errc::corrupt) {
-    log::warn("raft: {}; taking a new one", sound.error().detail);
+    log::warn("raft: snapshot failed verification, taking a new one: {}", sound.error().detail);
     machine_->snapshots().set_aside(snapshot);
     take_snapshot_();
   }
@@ -113,8 +113,9 @@ caf::result<m::SnapshotPiece> snapshot_mover_state::on_read(const m::ReadSnapsho
   const auto count =
       ::pread(*from->opened, data.data(), data.size(), static_cast<off_t>(request.offset()));
   if (count <= 0)
-    return to_caf(count < 0 ? disk_failure(from->snapshot.path)
-                            : failure{errc::unavailable, "there is nothing behind its end"});
+    return to_caf(count < 0
+                      ? disk_failure(from->snapshot.path)
+                      : failure{errc::unavailable, "the offset is past the end of the snapshot"});
   data.resize(static_cast<std::size_t>(count));
   piece.set_done(request.offset() + data.size() >= from->snapshot.bytes);
   return piece;
@@ -130,7 +131,7 @@ caf::result<m::SnapshotPieceStored> snapshot_mover_state::on_store(
     receiving_.reset(new int{opened});
   }
   if (!receiving_)
-    return to_caf({errc::unavailable, "a snapshot must be received from its start"});
+    return to_caf({errc::unavailable, "a snapshot transfer must start at offset 0"});
   const auto& data = request.data();
   const auto written =
       ::pwrite(*receiving_, data.data(), data.size(), static_cast<off_t>(request.offset()));

@@ -87,7 +87,7 @@ installing_state_machine_actor::behavior_type state_machine_state::start(
   snapshot_time_ = &needs_.metrics->sample(
       {"raft.snapshot.takeSnapshot"}, "Time to take a snapshot of the state, in milliseconds.");
   snapshots_failed_ =
-      &needs_.metrics->counter({"raft.snapshot.failed"}, "Snapshots that could not be taken.");
+      &needs_.metrics->counter({"raft.snapshot.failed"}, "Raft snapshots that failed.");
   const auto snapshots = needs_.machine->snapshots().list();
   if (!snapshots.empty())
     snapshot_index_ = snapshots.front().position.index.value;
@@ -121,7 +121,7 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
                                  needs_.catalog_followers->any());
   auto batch = needs_.machine->apply(entries_, {is_awaited ? request.awaited_from() : UINT64_MAX});
   if (!batch)
-    fatal("the state cannot follow the Raft log: " + storage::remedy_while_running(batch.error()));
+    fatal("failed to apply the Raft log: " + storage::remedy_while_running(batch.error()));
   needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
   // The raft_peer ends a batch with it.
   if (const auto check = entries_.empty() ? std::nullopt : storage::state_check_in(entries_.back()))
@@ -179,7 +179,7 @@ caf::result<m::SnapshotInstalled> state_machine_state::on_install(
     return to_caf(adopted.error());
   const storage::log_position expected{{request.index()}, {request.term()}};
   if (adopted->position != expected)
-    return to_caf({messages::errc::corrupt, "the snapshot is not the one that was announced"});
+    return to_caf({messages::errc::corrupt, "the received snapshot does not match its metadata"});
   m::ResetLog reset;
   reset.set_index(request.index());
   reset.set_term(request.term());
@@ -187,15 +187,14 @@ caf::result<m::SnapshotInstalled> state_machine_state::on_install(
   self_->request(needs_.log_writer, caf::infinite, std::move(reset))
       .then([this, promise,
              adopted = *adopted](const m::LogReset&) mutable { promise.deliver(restore(adopted)); },
-            [](const caf::error&) { fatal("the log writer has gone"); });
+            [](const caf::error&) { fatal("the Raft log writer exited unexpectedly"); });
   return promise;
 }
 
 m::SnapshotInstalled state_machine_state::restore(const storage::snapshot_file& adopted) {
   const auto changes = needs_.machine->restore(adopted);
   if (!changes)
-    fatal("the state cannot be replaced by a snapshot: " +
-          storage::remedy_while_running(changes.error()));
+    fatal("failed to install a snapshot: " + storage::remedy_while_running(changes.error()));
   snapshot_index_ = adopted.position.index.value;
   needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
   tell_of_access(*changes);
@@ -281,7 +280,8 @@ void state_machine_state::take_snapshot() {
           [this](const caf::error& why) {
             snapshot_under_way_ = false;
             snapshots_failed_->add();
-            log::warn("raft: no snapshot was taken, so the log keeps growing: {}", text_of(why));
+            log::warn("raft: failed to take a snapshot, so the log keeps growing: {}",
+                      text_of(why));
           });
 }
 

@@ -44,7 +44,8 @@ std::vector<std::string> timeline_lines::of(const std::vector<messages::Timeline
       continue;
     if (++lines_ > messages::limits::timeline_lines_per_second) {
       if (lines_ == messages::limits::timeline_lines_per_second + 1)
-        lines.emplace_back("timeline: more happens than is told here: see `troupe timeline`");
+        lines.emplace_back(
+            "timeline: log rate limit reached; see `troupe timeline` for all entries");
       break;
     }
     lines.push_back(line_of(entry, unix_now_ns));

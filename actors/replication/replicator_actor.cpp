@@ -65,8 +65,8 @@ replicator::replicator(replicator_needs needs, replicator_traits traits)
     };
     gauges_.push_back(
         {gauge(".status", "1 if the last round of replication succeeded, else 0."),
-         gauge(".index", "The source's index up to which everything is replicated."),
-         gauge(".lag", "Seconds since the replica last held everything that its source had."),
+         gauge(".index", "Last source index that was fully replicated."),
+         gauge(".lag", "Seconds since the replica was last in sync with its source."),
          gauge(".stopped", "1 if replication is stopped because the source was rebuilt.")});
   }
 }

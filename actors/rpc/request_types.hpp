@@ -107,7 +107,7 @@ bool route(message& request, router::router_state& router) const override {
   } else {
     static_assert(
         traits::by != answerer::router || requires { &traits::settle; },
-        "nobody answers this request");
+        "no handler for this request");
     return false;
   }
 }

@@ -12,7 +12,7 @@ void actor_thread::start() {
     try {
       run();
     } catch (const std::exception& why) {
-      fatal(std::string("unexpected exception on an actor's thread: ") + why.what());
+      fatal(std::string("unexpected exception on an actor thread: ") + why.what());
     }
   });
 }

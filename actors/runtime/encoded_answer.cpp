@@ -71,7 +71,7 @@ messages::result<void> decode_answer(const messages::EncodedAnswer& encoded,
   const bool is_whole =
       encoded.is_deflated() ? inflate_into(encoded, bytes) : bytes.size() == encoded.size();
   if (!is_whole || !into.MergeFromString(bytes))
-    return messages::failure{messages::errc::corrupt, "the answer of a server cannot be read"};
+    return messages::failure{messages::errc::corrupt, "failed to decode the server's response"};
   return {};
 }
 

@@ -8,7 +8,7 @@
 namespace troupe::actors {
 
 void fatal(std::string_view why) {
-  spdlog::critical("agent: it ends: {}", why);
+  spdlog::critical("agent: exiting on a fatal error: {}", why);
   std::fprintf(stderr, "==> %.*s\n", static_cast<int>(why.size()), why.data());
   std::fflush(stderr);
   _exit(1);

@@ -37,7 +37,8 @@ result<nameless_file> nameless_file::make(const std::filesystem::path& in) {
   if (made < 0)
     made = make_and_unlink(in);
   if (made < 0)
-    return failure{errc::io, "a file in " + in.string() + ": " + std::strerror(errno)};
+    return failure{errc::io, "failed to create a temporary file in " + in.string() + ": " +
+                                 std::strerror(errno)};
   return nameless_file(made);
 }
 
@@ -60,7 +61,7 @@ result<void> check_space(int descriptor) {
   const auto free = std::uint64_t{space.f_bavail} * space.f_frsize;
   if (free >= messages::limits::disk_free_bytes_min)
     return {};
-  return failure{errc::io, "no space left on the disk but what the agent itself needs"};
+  return failure{errc::io, "no space left on the disk, apart from the agent's reserve"};
 }
 
 }  // namespace troupe::actors

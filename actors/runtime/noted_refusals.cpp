@@ -14,8 +14,8 @@ void noted_refusals::note(const std::string& accessor, std::string_view resource
   refusal.set_access(std::string(wanted));
   refusal.set_last(now_ns);
   if (count(refusal))
-    log::warn("acl: not enforced: {} would be refused {}:{} on {}",
-              accessor.empty() ? "somebody without a known token" : "token " + accessor, resource,
+    log::warn("acl: not enforced: {} would be denied {}:{} on {}",
+              accessor.empty() ? "a caller without a known token" : "token " + accessor, resource,
               wanted, messages::go_quote(name));
 }
 

@@ -8,8 +8,8 @@ namespace troupe::actors {
 
 shared_answers::shared_answers(std::size_t bytes_max)
     : bytes_max_(bytes_max),
-      written_(process_metrics().counter({"answers.written"},
-                                         "Answers that were written for all who ask the same.")) {}
+      written_(process_metrics().counter(
+          {"answers.written"}, "Responses encoded for sharing between identical requests.")) {}
 
 // -- questions -------------------------------------------------------------------
 

@@ -26,7 +26,7 @@ void carry_out(const std::function<void()>& work) {
   try {
     work();
   } catch (const std::exception& why) {
-    fatal(std::string("unexpected exception on a side thread: ") + why.what());
+    fatal(std::string("unexpected exception on a worker thread: ") + why.what());
   }
 }
 

@@ -91,7 +91,7 @@ result<std::string> read_file(const std::string& path, const file_limits& limits
     if (count < 0 && errno != EAGAIN && errno != EINTR)
       return system_failure("read", path);
     if (count == 0 && !is_ready)
-      return failure{errc::io, fmt::format("read {}: nobody writes to this pipe", path)};
+      return failure{errc::io, fmt::format("read {}: the pipe has no writer", path)};
     filled += static_cast<std::size_t>(std::max<ssize_t>(count, 0));
     if (filled > limits.bytes_max)
       return failure{errc::bad_request,

@@ -50,9 +50,9 @@ class session_keeper_state {
   session_keeper_actor::behavior_type start(session_keeper_needs needs) {
     needs_ = std::move(needs);
     active_ = &needs_.metrics->gauge({"session_ttl.active"},
-                                     "Sessions with a time to live that the leader counts down.");
+                                     "Sessions with a TTL that the leader is tracking.");
     invalidations_ = &needs_.metrics->sample(
-        {"session_ttl.invalidate"}, "Time to end a session that has expired, in milliseconds.");
+        {"session_ttl.invalidate"}, "Time to invalidate an expired session, in milliseconds.");
     renewals_ =
         &needs_.metrics->sample({"session.renew"}, "Time to renew a session, in milliseconds.");
     self_->send(needs_.state_machine, m::SubscribeToChanges{});
@@ -212,7 +212,7 @@ class session_keeper_state {
     auto txn = storage::read_transaction::open(*needs_.state);
     if (txn)
       return *std::move(txn);
-    log::error("sessions: {}", txn.error().detail);
+    log::error("sessions: failed to read sessions: {}", txn.error().detail);
     return std::nullopt;
   }
 
@@ -239,7 +239,8 @@ class session_keeper_state {
               schedule_tick();
             },
             [this, id](const caf::error& why) {
-              log::warn("sessions: {} has expired and stays for now: {}", id, text_of(why));
+              log::warn("sessions: failed to invalidate expired session {}, will retry: {}", id,
+                        text_of(why));
               core_.end_failed(id, now());
               schedule_tick();
             });

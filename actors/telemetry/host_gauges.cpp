@@ -45,7 +45,7 @@ void host_gauges::update() {
   set_processors();
   timespec up{};
   ::clock_gettime(CLOCK_BOOTTIME, &up);
-  set("host.uptime", "Seconds since the machine's start.", static_cast<double>(up.tv_sec));
+  set("host.uptime", "Host uptime, in seconds.", static_cast<double>(up.tv_sec));
 }
 
 void host_gauges::set(const char* path, const char* help, double value,
@@ -57,13 +57,12 @@ void host_gauges::set_memory() const {
   const auto memory = read_memory();
   if (!memory)
     return;
-  set("host.memory.total", "Memory, in bytes.", static_cast<double>(memory->total()));
-  set("host.memory.available", "Memory that programs could get, in bytes.",
+  set("host.memory.total", "Total host memory, in bytes.", static_cast<double>(memory->total()));
+  set("host.memory.available", "Available host memory, in bytes.",
       static_cast<double>(memory->available()));
-  set("host.memory.free", "Memory that nothing is in, in bytes.",
-      static_cast<double>(memory->free()));
-  set("host.memory.used", "Memory in use, in bytes.", static_cast<double>(memory->used()));
-  set("host.memory.used_percent", "The same of all memory, in percent.", memory->used_percent());
+  set("host.memory.free", "Free host memory, in bytes.", static_cast<double>(memory->free()));
+  set("host.memory.used", "Used host memory, in bytes.", static_cast<double>(memory->used()));
+  set("host.memory.used_percent", "Used host memory, in percent.", memory->used_percent());
 }
 
 void host_gauges::set_disk() const {
@@ -73,10 +72,10 @@ void host_gauges::set_disk() const {
   const metric_labels where{{"path", data_dir_}};
   set("host.disk.size", "Size of the file system, in bytes.", static_cast<double>(disk->total()),
       where);
-  set("host.disk.used", "Space in use, in bytes.", static_cast<double>(disk->used()), where);
-  set("host.disk.available", "Space that programs could get, in bytes.",
-      static_cast<double>(disk->free()), where);
-  set("host.disk.used_percent", "Space in use, in percent.", disk->used_percent(), where);
+  set("host.disk.used", "Used disk space, in bytes.", static_cast<double>(disk->used()), where);
+  set("host.disk.available", "Available disk space, in bytes.", static_cast<double>(disk->free()),
+      where);
+  set("host.disk.used_percent", "Used disk space, in percent.", disk->used_percent(), where);
   set("host.disk.inodes_percent", "Inodes in use, in percent.", disk->inodes_used_percent(), where);
 }
 
@@ -97,11 +96,11 @@ void host_gauges::set_processors() {
     const metric_labels which{{"cpu", name}};
     const auto idle = share(&cpu_times::idle);
     const auto iowait = share(&cpu_times::iowait);
-    set("host.cpu.total", "Time at work, in percent.", 100 - idle - iowait, which);
-    set("host.cpu.user", "Time in programs, in percent.", share(&cpu_times::user), which);
-    set("host.cpu.system", "Time in the kernel, in percent.", share(&cpu_times::system), which);
-    set("host.cpu.idle", "Time without work, in percent.", idle, which);
-    set("host.cpu.iowait", "Time without work but for a disk's, in percent.", iowait, which);
+    set("host.cpu.total", "Total CPU utilization, in percent.", 100 - idle - iowait, which);
+    set("host.cpu.user", "User CPU time, in percent.", share(&cpu_times::user), which);
+    set("host.cpu.system", "System CPU time, in percent.", share(&cpu_times::system), which);
+    set("host.cpu.idle", "Idle CPU time, in percent.", idle, which);
+    set("host.cpu.iowait", "CPU time waiting for I/O, in percent.", iowait, which);
   }
   before_ = std::move(now);
 }

@@ -31,7 +31,8 @@ log_watch::log_watch(log_watch_options options, std::function<void()> wake)
 std::string log_watch::dropped_notice() const {
   if (dropped_ == 0)
     return {};
-  const auto text = std::to_string(dropped_) + " lines were dropped: read too slowly";
+  const auto text =
+      std::to_string(dropped_) + " log lines were dropped: the client is reading too slowly";
   if (options_.form == log_form::json)
     return R"({"@level":"warn","@message":"agent: monitor: )" + text + "\"}\n";
   return "[WARN]  agent: monitor: " + text + "\n";
@@ -90,7 +91,8 @@ messages::result<std::shared_ptr<log_watch>> log_watches::watch(log_watch_option
   auto made = std::make_shared<log_watch>(options, std::move(wake));
   const std::lock_guard lock(mutex_);
   if (all_.size() >= limits::log_watches_max)
-    return messages::failure{messages::errc::too_many_requests, "too many monitors of this agent"};
+    return messages::failure{messages::errc::too_many_requests,
+                             "too many log monitors on this agent"};
   all_.push_back(made);
   tell_lowest();
   // What the caller holds is a handle of its own, whose end ends the watch.

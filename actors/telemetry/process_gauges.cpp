@@ -9,12 +9,14 @@ namespace troupe::actors {
 
 process_gauges::process_gauges(metrics_registry& metrics)
     : allocated_(metrics.gauge({"runtime.alloc_bytes"},
-                               "Memory in use that no file stands behind, in bytes.")),
-      from_system_(metrics.gauge({"runtime.sys_bytes"}, "The same with what was swapped out.")),
-      resident_(metrics.gauge({"runtime.resident_bytes"}, "Memory of it that is resident.")) {
+                               "Anonymous resident memory of the process, in bytes.")),
+      from_system_(metrics.gauge({"runtime.sys_bytes"},
+                                 "Anonymous memory of the process, including swap, in bytes.")),
+      resident_(
+          metrics.gauge({"runtime.resident_bytes"}, "Resident memory of the process, in bytes.")) {
   metrics
       .gauge({"version", {{"version", std::string(messages::consul_version)}, {"pre_release", ""}}},
-             "The version of the API; always 1.")
+             "Always 1; the label holds the Consul API version.")
       .set(1);
 }
 

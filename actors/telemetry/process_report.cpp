@@ -84,17 +84,17 @@ process_facts read_process_facts(std::int64_t unix_now_ns) {
 
 std::string to_prometheus(const process_facts& facts) {
   std::string out;
-  add(out, "process_cpu_seconds_total", "counter", "Time on processors, in seconds.",
+  add(out, "process_cpu_seconds_total", "counter", "Total user and system CPU time, in seconds.",
       facts.cpu_seconds);
-  add(out, "process_max_fds", "gauge", "Files that may be open.",
+  add(out, "process_max_fds", "gauge", "Maximum number of open file descriptors.",
       static_cast<double>(facts.open_files_max));
-  add(out, "process_open_fds", "gauge", "Files that are open.",
+  add(out, "process_open_fds", "gauge", "Number of open file descriptors.",
       static_cast<double>(facts.open_files));
-  add(out, "process_resident_memory_bytes", "gauge", "Memory that is resident, in bytes.",
+  add(out, "process_resident_memory_bytes", "gauge", "Resident memory size, in bytes.",
       static_cast<double>(facts.resident_bytes));
-  add(out, "process_start_time_seconds", "gauge", "When it started, in seconds since 1970.",
+  add(out, "process_start_time_seconds", "gauge", "Start time of the process, in Unix time.",
       facts.start_unix_s);
-  add(out, "process_virtual_memory_bytes", "gauge", "Its address space, in bytes.",
+  add(out, "process_virtual_memory_bytes", "gauge", "Virtual memory size, in bytes.",
       static_cast<double>(facts.virtual_bytes));
   return out;
 }

@@ -20,19 +20,19 @@ gauge_named_twice make_gauge(metrics_registry& metrics, const std::string& datac
 state_gauges::state_gauges(metrics_registry& metrics, std::string datacenter)
     : metrics_(metrics),
       datacenter_(std::move(datacenter)),
-      keys_(make_gauge(metrics, datacenter_, "state.kv_entries", "Keys of the store.")),
+      keys_(make_gauge(metrics, datacenter_, "state.kv_entries", "Keys in the KV store.")),
       nodes_(make_gauge(metrics, datacenter_, "state.nodes", "Nodes in the catalog.")),
-      services_(
-          make_gauge(metrics, datacenter_, "state.services", "Names of services in the catalog.")),
+      services_(make_gauge(metrics, datacenter_, "state.services",
+                           "Unique service names in the catalog.")),
       instances_(make_gauge(metrics, datacenter_, "state.service_instances",
-                            "Instances of services in the catalog.")),
+                            "Service instances in the catalog.")),
       billable_instances_(
           metrics.gauge({"state.billable_service_instances", {{"datacenter", datacenter_}}},
-                        "Instances of services that are neither a part of the mesh nor a server.")),
+                        "Service instances, excluding proxies, gateways and the consul service.")),
       root_lasts_(metrics.gauge({"mesh.active-root-ca.expiry"},
-                                "Seconds until the certificate of the services' authority ends.")),
+                                "Seconds until the service mesh root CA certificate expires.")),
       signer_lasts_(metrics.gauge({"mesh.active-signing-ca.expiry"},
-                                  "Seconds until the CA certificate that signs expires.")) {
+                                  "Seconds until the signing CA certificate expires.")) {
   root_lasts_.set_unknown();
   signer_lasts_.set_unknown();
 }
@@ -45,8 +45,8 @@ void state_gauges::set(const messages::DatacenterUsage& usage) const {
   // Of other kinds there are as many as whoever registers services likes.
   for (const auto* kind : messages::mesh_kinds) {
     const auto found = usage.connect_service_instances().find(kind);
-    make_gauge(metrics_, datacenter_, "state.connect_instances",
-               "Instances of services that are a part of the mesh, by kind.", {{"kind", kind}})
+    make_gauge(metrics_, datacenter_, "state.connect_instances", "Service mesh instances, by kind.",
+               {{"kind", kind}})
         .set(found == usage.connect_service_instances().end() ? 0
                                                               : static_cast<double>(found->second));
   }
@@ -68,9 +68,9 @@ void state_gauges::set(const messages::CaRoots& roots, std::int64_t unix_now_ns)
 
 member_gauges::member_gauges(metrics_registry& metrics, const std::string& datacenter)
     : clients_(make_gauge(metrics, datacenter, "members.clients",
-                          "Client agents that are alive in the pool.")),
+                          "Client agents that are alive in the LAN gossip pool.")),
       servers_(make_gauge(metrics, datacenter, "members.servers",
-                          "Servers that are alive in the pool.")) {}
+                          "Servers that are alive in the LAN gossip pool.")) {}
 
 void member_gauges::take(const messages::MemberEvent& event) {
   const bool are_alive = event.kind() == messages::MemberEvent::JOINED ||

@@ -56,7 +56,7 @@ void statsd_sink::send_to(const udp::endpoint& server, const packets_ptr& packet
 // Once for each reason, however long it lasts.
 void statsd_sink::note(const boost::system::error_code& failed) {
   if (std::exchange(last_failure_, failed) != failed && failed)
-    log::warn("metrics: they do not reach {}: {}", host_, failed.message());
+    log::warn("telemetry: failed to send metrics to {}: {}", host_, failed.message());
 }
 
 }  // namespace troupe::actors

@@ -71,7 +71,7 @@ class wan_federator_state {
   void ask(const gossip_member_actor& pool, Request request, Then then) {
     self_->request(pool, answer_timeout, std::move(request))
         .then(then, [this](const caf::error& why) {
-          log::warn("wan: a pool does not answer: {}", text_of(why));
+          log::warn("wan: request to a gossip pool failed: {}", text_of(why));
           looked();
         });
   }
@@ -96,8 +96,8 @@ class wan_federator_state {
         .then([this](const m::PoolJoined&) { joining_ = false; },
               [this](const caf::error& why) {
                 joining_ = false;
-                log::debug("wan: the other servers of {} do not join yet: {}", needs_.datacenter,
-                           text_of(why));
+                log::debug("wan: failed to join the other servers of {}, will retry: {}",
+                           needs_.datacenter, text_of(why));
               });
   }
 

@@ -78,13 +78,15 @@ dns_lane::dns_lane(caf::actor_config& config, actors::io_thread& home, dns_setti
       needs_(std::move(needs)),
       random_(needs_.random_seed),
       recursing_(limits::dns_recursions_per_client_s, limits::dns_recursions_per_client_burst),
-      domain_queries_(needs_.metrics->sample(metric("dns.domain_query", settings_),
-                                             "How long questions for names take, in ms.")),
-      pointer_queries_(needs_.metrics->sample(metric("dns.ptr_query", settings_),
-                                              "How long questions for addresses take, in ms.")),
+      domain_queries_(
+          needs_.metrics->sample(metric("dns.domain_query", settings_),
+                                 "Time to serve a forward DNS query, in milliseconds.")),
+      pointer_queries_(
+          needs_.metrics->sample(metric("dns.ptr_query", settings_),
+                                 "Time to serve a reverse (PTR) DNS query, in milliseconds.")),
       stale_answers_(needs_.metrics->counter(
           metric("dns.stale_queries", settings_),
-          "Look-ups answered by a server that had not heard of the leader for 5 s.")),
+          "DNS lookups served by a server that had no contact with the leader for 5 s.")),
       late_(limits::dns_message_bytes_max) {
   for (const auto& each : settings_.domains)
     domains_.emplace_back(each.labels.begin(), each.labels.end());
@@ -457,7 +459,7 @@ void dns_lane::on_tick() {
     if (at - search.began > limits::dns_answer_timeout)
       late.push_back(key);
   for (const auto& key : late)
-    not_found(key, {m::errc::timed_out, "nobody answered in time"});
+    not_found(key, {m::errc::timed_out, "the lookup timed out"});
   tick_later();
 }
 

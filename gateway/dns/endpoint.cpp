@@ -51,8 +51,9 @@ messages::result<endpoint> parse_endpoint(std::string_view text) {
       return made;
     }
   }
-  return messages::failure{messages::errc::bad_request,
-                           "\"" + std::string(text) + "\" is no IP address with or without a port"};
+  return messages::failure{
+      messages::errc::bad_request,
+      "\"" + std::string(text) + "\" is not an IP address with an optional port"};
 }
 
 }  // namespace troupe::gateway::dns

@@ -14,7 +14,7 @@ messages::result<dns_domain> make_domain(std::string_view text) {
   const auto labels = wire_labels(text);
   if (!labels || labels->size() + 1 > name_bytes_max || text.empty())
     return messages::failure{messages::errc::bad_request,
-                             "\"" + std::string(text) + "\" is no DNS domain"};
+                             "\"" + std::string(text) + "\" is not a valid DNS domain"};
   dns_domain made;
   made.wire = *labels + '\0';
   while (!text.empty()) {

@@ -36,7 +36,7 @@ class own_request final : public exchange {
 
   // No such answer has an end.
   void respond_with(api_response /*head*/, std::unique_ptr<body_stream> /*body*/) override {
-    respond(text_response(500, "this answer has no end"));
+    respond(text_response(500, "streaming responses are not supported for internal requests"));
   }
 
  private:

@@ -13,7 +13,7 @@ m::result<m::KvPage> parse_page(const api_request& http) {
   if (http.has("limit")) {
     const auto limit = parse_uint(http.value("limit"));
     if (!limit || *limit == 0 || *limit > std::numeric_limits<std::int32_t>::max())
-      return m::failure{m::errc::bad_request, "Invalid limit: it has to be a number above 0"};
+      return m::failure{m::errc::bad_request, "Invalid limit: must be a positive integer"};
     page.set_limit(static_cast<std::uint32_t>(*limit));
   }
   page.set_after(std::string(http.value("after")));

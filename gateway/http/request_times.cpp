@@ -17,7 +17,7 @@ actors::sample_metric& request_times::make(const route& found, http_method metho
   std::replace(path.begin(), path.end(), '/', '_');
   return metrics_->sample(
       {"api.http", {{"method", std::string(name_of(method))}, {"path", std::move(path)}}},
-      "Time to answer an HTTP request, in milliseconds.");
+      "Time to serve an HTTP request, in milliseconds.");
 }
 
 }  // namespace troupe::gateway

@@ -69,8 +69,9 @@ void gateway::ask_with_others(const exchange& what, target whom, m::RequestConte
 void gateway::on_shared_answer(std::uint64_t ticket, const m::QueryMeta& meta) {
   const auto same = as_response(needs_.shared->fetch(meta.question()));
   if (auto* waiting = take(ticket))
-    respond(*waiting, same ? same->for_one(meta)
-                           : render_failure({m::errc::failed, "an answer without its rows"}));
+    respond(*waiting,
+            same ? same->for_one(meta)
+                 : render_failure({m::errc::failed, "internal error: the response has no rows"}));
 }
 
 void gateway::on_encoded_answer(std::uint64_t ticket, const google::protobuf::Message& reply,

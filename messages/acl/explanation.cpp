@@ -32,7 +32,7 @@ explanation explain(const permissions& may, resource of, std::string_view name, 
 }
 
 std::string to_text(const explanation& why) {
-  std::string text = why.rule.empty() ? "no rule speaks of it, so the default policy decides"
+  std::string text = why.rule.empty() ? "no rule matches, so the default policy applies"
                                       : why.rule + " in policy " + go_quote(why.policy);
   if (!why.to_add.empty())
     text += "; to allow it, add: " + why.to_add;

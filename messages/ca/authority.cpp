@@ -55,7 +55,7 @@ result<certificate_ptr> self_signed(const root_options& options, EVP_PKEY* key,
       X509_set_pubkey(x, key) == 1 && set_extensions(x, options.cluster_id, id) &&
       sign_certificate(x, key);
   if (!made)
-    return openssl_failure("making a root certificate");
+    return openssl_failure("creating a root certificate");
   return certificate;
 }
 
@@ -113,7 +113,7 @@ result<key_ptr> new_key(const std::string& type, int bits) {
     if (key_ptr key(EVP_RSA_gen(static_cast<unsigned>(bits))); key != nullptr)
       return key;
   }
-  return openssl_failure("making a key");
+  return openssl_failure("generating a private key");
 }
 
 result<void> check_key_type(EVP_PKEY* key) {
@@ -206,7 +206,7 @@ result<CaRootSet> take_root(const std::string& certificate, const std::string& k
     return failure{errc::failed, opened.error().detail};
   auto* x = opened->certificate.get();
   if (X509_check_ca(x) != 1)
-    return failure{errc::failed, "the root certificate is none of an authority"};
+    return failure{errc::failed, "the root certificate is not a CA certificate"};
   if (auto usable = check_key_type(opened->key.get()); !usable)
     return usable.error();
   auto bundle = checked_bundle(certificate, now_unix_s);
@@ -245,7 +245,7 @@ result<std::string> cross_sign(const CaRoot& next, const CaRoot& before, std::in
                                           const_cast<ASN1_OCTET_STRING*>(id), 0, 0) == 1) &&
       add_extension(x, NID_authority_key_identifier, "keyid", by->certificate.get()) &&
       sign_certificate(x, by->key.get());
-  return done ? certificate_pem(x) : openssl_failure("signing the next root");
+  return done ? certificate_pem(x) : openssl_failure("cross-signing the new root");
 }
 
 root_options random_root_options(std::int64_t unix_s) {

@@ -19,7 +19,7 @@ using std::chrono::nanoseconds;
 
 constexpr std::string_view own_provider = "consul";
 constexpr const char* is_elsewhere =
-    "the root of this datacenter's authority is the primary datacenter's: choose its key there";
+    "a secondary datacenter uses the primary datacenter's root CA: change the root key there";
 
 constexpr std::int64_t ns(hours time) {
   return duration_cast<nanoseconds>(time).count();
@@ -70,7 +70,7 @@ result<void> validate_provider(const std::string& provider) {
   for (const auto known : of_others) {
     if (provider == known)
       return refusal("could not initialize provider: troupe has no CA provider \"" + provider +
-                     "\", only \"consul\", its own");
+                     "\", only the built-in \"consul\" provider");
   }
   return refusal("could not initialize provider: unknown CA provider \"" + provider + "\"");
 }
@@ -135,7 +135,7 @@ result<void> put_in_place(CaRootSet next, const CaRootSet& active, const CaConfi
     return {};
   const auto link = cross_sign(root.root(), active.root(), now_ns / ns_a_second);
   if (!link)
-    return refusal("the present root cannot sign the next one: " + link.error().detail);
+    return refusal("the current root cannot cross-sign the new one: " + link.error().detail);
   root.mutable_root()->add_intermediate_certs(*link);
   return {};
 }

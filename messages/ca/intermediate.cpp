@@ -37,7 +37,8 @@ result<std::string> certificate_for(X509_REQ* asked, const authority_parts& by,
       add_subject_key_id(x, *id) &&
       add_extension(x, NID_authority_key_identifier, "keyid", issuer) &&
       sign_certificate(x, by.key.get());
-  return done ? certificate_pem(x) : openssl_failure("signing another datacenter's authority");
+  return done ? certificate_pem(x)
+              : openssl_failure("signing a secondary datacenter's intermediate CA");
 }
 
 }  // namespace
@@ -45,8 +46,9 @@ result<std::string> certificate_for(X509_REQ* asked, const authority_parts& by,
 result<CaRootSet> sign_authority(const CaRootSet& root, const std::string& request,
                                  std::int64_t now_unix_s, std::int64_t valid_s) {
   if (!root.root().signing_cert().empty())
-    return failure{errc::failed,
-                   "this datacenter's authority is under the root of another one: ask there"};
+    return failure{
+        errc::failed,
+        "this datacenter has an intermediate CA: send the request to the primary datacenter"};
   const auto by = open_authority(root.root().root_cert(), root.root().private_key());
   const auto asked = read_request(request);
   if (!by || !asked)

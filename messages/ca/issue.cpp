@@ -27,7 +27,7 @@ result<drafted> draft(const std::string& common_name, std::int64_t from, std::in
   ERR_clear_error();
   drafted made{key_ptr(EVP_EC_gen("P-256")), certificate_ptr(X509_new())};
   if (made.key == nullptr || made.certificate == nullptr)
-    return openssl_failure("making a key");
+    return openssl_failure("generating a private key");
   const auto serial = random_serial();
   const auto id = key_id(made.key.get());
   if (!serial || !id)
@@ -36,7 +36,7 @@ result<drafted> draft(const std::string& common_name, std::int64_t from, std::in
   if (X509_set_version(x, 2) != 1 || !set_serial(x, *serial) || !set_subject(x, common_name) ||
       !set_times(x, from, from + days * seconds_a_day) || X509_set_pubkey(x, made.key.get()) != 1 ||
       !add_subject_key_id(x, *id))
-    return openssl_failure("making a certificate");
+    return openssl_failure("creating a certificate");
   return made;
 }
 
@@ -59,7 +59,7 @@ std::string joined(std::string_view before, const std::vector<std::string>& all)
 result<void> check_names(const std::vector<std::string>& all) {
   for (const auto& each : all) {
     if (each.empty() || each.find_first_of(",;=\n\r") != std::string::npos)
-      return failure{errc::bad_request, "\"" + each + "\" is no name or address"};
+      return failure{errc::bad_request, "\"" + each + "\" is not a valid DNS name or IP address"};
   }
   return {};
 }
@@ -83,7 +83,7 @@ result<issued> make_authority(const authority_request& wanted) {
     done = add_extension(x, NID_name_constraints,
                          "critical," + joined("permitted;DNS:", wanted.only_names));
   if (!done || X509_sign(x, made->key.get(), EVP_sha256()) == 0)
-    return openssl_failure("making an authority");
+    return openssl_failure("creating a CA");
   return to_pem(*made);
 }
 

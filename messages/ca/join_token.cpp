@@ -71,7 +71,7 @@ federation_grant grant_of(const hcl::value& claim) {
 }
 
 failure no_join_token(const std::string& why) {
-  return {errc::forbidden, "this is no token for joining: " + why};
+  return {errc::forbidden, "invalid join token: " + why};
 }
 
 }  // namespace
@@ -87,7 +87,8 @@ result<std::string> sign_join_token(const CaRoot& root, join_token said) {
   said.authority = *std::move(authority);
   auto token = jwt::sign(*by->key, claims_of(said));
   if (!token)
-    return failure{errc::failed, "the authority's key signs no tokens: " + token.error().detail};
+    return failure{errc::failed,
+                   "cannot sign a join token with the CA key: " + token.error().detail};
   return token;
 }
 
@@ -126,7 +127,7 @@ result<join_token> join_token_of(const hcl::value& claims) {
       said.federation = grant_of(what);
   }
   if (!is_ours || said.id.empty() || said.datacenter.empty() || said.authority.empty())
-    return no_join_token("somebody else has made it");
+    return no_join_token("unknown issuer");
   return said;
 }
 

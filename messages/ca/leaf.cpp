@@ -76,14 +76,14 @@ result<leaf_request> make_leaf_request(const std::string& kept_key) {
   const request_ptr asked(X509_REQ_new());
   if (key == nullptr || asked == nullptr || X509_REQ_set_pubkey(asked.get(), key.get()) != 1 ||
       X509_REQ_sign(asked.get(), key.get(), EVP_sha256()) <= 0)
-    return openssl_failure("asking for a certificate");
+    return openssl_failure("creating a CSR");
   auto pem = key_pem(key.get());
   if (!pem)
     return pem.error();
   unsigned char* der = nullptr;
   const int size = i2d_X509_REQ(asked.get(), &der);
   if (size <= 0)
-    return openssl_failure("asking for a certificate");
+    return openssl_failure("creating a CSR");
   leaf_request made{*std::move(pem),
                     {reinterpret_cast<char*>(der), static_cast<std::size_t>(size)}};
   OPENSSL_free(der);

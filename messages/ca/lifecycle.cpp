@@ -17,7 +17,7 @@ expiry_notice notice_about(const std::string& what, std::int64_t end_unix_s,
                            std::int64_t now_unix_s, const std::string& remedy) {
   const bool expired = end_unix_s <= now_unix_s;
   return {expired, what + (expired ? " expired at " : " expires at ") + utc_text(end_unix_s) +
-                       (expired ? " and signs no certificates: " : ": ") + remedy};
+                       (expired ? " and cannot sign certificates: " : ": ") + remedy};
 }
 
 }  // namespace

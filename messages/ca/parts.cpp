@@ -74,7 +74,7 @@ bool add_subject_key_id(X509* certificate, std::span<const unsigned char> id) {
 result<std::uint64_t> random_serial() {
   std::uint64_t number = 0;
   if (RAND_bytes(reinterpret_cast<unsigned char*>(&number), sizeof number) != 1)
-    return openssl_failure("drawing a serial number");
+    return openssl_failure("generating a serial number");
   return number >> 1U | 1U;
 }
 
@@ -85,7 +85,7 @@ key_ptr read_key(const std::string& pem) {
 result<certificate_ptr> read_certificate(const std::string& pem) {
   certificate_ptr certificate(read_pem<X509>(pem, PEM_read_bio_X509));
   if (certificate == nullptr)
-    return failure{errc::bad_request, "this is no certificate in PEM"};
+    return failure{errc::bad_request, "not a PEM certificate"};
   return certificate;
 }
 
@@ -109,7 +109,7 @@ result<request_ptr> read_request(const std::string& der) {
   request_ptr asked(d2i_X509_REQ(nullptr, &bytes, static_cast<long>(der.size())));
   auto* key = asked == nullptr ? nullptr : X509_REQ_get0_pubkey(asked.get());
   if (key == nullptr || X509_REQ_verify(asked.get(), key) != 1)
-    return failure{errc::bad_request, "the request for a certificate is not signed with its key"};
+    return failure{errc::bad_request, "the CSR's signature does not match its public key"};
   return asked;
 }
 
@@ -129,11 +129,11 @@ result<authority_parts> open_authority(const std::string& certificate, const std
   authority_parts opened{certificate_ptr(read_pem<X509>(certificate, PEM_read_bio_X509)),
                          key_ptr(read_pem<EVP_PKEY>(key, PEM_read_bio_PrivateKey))};
   if (opened.certificate == nullptr)
-    return failure{errc::bad_request, "the authority is no certificate in PEM"};
+    return failure{errc::bad_request, "the CA certificate is not valid PEM"};
   if (opened.key == nullptr)
-    return failure{errc::bad_request, "its key is no key in PEM"};
+    return failure{errc::bad_request, "the CA private key is not valid PEM"};
   if (X509_check_private_key(opened.certificate.get(), opened.key.get()) != 1)
-    return failure{errc::bad_request, "the key is not the authority's"};
+    return failure{errc::bad_request, "the private key does not match the CA certificate"};
   return opened;
 }
 

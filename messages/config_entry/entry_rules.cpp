@@ -32,7 +32,7 @@ std::string vet_meta(const google::protobuf::Map<std::string, std::string>& meta
 result<void> check(const ConfigEntry& entry) {
   const auto* kind = find_kind(entry);
   if (kind == nullptr)
-    return failure{errc::failed, "an entry without a kind"};
+    return failure{errc::failed, "the config entry has no kind"};
   // The row's key and permission follow the text, its contents the definition.
   if (kind_of(entry) != kind->name)
     return failure{errc::failed, "Kind must be " + go_quote(kind->name)};

@@ -3,7 +3,7 @@
 #include <google/protobuf/message.h>
 
 #ifndef GOOGLE_PROTOBUF_HAS_CEL_MAP_REFLECTION_FRIEND
-#error "this Protobuf has another way to look up a map's entry by reflection"
+#error "this Protobuf version does not support map lookup by reflection"
 #endif
 
 namespace google::protobuf::expr {

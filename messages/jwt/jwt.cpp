@@ -111,7 +111,7 @@ result<std::string> sign(EVP_PKEY& key, std::string_view claims_json) {
   if (fitting.empty() || fitting.front() == "EdDSA")
     return failure{
         errc::failed,
-        "it is neither RSA of at least 2048 bits nor of the curves P-256, P-384 and P-521"};
+        "the key must be RSA of at least 2048 bits, or ECDSA with P-256, P-384 or P-521"};
   const auto payload = to_base64url(claims_json);
   const auto config = silent_config();
   const owned<json_t> jwk(jose_openssl_jwk_from_EVP_PKEY(config.get(), &key));

@@ -30,7 +30,8 @@ class renderer {
     }
     bytes_ += rendered->size();
     if (bytes_ > limits::query_rendered_bytes_max)
-      failed_ = failure{errc::failed, "the query is too large under this name"};
+      failed_ = failure{errc::failed,
+                        "the query is too large after rendering its template with this name"};
     else
       text = std::move(*rendered);
   }

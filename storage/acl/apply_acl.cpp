@@ -374,7 +374,7 @@ bool names_what_it_writes(const AclWrite& command) {
 
 CommandResult apply_acl(apply_context& batch, AclWrite command) {
   if (!names_what_it_writes(command))
-    return refused("a policy, role or token without its name");
+    return refused("a policy, role or token is missing its name or ID");
   switch (command.kind_case()) {
     case AclWrite::kBootstrap:
       return bootstrap(batch, std::move(*command.mutable_bootstrap()));
@@ -410,7 +410,7 @@ CommandResult apply_acl(apply_context& batch, AclWrite command) {
     case AclWrite::KIND_NOT_SET:
       break;
   }
-  return refused("an empty command");
+  return refused("empty command");
 }
 
 }  // namespace troupe::storage

@@ -23,8 +23,7 @@ struct command_traits<messages::AclWrite> {
     return removes || command.token_set().rename() ? 7 : 0;
   }
   static std::string_view unknown_part(const messages::AclWrite& command) {
-    return command.kind_case() == messages::AclWrite::KIND_NOT_SET ? "a verb of access control"
-                                                                   : "";
+    return command.kind_case() == messages::AclWrite::KIND_NOT_SET ? "an ACL operation" : "";
   }
 };
 

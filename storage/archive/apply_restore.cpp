@@ -81,7 +81,7 @@ CommandResult take_rows(apply_context& batch, const messages::RestoreRows& piece
     return done();
   const auto slot = find_state_table(piece.rows().table());
   if (piece.number() > progress.pieces() || !slot || !may_follow(progress, *slot, piece.rows()))
-    return refused("a piece of the snapshot does not follow on the last one");
+    return refused("a snapshot chunk is out of order");
   batch.txn().change_tables();
   for (const auto& row : piece.rows().rows())
     batch.txn().append_stored(*slot, row.key(), row.value());
@@ -129,7 +129,7 @@ CommandResult finish_restore(apply_context& batch, const messages::RestoreFinish
   if (progress.is_done())
     return done();
   if (progress.pieces() != last.pieces() || last.pieces() == 0)
-    return refused("pieces of the snapshot are missing");
+    return refused("snapshot chunks are missing");
   const auto roots = roots_in(batch.txn());
   messages::AclNodeTrust trust;
   read_node_trust(batch.txn(), false, trust);
@@ -170,11 +170,11 @@ void apply_context::replace_everything() {
 CommandResult apply_restore(apply_context& batch, const messages::RestoreState& step) {
   auto progress = progress_of(batch.txn());
   if (step.id().empty())
-    return refused("a restore needs an id");
+    return refused("a restore ID is required");
   if (step.has_begin())
     return begin_restore(batch, step.id(), progress);
   if (progress.id() != step.id())
-    return refused("another snapshot is being restored, or this restore was given up");
+    return refused("another snapshot is being restored, or this restore was aborted");
   switch (step.step_case()) {
     case messages::RestoreState::kRows:
       return progress.is_done() ? done() : take_rows(batch, step.rows(), std::move(progress));
@@ -187,7 +187,7 @@ CommandResult apply_restore(apply_context& batch, const messages::RestoreState& 
       }
       return done();
     default:
-      return refused("a restore without a step");
+      return refused("the restore command has no step");
   }
 }
 

@@ -35,8 +35,8 @@ failure unreadable(const std::string& why) {
 
 failure is_of_consul() {
   return {errc::failed,
-          "this is a snapshot of Consul, which only Consul can read: take the keys along with "
-          "`consul kv export` there and `consul kv import` here"};
+          "this is a Consul snapshot, which only Consul can read: migrate the keys with `consul kv "
+          "export` there and `consul kv import` here"};
 }
 
 std::size_t number_of(std::string_view bytes) {
@@ -82,7 +82,7 @@ struct archive_reader::parts {
 // Of the present member.
 result<void> archive_reader::parts::read(char* into, std::size_t size) {
   if (size > left)
-    return unreadable("a part is shorter than it says");
+    return unreadable("an archive member is truncated");
   const auto count = in.read(into, size);
   if (!count)
     return count.error();
@@ -95,7 +95,7 @@ result<void> archive_reader::parts::read(char* into, std::size_t size) {
 
 result<std::string> archive_reader::parts::take(std::size_t size) {
   if (size > messages::limits::log_entry_bytes_max)
-    return unreadable("a row is larger than any may be");
+    return unreadable("a row exceeds the maximum size");
   std::string bytes(size, '\0');
   if (auto done = read(bytes.data(), size); !done)
     return done.error();
@@ -109,9 +109,9 @@ result<void> archive_reader::parts::begin(std::string_view name) {
     return count.error();
   const auto member = read_tar_header({block.data(), *count});
   if (!member)
-    return unreadable("it is no tar archive, or damaged");
+    return unreadable("not a tar archive, or damaged");
   if (member->name != name)
-    return unreadable("there is no " + std::string(name) + " where it should be");
+    return unreadable("missing archive member " + std::string(name));
   left = member->size;
   padding = tar_padding(left);
   sum = {};
@@ -120,7 +120,7 @@ result<void> archive_reader::parts::begin(std::string_view name) {
 
 result<void> archive_reader::parts::end(std::string_view name) {
   if (left > 0)
-    return unreadable(std::string(name) + " is longer than what is in it");
+    return unreadable(std::string(name) + " has trailing data");
   sums += sum.text() + "  " + std::string(name) + "\n";
   std::array<char, tar_block_bytes> rest{};
   const auto count = in.read(rest.data(), padding);
@@ -152,14 +152,14 @@ result<void> archive_reader::parts::begin_state() {
     return is_of_consul();
   if (facts.format() != archive_words::format || facts.version() != archive_words::version)
     return unreadable("troupe " + facts.written_by() +
-                      " has written it in a format that this version does not know");
+                      " wrote it in a format that this version does not know");
   if (auto begun = begin(archive_words::state_name); !begun)
     return begun;
   const auto magic = take(archive_words::state_magic.size());
   if (!magic)
     return magic.error();
   return *magic == archive_words::state_magic ? result<void>()
-                                              : unreadable("state.bin is no state");
+                                              : unreadable("state.bin has an invalid header");
 }
 
 result<void> archive_reader::parts::end_table() {
@@ -174,7 +174,7 @@ result<void> archive_reader::parts::begin_table(const std::string& name) {
   if (auto ended = end_table(); !ended)
     return ended;
   if (++table >= facts.tables_size() || facts.tables(table).name() != name)
-    return unreadable("table " + name + " is not where it should be");
+    return unreadable("table " + name + " is unexpected at this position");
   const auto found = find_state_table(name);
   if (!found)
     return unreadable("it holds a table that this version does not know (" + name +
@@ -204,7 +204,7 @@ result<std::optional<messages::StoredRow>> archive_reader::parts::next_row() {
       continue;
     }
     if (!slot || *key <= last_key || !is_readable_row(*slot, *key, *value))
-      return unreadable("a row of it is damaged");
+      return unreadable("a row is damaged");
     last_key = *key;
     ++rows;
     messages::StoredRow row;
@@ -227,7 +227,7 @@ result<void> archive_reader::parts::finish() {
   if (!written)
     return written.error();
   if (*written != expected)
-    return unreadable("it is damaged: its hash differs");
+    return unreadable("the archive is damaged: checksum mismatch");
   // What packed it ends with a sum of its own.
   std::vector<char> rest(2 * tar_block_bytes + 1);
   const auto count = in.read(rest.data(), rest.size());

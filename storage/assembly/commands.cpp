@@ -22,7 +22,7 @@ namespace troupe::storage {
 template <>
 struct command_traits<std::monostate> : at_feature_level<0> {
   static messages::CommandResult apply(apply_context& /*batch*/, std::monostate /*none*/) {
-    return refused("an empty command");
+    return refused("empty command");
   }
   static std::string_view unknown_part(std::monostate /*none*/) { return "a command"; }
 };

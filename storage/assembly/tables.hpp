@@ -42,11 +42,11 @@ inline constexpr auto state_tables = by_slot(all_tables, []<class Table>() { ret
 inline constexpr auto table_feature_levels =
     by_slot(all_tables, []<class Table>() { return Table::feature_level; });
 
-static_assert(std::ranges::count(state_tables, nullptr) == 0, "two tables have one slot");
+static_assert(std::ranges::count(state_tables, nullptr) == 0, "two tables share a slot");
 static_assert(std::ranges::all_of(state_tables,
                                   [](std::string_view name) {
                                     return std::ranges::count(state_tables, name) == 1;
                                   }),
-              "two tables have one name");
+              "two tables share a name");
 
 }  // namespace troupe::storage

@@ -27,7 +27,7 @@ void forget_ended(apply_context& batch, std::int64_t now_ns) {
 messages::CommandResult apply_join_token_use(apply_context& batch,
                                              const messages::JoinTokenUse& use) {
   if (use.token_id().empty() || use.token_id().size() > messages::limits::lmdb_key_bytes_max)
-    return refused("the token has no id");
+    return refused("the join token has no ID");
   if (batch.txn().get<revoked_join_token_table>(use.token_id()))
     return refused("the join token has been revoked");
   forget_ended(batch, use.now_ns());

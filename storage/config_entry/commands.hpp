@@ -24,9 +24,8 @@ struct command_traits<messages::ConfigEntrySet> {
     return messages::config_entries::feature_level_of(command.entry());
   }
   static std::string_view unknown_part(const messages::ConfigEntrySet& command) {
-    return messages::config_entries::find_kind(command.entry()) == nullptr
-               ? "a kind of config entry"
-               : "";
+    return messages::config_entries::find_kind(command.entry()) == nullptr ? "a config entry kind"
+                                                                           : "";
   }
 };
 

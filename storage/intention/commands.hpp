@@ -11,7 +11,7 @@ template <>
 struct command_traits<messages::IntentionWrite> : at_feature_level<7> {
   static messages::CommandResult apply(apply_context& batch, messages::IntentionWrite& command);
   static std::string_view unknown_part(const messages::IntentionWrite& command) {
-    return messages::IntentionWrite::Verb_IsValid(command.verb()) ? "" : "a verb of intentions";
+    return messages::IntentionWrite::Verb_IsValid(command.verb()) ? "" : "an intention operation";
   }
 };
 

@@ -157,7 +157,7 @@ CommandResult apply_kv(apply_context& batch, const KvWrite& write) {
     case KvWrite::UNLOCK:
       return unlock(batch, existing, write);
     default:  // DELETE_TREE above; a verb of a newer version was caught by state_machine
-      return refused("unknown verb of the key/value store");
+      return refused("unknown KV operation");
   }
 }
 

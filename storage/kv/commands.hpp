@@ -20,7 +20,7 @@ struct command_traits<messages::KvWrite> {
     return command.ttl() != 0 ? 1 : 0;
   }
   static std::string_view unknown_part(const messages::KvWrite& command) {
-    return messages::KvWrite::Verb_IsValid(command.verb()) ? "" : "a verb of the key/value store";
+    return messages::KvWrite::Verb_IsValid(command.verb()) ? "" : "a KV operation";
   }
 };
 

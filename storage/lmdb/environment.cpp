@@ -56,21 +56,21 @@ failure lmdb_failure(int code, std::string_view doing, const std::filesystem::pa
     code = ENOSPC;
   switch (code) {
     case MDB_MAP_FULL:
-      return {errc::io, text("the storage is full: its map has reached the largest size allowed")};
+      return {errc::io, text("the storage is full: the LMDB map has reached its maximum size")};
     case ENOSPC:
     case EDQUOT:
       return {errc::io, text("no space left on the disk")};
     case EACCES:
     case EPERM:
     case EROFS:
-      return {errc::io, text(std::string("no permission (") + std::strerror(code) + ")")};
+      return {errc::io, text(std::string("permission denied (") + std::strerror(code) + ")")};
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_PANIC:
     case MDB_BAD_TXN:
       return {errc::corrupt, text(std::string("the file is damaged (") + mdb_strerror(code) + ")")};
     case MDB_INVALID:
-      return {errc::corrupt, text("this is not a storage file of ours, or it is damaged")};
+      return {errc::corrupt, text("not a troupe storage file, or damaged")};
     case MDB_VERSION_MISMATCH:
       return {errc::corrupt, text("the file was written by another version of LMDB")};
     default:

@@ -92,16 +92,16 @@ result<void> recovery::read(std::uint64_t segment) {
   if (!bytes)
     return bytes.error();
   if (!bytes->starts_with(segment_first_line))
-    return damaged(path, 0, "it does not begin as one of ours");
+    return damaged(path, 0, "invalid segment header");
 
   auto at = segment_first_line.size();
   auto batch = decode_batch(*bytes, segment, at);
   if (!batch || batch->records.empty() || batch->records.front().kind != record_kind::opening)
-    return damaged(path, at, "its first batch is not whole");
+    return damaged(path, at, "the first batch is incomplete");
   if (is_first)
     found_.next_batch = batch->number;
   else if (batch->number != found_.next_batch)
-    return damaged(path_, end_, "what follows is not whole, and later entries are there");
+    return damaged(path_, end_, "an incomplete batch is followed by later entries");
 
   found_.content.segments[segment] = std::move(*file);
   segment_ = segment;
@@ -136,17 +136,17 @@ std::string recovery::take_entry(const log_record& record, std::vector<entry_pla
                                  log_index& first) {
   LogEntry entry;
   if (!entry.ParseFromArray(record.payload.data(), static_cast<int>(record.payload.size())))
-    return "an entry is not readable";
+    return "failed to decode an entry";
   const auto& content = found_.content;
   if (places.empty())
     first = {entry.index()};
   const auto text = std::to_string(entry.index());
   if (entry.index() != first.value + places.size() || first <= content.cut_position().index ||
       first.value > content.last().index.value + 1)
-    return "entry " + text + " does not follow on those before it";
+    return "entry " + text + " is out of sequence";
   const auto before = places.empty() ? content.term_at({entry.index() - 1}) : places.back().term;
   if (before && entry.term() < before->value)
-    return "the term of entry " + text + " falls back";
+    return "the term of entry " + text + " decreases";
   places.push_back({.term = {entry.term()},
                     .segment = segment_,
                     .offset = static_cast<std::uint32_t>(record.offset),
@@ -157,7 +157,7 @@ std::string recovery::take_entry(const log_record& record, std::vector<entry_pla
 
 std::string recovery::take_other(const log_record& record) {
   auto& content = found_.content;
-  const std::string unreadable = "a record is not readable";
+  const std::string unreadable = "failed to decode a record";
   switch (record.kind) {
     case record_kind::opening: {
       const auto last = decode_number(record.payload);
@@ -166,7 +166,7 @@ std::string recovery::take_other(const log_record& record) {
       if (content.segments.size() == 1)
         content.begin_behind({*last});
       else if (*last != content.last().index.value)
-        return "it does not follow on the segment before it";
+        return "the segment is not contiguous with the previous one";
       return {};
     }
     case record_kind::cut:
@@ -187,14 +187,14 @@ std::string recovery::take_other(const log_record& record) {
     case record_kind::entry:
       break;
   }
-  return "a record is of a kind that this version does not know";
+  return "a record has a type that this version does not know";
 }
 
 // What stands behind the last whole batch was being written when the machine stopped, or has never
 // been written. Only a batch that is whole there tells that it was not the last.
 result<void> recovery::settle_last() {
   if (has_later_batch(bytes_, segment_, end_, found_.next_batch))
-    return damaged(path_, end_, "what stands there is not whole, and later entries are there");
+    return damaged(path_, end_, "an incomplete record is followed by later entries");
   auto& file = *found_.content.segments.at(segment_);
   if (bytes_.find_first_not_of('\0', end_) != std::string::npos) {
     found_.discarded = {.bytes = bytes_.find_last_not_of('\0') + 1 - end_,

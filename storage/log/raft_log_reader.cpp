@@ -19,7 +19,7 @@ using messages::term;
 namespace {
 
 [[noreturn]] void give_up(log_index index, const std::string& why) {
-  std::fprintf(stderr, "the Raft log cannot be read: entry %llu: %s\n",
+  std::fprintf(stderr, "failed to read the Raft log: entry %llu: %s\n",
                static_cast<unsigned long long>(index.value),
                remedy_while_running({messages::errc::corrupt, why}).c_str());
   std::abort();

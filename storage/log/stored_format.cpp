@@ -77,7 +77,7 @@ result<void> copy_entries(const environment& env, const transaction& txn, raft_l
     if (entry.index() != expected || rows.key() != log_entry_table::key(expected))
       return damaged(env, "entry " + std::to_string(expected) + " is missing");
     if (entry.term() < newest_term)
-      return damaged(env, "the term of entry " + std::to_string(expected) + " falls back");
+      return damaged(env, "the term of entry " + std::to_string(expected) + " decreases");
     newest_term = entry.term();
     bytes += entry.data().size();
     entries.push_back(std::move(entry));
@@ -138,8 +138,8 @@ result<std::unique_ptr<raft_log>> take_over(const environment& env,
   if (copied.error().code != errc::io)
     return log;
   return failure{errc::io, "the Raft log " + env.path().string() +
-                               " is to be copied into its present format, which needs as much "
-                               "space again; it is left as it was: " +
+                               " must be converted to the current format, which needs as much free "
+                               "space again; it is unchanged: " +
                                copied.error().detail};
 }
 
@@ -219,7 +219,7 @@ result<std::unique_ptr<raft_log>> open_stored_log(const std::filesystem::path& d
     if (*format == log_format) {
       return *there ? raft_log::open(files, options)
                     : failure{errc::corrupt,
-                              "the Raft log " + directory.string() + " has lost its segments"};
+                              "the Raft log " + directory.string() + " is missing its segments"};
     }
     // Segments beside a file without a format are the log: damage to that file must not erase them.
     log =

@@ -266,7 +266,7 @@ CommandResult apply_txn(apply_context& batch, const messages::Txn& command) {
   // Its trees were small enough when it was proposed, and others have written since. What it did
   // must not depend on who waits.
   if (results.are_too_large())
-    result.set_error("the transaction was made, but what it read is too large to answer with");
+    result.set_error("the transaction was committed, but its results are too large to return");
   return result;
 }
 

@@ -37,7 +37,7 @@ struct command_traits<messages::Txn> {
     return std::ranges::any_of(command.ops(), has_ttl) ? 1 : 0;
   }
   static std::string_view unknown_part(const messages::Txn& command) {
-    return std::ranges::all_of(command.ops(), has_known_verb) ? "" : "a verb of a transaction";
+    return std::ranges::all_of(command.ops(), has_known_verb) ? "" : "a transaction operation";
   }
 };
 

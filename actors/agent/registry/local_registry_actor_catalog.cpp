@@ -147,7 +147,8 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
 }
 
 void local_registry_state::catalog_unread(const caf::error& why) {
-  log::warn("registry: the catalog cannot be read, tried again later: {}", text_of(why));
+  log::warn("agent: failed to read the catalog for anti-entropy sync, will retry: {}",
+            text_of(why));
   core_->on_catalog(false, needs_.cluster_nodes(), now());
   // An invalid agent token must not hold up services that have tokens of their own.
   if (from_caf(why).code == errc::forbidden && !name_is_taken_ &&
@@ -248,7 +249,7 @@ void local_registry_state::on_proposed(const step_group& group, const m::Command
       log_done(step);
       note_sync_context(step, context);
     } else {
-      log::warn("registry: the catalog refuses a change: {}{}", refusal, items_of(step));
+      log::warn("agent: the catalog rejected an update: {}{}", refusal, items_of(step));
       sending_.outcome = std::max(sending_.outcome, send_outcome::refused);
     }
   }
@@ -273,7 +274,7 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
     on_denied(sending_.steps[group.front()], failed.detail.substr(0, failed.detail.find('\n')));
     return steps_ended();
   }
-  log::warn("registry: a change has not reached the catalog: {}{}", text_of(why),
+  log::warn("agent: failed to sync an update to the catalog: {}{}", text_of(why),
             items_of(sending_.steps[group.front()]));
   // What is refused for itself would only be refused again, and hold up other changes; the next
   // comparison finds the item.

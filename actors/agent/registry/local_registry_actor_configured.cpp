@@ -41,14 +41,14 @@ caf::result<m::Done> local_registry_state::on_configured(const m::ConfiguredDefi
     if (const auto plan = plan_service(service, plan_context(configured)))
       apply(*plan, configured, token_fallback::configuration, false);
     else
-      log::error("registry: service {} is not registered: {}", service.name(), plan.error().detail);
+      log::error("agent: failed to register service {}: {}", service.name(), plan.error().detail);
   }
   for (const auto& check : all.checks()) {
     const auto* service = state_->find_service(check.service_id());
     if (const auto planned = plan_lone_check(check, service, plan_context(configured)))
       apply(*planned, {check.token(), token_fallback::configuration}, configured);
     else
-      log::error("registry: check {} is not registered: {}", check.name(), planned.error().detail);
+      log::error("agent: failed to register check {}: {}", check.name(), planned.error().detail);
   }
   if (!std::exchange(is_configured_, true))
     restore_checks();

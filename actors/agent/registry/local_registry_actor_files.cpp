@@ -72,14 +72,14 @@ void local_registry_state::keep_report(const std::string& check_id) {
   const stored_check_state kept{check_id, check->shown.status(), check->shown.output(),
                                 needs_.unix_now_ns() + check->definition.ttl()};
   if (auto saved = store_->save(kept); !saved)
-    log::warn("registry: the report of a check is not kept: {}", saved.error().detail);
+    log::warn("agent: failed to persist the state of check {}: {}", check_id, saved.error().detail);
 }
 
 void local_registry_state::forget_file(removal remove, const std::string& id) {
   if (!store_)
     return;
   if (auto removed = (*store_.*remove)(id); !removed)
-    log::warn("registry: {}", removed.error().detail);
+    log::warn("agent: failed to remove the persisted file of {}: {}", id, removed.error().detail);
 }
 
 // -- a start -------------------------------------------------------------------
@@ -90,13 +90,16 @@ void local_registry_state::restore_services() {
     return;
   auto opened = registry_store::open(settings_.data_dir);
   if (!opened) {
-    log::error("registry: nothing is kept over a restart: {}", opened.error().detail);
+    log::error(
+        "agent: cannot persist services and checks, so they will be lost at restart; check the "
+        "data directory: {}",
+        opened.error().detail);
     return;
   }
   store_.emplace(*std::move(opened));
   auto kept = store_->load();
   for (const auto& warning : kept.warnings)
-    log::warn("registry: passed over: {}", warning);
+    log::warn("agent: skipped a persisted service or check file: {}", warning);
   for (const auto& service : kept.services)
     restore_service(service);
   kept_checks_ = std::move(kept.checks);
@@ -116,7 +119,8 @@ void local_registry_state::restore_service(const m::KeptService& kept) {
   context.hosted_sidecars = true;  // a service stays registered when hosting is turned off
   auto plan = plan_service(kept.service(), context);
   if (!plan) {
-    log::warn("registry: service {} is not restored: {}", kept.service().id(), plan.error().detail);
+    log::warn("agent: failed to restore service {}: {}; register it again", kept.service().id(),
+              plan.error().detail);
     return;
   }
   if (!settings_.hosted_sidecars) {
@@ -140,8 +144,8 @@ void local_registry_state::restore_check(const m::KeptCheck& kept) {
   const auto& definition = kept.check();
   const auto* service = state_->find_service(definition.service_id());
   if (!definition.service_id().empty() && service == nullptr) {
-    log::warn("registry: check {} is not restored: its service {} is not there", definition.id(),
-              definition.service_id());
+    log::warn("agent: failed to restore check {}: its service {} is not registered",
+              definition.id(), definition.service_id());
     forget_file(&registry_store::remove_check, definition.id());
     return;
   }
@@ -155,7 +159,8 @@ void local_registry_state::restore_check(const m::KeptCheck& kept) {
   }
   auto planned = plan_lone_check(definition, service, plan_context(definition_origin::api));
   if (!planned) {
-    log::warn("registry: check {} is not restored: {}", definition.id(), planned.error().detail);
+    log::warn("agent: failed to restore check {}: {}; register it again", definition.id(),
+              planned.error().detail);
     return;
   }
   apply(*planned, credential, definition_origin::api);

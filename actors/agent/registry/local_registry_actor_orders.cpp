@@ -27,7 +27,7 @@ m::RequestContext in_the_name_of(const m::RequestContext& asked) {
 }
 
 failure no_agent(const std::string& node) {
-  return {errc::not_found, "No agent of a node " + m::go_quote(node) + " is known"};
+  return {errc::not_found, "No agent found for node " + m::go_quote(node)};
 }
 
 // A service's token need not be able to read the node: then the server decides on the order alone.
@@ -95,13 +95,13 @@ void local_registry_state::carry_out_orders(const m::HealthChecks& catalog) {
     // The servers authorized the order for the catalog's row, which another service may have taken.
     if (service != nullptr && given.service_name != service->service()) {
       log::warn(
-          "registry: ignoring an order that was authorized for another service: service={} "
+          "agent: ignoring a remote request that was authorized for another service: service={} "
           "authorized={}",
           given.service_id, given.service_name);
       continue;
     }
     if (given.what == agent_order::deed::remove_service) {
-      log::info("agent: Service is removed by order from another node: service={}",
+      log::info("agent: Deregistered service at the request of another node: service={}",
                 given.service_id);
       drop_service(given.service_id);
       continue;
@@ -109,7 +109,9 @@ void local_registry_state::carry_out_orders(const m::HealthChecks& catalog) {
     const auto credential = state_->credential_of(given.service_id);
     const bool enable = given.what == agent_order::deed::begin_maintenance;
     if (auto kept = set_maintenance(service, enable, given.reason, credential); !kept)
-      log::warn("registry: an order from another node is not carried out: {}", kept.error().detail);
+      log::warn(
+          "agent: failed to apply a maintenance request from another node: service={} error={}",
+          given.service_id, kept.error().detail);
   }
 }
 

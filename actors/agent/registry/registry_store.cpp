@@ -205,7 +205,7 @@ std::vector<Message> load_folder(const fs::path& folder, Id id_of,
     if (!message)
       warnings.push_back(message.error().detail);
     else if (id_of(*message).empty())
-      warnings.push_back(path.string() + ": no id in it");
+      warnings.push_back(path.string() + ": missing ID");
     else
       messages.push_back(*std::move(message));
   }
@@ -231,7 +231,7 @@ result<registry_store> registry_store::open(const fs::path& data_dir) {
     std::error_code error;
     fs::create_directories(folder, error);
     if (error)
-      return failure{errc::io, "making " + folder.string() + ": " + error.message()};
+      return failure{errc::io, "mkdir " + folder.string() + ": " + error.message()};
   }
   return store;
 }

@@ -78,15 +78,15 @@ messages::result<ServiceDefinition> make_sidecar(const ServiceDefinition& parent
                                                  port_range range) {
   const auto& asked = parent.connect().sidecar_service();
   if (!asked.id().empty())
-    return failure{errc::bad_request,
-                   "Invalid SidecarService: its ID follows from that of its service and cannot be "
-                   "set"};
+    return failure{
+        errc::bad_request,
+        "Invalid SidecarService: its ID is derived from the parent service's ID and cannot be set"};
   if (asked.connect().has_sidecar_service())
     return failure{errc::bad_request, "Invalid SidecarService: a sidecar cannot have a sidecar"};
   ServiceDefinition sidecar = asked;
   if (needs_sidecar_port(parent)) {
     if (port == 0)
-      return failure{errc::bad_request, "Invalid SidecarService: no port is left in the range " +
+      return failure{errc::bad_request, "Invalid SidecarService: no free port in the range " +
                                             std::to_string(range.min) + "-" +
                                             std::to_string(range.max)};
     sidecar.set_port(port);

@@ -10,7 +10,7 @@ namespace keys = messages::remote_exec;
 
 namespace {
 
-constexpr std::string_view left_out = "\n(the output is too long: the rest is left out)\n";
+constexpr std::string_view left_out = "\n(output truncated: size limit reached)\n";
 
 }  // namespace
 

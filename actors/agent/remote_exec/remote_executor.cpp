@@ -20,10 +20,10 @@ struct remote_executor::parts : std::enable_shared_from_this<parts> {
     messages::RemoteExecEvent event;
     const auto read = messages::from_json(payload, event, {.ignore_unknown = true});
     if (!read || !messages::is_uuid(event.session()))
-      return log::error("agent: remote exec: an event makes no sense: {}",
-                        read ? "its session is no UUID" : read.error().detail);
+      return log::error("agent: remote exec: failed to decode event: {}",
+                        read ? "the session is not a UUID" : read.error().detail);
     if (jobs.size() >= jobs_max)
-      return log::warn("agent: remote exec: {} jobs are at work, another is not begun: session={}",
+      return log::warn("agent: remote exec: job rejected, {} jobs are already running: session={}",
                        jobs.size(), event.session());
     const auto number = ++last_job;
     // Later: a job calls it while it is at work.

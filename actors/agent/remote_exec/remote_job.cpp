@@ -66,12 +66,12 @@ void remote_job::on_job(const api_reply& reply) {
   if (reply.status == 404 && reads_any_server_)
     return read_job(false);
   if (reply.status != 200) {
-    log::error("agent: remote exec: the job cannot be read: session={} status={} error={}",
+    log::error("agent: remote exec: failed to read the job: session={} status={} error={}",
                session_, reply.status, reply.body);
     return over_();
   }
   if (const auto read = messages::from_json(reply.body, job_, {.ignore_unknown = true}); !read) {
-    log::error("agent: remote exec: the job makes no sense: session={} error={}", session_,
+    log::error("agent: remote exec: failed to decode the job: session={} error={}", session_,
                read.error().detail);
     return over_();
   }
@@ -102,8 +102,9 @@ void remote_job::tell_next() {
 void remote_job::on_told(const api_reply& reply) {
   is_heard_ = reply.status == 200 && reply.body.starts_with("true");
   if (!is_heard_)
-    log::warn("agent: remote exec: nothing more can be told: session={} status={} answer={}",
-              session_, reply.status, reply.body);
+    log::warn(
+        "agent: remote exec: failed to write the job's result: session={} status={} response={}",
+        session_, reply.status, reply.body);
   if (is_heard_ && program_ == program_state::to_come)
     start_program();
   if (!is_heard_ && program_ != program_state::runs)
@@ -120,7 +121,7 @@ void remote_job::start_program() {
     return;
   }
   program_ = program_state::runs;
-  log::info("agent: remote exec: a program runs: session={}", session_);
+  log::info("agent: remote exec: running command: session={}", session_);
   limit_time();
 }
 
@@ -176,7 +177,7 @@ void remote_job::limit_time() {
     const auto self = weak.lock();
     if (!self || cancelled)
       return;
-    log::warn("agent: remote exec: the program has run for an hour and is killed: session={}",
+    log::warn("agent: remote exec: command killed after the 1h timeout: session={}",
               self->session_);
     if (const auto child = self->child_.lock())
       child->kill();  // on_exit() follows

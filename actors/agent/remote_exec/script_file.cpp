@@ -27,7 +27,7 @@ int write_all(int file, std::string_view text) {
 }
 
 messages::failure not_made(int error) {
-  return {messages::errc::io, "the script cannot be written to a temporary file: " +
+  return {messages::errc::io, "failed to write the script to a temporary file: " +
                                   std::generic_category().message(error)};
 }
 

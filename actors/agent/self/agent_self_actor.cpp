@@ -317,7 +317,8 @@ class agent_self_state {
       return;
     const auto now =
         std::chrono::floor<std::chrono::seconds>(std::chrono::nanoseconds(needs_.unix_now_ns()));
-    needs_.metrics->gauge({"agent.tls.cert.expiry"}, "Seconds until this agent's certificate ends.")
+    needs_.metrics
+        ->gauge({"agent.tls.cert.expiry"}, "Seconds until this agent's TLS certificate expires.")
         .set(static_cast<double>(*ends - now.count()));
   }
 

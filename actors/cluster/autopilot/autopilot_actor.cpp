@@ -42,12 +42,12 @@ class autopilot_state {
     rules_ = needs_.first;
     healthy_ = &needs_.metrics->gauge(
         {"autopilot.healthy"},
-        "1 if all servers are healthy, else 0; NaN where this server does not lead.");
+        "1 if all servers are healthy, else 0; NaN on a server that is not the leader.");
     failure_tolerance_ = &needs_.metrics->gauge(
         {"autopilot.failure_tolerance"},
-        "Servers that may fail before there is no majority; NaN where this server does not lead.");
+        "Servers that can fail without loss of quorum; NaN on a server that is not the leader.");
     comparisons_ = &needs_.metrics->counter({"raft.state_check.compared"},
-                                            "Comparisons of state hashes by this leader.");
+                                            "State hash comparisons run by this leader.");
     divergences_ = &needs_.metrics->counter({"raft.state_check.diverged"},
                                             "Servers whose state hash differed in a comparison.");
     show_state();
@@ -237,14 +237,14 @@ class autopilot_state {
   // A member that counts as left is taken out of the Raft configuration by the server_keeper.
   void clean_up(const dead_servers& gone) {
     for (const auto& node : gone.failed_nodes) {
-      log::info("autopilot: the dead server {} is removed", node);
+      log::info("autopilot: removed dead server {}", node);
       auto request = as_this_node<m::ForceLeave>();
       request.set_node(node);
       self_->request(needs_.pool, change_timeout, std::move(request))
           .then([](const m::Done&) {}, [](const caf::error&) {});
     }
     for (const auto& id : gone.unknown_ids) {
-      log::info("autopilot: the server {} is no member any more and is removed", id);
+      log::info("autopilot: removed server {}, which is no longer a gossip member", id);
       m::RemoveRaftServer request;
       request.set_id(id);
       self_->request(needs_.raft_peer, change_timeout, std::move(request))

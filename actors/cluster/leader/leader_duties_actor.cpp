@@ -164,7 +164,7 @@ class leader_duties_state {
   }
 
   void failed(duty& what, const char* name_of_duty, const caf::error& why) {
-    log::warn("leader: {}: {}", name_of_duty, text_of(why));
+    log::warn("leader: {}, will retry: {}", name_of_duty, text_of(why));
     retry_later(what);
   }
 
@@ -215,7 +215,7 @@ class leader_duties_state {
           round_.names = node_names(round_.members);
           add_forgotten();
         },
-        [this](const caf::error& why) { failed(members_, "the members are not known", why); });
+        [this](const caf::error& why) { failed(members_, "failed to list gossip members", why); });
   }
 
   // Whoever has a serfHealth was a member, also if the pool does not know it any more.
@@ -230,7 +230,7 @@ class leader_duties_state {
             add_forgotten_member(forgotten);
           next_members();
         },
-        [this](const caf::error& why) { failed(members_, "the catalog does not answer", why); });
+        [this](const caf::error& why) { failed(members_, "failed to read the catalog", why); });
   }
 
   void add_forgotten_member(const std::string& node) {
@@ -255,7 +255,7 @@ class leader_duties_state {
     if (round_.under_way > 0)
       return;
     if (round_.failed)
-      failed(members_, "a member is not in the catalog as it should be", last_error_);
+      failed(members_, "failed to reconcile a member with the catalog", last_error_);
     else
       done(members_, std::exchange(members_changed_, false)
                          ? now()
@@ -411,9 +411,7 @@ class leader_duties_state {
           else
             make_authority();
         },
-        [this](const caf::error& why) {
-          failed(authority_, "whether there is a certificate authority is not known", why);
-        });
+        [this](const caf::error& why) { failed(authority_, "failed to read the CA state", why); });
   }
 
   std::optional<m::CaRootSet> local_ca() const {
@@ -428,19 +426,19 @@ class leader_duties_state {
                     : m::certificates::first_root(settings_.ca_settings, settings_.ca_cluster_id,
                                                   needs_.unix_now_s());
     if (!root) {
-      log::warn("leader: connect.ca_config: the authority is made without it: {}",
+      log::warn("leader: ignoring connect.ca_config and initializing the CA with defaults: {}",
                 root.error().detail);
       root = m::certificates::first_root({}, settings_.ca_cluster_id, needs_.unix_now_s());
     }
     if (!root) {
-      failed(authority_, "no certificate authority", to_caf(root.error()));
+      failed(authority_, "failed to initialize the CA", to_caf(root.error()));
       return;
     }
     m::Command command;
     *command.mutable_ca_root() = *std::move(root);
     propose(
         std::move(command), [this](const m::CommandResult&) { configure_authority(); },
-        [this](const caf::error& why) { failed(authority_, "no certificate authority", why); });
+        [this](const caf::error& why) { failed(authority_, "failed to initialize the CA", why); });
   }
 
   void maintain_roots(const m::CaRoots& roots) {
@@ -509,7 +507,7 @@ class leader_duties_state {
           command.mutable_acl()->set_expire_before_ns(now_ns);
           propose_access(std::move(command));
         },
-        [this](const caf::error& why) { failed(access_, "the tokens are not known", why); });
+        [this](const caf::error& why) { failed(access_, "failed to list ACL tokens", why); });
   }
 
   // A new datacenter is marked as such before its anonymous token exists: see
@@ -572,7 +570,7 @@ class leader_duties_state {
           ++first_access_done_;
           done(access_, now());
         },
-        [this](const caf::error& why) { failed(access_, "access control is not set up", why); });
+        [this](const caf::error& why) { failed(access_, "failed to initialize ACLs", why); });
   }
 
   // -- tombstones ------------------------------------------------------------------
@@ -582,7 +580,7 @@ class leader_duties_state {
         needs_.raft_peer, m::RaftStatusQuery{},
         [this](const m::RaftStatus& status) { reap_tombstones(status.applied_index()); },
         [this](const caf::error& why) {
-          failed(tombstones_, "the applied index is not known", why);
+          failed(tombstones_, "failed to read the applied index", why);
         });
   }
 
@@ -602,7 +600,7 @@ class leader_duties_state {
           done(tombstones_, now() + settings_.tombstone_interval);
         },
         // The next round covers what this one did not.
-        [this](const caf::error& why) { failed(tombstones_, "tombstones stay", why); });
+        [this](const caf::error& why) { failed(tombstones_, "failed to reap tombstones", why); });
   }
 
   // -- time ----------------------------------------------------------------------

@@ -16,8 +16,9 @@ first_step next_step(const server_list& known, const std::string& self) {
       return wait_for_others{"member " + server.node +
                              " was started in bootstrap mode; it will add this server"};
     if (server.expect > 0 && server.expect != expected)
-      return wait_for_others{"member " + server.node + " expects " + std::to_string(server.expect) +
-                             " servers and not " + std::to_string(expected)};
+      return wait_for_others{"member " + server.node +
+                             " has bootstrap_expect = " + std::to_string(server.expect) +
+                             ", but this server has " + std::to_string(expected)};
     if (!server.is_alive)
       continue;
     voters += server.non_voter ? 0 : 1;

@@ -139,13 +139,15 @@ class server_keeper_state {
       return looked();
     }
     if (!first_servers_.servers().empty())
-      log::warn("servers: still no leader: the datacenter begins once all {} have voted",
-                first_servers_.servers_size());
+      log::warn(
+          "raft: no leader yet: bootstrap completes once all {} servers have voted; check that "
+          "they can reach each other's server port",
+          first_servers_.servers_size());
     first_servers_.Clear();
     auto step = next_step(members_, needs_.self);
     if (const auto* wait = std::get_if<wait_for_others>(&step)) {
       if (!wait->reason.empty() && std::exchange(last_reason_, wait->reason) != wait->reason)
-        log::warn("servers: {}", wait->reason);
+        log::warn("raft: not bootstrapping: {}", wait->reason);
       return looked();
     }
     auto all = std::make_shared<promises>();
@@ -182,7 +184,8 @@ class server_keeper_state {
       return;
     const auto outcome = outcome_of(all.asked, all.answers, needs_.self);
     if (const auto* first = std::get_if<begin_with>(&outcome)) {
-      log::info("servers: {} servers begin the datacenter", first->configuration.servers_size());
+      log::info("raft: bootstrapping the cluster with {} servers",
+                first->configuration.servers_size());
       first_servers_ = first->configuration;
       first_servers_until_ = self_->clock().now() + m::limits::raft_bootstrap_promise;
       tell_first_servers();
@@ -220,15 +223,15 @@ class server_keeper_state {
     if (!change)
       return looked();
     const auto done = [this, change = *change](const m::RaftServersChanged&) {
-      log::info("servers: {} {} ({})", change.removes ? "removed" : "added", change.server.node(),
-                change.server.address());
+      log::info("raft: {} server {} ({})", change.removes ? "removed" : "added",
+                change.server.node(), change.server.address());
       members_.forget(change.server.id());
       look_again_ = true;
       looked();
     };
     const auto failed = [this, change = *change](const caf::error& why) {
-      log::warn("servers: {} {}: {}", change.removes ? "removing" : "adding", change.server.node(),
-                text_of(why));
+      log::warn("raft: failed to {} server {}, will retry: {}", change.removes ? "remove" : "add",
+                change.server.node(), text_of(why));
       interval_ = std::chrono::seconds(1);
       looked();
     };

@@ -81,7 +81,7 @@ class archive_keeper_state {
       return piece ? caf::result<m::ArchivePiece>(*std::move(piece)) : to_caf(piece.error());
     }
     if (archives_.size() >= limits::snapshots_under_way_max)
-      return to_caf({errc::unavailable, "too many snapshots are being saved: try again"});
+      return to_caf({errc::unavailable, "too many snapshot saves in progress: try again"});
     auto file = nameless_file::make(needs_.folder);
     if (!file)
       return to_caf(file.error());
@@ -129,7 +129,7 @@ class archive_keeper_state {
   m::result<m::ArchivePiece> read_piece(const std::string& id, std::uint64_t offset) {
     const auto found = archives_.find(id);
     if (found == archives_.end() || !found->second.is_whole)
-      return m::failure{errc::failed, "the snapshot is not here any more: save it again"};
+      return m::failure{errc::failed, "the snapshot is no longer available: save it again"};
     auto& from = found->second;
     m::ArchivePiece piece;
     auto& data = *piece.mutable_data();

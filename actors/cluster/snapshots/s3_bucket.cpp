@@ -149,7 +149,7 @@ result<std::vector<std::string>> s3_bucket::names() {
         page->next_token)
       break;
   }
-  return failed("GET", "", "the listing does not end");
+  return failed("GET", "", "the bucket listing does not terminate");
 }
 
 result<void> s3_bucket::remove(const std::string& name) {

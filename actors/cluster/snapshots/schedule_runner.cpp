@@ -98,7 +98,7 @@ void schedule_runner::remove_all(const std::vector<std::string>& newest_first) {
   if (left > 0)
     report_problem(schedule_event::retention_failed,
                    fmt::format("{} of {} old snapshots were not deleted: {}", left,
-                               newest_first.size(), why.empty() ? "out of time" : why));
+                               newest_first.size(), why.empty() ? "timed out" : why));
 }
 
 void schedule_runner::report_problem(schedule_event event, const std::string& text) const {

@@ -81,7 +81,7 @@ class snapshot_schedule_state {
         return log::info("snapshots: saved and verified {}", text);
       case schedule_event::save_failed:
         failed_->add();
-        return log::error("snapshots: the scheduled one is not saved: {}", text);
+        return log::error("snapshots: scheduled snapshot failed: {}", text);
       case schedule_event::retention_failed:
         retention_failed_->add();
         return log::warn("snapshots: {}", text);
@@ -106,7 +106,7 @@ class snapshot_schedule_state {
 
   m::result<void> may_go_on(int file) const {
     if (needs_.end->was_rung())
-      return m::failure{m::errc::unavailable, "the agent ends"};
+      return m::failure{m::errc::unavailable, "the agent is shutting down"};
     return check_space(file);
   }
 
@@ -118,14 +118,13 @@ class snapshot_schedule_state {
 
   void make_metrics() {
     auto& all = *needs_.metrics;
-    last_good_ =
-        &all.gauge({"snapshots.last_good"},
-                   "Unix time of the latest scheduled snapshot that this server knows of.");
+    last_good_ = &all.gauge({"snapshots.last_good"},
+                            "Unix time of the latest scheduled snapshot known to this server.");
     future_dated_ = &all.gauge({"snapshots.future_dated"},
                                "Snapshots in the store that are dated in the future.");
-    failed_ = &all.counter({"snapshots.failed"}, "Scheduled snapshots that could not be saved.");
-    retention_failed_ = &all.counter({"snapshots.retention_failed"},
-                                     "Times that old snapshots could not be listed or deleted.");
+    failed_ = &all.counter({"snapshots.failed"}, "Scheduled snapshots that failed.");
+    retention_failed_ =
+        &all.counter({"snapshots.retention_failed"}, "Failures to list or delete old snapshots.");
   }
 
   void publish() {

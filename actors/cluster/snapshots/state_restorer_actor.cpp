@@ -98,7 +98,7 @@ class state_restorer_state {
     now_.emplace(restore{needs_.new_id(), request.context(), *std::move(file), promise});
     now_->context.clear_ticket();
     now_->context.set_patience_ms(step_patience.count());
-    log::info("snapshots: the state of index {} is being restored", now_->file->facts().index());
+    log::info("snapshots: restoring the snapshot of index {}", now_->file->facts().index());
     m::RestoreState first;
     first.mutable_begin();
     take_step(std::move(first));
@@ -147,7 +147,7 @@ class state_restorer_state {
   void on_taken() {
     now_->has_begun = true;
     if (now_->step.has_finish()) {
-      log::info("snapshots: the state of index {} is restored", now_->file->facts().index());
+      log::info("snapshots: restored the snapshot of index {}", now_->file->facts().index());
       return end({});
     }
     auto rows = now_->file->next(limits::snapshot_piece_bytes_max / 2);
@@ -172,8 +172,8 @@ class state_restorer_state {
       return;
     }
     auto why = outcome.error();
-    why.detail.insert(0, over.may_be_done ? "whether the snapshot is restored is not known: " : "");
-    log::warn("snapshots: a restore has failed: {}", why.detail);
+    why.detail.insert(0, over.may_be_done ? "the outcome of the restore is unknown: " : "");
+    log::warn("snapshots: restore failed: {}", why.detail);
     if (over.has_begun)
       abandon(over);
     over.promise.deliver(to_caf(why));

@@ -43,7 +43,7 @@ class coordinate_batcher_state {
  private:
   m::Done on_update(m::UpdateCoordinate& update) {
     if (!batch_.add(std::move(*update.mutable_entry())))
-      log::warn("coordinates: more nodes than a batch holds; some are passed over");
+      log::warn("coordinates: too many pending updates; discarding some until the next batch");
     schedule_tick();
     return {};
   }
@@ -56,7 +56,7 @@ class coordinate_batcher_state {
       self_->request(needs_.raft_peer, propose_timeout, std::move(proposal))
           .then([](const m::CommandResult&) {},
                 [](const caf::error& why) {
-                  log::warn("coordinates: a batch is dropped: {}", text_of(why));
+                  log::warn("coordinates: failed to write a batch of updates: {}", text_of(why));
                 });
     }
   }

@@ -44,7 +44,7 @@ class coordinate_sender_state {
     self_->request(needs_.lan, pool_timeout, m::OwnCoordinateQuery{})
         .then([this](const m::CoordinateEntry& own) { send_update(own); },
               [](const caf::error& why) {
-                log::debug("coordinates: the pool has none: {}", text_of(why));
+                log::debug("coordinates: failed to get this node's coordinate: {}", text_of(why));
               });
   }
 
@@ -57,7 +57,8 @@ class coordinate_sender_state {
     self_->request(needs_.router, update_timeout, std::move(update))
         .then([](const m::Done&) {},
               [](const caf::error& why) {
-                log::warn("coordinates: this node's is not in the catalog: {}", text_of(why));
+                log::warn("coordinates: failed to update this node's coordinate in the catalog: {}",
+                          text_of(why));
               });
   }
 

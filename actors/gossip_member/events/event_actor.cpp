@@ -103,7 +103,7 @@ class event_state {
       return;
     const auto decoded = gossip::wire::decode_consul_event(from_pool.payload());
     if (!decoded) {
-      log::warn("events: one that cannot be read came from the pool");
+      log::warn("events: failed to decode a user event received by gossip");
       return;
     }
     m::AgentEvent event;
@@ -124,7 +124,7 @@ class event_state {
   // holds up those behind it.
   void judge_in_turn(m::AgentEvent event) {
     if (unjudged_.size() >= unjudged_max) {
-      log::warn("events: too many come at once; {} is dropped", event.id());
+      log::warn("events: the queue is full; dropped user event {}", event.id());
       return;
     }
     unjudged_.push_back(std::move(event));
@@ -144,7 +144,7 @@ class event_state {
     };
     self_->request(needs_.registry, services_timeout, as_this_node<m::LocalServicesQuery>())
         .then(go_on, [go_on](const caf::error& why) {
-          log::warn("events: one is not judged by its services: {}", text_of(why));
+          log::warn("events: failed to evaluate a user event's service filter: {}", text_of(why));
           go_on({});
         });
   }

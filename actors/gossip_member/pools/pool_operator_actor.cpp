@@ -194,7 +194,7 @@ class pool_operator_state {
 
   caf::result<m::DatacenterMaps> on_maps() {
     if (!needs_.wan)
-      return only_servers("know the datacenters' coordinates");
+      return only_servers("list datacenter coordinates");
     auto promise = self_->make_response_promise<m::DatacenterMaps>();
     self_->request(needs_.wan, local_timeout, m::PoolCoordinatesQuery{})
         .then(

@@ -122,7 +122,7 @@ std::string print_key_file(const keyring& ring) {
 }
 
 result<std::vector<std::string>> parse_key_file(std::string_view text) {
-  const failure no_list{errc::bad_request, "a key file is a JSON array of base64 keys"};
+  const failure no_list{errc::bad_request, "the keyring file must be a JSON array of base64 keys"};
   const auto value = json::scan_value(text);
   if (!value || !value->starts_with('['))
     return no_list;

@@ -59,7 +59,7 @@ bool passes(const std::vector<std::string_view>& filters, std::string_view node_
 result<std::vector<std::string>> encode_filters(const query_filter& filter) {
   if (filter.tag_regexps.size() + 1 > limits::query_filters_max)
     return failure{errc::bad_request,
-                   fmt::format("a query may have {} filters", limits::query_filters_max)};
+                   fmt::format("a query may have at most {} filters", limits::query_filters_max)};
   std::vector<std::string> encoded;
   if (!filter.nodes.empty())
     encoded.push_back(wire::encode(wire::node_filter{{filter.nodes.begin(), filter.nodes.end()}}));

@@ -43,7 +43,8 @@ void serf_core::state::on_conflict_query(std::string_view name, const query_orig
     said.speaks = versions_of(*known->facts);
   }
   if (const auto sent = respond(origin, 0, wire::encode(said)); !sent)
-    warn(fmt::format("cannot answer who is '{}': {}", name, sent.error().detail));
+    warn(fmt::format("failed to respond to the name conflict query for '{}': {}", name,
+                     sent.error().detail));
 }
 
 void serf_core::state::on_vote(std::string_view payload) {
@@ -61,8 +62,8 @@ void serf_core::state::end_vote() {
   if (!vote)
     return;
   const name_vote result = std::exchange(vote, std::nullopt)->second;
-  warn(fmt::format("{} of {} votes on the name '{}' are for this member", result.for_self(),
-                   result.answers(), self.name));
+  warn(fmt::format("name conflict resolution: {} of {} votes on the name '{}' are for this member",
+                   result.for_self(), result.answers(), self.name));
   if (!result.is_won())
     output.lost_own_name = true;
 }
@@ -113,7 +114,7 @@ void serf_core::state::answer_key_query(key_answer answer, const query_origin& o
     if (sent)
       return;
     if (answer.keys.empty()) {
-      warn("cannot answer a key request: " + sent.error().detail);
+      warn("failed to respond to a key request: " + sent.error().detail);
       return;
     }
     answer.keys.pop_back();

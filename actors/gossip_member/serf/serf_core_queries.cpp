@@ -34,7 +34,8 @@ result<query_ticket> serf_core::ask(const query_request& request, time_point now
 result<query_ticket> serf_core::state::ask(const query_request& request, query_purpose purpose,
                                            time_point now) {
   if (request.relay_factor > limits::query_relay_factor_max || request.timeout < nanoseconds{0})
-    return failure{errc::bad_request, "a query's relay factor is 0 to 5, its timeout not negative"};
+    return failure{errc::bad_request,
+                   "a query's relay factor must be 0 to 5, and its timeout must not be negative"};
   auto filters = encode_filters(request.filter);
   if (!filters)
     return std::move(filters).error();
@@ -60,7 +61,7 @@ result<query_ticket> serf_core::state::ask(const query_request& request, query_p
   const own_query waiting{ticket, query_id{query.id}, purpose, now + timeout,
                           answers_max(members.all().size())};
   if (!asked.add(lamport_time{query.ltime}, waiting, encoded, now))
-    return failure{errc::too_many_requests, "too many queries wait for answers"};
+    return failure{errc::too_many_requests, "too many queries are waiting for responses"};
   last_query_ticket = ticket.value;
   on_query(query, now);  // who asks, is asked too
   broadcast(query_queue, encoded);

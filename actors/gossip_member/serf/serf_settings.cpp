@@ -10,7 +10,7 @@ using namespace messages;
 using namespace std::chrono_literals;
 
 failure out_of_range(std::string_view what) {
-  return {errc::bad_request, fmt::format("{} is out of its range", what)};
+  return {errc::bad_request, fmt::format("{} is out of range", what)};
 }
 
 serf_settings consul_pool() {
@@ -36,7 +36,7 @@ serf_settings consul_wan() {
 
 result<void> validate(const serf_settings& settings) {
   if (settings.node_name.empty())
-    return out_of_range("a pool member's name");
+    return out_of_range("the gossip member name");
   const std::pair<const char*, nanoseconds> positive[] = {
       {"broadcast_timeout", settings.broadcast_timeout},
       {"reap_interval", settings.reap_interval},

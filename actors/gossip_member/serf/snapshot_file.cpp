@@ -78,7 +78,7 @@ result<std::string> snapshot_file::read(const std::string& path) {
     return opened.io_failure("read");
   const auto size = static_cast<std::size_t>(about.st_size);
   if (size > limits::snapshot_file_bytes_max)
-    return failure{errc::too_large, fmt::format("{} is larger than any snapshot", path)};
+    return failure{errc::too_large, fmt::format("{} is too large to be a Serf snapshot", path)};
   std::string text(size, '\0');
   if (!read_all(opened.file_, text))
     return opened.io_failure("read");

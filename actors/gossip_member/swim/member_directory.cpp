@@ -14,7 +14,7 @@ messages::result<member_number> member_directory::intern(std::string_view name) 
   if (const auto known = find(name); known != no_member)
     return known;
   if (name.size() > messages::limits::gossip_name_bytes_max)
-    return failure{errc::too_large, "the name of a member is too long"};
+    return failure{errc::too_large, "the member name is too long"};
   if (by_name_.size() >= messages::limits::gossip_names_max)
     return failure{errc::too_large, "too many members"};
   if (free_names_.empty()) {

@@ -297,8 +297,7 @@ void swim_core::announce_self(incarnation_number incarnation, identity_number id
 result<std::uint32_t> swim_core::merge(std::span<const remote_record> records, time_point now) {
   if (!versions_agree(records)) {
     ++counters_.merges_refused;
-    return failure{errc::bad_request,
-                   "a member speaks a protocol version that others do not understand"};
+    return failure{errc::bad_request, "a member uses an incompatible gossip protocol version"};
   }
   const auto learned = unknown_among(records);
   is_merging_ = true;

@@ -111,7 +111,7 @@ result<void> validate(const swim_settings& settings) {
       {"suspicion maximum multiplier", settings.suspicion_max_multiplier, 1, 1000},
       {"health score maximum", static_cast<double>(lifeguard.health_score_max), 0, 255},
       {"nack after", lifeguard.nack_after, 0.01, 1},
-      {"confirmations wanted", static_cast<double>(lifeguard.confirmations_wanted), -1,
+      {"expected confirmations", static_cast<double>(lifeguard.confirmations_wanted), -1,
        confirmations_max},
       {"retransmit multiplier", static_cast<double>(settings.retransmit_multiplier), 1, 32},
       {"gossip nodes", static_cast<double>(settings.gossip_nodes), 0, 64},

@@ -29,7 +29,7 @@ const char* to_text(frame_error why) {
     case frame_error::none:
       return "no error";
     case frame_error::bad_label:
-      return "label is missing, another or not expected";
+      return "gossip label is missing, different or unexpected";
     case frame_error::undecryptable:
       return "no installed keys could decrypt the message";
     case frame_error::unencrypted:
@@ -39,13 +39,13 @@ const char* to_text(frame_error why) {
     case frame_error::bad_checksum:
       return "checksum does not match";
     case frame_error::truncated:
-      return "message ends too early";
+      return "message is truncated";
     case frame_error::malformed:
-      return "message does not decode";
+      return "failed to decode message";
     case frame_error::unknown_type:
-      return "message type is not known";
+      return "unknown message type";
     case frame_error::too_deep:
-      return "too many layers";
+      return "message is nested too deeply";
     case frame_error::too_large:
       return "message is too large";
   }

@@ -102,7 +102,7 @@ messages::result<void> keyring::install(std::string_view key) {
     return failure{errc::too_large, "the keyring is full"};
   auto cipher = aes_gcm::make(key);
   if (!cipher)
-    return failure{errc::failed, "OpenSSL does not take the key"};
+    return failure{errc::failed, "OpenSSL rejected the key"};
   state_->keys.push_back(std::move(cipher));
   return {};
 }

@@ -75,7 +75,7 @@ messages::result<std::string> encode_stream(const frame_settings& settings, keyr
   append_big_endian(head, static_cast<std::uint32_t>(body_bytes));
   out.append(head);
   if (!ring->seal(settings.version, message, {head, settings.label}, out))
-    return messages::failure{messages::errc::failed, "the stream could not be encrypted"};
+    return messages::failure{messages::errc::failed, "failed to encrypt the stream"};
   return out;
 }
 

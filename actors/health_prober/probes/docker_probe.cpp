@@ -61,7 +61,7 @@ asio::awaitable<connection> connect(std::shared_ptr<probe_run> run) {
     co_return made;
   }
   if (!where.starts_with(socket_scheme))
-    co_return no_connection("DOCKER_HOST is neither unix:// nor tcp://");
+    co_return no_connection("DOCKER_HOST must start with unix:// or tcp://");
   using local = asio::local::stream_protocol;
   const std::string path(where.substr(socket_scheme.size()));
   if (path.size() >= sizeof(sockaddr_un::sun_path))
@@ -168,7 +168,7 @@ asio::awaitable<check_result> look_in_container(std::shared_ptr<probe_run> run,
                                                 std::shared_ptr<const CheckDefinition> definition) {
   const auto& container = definition->docker_container_id();
   if (!is_name(container))
-    co_return critical("not the name of a container: " + container);
+    co_return critical("invalid container name: " + container);
   auto wanted = request_to("POST", "/containers/" + container + "/exec", creation_of(*definition));
   const auto created = co_await ask(run, std::move(wanted), nullptr);
   const auto id = created.code == 201 ? parsed(created.body).id() : std::string();

@@ -35,7 +35,7 @@ messages::result<std::unique_ptr<probe>> make_probe(const check_plan& plan,
       made = std::make_unique<script_probe>(plan.definition, environment);
       break;
     default:
-      return messages::failure{messages::errc::failed, "there is no probe for this kind of check"};
+      return messages::failure{messages::errc::failed, "unsupported check type"};
   }
   return made;
 }

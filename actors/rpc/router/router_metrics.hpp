@@ -12,11 +12,10 @@ namespace troupe::actors::router {
 class router_metrics {
  public:
   explicit router_metrics(metrics_registry& all)
-      : sent(all.counter({"client.rpc"}, "Requests that this agent sent to a server.")),
+      : sent(all.counter({"client.rpc"}, "RPC requests that this agent sent to a server.")),
         exceeded(all.counter({"client.rpc.exceeded"},
-                             "Requests that this agent's limits.rpc_rate kept from a server.")),
-        failed(all.counter({"client.rpc.failed"},
-                           "Times that a server was asked and did not answer.")),
+                             "RPC requests rejected by this agent's limits.rpc_rate.")),
+        failed(all.counter({"client.rpc.failed"}, "RPC requests to a server that failed.")),
         all_(all) {}
 
   counter_metric& sent;
@@ -28,7 +27,7 @@ class router_metrics {
     auto& counter = to_others_[datacenter];
     if (counter == nullptr)
       counter = &all_.counter({"rpc.cross-dc", {{"datacenter", datacenter}}},
-                              "Requests that this server sent to another datacenter.");
+                              "RPC requests that this server forwarded to another datacenter.");
     counter->add();
   }
 

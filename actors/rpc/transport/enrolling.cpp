@@ -31,7 +31,7 @@ result<Enrolled> outcome_of(const messages::LinkAnswer& answer) {
     return failure{static_cast<errc>(answer.failure().code()), answer.failure().detail()};
   Enrolled enrolled;
   if (!enrolled.ParseFromString(answer.content()))
-    return failure{errc::io, "a malformed answer"};
+    return failure{errc::io, "malformed response"};
   return enrolled;
 }
 

@@ -30,7 +30,7 @@ failure no_answer() {
 }
 
 failure malformed_answer() {
-  return {errc::maybe_done, "a malformed answer"};
+  return {errc::maybe_done, "malformed response"};
 }
 
 failure shed() {

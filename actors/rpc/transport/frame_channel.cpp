@@ -58,8 +58,8 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
       return;
     const auto bytes = frame.ByteSizeLong();
     if (bytes > limits_.frame_bytes_max || unsent() + bytes > limits_.unsent_bytes_max)
-      return end(bytes > limits_.frame_bytes_max ? "a frame that is too large"
-                                                 : "the other side does not read");
+      return end(bytes > limits_.frame_bytes_max ? "RPC frame is too large"
+                                                 : "the peer is not reading: send buffer is full");
     append_length(bytes, outgoing_);
     const auto at = outgoing_.size();
     outgoing_.resize(at + bytes);
@@ -136,14 +136,14 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
     while (stream_.is_open() && filled_ - next >= frame_header_bytes) {
       const auto length = length_of(incoming_.data() + next);
       if (length > limits_.frame_bytes_max)
-        return end("a frame that is too large");
+        return end("RPC frame is too large");
       if (filled_ - next - frame_header_bytes < length) {
         wanted_ = frame_header_bytes + length;
         break;
       }
       if (!frame_.ParseFromArray(incoming_.data() + next + frame_header_bytes,
                                  static_cast<int>(length)))
-        return end("a malformed frame");
+        return end("malformed RPC frame");
       next += frame_header_bytes + length;
       tell();
     }

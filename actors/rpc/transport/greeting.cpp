@@ -45,13 +45,13 @@ std::string frame_greeting(const google::protobuf::Message& body) {
 
 messages::result<std::size_t> greeting_body_length(std::string_view header) {
   if (header.size() != greeting_header_bytes || header.substr(0, magic.size()) != magic)
-    return failure{errc::bad_request, "not a greeting"};
+    return failure{errc::bad_request, "not an RPC handshake"};
   if (header[4] != format || header[5] != '\0')
-    return failure{errc::bad_request, "a greeting of an unknown format"};
+    return failure{errc::bad_request, "unknown RPC handshake format"};
   const auto length = (static_cast<std::size_t>(static_cast<unsigned char>(header[6])) << 8) |
                       static_cast<unsigned char>(header[7]);
   if (length > messages::limits::link_greeting_bytes_max)
-    return failure{errc::bad_request, "a greeting that is too long"};
+    return failure{errc::bad_request, "RPC handshake is too long"};
   return length;
 }
 
@@ -59,7 +59,7 @@ messages::result<messages::LinkGreeting> parse_greeting(std::string_view body) {
   messages::LinkGreeting greeting;
   if (!greeting.ParseFromArray(body.data(), static_cast<int>(body.size())) ||
       !names_a_node(greeting))
-    return failure{errc::bad_request, "a greeting that names no node"};
+    return failure{errc::bad_request, "RPC handshake has no node name"};
   return greeting;
 }
 
@@ -67,7 +67,7 @@ messages::result<messages::LinkVerdict> parse_verdict(std::string_view body) {
   messages::LinkVerdict verdict;
   if (!verdict.ParseFromArray(body.data(), static_cast<int>(body.size())) ||
       !names_a_node(verdict.from()))
-    return failure{errc::bad_request, "an answer that names no node"};
+    return failure{errc::bad_request, "RPC handshake response has no node name"};
   return verdict;
 }
 

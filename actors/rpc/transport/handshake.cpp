@@ -226,7 +226,7 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
     });
     if (pending.size() >= needs.pending_max) {
       if (const auto oldest = pending.front().lock())
-        oldest->fail("too many connections wait for a greeting");
+        oldest->fail("too many connections are waiting for an RPC handshake");
       pending.pop_front();
     }
     pending.push_back(one);
@@ -245,7 +245,7 @@ greeter::~greeter() {
   parts_->door.reset();
   for (const auto& one : std::exchange(parts_->pending, {}))
     if (const auto held = one.lock())
-      held->fail("this node is about to end");
+      held->fail("this node is shutting down");
 }
 
 result<std::uint16_t> greeter::open(const socket_address& at) {

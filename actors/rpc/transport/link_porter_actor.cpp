@@ -149,23 +149,24 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request) {
   if (needs_.counts && !request.for_raft_peer())
     needs_.counts->requests.add();
   if (kind != nullptr && !(request.for_raft_peer() ? kind->for_raft_peer : kind->for_router))
-    return refuse(number, request.ticket(), {errc::bad_request, "no such request"});
+    return refuse(number, request.ticket(), {errc::bad_request, "unknown RPC request"});
   if (kind == nullptr)
-    return refuse(
-        number, request.ticket(),
-        {errc::unknown_request, "a server of another version does not know " + request.kind()});
+    return refuse(number, request.ticket(),
+                  {errc::unknown_request,
+                   "the server runs a version that does not support the RPC " + request.kind()});
   if (from.peer.only_enrolls && kind->name != m::EnrollRequest::descriptor()->name())
     return refuse(number, request.ticket(),
-                  {errc::forbidden, "a node without a certificate may ask for one alone"});
+                  {errc::forbidden, "a node without a certificate may only request a certificate"});
   if (request.for_raft_peer() && !from.may_reach_raft)
-    return refuse(number, request.ticket(), {errc::forbidden, "only servers may ask that"});
+    return refuse(number, request.ticket(),
+                  {errc::forbidden, "only servers may make this request"});
   if (needs_.limits && !request.for_raft_peer() && !kind->one_way) {
     if (auto admitted = needs_.limits->admit(kind->name, now()); !admitted)
       return refuse(number, request.ticket(), admitted.error());
   }
   auto content = kind->from_bytes(request.content(), from.peer);
   if (content.empty())
-    return refuse(number, request.ticket(), {errc::bad_request, "a malformed request"});
+    return refuse(number, request.ticket(), {errc::bad_request, "malformed RPC request"});
   const auto to = request.for_raft_peer() ? caf::actor_cast<caf::strong_actor_ptr>(needs_.raft_peer)
                                           : caf::actor_cast<caf::strong_actor_ptr>(needs_.router);
   if (!to)
@@ -200,7 +201,7 @@ bool link_porter::on_answer(caf::mailbox_element& message) {
   }
   auto bytes = request.kind->answer_to_bytes(content);
   if (!bytes) {
-    refuse(request.by, request.ticket, {errc::failed, "an answer of the wrong kind"});
+    refuse(request.by, request.ticket, {errc::failed, "unexpected RPC response type"});
     return true;
   }
   m::LinkAnswer answer;

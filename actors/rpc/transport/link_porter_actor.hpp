@@ -26,9 +26,9 @@ using inbound_number = messages::named<struct inbound_number_tag, std::uint64_t>
 // What a server counts of other nodes.
 struct served_counts {
   explicit served_counts(metrics_registry& all)
-      : connections(all.counter({"rpc.accept_conn"}, "Connections of other nodes.")),
-        requests(all.counter({"rpc.request"}, "Requests of other nodes.")),
-        errors(all.counter({"rpc.request_error"}, "Requests of other nodes that failed.")) {}
+      : connections(all.counter({"rpc.accept_conn"}, "RPC connections accepted from other nodes.")),
+        requests(all.counter({"rpc.request"}, "RPC requests received from other nodes.")),
+        errors(all.counter({"rpc.request_error"}, "RPC requests from other nodes that failed.")) {}
 
   counter_metric& connections;
   counter_metric& requests;

@@ -296,7 +296,7 @@ void peer_link::on_dialled(result<connected>&& outcome) {
     return carry_out();
   }
   if (outcome->peer.node_id() != needs_.server.id()) {
-    lose("another node answers: " + outcome->peer.node());
+    lose("a different node responded at this address: " + outcome->peer.node());
     return carry_out();
   }
   const auto keep = caf::strong_actor_ptr(ctrl());
@@ -388,7 +388,7 @@ void peer_link::carry_out() {
         break;
       case link_output::reason::missed_pings:
         ++counted_.losses;
-        last_error_ = "the server does not answer";
+        last_error_ = "the server is not responding";
         break;
       case link_output::reason::unused:
         break;

@@ -198,20 +198,19 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
   const auto from_there = static_cast<std::size_t>(std::ranges::count_if(
       inbound_, [&](const auto& one) { return one.second.peer.address == peer.address; }));
   if (closed_ || porters_.empty())
-    verdict.set_reason("this node is about to end");
+    verdict.set_reason("this node is shutting down");
   else if (common_protocol(greeting, needs_.own) == 0)
-    verdict.set_reason("it speaks version " + std::to_string(greeting.protocol()) +
-                       " of the protocol between nodes, and this node " +
-                       std::to_string(link_protocol_oldest) + " to " +
-                       std::to_string(link_protocol));
+    verdict.set_reason("the peer uses RPC protocol version " + std::to_string(greeting.protocol()) +
+                       ", but this node supports versions " + std::to_string(link_protocol_oldest) +
+                       " to " + std::to_string(link_protocol));
   else if (greeting.node_id() == needs_.own.node_id())
-    verdict.set_reason("this node has the same id");
+    verdict.set_reason("the peer has the same node ID as this node");
   else if (greeting.enrolls() && !(needs_.options.enrolls_others && peer.is_sealed))
-    verdict.set_reason("no certificates are given out here");
+    verdict.set_reason("this agent does not issue certificates");
   else if (!greeting.enrolls() && needs_.options.wants_certificate && !peer.has_certificate)
-    verdict.set_reason("it shows no certificate, and verify_incoming is set");
+    verdict.set_reason("no client certificate was presented, and verify_incoming is set");
   else if (!greeting.enrolls() && needs_.options.wants_certificate && is_service(peer))
-    verdict.set_reason("its certificate is that of a service, which is no node");
+    verdict.set_reason("a service's leaf certificate cannot be used as an agent certificate");
   else if (!greeting.enrolls() && needs_.options.is_revoked &&
            needs_.options.is_revoked(
                identity_of(greeting, peer.names, needs_.options.certificates)))
@@ -219,9 +218,10 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
   else if (greeting.server() && !greeting.enrolls() &&
            (is_enrolled_client(peer) ||
             (needs_.options.proves_server && !needs_.options.proves_server(greeting, peer)))) {
-    verdict.set_reason("its certificate is not that of a server of " + greeting.datacenter());
+    verdict.set_reason("the certificate is not valid for a server of datacenter " +
+                       greeting.datacenter());
     if (false_servers_told_.may_tell())
-      log::warn("links: {} says it is the server {}: refused, for {}", peer.text(),
+      log::warn("rpc: rejected connection from {} claiming to be server {}: {}", peer.text(),
                 m::go_quote(greeting.node()), verdict.reason());
   } else if (inbound_.size() >= needs_.options.inbound_max ||
              from_there >= needs_.options.inbound_per_address_max)

@@ -109,7 +109,7 @@ result<std::vector<std::string>> address_program::ask(const std::string& command
     return child.error();
   const auto ended = wait_for(*child, stopped_);
   if (ended.was_ended)
-    return failure{errc::timed_out, "it was ended before it had an answer"};
+    return failure{errc::timed_out, "the program was terminated before it finished"};
   if (ended.code != 0)
     return failure{errc::failed, fmt::format("exit code {}: {}", ended.code,
                                              fmt::join(words_of(ended.errors), " "))};
@@ -119,7 +119,7 @@ result<std::vector<std::string>> address_program::ask(const std::string& command
     if (const auto zone = each.find('%'); zone != std::string::npos && each.front() != '[')
       each.erase(zone);
     if (!is_address(each))
-      return failure{errc::failed, messages::go_quote(each) + " is no IP address"};
+      return failure{errc::failed, messages::go_quote(each) + " is not an IP address"};
   }
   return addresses;
 }

@@ -69,7 +69,7 @@ result<std::vector<std::string>> expand_addresses(std::string_view key, std::str
   }
   if (words.empty() && !text.empty())
     from.warnings->push_back(std::string(key) + ": " + go_quote(text) +
-                             " gives no address of this machine");
+                             " matches no address of this host");
   return words;
 }
 
@@ -114,7 +114,7 @@ result<void> check_joins(std::string_view key, const std::vector<std::string>& p
   for (const auto& place : places) {
     if (place.starts_with(asks_program)) {
       if (words_of(place.substr(asks_program.size())).empty())
-        return wrong(key, ": exec= names no program");
+        return wrong(key, ": exec= requires a program");
     } else if (const auto sign = place.find('='); sign != std::string::npos) {
       return wrong(key, ": " + go_quote(place.substr(0, sign + 1)) + " is not known" + way_out);
     }

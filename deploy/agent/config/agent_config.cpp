@@ -67,7 +67,7 @@ std::string host_name() {
 
 // What other nodes are told must be text. Other values may name files, whose names are bytes.
 void warn_of_stray_bytes(const std::string& what, agent_config& to) {
-  to.warnings.push_back(what + " is not UTF-8: the bytes that are no text are shown as \ufffd");
+  to.warnings.push_back(what + " is not UTF-8: invalid bytes are shown as \ufffd");
 }
 
 std::string told(const std::string& text, const std::string& what, agent_config& to) {
@@ -190,7 +190,7 @@ void take_the_rest(const Config& from, agent_config& to) {
   for (const auto& rule : to.telemetry.prefix_filter) {
     if (!rule.starts_with('+') && !rule.starts_with('-'))
       to.warnings.push_back("telemetry.prefix_filter: " + messages::go_quote(rule) +
-                            " has no effect: it begins with neither + nor -");
+                            " has no effect: it must begin with + or -");
   }
   take_time(from.has_default_query_time(), from.default_query_time(), to.default_query_time);
   take_time(from.has_max_query_time(), from.max_query_time(), to.max_query_time);
@@ -255,10 +255,11 @@ result<agent_config> make_agent_config(Config given, bool dev) {
   const bool gets_certificate = out.enrollment.wanted;
   out.tls.seals_links = out.tls.seals_links || gets_certificate;
   if (out.ports.https > 0 && out.tls.https.cert_file.empty() && !gets_certificate)
-    out.warnings.emplace_back("ports.https: nobody is served there without cert_file and key_file");
+    out.warnings.emplace_back(
+        "ports.https: TLS handshakes will fail without cert_file and key_file");
   if (out.ports.dns_tls > 0 && out.tls.dns.cert_file.empty() && !gets_certificate)
     out.warnings.emplace_back(
-        "ports.dns_tls: nobody is served there without cert_file and key_file");
+        "ports.dns_tls: TLS handshakes will fail without cert_file and key_file");
   for (const auto step :
        {take_bootstrap, take_raft, take_autopilot, take_limits, take_dns, take_ui, take_checks,
         take_watches, take_replicates, take_acl, take_audit, take_allowed_networks,

@@ -24,7 +24,7 @@ result<void> take_request_limits(const messages::RequestLimitsConfig& from, limi
     to.mode = actors::limits_mode::enforcing;
   else if (!from.mode().empty() && from.mode() != "disabled")
     return failure{errc::bad_request, "limits.request_limits.mode: \"" + from.mode() +
-                                          "\" is none of disabled, permissive, enforcing"};
+                                          "\" is not one of disabled, permissive, enforcing"};
   return {};
 }
 
@@ -148,8 +148,8 @@ result<void> take_limits(const Config& config, agent_config& out) {
   if (std::max(to.kv_value_bytes_max, to.txn_request_bytes_max) >
       messages::limits::log_entry_bytes_max)
     out.warnings.emplace_back(
-        "limits: a write of more than 4 MiB is refused, whatever kv_max_value_size and "
-        "txn_max_req_len say");
+        "limits: writes larger than 4 MiB are rejected regardless of kv_max_value_size and "
+        "txn_max_req_len");
   take_time(from.rpc_handshake_timeout() > 0, from.rpc_handshake_timeout(), to.handshake_timeout);
   take_time(from.rpc_client_timeout() > 0, from.rpc_client_timeout(), to.request_timeout);
   take(from.has_rpc_max_conns_per_client(), from.rpc_max_conns_per_client(),

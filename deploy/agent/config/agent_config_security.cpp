@@ -118,16 +118,17 @@ result<void> take_acl(const Config& config, agent_config& out) {
   if (const auto& given = out.default_intention_policy;
       !given.empty() && given != "allow" && given != "deny")
     return failure{errc::bad_request,
-                   "default_intention_policy: \"" + given + "\" is neither allow nor deny"};
+                   "default_intention_policy: \"" + given + "\" must be allow or deny"};
   if (out.server && !to.enabled && to.default_policy == "deny")
     out.warnings.emplace_back("acl.default_policy: has no effect without acl.enabled = true");
   if (to.default_policy != "allow" && to.default_policy != "deny")
     return failure{errc::bad_request,
-                   "acl.default_policy: \"" + to.default_policy + "\" is neither allow nor deny"};
+                   "acl.default_policy: \"" + to.default_policy + "\" must be allow or deny"};
   constexpr std::array<std::string_view, 4> down = {"allow", "deny", "extend-cache", "async-cache"};
   if (std::find(down.begin(), down.end(), to.down_policy) == down.end())
-    return failure{errc::bad_request, "acl.down_policy: \"" + to.down_policy +
-                                          "\" is none of allow, deny, extend-cache, async-cache"};
+    return failure{errc::bad_request,
+                   "acl.down_policy: \"" + to.down_policy +
+                       "\" is not one of allow, deny, extend-cache, async-cache"};
   return take_token_ttl(config, to);
 }
 

@@ -31,11 +31,12 @@ result<void> take_bootstrap(const Config& from, agent_config& to) {
     return {};
   }
   if (expect == 2)
-    to.warnings.emplace_back("bootstrap_expect = 2: a cluster of 2 servers stands no failure");
+    to.warnings.emplace_back(
+        "bootstrap_expect = 2: a cluster of 2 servers has no failure tolerance; use 3 or 5");
   else if (expect > 0 && expect % 2 == 0)
     to.warnings.emplace_back(
-        "bootstrap_expect is even number: one server fewer stands as many "
-        "failures");
+        "bootstrap_expect is even number: one server fewer has the same failure tolerance; use an "
+        "odd number");
   to.bootstrap_expect = static_cast<std::uint32_t>(expect);
   return {};
 }
@@ -104,7 +105,7 @@ result<void> take_replicates(const Config& from, agent_config& to) {
     };
     const auto other = messages::folded(block.datacenter());
     if (other.empty() || other == to.datacenter)
-      return wrong("datacenter must name another one than this");
+      return wrong("datacenter must differ from the local datacenter");
     const auto direction = messages::folded(block.direction());
     if (!direction.empty() && direction != "from" && direction != "to")
       return wrong("direction must be \"from\" or \"to\", not \"" + block.direction() + "\"");
@@ -114,7 +115,8 @@ result<void> take_replicates(const Config& from, agent_config& to) {
                             .prefix = block.prefix()});
   }
   if (!to.replicate.empty() && !to.server)
-    to.warnings.emplace_back("replicate: has no effect on a client agent: servers copy keys");
+    to.warnings.emplace_back(
+        "replicate: has no effect on a client agent: only servers replicate keys");
   return {};
 }
 
@@ -122,7 +124,8 @@ result<void> take_saved_snapshots(const Config& given, agent_config& out) {
   if (!given.has_snapshots())
     return {};
   if (!out.server)
-    out.warnings.emplace_back("snapshots: has no effect on a client agent: servers save them");
+    out.warnings.emplace_back(
+        "snapshots: has no effect on a client agent: only servers save snapshots");
   return take_snapshots(given.snapshots(), out.saved_snapshots);
 }
 

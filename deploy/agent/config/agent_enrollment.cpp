@@ -122,7 +122,7 @@ result<void> take_authorization(const fields& given, enrollment_options& to) {
   if (block->list_value().values_size() == 1)  // HCL makes a list of each block
     block = &block->list_value().values(0);
   if (!block->has_struct_value())
-    return wrong("authorization.static has to be set where authorization.enabled is");
+    return wrong("authorization.static must be set when authorization.enabled is true");
   const auto rules = with_lowercase_keys(block->struct_value().fields(), "authorization.static");
   return rules ? take_static_authorizer(*rules, to) : rules.error();
 }
@@ -166,8 +166,8 @@ result<enrollment_options> enrollment_of(const messages::Config& config) {
     to.intro_token_file = from.intro_token_file();
     if (to.intro_token.empty() && to.intro_token_file.empty())
       return wrong(
-          "enabled: one of intro_token, intro_token_file or the environment's "
-          "CONSUL_INTRO_TOKEN has to be set");
+          "enabled: one of intro_token, intro_token_file or the CONSUL_INTRO_TOKEN environment "
+          "variable must be set");
   }
   if (auto taken = take_authorization(from.authorization().fields(), to); !taken)
     return taken.error();

@@ -34,13 +34,11 @@ messages::result<void> take_snapshots(const messages::SnapshotsConfig& from,
   take(from.has_keep(), from.keep(), to.keep);
   take(from.has_keep_for(), from.keep_for(), to.keep_for);
   if (!to.are_wanted())
-    return wrong(
-        "snapshots.path must name the folder that they are saved in, or "
-        "snapshots.aws_storage.s3_bucket the bucket");
+    return wrong("snapshots: either path (a directory) or aws_storage.s3_bucket must be set");
   if (!to.path.empty() && !to.s3.bucket.empty())
-    return wrong("snapshots: path and aws_storage cannot both be given");
+    return wrong("snapshots: path and aws_storage cannot both be set");
   if (to.interval < std::chrono::seconds{1})
-    return wrong("snapshots.interval must be a second at least");
+    return wrong("snapshots.interval must be at least 1s");
   if (from.keep() < 0 || from.keep_for() < 0)
     return wrong("snapshots.keep and keep_for cannot be negative");
   return {};

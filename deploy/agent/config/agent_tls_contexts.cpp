@@ -149,7 +149,7 @@ result<tls_contexts> load_tls_contexts(const agent_config& started, const tls_op
                                        const std::filesystem::path& data_dir) {
   const bool verifies_rpc = started.tls.seals_links || started.tls.refuses_plain_links;
   if (verifies_rpc && needs_ca_files_for_rpc(started) && !wanted.internal.names_ca_files())
-    return tls_removed_by_reload("the CA of RPC");
+    return tls_removed_by_reload("the RPC CA");
   const auto options = with_enrolled_credentials(wanted, started.enrollment, data_dir);
   tls_contexts loaded;
   if (auto done = load_listener_contexts(started, options, loaded); !done)

@@ -40,7 +40,8 @@ bool store_acl_settings(const std::filesystem::path& file, const server_settings
   else if (!std::filesystem::remove(file, failed) && failed)
     stored = storage::file_failure(failed.value(), "remove", file);
   if (!stored)
-    actors::log::error("acl: cannot store the servers' settings: {}", stored.error().detail);
+    actors::log::error("acl: failed to persist the ACL settings received from the servers: {}",
+                       stored.error().detail);
   return stored.has_value();
 }
 

@@ -41,7 +41,7 @@ messages::result<void> load_tokens(actors::agent_tokens& tokens, const agent_con
 void reload_tokens(actors::agent_tokens& tokens, const agent_config& config) {
   const auto overridden = tokens.configure(configured_secrets(config.acl));
   if (!overridden)
-    return actors::log::error("agent: a replaced token is still persisted: {}",
+    return actors::log::error("agent: failed to remove a replaced token from acl-tokens.json: {}",
                               overridden.error().detail);
   for (const auto which : *overridden)
     warn_token_overridden(which);

@@ -14,7 +14,7 @@ messages::result<std::unique_ptr<development_directory>> development_directory::
       ((in_memory ? fs::path("/dev/shm") : fs::temp_directory_path()) / "troupe-dev-XXXXXX")
           .string();
   if (mkdtemp(path.data()) == nullptr)
-    return messages::failure{messages::errc::io, "no temporary directory can be made"};
+    return messages::failure{messages::errc::io, "failed to create a temporary directory"};
   return std::unique_ptr<development_directory>(new development_directory(path));
 }
 

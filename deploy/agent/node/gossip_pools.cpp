@@ -235,7 +235,7 @@ void gossip_pools::leave() {
     asking->request(pool, messages::limits::gossip_leave_timeout, messages::LeavePool{})
         .receive([](const messages::Done&) {},
                  [](const caf::error& why) {
-                   actors::log::warn("agent: a pool was not told of the leave: {}",
+                   actors::log::warn("agent: failed to leave a gossip pool gracefully: {}",
                                      actors::text_of(why));
                  });
   }

@@ -96,7 +96,7 @@ class joining : public caf::event_based_actor {
 
   void join(m::JoinPool request) {
     if (request.addresses().empty())
-      return retry("no address to join is known");
+      return retry("no addresses to join");
     this->request(order_.pool, attempt_timeout, actors::as_this_node(std::move(request)))
         .then([this](const m::PoolJoined& joined) { on_answer(joined); },
               [this](const caf::error& why) { retry(actors::text_of(why)); });
@@ -104,7 +104,7 @@ class joining : public caf::event_based_actor {
 
   void on_answer(const m::PoolJoined& joined) {
     if (joined.joined() == 0)
-      return retry(joined.errors_size() > 0 ? joined.errors(0) : "nobody answered");
+      return retry(joined.errors_size() > 0 ? joined.errors(0) : "no agent responded");
     actors::log::info(
         "agent: Join cluster completed. Synced with initial agents: cluster={} num_agents={}",
         order_.pool_name, joined.joined());

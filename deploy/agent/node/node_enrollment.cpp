@@ -122,12 +122,14 @@ void node::parts::keep(const m::OwnCredentials& credentials, const agent_config&
     if (credentials.authorities().empty() || (stored && !follow_stored_ca(config, *stored)))
       return;
     if (auto kept = keep_credentials(directory->path(), credentials); !kept) {
-      actors::log::error("agent: a new certificate is not kept: {}", kept.error().detail);
+      actors::log::error("agent: failed to persist the renewed certificate: {}",
+                         kept.error().detail);
       return;
     }
   }
   if (auto loaded = load_tls(current); !loaded)
-    actors::log::error("agent: the certificates stay as they are: {}", loaded.error().detail);
+    actors::log::error("agent: failed to reload TLS certificates, keeping the current ones: {}",
+                       loaded.error().detail);
 }
 
 m::EnrollmentTerms node::parts::enrollment_terms() const {

@@ -69,8 +69,8 @@ messages::result<std::string> node_id(const agent_config& config,
   if (!messages::is_uuid(id))
     return messages::failure{
         messages::errc::corrupt,
-        fmt::format("{} holds no node id: {}. Write the ID that `troupe catalog nodes -detailed` "
-                    "shows into it, or delete it to join with a new one",
+        fmt::format("{} does not contain a valid node ID: {}. Write the ID that `troupe catalog "
+                    "nodes -detailed` shows into it, or delete it to join with a new one",
                     file.string(), messages::go_quote(id))};
   if (id != kept) {
     if (auto written = storage::write_durably(file, id); !written)

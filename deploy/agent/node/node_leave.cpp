@@ -45,7 +45,7 @@ void node::parts::hand_over() {
                 messages::TransferRaftLeadership{})
       .receive([](const messages::RaftLeadershipTransferred&) {},
                [](const caf::error& why) {
-                 actors::log::warn("agent: the leadership was not handed over: {}",
+                 actors::log::warn("agent: failed to transfer leadership before leaving: {}",
                                    actors::text_of(why));
                });
 }
@@ -73,7 +73,9 @@ void node::parts::wait_until_removed() {
     waiting->receive([](const messages::Done&) {},
                      caf::after(std::chrono::milliseconds(50)) >> [] {});
   }
-  actors::log::warn("agent: this server is still in the Raft configuration");
+  actors::log::warn(
+      "agent: this server is still in the Raft configuration after leaving; if autopilot does not "
+      "remove it, run `troupe operator raft remove-peer`");
 }
 
 void node::parts::drain() {

@@ -37,10 +37,10 @@ result<void> refuse_consuls_state(const fs::path& data_dir) {
     return {};
   return failure{
       messages::errc::conflict,
-      fmt::format("{} is the state of a Consul server, which only Consul can read: take the keys "
-                  "along with "
-                  "`consul kv export` there and `consul kv import` here, and move that folder away",
-                  theirs.string())};
+      fmt::format(
+          "{} holds the state of a Consul server, which only Consul can read: migrate the keys "
+          "with `consul kv export` there and `consul kv import` here, and move that directory away",
+          theirs.string())};
 }
 
 }  // namespace
@@ -76,12 +76,13 @@ result<void> node::parts::open_state() {
   const auto& report = opened->machine->report();
   if (report.rebuilt && report.restored_from.index.value > 0)
     actors::log::info(
-        "storage: the state is made anew from the snapshot at {} and the log after it",
+        "storage: rebuilding the state from the snapshot at index {} and the Raft log after it",
         report.restored_from.index.value);
   if (auto recovered = recover_from_peers_file(*directory, *opened, id); !recovered)
     return recovered;
   actors::process_metrics()
-      .gauge({"storage.damaged_copies"}, "Folders in damaged/ of the data directory.")
+      .gauge({"storage.damaged_copies"},
+             "Quarantined directories under damaged/ in the data directory.")
       .set(static_cast<double>(storage::count_damaged_copies(*directory)));
   storage = {opened->log, opened->machine};
   cluster = opened->identity;

@@ -26,7 +26,7 @@ result<sink_ptr> open_sink(const char* key, const std::string& address, bool wan
   const auto server = actors::split_host_port(address);
   const auto port = server ? actors::port_number(server->port) : std::uint16_t{0};
   if (port == 0) {
-    actors::log::warn("agent: telemetry.{}: no metrics are sent: {}", key,
+    actors::log::warn("agent: telemetry.{}: cannot send metrics: {}", key,
                       server ? address + " has no port" : server.error().detail);
     return sink_ptr();
   }

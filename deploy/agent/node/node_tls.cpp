@@ -15,7 +15,10 @@ namespace {
 void log_rejected_server(const net::peer_identity& server, const std::string& why) {
   static actors::log_limit limit;
   if (limit.may_tell())
-    actors::log::warn("tls: handshake with server {} failed: {}", server.text(), why);
+    actors::log::warn(
+        "tls: handshake with server {} failed: {}; check that the server has TLS enabled and that "
+        "both agents trust the same CA",
+        server.text(), why);
 }
 
 }  // namespace

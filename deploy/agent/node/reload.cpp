@@ -92,7 +92,7 @@ class node_keeper {
   }
 
   static caf::error refused(const std::string& why) {
-    actors::log::error("agent: the configuration is not reloaded: {}", why);
+    actors::log::error("agent: failed to reload the configuration: {}", why);
     tell_reloaded();
     return to_caf({m::errc::failed, why});
   }
@@ -103,7 +103,7 @@ class node_keeper {
     // Compared with what this process was started with: said again until it is started anew.
     const auto late = changes_for_a_restart(needs_.config.source, wanted.source);
     if (!late.empty())
-      actors::log::warn("agent: reload: take effect at the next start only: {}",
+      actors::log::warn("agent: reload: these settings require a restart to take effect: {}",
                         fmt::join(late, ", "));
     latest_ = std::make_unique<agent_config>(wanted);
     needs_.apply(wanted);

@@ -47,7 +47,7 @@ void tell(const std::string& state) {
   if (socket_name == nullptr || *socket_name == '\0')
     return;
   if (const int why = send_to(socket_name, state); why != 0)
-    actors::log::warn("agent: the service manager is not told {}: {}",
+    actors::log::warn("agent: failed to notify systemd of {}: {}",
                       state.substr(0, state.find('\n')), std::strerror(why));
 }
 

@@ -74,7 +74,7 @@ void say(std::string_view text) {
 
 void name_the_crash(int signal) {
   const char* name = ::sigabbrev_np(signal);
-  say("==> the agent ends by signal SIG");
+  say("==> agent terminated by signal SIG");
   say(name != nullptr ? name : "?");
   say("\n");
   std::signal(signal, SIG_DFL);
@@ -90,7 +90,7 @@ void name_what_was_thrown() {
     why = error.what();
   } catch (...) {
   }
-  actors::fatal("the agent cannot go on: " + why);
+  actors::fatal("the agent cannot continue: " + why);
 }
 
 std::optional<request_to_agent> meaning_of(int signal) {
@@ -99,7 +99,7 @@ std::optional<request_to_agent> meaning_of(int signal) {
   const bool is_request = known != meanings.end() && known->request;
   actors::log::info("agent: Caught: signal={}{}",
                     known == meanings.end() ? std::to_string(signal) : std::string(known->name),
-                    is_request ? "" : ": it asks nothing of an agent");
+                    is_request ? "" : " (ignored)");
   return is_request ? known->request : std::nullopt;
 }
 
@@ -122,10 +122,10 @@ messages::result<std::unique_ptr<signals>> signals::take_over() {
   actors::profiles::take_over_profiling_signal();
   const int caught = signalfd(-1, &all, SFD_CLOEXEC);
   if (caught < 0)
-    return system_failure("cannot watch for signals");
+    return system_failure("failed to set up signal handling");
   std::array<int, 2> asked{};
   if (::pipe2(asked.data(), O_CLOEXEC) != 0) {
-    const auto why = system_failure("cannot watch for requests");
+    const auto why = system_failure("failed to set up shutdown and reload handling");
     ::close(caught);
     return why;
   }
@@ -175,8 +175,8 @@ std::optional<request_to_agent> signals::take(int timeout_ms) {
 void signals::force_the_end_if_asked_again() {
   constexpr unsigned seconds_to_end_max = 45;  // two pools are told of a leave, one after the other
   const auto force = [](int signal) {
-    say(signal == SIGALRM ? "==> the agent took too long to end\n"
-                          : "==> the agent was asked again to end, and does so at once\n");
+    say(signal == SIGALRM ? "==> graceful shutdown timed out; exiting\n"
+                          : "==> received a second shutdown signal; exiting immediately\n");
     _exit(1);
   };
   sigset_t forcing;

@@ -26,10 +26,9 @@ constexpr std::uint64_t seconds_max = 600;
 constexpr auto trace_step = 10ms;
 
 constexpr std::string_view index_text =
-    "profile?seconds=30   where it spends its CPU time, for pprof\n"
-    "trace?seconds=30     which threads ran when, for a trace viewer (Perfetto)\n"
-    "goroutine            its threads, and where they wait\n"
-    "heap                 how much memory it has\n";
+    "profile?seconds=30   CPU profile, for pprof\ntrace?seconds=30     thread scheduling trace, "
+    "for a trace viewer (Perfetto)\ngoroutine            threads and their wait states\nheap       "
+    "          memory usage\n";
 
 api_response file_response(std::string body) {
   api_response response;

@@ -25,7 +25,7 @@ result<void> parse_kinds(const api_request& http, m::TimelineQuery& query) {
       continue;
     if (std::ranges::find(known, each.value) == known.end())
       return failure{errc::bad_request,
-                     fmt::format("Invalid kind {}: there are {}", m::go_quote(each.value),
+                     fmt::format("Invalid kind {}: must be one of {}", m::go_quote(each.value),
                                  fmt::join(known, ", "))};
     query.add_kinds(each.value);
   }
@@ -38,9 +38,9 @@ result<void> parse_since(const api_request& http, m::TimelineQuery& query) {
     return {};
   const auto since = m::parse_go_time(text);
   if (!since)
-    return failure{errc::bad_request, "Invalid since " + m::go_quote(text) +
-                                          ": it has to be a duration as 10m, or a time as "
-                                          "2006-01-02T15:04:05Z"};
+    return failure{errc::bad_request,
+                   "Invalid since " + m::go_quote(text) +
+                       ": must be a duration such as 10m, or a time such as 2006-01-02T15:04:05Z"};
   query.set_since(*since);
   return {};
 }
@@ -52,7 +52,8 @@ result<m::TimelineQuery> timeline_read::parse(api_request& http) {
   if (!query)
     return query;
   if (const auto& after = query->page().after(); !after.empty() && !m::parse_timeline_place(after))
-    return failure{errc::bad_request, "Invalid after: it has to be what X-Troupe-After said"};
+    return failure{errc::bad_request,
+                   "Invalid after: must be the value of an X-Troupe-After response header"};
   if (auto refused = parse_kinds(http, *query); !refused)
     return refused.error();
   if (auto refused = parse_since(http, *query); !refused)

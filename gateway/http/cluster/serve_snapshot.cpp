@@ -154,7 +154,7 @@ void restore_snapshot(gateway& self, exchange& what) {
   if (auto refused = refuse_enterprise(what.request); !refused)
     return self.respond(what, render_failure(refused.error()));
   if (!what.stored_body)  // of the agent's own, which has none
-    return self.respond(what, text_response(400, "a snapshot is restored from a request's body"));
+    return self.respond(what, text_response(400, "a snapshot restore requires a request body"));
   self.when_allowed(what, actors::resource::acl, {}, actors::access::write,
                     [&self](exchange& allowed) { restore_now(self, allowed); });
 }

@@ -18,8 +18,9 @@ void body_file::write(std::string_view piece) {
     if (count > 0)
       piece.remove_prefix(static_cast<std::size_t>(count));
     else if (count == 0 || errno != EINTR)
-      failed_ = messages::failure{messages::errc::io,
-                                  std::string("storing what was sent: ") + std::strerror(errno)};
+      failed_ =
+          messages::failure{messages::errc::io, std::string("failed to store the request body: ") +
+                                                    std::strerror(errno)};
   }
 }
 

@@ -42,8 +42,7 @@ constexpr std::size_t joined_shared_bytes_max = 512;
 // Memory kept by a connection between requests.
 constexpr std::size_t kept_bytes_max = std::size_t{64} * 1024;
 
-constexpr std::string_view crowded =
-    "Too many answers wait for clients that do not fetch them: try again";
+constexpr std::string_view crowded = "Too many responses are buffered for slow clients: try again";
 
 void give_back(std::string& large) {
   if (large.capacity() > kept_bytes_max)

@@ -36,7 +36,7 @@ class evaluation {
     const auto outside = variables_.size();
     for (const auto& each : nodes) {
       if (++steps_ > steps_max)
-        return wrong("it takes too long");
+        return wrong("template evaluation exceeded the step limit");
       if (auto done = walk(each, dot); !done)
         return done;
     }
@@ -100,7 +100,9 @@ class evaluation {
     else if (const auto* flag = std::get_if<bool>(&what))
       out_ += *flag ? "true" : "false";
     else
-      return wrong("interfaces are no text: end with attr \"address\" or join \"address\" \" \"");
+      return wrong(
+          "cannot print interfaces as a string: end with attr \"address\" or join \"address\" \" "
+          "\"");
     return {};
   }
 

@@ -59,7 +59,7 @@ result<choice> choose_by_network(std::string_view wanted, const interface_list& 
   for (const auto& text : split(wanted, '|')) {
     const auto network = parse_ip_network(text);
     if (!network)
-      return failure{errc::bad_request, go_quote(text) + " is no network"};
+      return failure{errc::bad_request, go_quote(text) + " is not a valid network"};
     alternatives.emplace_back([of = *network](const auto& each) { return of.contains(each.ip); });
   }
   return choose_by(alternatives, from);
@@ -85,7 +85,7 @@ result<choice> choose_by_size(std::string_view wanted, const interface_list& fro
                     std::all_of(from.begin(), from.end(),
                                 [bits](const auto& each) { return bits <= each.ip.width(); });
   if (!fits)
-    return failure{errc::bad_request, go_quote(wanted) + " is no size of a mask here"};
+    return failure{errc::bad_request, go_quote(wanted) + " is not a valid mask size"};
   return choose_by({[bits](const auto& each) { return each.ip.prefix == bits; }}, from);
 }
 
@@ -181,7 +181,7 @@ result<choice> choose(std::string_view selector, std::string_view wanted,
     return choose_by_size(wanted, from);
   if (by == "type")
     return choose_by_type(wanted, from);
-  return failure{errc::bad_request, "nothing is chosen by " + go_quote(selector)};
+  return failure{errc::bad_request, "unknown selector " + go_quote(selector)};
 }
 
 }  // namespace troupe::agent::address_template

@@ -72,7 +72,7 @@ result<interface_list> sort_by(std::string_view keys, interface_list list,
     const bool descends = key.starts_with('-');
     auto one = order_by(descends || key.starts_with('+') ? key.substr(1) : key, default_interface);
     if (!one)
-      return failure{errc::bad_request, "nothing is sorted by " + go_quote(keys.substr(0, comma))};
+      return failure{errc::bad_request, "unknown sort key " + go_quote(keys.substr(0, comma))};
     if (descends)
       one = [up = std::move(one)](const auto& a, const auto& b) { return -up(a, b); };
     orders.push_back(std::move(one));
@@ -98,7 +98,7 @@ result<interface_list> sort_by(std::string_view keys, interface_list list,
 result<interface_list> unique_by(std::string_view key, const interface_list& list) {
   const auto by = messages::folded(key);
   if (by != "address" && by != "name")
-    return failure{errc::bad_request, "nothing is unique by " + go_quote(key)};
+    return failure{errc::bad_request, "unknown unique key " + go_quote(key)};
   interface_list kept;
   for (const auto& each : list) {
     const bool is_same =

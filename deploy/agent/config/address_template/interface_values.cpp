@@ -100,10 +100,10 @@ std::optional<std::int64_t> signed_number(std::string_view text) {
 result<ip_network> shifted(const ip_network& ip, bool within_network, std::string_view operand) {
   const auto by = signed_number(operand);
   if (!by)
-    return failure{errc::bad_request, go_quote(operand) + " is no number with a sign"};
+    return failure{errc::bad_request, go_quote(operand) + " is not a signed number"};
   constexpr auto ipv4_most = std::int64_t{1} << 32;
   if (ip.family == ip_family::ipv4 && (*by < -ipv4_most || *by >= ipv4_most))
-    return failure{errc::bad_request, go_quote(operand) + " is beyond all IPv4 addresses"};
+    return failure{errc::bad_request, go_quote(operand) + " is outside the IPv4 address range"};
   const auto distance = static_cast<ip_number>(*by);
   return within_network ? ip.with_address(ip.first() | (distance & ~ip.mask()))
                         : ip.with_address(ip.address + distance);
@@ -114,7 +114,7 @@ result<ip_network> masked(const ip_network& ip, std::string_view operand) {
   const auto* end = operand.data() + operand.size();
   const auto [stopped, why] = std::from_chars(operand.data(), end, bits);
   if (why != std::errc() || stopped != end || bits < 0 || bits > ip.width())
-    return failure{errc::bad_request, go_quote(operand) + " is no size of a mask here"};
+    return failure{errc::bad_request, go_quote(operand) + " is not a valid mask size"};
   const ip_network cut{ip.family, ip.address, bits};
   return ip_network{ip.family, cut.first(), std::min(bits, ip.prefix)};
 }
@@ -143,7 +143,7 @@ result<interface_list> calculate(std::string_view operation, std::string_view op
                                  interface_list list) {
   const auto how = messages::folded(operation);
   if (how != "address" && how != "network" && how != "mask")
-    return failure{errc::bad_request, "no calculation is called " + go_quote(operation)};
+    return failure{errc::bad_request, "unknown math operation " + go_quote(operation)};
   for (auto& each : list) {
     auto made =
         how == "mask" ? masked(each.ip, operand) : shifted(each.ip, how == "network", operand);

@@ -64,7 +64,7 @@ interface_list reachable(kept which, const local_network& local) {
 
 result<value> default_interfaces(const local_network& local) {
   if (local.default_interface.empty())
-    return wrong("this machine has no default route");
+    return wrong("this host has no default route");
   interface_list out;
   std::copy_if(local.addresses.begin(), local.addresses.end(), std::back_inserter(out),
                [&](const auto& each) { return each.interface_name == local.default_interface; });
@@ -113,7 +113,7 @@ result<value> join(const value& name, const value& separator, const value& of) {
 result<value> limit(const value& count, const value& of) {
   const auto most = std::get<std::int64_t>(count);
   if (most < 0)
-    return wrong("limit: less than none");
+    return wrong("limit: must not be negative");
   const auto& all = list(of);
   const auto taken = std::min<std::size_t>(static_cast<std::size_t>(most), all.size());
   return value(interface_list(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(taken)));
@@ -125,7 +125,7 @@ result<value> offset(const value& count, const value& of) {
   const auto& all = list(of);
   const auto size = static_cast<std::int64_t>(all.size());
   if (by > size || by < -size)
-    return wrong(fmt::format("offset {} is beyond the {} interfaces", by, size));
+    return wrong(fmt::format("offset {} is out of range for {} interfaces", by, size));
   return value(interface_list(by < 0 ? all.end() + by : all.begin() + by, all.end()));
 }
 
@@ -155,9 +155,9 @@ bool suits(char wanted, const value& given) {
 }
 
 std::string_view name_of(char wanted) {
-  return wanted == 't'   ? "a text"
+  return wanted == 't'   ? "a string"
          : wanted == 'n' ? "a number"
-         : wanted == 's' ? "a text or a number"
+         : wanted == 's' ? "a string or a number"
                          : "a list of interfaces";
 }
 
@@ -264,7 +264,7 @@ messages::failure no_function(const std::string& name) {
   for (const auto& each : functions)
     names.push_back(each.name);
   const auto meant = messages::nearest_word(name, names);
-  return wrong("there is no function " + go_quote(name) + " here" +
+  return wrong("function " + go_quote(name) + " is not supported" +
                (meant.empty() ? "" : ": did you mean " + std::string(meant) + "?"));
 }
 
@@ -276,8 +276,8 @@ result<value> call_function(const std::string& name, arguments with, const local
   if (known == std::end(functions))
     return no_function(name);
   if (with.size() != known->takes.size())
-    return wrong(fmt::format("{} takes {} arguments, and is given {}", name, known->takes.size(),
-                             with.size()));
+    return wrong(
+        fmt::format("{} takes {} arguments, got {}", name, known->takes.size(), with.size()));
   for (std::size_t i = 0; i < with.size(); ++i) {
     if (!suits(known->takes[i], with[i]))
       return wrong(

@@ -95,7 +95,7 @@ class parser {
 
   result<void> take_block(node& into) {
     if (++depth_ > depth_max)
-      return wrong("too many blocks within each other");
+      return wrong("blocks are nested too deeply");
     if (auto done = take_nodes(into.body); !done)
       return done;
     if (scan_.in_action() && ended_by_ == "else") {
@@ -109,7 +109,7 @@ class parser {
       }
     }
     if (!scan_.in_action())
-      return wrong("a block without its {{ end }}");
+      return wrong("missing {{ end }}");
     if (ended_by_ != "end" || now_.is != token::kind::end)
       return wrong("unexpected {{ " + ended_by_ + " }}");
     --depth_;
@@ -129,7 +129,7 @@ class parser {
         return wrong("missing value for command");
       const bool takes_arguments = command.front().is == word::kind::function;
       if (!takes_arguments && (command.size() > 1 || into.size() > 1))
-        return wrong("can't give an argument to what is no function");
+        return wrong("can't give argument to non-function");
     } while (now_.is_symbol("|"));
     return {};
   }
@@ -167,7 +167,7 @@ class parser {
 
   result<void> take_parentheses(word& into) {
     if (++depth_ > depth_max)
-      return wrong("too many parentheses within each other");
+      return wrong("parentheses are nested too deeply");
     into.is = word::kind::parentheses;
     advance();
     if (auto done = take_pipeline(into.inner); !done)
@@ -183,7 +183,7 @@ class parser {
     if (now_.is == token::kind::illegal)
       return wrong(now_.text);
     if (now_.is == token::kind::field)
-      return wrong("fields like " + now_.text + " are not available here: see attr");
+      return wrong("fields like " + now_.text + " are not supported: use attr");
     return wrong("unexpected " + go_quote(now_.text) + " in an action");
   }
 

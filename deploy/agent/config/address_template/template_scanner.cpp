@@ -105,17 +105,17 @@ token template_scanner::quoted() {
     if (next == '\\') {
       next = ++at < rest_.size() ? escaped(rest_[at]) : '\0';
       if (next == '\0')
-        return illegal("unknown escape in a quoted text");
+        return illegal("unknown escape in a quoted string");
     }
     text += next;
   }
-  return illegal("unterminated quoted text");
+  return illegal("unterminated quoted string");
 }
 
 token template_scanner::raw() {
   const auto end = rest_.find('`', 1);
   if (end == std::string_view::npos)
-    return illegal("unterminated raw text");
+    return illegal("unterminated raw quoted string");
   const std::string text(rest_.substr(1, end - 1));
   rest_.remove_prefix(end + 1);
   return {token::kind::text, text};
