@@ -130,7 +130,7 @@ inline constexpr std::size_t apply_batch_entries_max = 1024;  // one state trans
 
 // Address space, not memory: LMDB maps the file and grows it as it is written.
 inline constexpr std::size_t state_map_bytes = std::size_t{64} << 30;
-inline constexpr std::size_t log_map_bytes = std::size_t{16} << 30;
+inline constexpr std::size_t log_map_bytes = std::size_t{16} << 20;  // beyond the file's size
 inline constexpr int lmdb_readers_max = 512;
 
 // What is kept for a while (a snapshot to restore, or on its way to whoever saves it) leaves so
