@@ -1,4 +1,5 @@
-// Every bound of the system, with the reason for its number.
+// The bounds that several files share, with the reason for each number. Count a refusal or a drop
+// with limit_reached.hpp, and list the bound in deploy/docs/limits.md.
 #pragma once
 
 #include <chrono>
@@ -30,7 +31,7 @@ inline constexpr std::size_t gzip_bytes_min =
 inline constexpr auto default_query_time = 300s;
 inline constexpr auto max_query_time = 600s;
 inline constexpr int wait_jitter_divisor = 16;               // up to wait/16 is added
-inline constexpr std::size_t waiting_queries_max = 200'000;  // a server; 1 kB each
+inline constexpr std::size_t waiting_queries_max = 200'000;  // of one reader actor; 1 kB each
 inline constexpr auto rpc_hold_timeout = 7s;   // how long a request waits for a leader
 inline constexpr auto patience_default = 12s;  // of who asks without saying how long it waits
 inline constexpr auto patience_for_way_back = 250ms;  // of an answer, at each node on its way
@@ -313,8 +314,8 @@ inline constexpr std::size_t gossip_log_texts_max = 256;  // remembered for that
 
 // -- metrics -----------------------------------------------------------------------------
 
-// Of each kind. Two for each route of the API and some for each actor are a few hundred.
-inline constexpr std::size_t metrics_max = 2048;
+// Of each kind. The agent's own are several hundred, and hosted sidecars add up to 1,500.
+inline constexpr std::size_t metrics_max = 4096;
 inline constexpr auto metrics_interval = std::chrono::seconds{10};  // go-metrics' and Consul's
 
 // -- DNS ----------------------------------------------------------------------------------
@@ -329,8 +330,8 @@ inline constexpr std::size_t dns_tcp_connections_per_client_max = 100;
 inline constexpr std::size_t dns_tcp_pipelined_max = 64;          // unanswered, of one connection
 inline constexpr std::size_t dns_tcp_unsent_bytes_max = 1 << 20;  // then nothing is read from it
 inline constexpr auto dns_tcp_idle_timeout = 10s;
-inline constexpr std::size_t dns_questions_waiting_max = 4096;  // for rows, of one I/O thread
-inline constexpr auto dns_answer_timeout = 5s;                  // resolvers have given up by then
+inline constexpr std::size_t dns_questions_waiting_max = 16'384;  // for rows, of one I/O thread
+inline constexpr auto dns_answer_timeout = 5s;                    // resolvers have given up by then
 // How old rows may be, counted from when they were asked for: what a check's failure may cost.
 inline constexpr auto dns_rows_age_max = std::chrono::milliseconds{10};
 // Of so many instances it costs less to ask whether they have changed than to read them again.
@@ -338,13 +339,12 @@ inline constexpr std::size_t dns_rows_compared_min = 8;
 inline constexpr auto dns_rows_compared_age_max = 30s;
 inline constexpr std::size_t dns_rows_kept_max = 4096;         // names, of one I/O thread
 inline constexpr std::size_t dns_rows_instances_max = 65'536;  // of all of them
-inline constexpr std::size_t dns_pointer_services_max = 4096;  // looked through for one address
-// At once, of one I/O thread: each may look through the whole catalog.
-inline constexpr std::size_t dns_pointer_searches_max = 16;
-inline constexpr std::size_t dns_hosts_resolved_max = 8;  // names of hosts in one answer
-inline constexpr std::size_t dns_recursions_max = 1024;   // under way, of one I/O thread
-inline constexpr std::size_t dns_recursors_max = 16;      // asked in turn
-inline constexpr int dns_recursions_per_client_s = 500;   // of one address, on average
+inline constexpr std::size_t dns_cname_chain_max = 8;          // Consul follows 3
+// CNAME and SRV targets of one response that are looked up at once; the others wait. More would
+// overflow a recursor's receive buffer.
+inline constexpr std::size_t dns_targets_at_once = 64;
+inline constexpr std::size_t dns_recursions_max = 1024;  // under way, of one I/O thread
+inline constexpr int dns_recursions_per_client_s = 500;  // of one address, on average
 inline constexpr int dns_recursions_per_client_burst = 1000;
 inline constexpr std::size_t dns_clients_counted_max = 16'384;  // for that; 40 bytes each
 
