@@ -336,7 +336,8 @@ messages::result<agent_config> parse_agent_command_line(const std::vector<std::s
 
 // What files and directories say, merged in the order given; of a directory its .hcl and .json
 // files in the order of their names. `format` is "", "hcl" or "json". `skipped` takes a line a file
-// that was left out. For "validate" and a reload. Fails with "failed to parse F: why".
+// that was left out. Secrets that name a variable or a file are left empty (see agent_files.hpp).
+// Fails with "failed to parse F: why".
 messages::result<messages::Config> load_config_paths(const std::vector<std::string>& paths,
                                                      const std::string& format,
                                                      std::vector<std::string>& skipped);
