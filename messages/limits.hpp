@@ -26,6 +26,26 @@ inline constexpr auto request_body_timeout = 15min;    // http_config.read_timeo
 inline constexpr std::size_t gzip_bytes_min =
     1024;  // smaller answers gain nothing (Go's handler: 1400)
 
+// JSON is longer than what is stored of it: field names, indentation, escapes. Four log entries.
+inline constexpr std::size_t stored_body_bytes_max = std::size_t{16} << 20;
+inline constexpr std::size_t small_body_bytes_max = std::size_t{1} << 20;  // where none is stored
+// Parsing takes up to 200 bytes a value. A full log entry has as many, of four bytes each.
+inline constexpr std::size_t body_values_max = std::size_t{1} << 20;
+inline constexpr std::size_t io_thread_bytes_max =
+    std::size_t{128} * 1024;                    // more goes to a worker
+inline constexpr auto stream_keep_alive = 15s;  // a quarter of nginx's proxy_read_timeout
+
+// -- leaf certificates ---------------------------------------------------------
+
+inline constexpr double csr_per_second_default = 50;         // CSRMaxPerSecond
+inline constexpr auto csr_wait_max = 500ms;                  // for a turn to be signed; Consul's
+inline constexpr std::size_t leaf_service_bytes_max = 1024;  // it travels in each TLS handshake
+inline constexpr std::size_t leaf_cache_bytes_max = std::size_t{64} << 20;  // 10,000 take 20 MB
+// Of one agent: fewer than a server lets wait at the default rate, so a burst is slowed, not
+// refused.
+inline constexpr std::size_t leaf_requests_in_flight_max = 16;
+inline constexpr std::size_t leaf_requests_queued_max = 512;  // 10 s at the default rate
+
 // -- blocking queries --------------------------------------------------------
 
 inline constexpr auto default_query_time = 300s;
@@ -65,6 +85,8 @@ inline constexpr std::size_t filter_depth_max = 128;
 inline constexpr std::size_t filter_regexps_max = 64;  // in one filter: 64 MiB at the worst
 inline constexpr std::int64_t filter_regexp_bytes_max = 1
                                                         << 20;  // of one, compiled, with its caches
+// Instructions of all of them together: compiling takes some tens of milliseconds at most.
+inline constexpr std::size_t filter_regexps_size_max = 100'000;
 
 // -- key/value store ---------------------------------------------------------
 

@@ -42,6 +42,10 @@ found_answer<answer_to<Request>> run_query(const reader_needs& needs, const Requ
     refusal.is_urgent = true;
     return refusal;
   }
+  // A costly filter leaves time for fewer rows, so the query moves to a worker sooner.
+  if (const auto rows = how.txn.rows_left();
+      how.filter.cost() > 1 && !how.txn.spend(rows - rows / how.filter.cost()))
+    return {};
   const auto min_index = request.options().min_index();
   const bool tracks_acls = min_index != 0 && how.by.who && varies_by_caller(request);
   const bool has_changed =

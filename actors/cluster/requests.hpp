@@ -39,6 +39,8 @@ template <>
 struct rule<m::ReadArchive> : answered<m::ArchivePiece, answerer::archives>,
                               needs<resource::acl, access::write> {
   static bool is_for_the_leader(const m::ReadArchive& request) { return !request.stale(); }
+  // A snapshot counts once, however many pieces it has.
+  static bool is_rate_limited(const m::ReadArchive& request) { return request.archive().empty(); }
 };
 
 using cluster_requests =

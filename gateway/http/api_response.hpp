@@ -27,12 +27,15 @@ struct meta_style {
   bool effective_consistency = true;
 };
 
+struct stream_memo;
+
 class api_response {
  public:
   unsigned status = 200;
   std::string_view content_type;  // a literal; empty: no such header
   std::string body;
   std::shared_ptr<const std::string> shared_body;  // in place of `body`, for many
+  std::shared_ptr<stream_memo> memo;               // what streams have derived from shared_body
   bool close = false;                              // the connection, after this
   bool of_the_api = false;                         // carries the headers of every /v1 answer
   bool is_packed = false;                          // pack() has seen it

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -19,6 +20,8 @@ class body_stream {
   virtual void start(std::function<void()> more) = 0;
   // What there is to send; empty: nothing yet, or it has ended.
   virtual std::string take() = 0;
+  // Asked before take(): a large piece that other streams send too. Null: there is none.
+  virtual std::shared_ptr<const std::string> take_shared() { return nullptr; }
   // Whether anything follows on what was taken. broken: the client must see that something is
   // missing.
   enum class state : std::uint8_t { goes_on, ended, broken };

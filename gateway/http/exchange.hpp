@@ -19,6 +19,7 @@
 namespace troupe::gateway {
 
 class audit_record;
+struct body_parser;
 
 // A connection's present request. A connection has one at a time.
 class exchange {
@@ -32,6 +33,8 @@ class exchange {
   target asked = target::router;           // who has the query then
   std::shared_ptr<body_file> stored_body;  // of a request too large for memory; else none
   std::shared_ptr<audit_record> audit;     // null: the request is not audited
+  // Set by handle() where parsing the body would hold up the I/O thread.
+  void (*parse_elsewhere)(gateway& self, exchange& what, const body_parser& parser) = nullptr;
 
   // Called exactly once for each handle(), perhaps before handle() returns.
   virtual void respond(api_response response) = 0;

@@ -172,6 +172,47 @@ inline bool wants_stream(const exchange& what) {
 
 // Asks whom the endpoint names and answers with what it makes of the reply.
 template <class Endpoint>
+void serve_parsed(gateway& self, exchange& what, typename Endpoint::message& message) {
+  const auto limit = note_patience(message, what, options_of(self));
+  const auto whom = target_of<Endpoint>(self, what);
+  const auto ticket = wait_for_answer(self, what, Endpoint::ask, message, limit);
+  if (ticket == 0)
+    return;
+  if (what.may_block) {
+    message.mutable_context()->set_ticket(ticket);
+    what.asked = whom;
+  }
+  // Past the request cache: what it asks itself is told apart by this.
+  if constexpr (requires { message.options().cache(); }) {
+    if (whom != target::cache && message.options().has_cache())
+      message.mutable_options()->clear_cache();
+  }
+  if constexpr (sharing_of<Endpoint>() != sharing::never)
+    ask_with_others(self, what, whom, *message.mutable_context(), renderer_of<Endpoint>);
+  ask(self, ticket, whom, message, renderer_of<Endpoint>);
+}
+
+using parsed_message = m::result<std::unique_ptr<google::protobuf::Message>>;
+
+// The two halves of serve<Endpoint>; the first may run on any thread.
+struct body_parser {
+  parsed_message (*parse)(api_request& http);
+  void (*serve)(gateway& self, exchange& what, google::protobuf::Message& message);
+};
+
+template <class Endpoint>
+inline constexpr body_parser parser_of = {
+    [](api_request& http) -> parsed_message {
+      auto message = Endpoint::parse(http);
+      if (!message)
+        return message.error();
+      return take_as<typename Endpoint::message>(*message);
+    },
+    [](gateway& self, exchange& what, google::protobuf::Message& message) {
+      serve_parsed<Endpoint>(self, what, static_cast<typename Endpoint::message&>(message));
+    }};
+
+template <class Endpoint>
 void serve(gateway& self, exchange& what) {
   using message_type = typename Endpoint::message;
   if constexpr (requires { Endpoint::has_stream; }) {
@@ -180,26 +221,12 @@ void serve(gateway& self, exchange& what) {
   }
   if constexpr (Endpoint::ask == target::router)
     static_assert(std::is_same_v<typename Endpoint::reply, actors::answer_to<message_type>>);
+  if (what.parse_elsewhere != nullptr)
+    return what.parse_elsewhere(self, what, parser_of<Endpoint>);
   auto message = Endpoint::parse(what.request);
   if (!message)
     return respond(self, what, render_failure(message.error()));
-  const auto limit = note_patience(*message, what, options_of(self));
-  const auto whom = target_of<Endpoint>(self, what);
-  const auto ticket = wait_for_answer(self, what, Endpoint::ask, *message, limit);
-  if (ticket == 0)
-    return;
-  if (what.may_block) {
-    message->mutable_context()->set_ticket(ticket);
-    what.asked = whom;
-  }
-  // Past the request cache: what it asks itself is told apart by this.
-  if constexpr (requires { message->options().cache(); }) {
-    if (whom != target::cache && message->options().has_cache())
-      message->mutable_options()->clear_cache();
-  }
-  if constexpr (sharing_of<Endpoint>() != sharing::never)
-    ask_with_others(self, what, whom, *message->mutable_context(), renderer_of<Endpoint>);
-  ask(self, ticket, whom, *message, renderer_of<Endpoint>);
+  serve_parsed<Endpoint>(self, what, *message);
 }
 
 using plain_answer = api_response (*)(const api_request& http, const gateway_options& options);

@@ -2,6 +2,7 @@
 // the JSON names of fields, their types decide which operators are allowed.
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <string_view>
 
@@ -27,7 +28,11 @@ class expression {
   // `message` is of the type given to compile().
   bool matches(const google::protobuf::Message& message) const;
 
+  // How many times as long a row may take to read and match as to read alone; at least 1.
+  std::size_t cost() const { return cost_; }
+
  private:
+  std::size_t cost_ = 1;
   std::shared_ptr<const node> root_;  // null: matches everything
 };
 

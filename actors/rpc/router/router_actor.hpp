@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -22,6 +23,11 @@
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "actors/runtime/rate_limit.hpp"
+
+namespace troupe::actors {
+class request_limits;
+class signing_limit;
+}  // namespace troupe::actors
 
 namespace troupe::actors::router {
 
@@ -46,7 +52,7 @@ struct router_needs {
   std::function<std::string()> new_id = {};  // of prepared queries
   // How long a request is tried again without success.
   nanoseconds hold_timeout = messages::limits::rpc_hold_timeout;
-  std::shared_ptr<rate_limit> calls = {};  // what a client agent may ask of servers; null: any
+  std::shared_ptr<rate_limit> calls = {};  // limits.rpc_rate; null: none
   access_rules access = {};                // of a server; null: everybody may do everything
   std::function<std::int64_t()> unix_now_ns = {};
   metrics_registry* metrics = &process_metrics();
@@ -63,6 +69,9 @@ struct router_needs {
   std::optional<bool> token_replication = {};  // as configured, like the next
   bool allow_tokenless_agents = false;
   std::function<m::result<m::ReplicationStatus>()> replication_status = {};  // of a server
+  // Of a server, shared by its routers; null: none.
+  std::shared_ptr<request_limits> limits = {};
+  std::shared_ptr<signing_limit> signing = {};
 };
 
 class router_state : public io_actor<router_actor> {
@@ -114,7 +123,15 @@ class router_state : public io_actor<router_actor> {
   void fail(const messages::failure& why);
 
  private:
+  struct settled_request {
+    request_type::outcome outcome;
+    bool is_certain = false;  // it has been looked at again
+  };
+
   void handle(const request_type& type, caf::message content);
+  messages::result<void> admit(const request_type& type, request_type::message& request);
+  void settle_on_worker(const request_type& type, caf::message content, bool is_certain);
+  void dispatch(const request_type& type, caf::message content, settled_request settled);
   bool is_for_another(const request_type& type, const request_type::message& request) const;
   request_type::outcome refuse_forbidden(const request_type& type,
                                          const request_type::message& request) const;
@@ -137,6 +154,8 @@ class router_state : public io_actor<router_actor> {
   std::unordered_map<caf::message_id, std::shared_ptr<forwarded_request>> unanswered_;
   // Requests on their way to be judged for good, by who sent them and as which.
   std::set<std::pair<const void*, std::uint64_t>> certain_;
+  // Requests on their way back from a worker, by the same key.
+  std::map<std::pair<const void*, std::uint64_t>, settled_request> settled_;
   std::unordered_map<std::string, std::uint64_t> cluster_ids_;  // by datacenter
   bool has_exited_ = false;
 };
