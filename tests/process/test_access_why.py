@@ -71,7 +71,7 @@ def test_access_control_tried_out_before_it_is_in_force(agents):
     assert [token["AccessorID"], "key:write", "2", "other"] in lines
     assert not [line for line in lines if line[-1].startswith("app/")]
     assert any("key:read" in line for line in lines), "who showed no token"
-    assert f'token {token["AccessorID"]} would be refused key:write on "other"' in agent.log_text()
+    assert f'token {token["AccessorID"]} would be denied key:write on "other"' in agent.log_text()
 
 
 def test_the_way_back_in_for_whoever_has_lost_all_tokens(agents):

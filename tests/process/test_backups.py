@@ -56,7 +56,7 @@ def test_a_failure_is_logged_and_counted_and_the_schedule_recovers(agents, tmp_p
     folder = tmp_path / "backups"
     folder.write_text("a file is in the way")
     server = agents(config={"snapshots": {"path": str(folder), "interval": "1s"}})
-    wait_for_log(server, f"is not saved: creating {folder}")
+    wait_for_log(server, f"scheduled snapshot failed: creating {folder}")
     wait_for(lambda: metric(server, "snapshots.failed") > 0, DEADLINE, what="the counter")
     folder.unlink()
     wait_for_saves(server, 1)

@@ -137,7 +137,7 @@ def test_half_a_key_pair_is_an_error(agents, store, to_bucket):
     half = settings(store)
     del half["snapshots"]["aws_storage"]["secret_access_key"]
     server = agents(config=half)
-    wait_for_log(server, "is not saved")
+    wait_for_log(server, "scheduled snapshot failed")
     assert "must be given together" in server.log_text() and not store.requests
 
 

@@ -162,7 +162,7 @@ def test_reload_replaces_configured_tokens(agents):
     reload_tokens(server, default=old)
     assert statuses() == [200, 403, 200], "a persisted token overrides the configuration"
     wait_for(lambda: "acl.tokens.default is ignored" in server.log_text(), what="the warning")
-    assert "next start only" not in server.log_text()
+    assert "require a restart to take effect" not in server.log_text()
 
     client = client_of(agents, server, acl={"tokens": {}}, services=[{"name": "web"}])
     wait_for(lambda: "service:write" in client.log_text(), what="a refused sync")

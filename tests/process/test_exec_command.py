@@ -119,7 +119,7 @@ def test_output_without_an_end_is_cut(agents):
     agent = agents(config=ALLOWED)
     done = run(agent, "head -c 3000000 /dev/zero | tr '\\0' x", seconds=60)
     assert done.stdout.count("x") in range(1 << 20, (1 << 20) + 100)
-    assert "(the output is too long: the rest is left out)" in done.stdout and done.returncode == 0
+    assert "(output truncated: size limit reached)" in done.stdout and done.returncode == 0
 
 
 def test_what_a_program_leaves_running_does_not_hold_it_up(agents):
@@ -210,11 +210,11 @@ def test_events_that_make_no_sense_run_nothing(agents):
     agent = agents(config=ALLOWED)
     asked = by_hand(agent)
     asked.fire()  # there is no job
-    wait_for(lambda: "remote exec: the job cannot be read" in agent.log_text(), what="the first complaint")
+    wait_for(lambda: "remote exec: failed to read the job" in agent.log_text(), what="the first complaint")
     asked.ask("no JSON")
-    wait_for(lambda: "remote exec: the job makes no sense" in agent.log_text(), what="the second")
+    wait_for(lambda: "remote exec: failed to decode the job" in agent.log_text(), what="the second")
     asked.fire("../../app")
-    wait_for(lambda: "remote exec: an event makes no sense: its session is no UUID" in agent.log_text(), what="the third")
+    wait_for(lambda: "remote exec: failed to decode event: the session is not a UUID" in agent.log_text(), what="the third")
     assert list(asked.told()) == ["job"]
 
 
@@ -225,7 +225,7 @@ def test_a_job_whose_session_is_gone_is_not_begun(agents, tmp_path):
     assert agent.put(f"/v1/kv/{asked.folder}job", {"Command": f"touch {tmp_path}/here", "Wait": 1}).text == "true"
     assert agent.put(f"/v1/session/destroy/{asked.session}").text == "true"
     asked.fire()
-    wait_for(lambda: "remote exec: nothing more can be told" in agent.log_text(), what="the refusal")
+    wait_for(lambda: "remote exec: failed to write the job's result" in agent.log_text(), what="the refusal")
     assert not list(tmp_path.iterdir())
 
 

@@ -29,7 +29,7 @@ cat {known}
     wait_for(lambda: "exit code 3: asked for a=b and secret nobody is known yet" in client.log_text(),
              what="the program's words")
     known.write_text("not-an-address")
-    wait_for(lambda: '"not-an-address" is no IP address' in client.log_text(), what="a refusal of what is none")
+    wait_for(lambda: '"not-an-address" is not an IP address' in client.log_text(), what="a refusal of what is none")
     next_one = tmp_path / "next"
     next_one.write_text(f"127.0.0.1:{server.ports['serf_lan']}\n[::1]:1 ")
     next_one.rename(known)

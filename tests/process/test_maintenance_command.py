@@ -69,7 +69,7 @@ def test_another_node_is_out_of_use_also_once_it_is_back(agent, agents):
     assert said(agent, "-disable", "-node=n2") == "Node maintenance is now disabled\n"
     wait_for(lambda: healthy(agent, "shop") and not said(other), seconds=30, what="the node in use again")
     refused = command(agent, "maint", "-enable", "-node=nowhere")
-    assert 'No agent of a node "nowhere" is known' in refused.stderr
+    assert 'No agent found for node "nowhere"' in refused.stderr
 
 
 @pytest.mark.parametrize(

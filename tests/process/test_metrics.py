@@ -210,7 +210,7 @@ def test_datadogs_server_gets_tags(agents, statistics):
 
 def test_an_address_of_no_server_is_named(agents):
     agent = agents(config={"telemetry": {"statsd_address": "nowhere"}})
-    assert "telemetry.statsd_address: no metrics are sent: address nowhere: missing port in address" in agent.log_text()
+    assert "telemetry.statsd_address: cannot send metrics: address nowhere: missing port in address" in agent.log_text()
 
 
 def test_the_filter_may_be_loaded_anew(agents):
@@ -223,7 +223,7 @@ def test_the_filter_may_be_loaded_anew(agents):
     assert agent.put("/v1/agent/reload").status == 200
     values, _ = scrape(agent)
     assert "consul_server_isLeader" not in values and "consul_raft_applied_index" in values
-    assert "take effect at the next start" not in agent.log_text()
+    assert "require a restart to take effect" not in agent.log_text()
 
 
 # -- other ways to ask ---------------------------------------------------------------------------

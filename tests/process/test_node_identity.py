@@ -89,7 +89,7 @@ def test_credentials_do_not_work_under_another_name(secure):
     client.kill()
     client.command.append("-node=dbhost")
     client.start(wait=False)
-    says(client, "the token is used up")
+    says(client, "the join token has reached its maximum number of uses")
     assert secure.get(secure.first, "/v1/catalog/node/dbhost").json() is None
 
 

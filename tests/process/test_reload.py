@@ -133,7 +133,7 @@ def test_a_bad_configuration_leaves_everything_as_it_is_and_says_why(start, bad,
     done = subprocess.run([BINARY, "reload", f"-http-addr=127.0.0.1:{node.agent.port}"], timeout=20,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     assert done.returncode == 1 and done.stderr.startswith("Error reloading: ") and why in done.stderr
-    assert "agent: the configuration is not reloaded: " in node.agent.log_text()
+    assert "agent: failed to reload the configuration: " in node.agent.log_text()
     services = node.services()
     assert set(services) == {"web"} and services["web"]["Port"] == 80
     node.file.write_text('service { name = "web" port = 91 }')
@@ -145,19 +145,19 @@ def test_a_bad_configuration_does_not_end_the_agent_on_a_signal(start):
     node = start('service { name = "web" }')
     node.file.write_text("service {")
     node.agent.process.send_signal(signal.SIGHUP)
-    wait_for(lambda: "agent: the configuration is not reloaded: " in node.agent.log_text(), what="the reason")
+    wait_for(lambda: "agent: failed to reload the configuration: " in node.agent.log_text(), what="the reason")
     assert set(node.services()) == {"web"}
 
 
 def test_the_level_of_the_log_follows_and_what_cannot_change_is_named_once(start):
     node = start("")
     node.by_http()
-    assert "at the next start only" not in node.agent.log_text()
+    assert "require a restart to take effect" not in node.agent.log_text()
     node.file.write_text('log_level = "error"\nserver = false\ndns_config { only_passing = true }')
     node.by_http()
-    late = [line for line in node.agent.log_text().splitlines() if "at the next start only" in line]
+    late = [line for line in node.agent.log_text().splitlines() if "require a restart to take effect" in line]
     assert len(late) == 1
-    assert late[0].endswith("at the next start only: dns_config.only_passing")
+    assert late[0].endswith("require a restart to take effect: dns_config.only_passing")
     assert "Configuration reloaded" not in node.agent.log_text().splitlines()[-1], "written at error level"
 
 
@@ -176,7 +176,7 @@ def test_how_much_of_the_log_stays_behind_a_snapshot_follows(start):
     assert log_bytes() > 120 * 500_000, "fewer than the default are covered"
     node.file.write_text(snapshots + "raft_trailing_logs = 5")
     node.by_http()
-    assert "at the next start only" not in node.agent.log_text()
+    assert "require a restart to take effect" not in node.agent.log_text()
     write(20)
     wait_for(lambda: log_bytes() < 50_000_000, what="the end of the older segments")
 
@@ -189,7 +189,7 @@ def test_a_snapshot_that_fails_is_said_and_tried_again(start):
     def write():
         return node.agent.put("/v1/kv/a", str(time.monotonic())).text == "true"
 
-    wait_for(lambda: write() and "no snapshot was taken, so the log keeps growing" in node.agent.log_text(),
+    wait_for(lambda: write() and "failed to take a snapshot, so the log keeps growing" in node.agent.log_text(),
              what="a line in the log")
     counted = node.agent.get("/v1/agent/metrics?format=prometheus").text
     assert float(re.search(r"^consul_raft_snapshot_failed (\S+)$", counted, re.M)[1]) >= 1

@@ -48,7 +48,7 @@ def test_nodes_join_by_the_line_that_the_first_server_printed(sealed):
     assert client.put("/v1/kv/a", "2").status == 403
     assert datacenter.get(server, "/v1/kv/a?raw").text == "1"
     third = datacenter.join("third", wait=False)
-    says(third, "the token is used up")
+    says(third, "the join token has reached its maximum number of uses")
     assert third.stop() == 1
 
 
@@ -70,9 +70,9 @@ def test_nobody_gets_in_without_a_certificate(sealed, agents):
     datacenter = sealed()
     with socket.create_connection((datacenter.address, 8300), 10) as plain:
         plain.sendall(b"TRPE")
-        says(datacenter.first, "it does not seal what it says, and verify_incoming is set")
+        says(datacenter.first, "rejected non-TLS connection")
     stranger = knows_the_pools_key(datacenter, agents)
-    wait_for(lambda: "it shows no certificate" in stranger.get("/v1/catalog/nodes").text, what="why it asks in vain")
+    wait_for(lambda: "no client certificate was presented" in stranger.get("/v1/catalog/nodes").text, what="why it asks in vain")
 
 
 def test_all_find_each_other_again_under_another_root(sealed):
@@ -103,7 +103,7 @@ def test_a_token_has_to_be_of_this_datacenter_and_in_time(sealed, tmp_path):
         return "join", f"{head}.{text}.{signature}"
 
     more = datacenter.join("more", line=changed(uses=100), wait=False)
-    says(more, "the token was not signed by this datacenter's authority")
+    says(more, "the token was not signed by this datacenter's CA")
     other = datacenter.join("other", line=changed(ca="0" * 64), wait=False)
     says(other, "failed to verify certificate")
     says(other, "if the CA was rotated after the join token was created, run `troupe secure token`")
@@ -111,8 +111,8 @@ def test_a_token_has_to_be_of_this_datacenter_and_in_time(sealed, tmp_path):
     late = datacenter.folder / "late"
     wait_for(lambda: "The token has ended" in run("secure", *line[:1], f"-config-dir={late}", line[1]).stderr, what="its end")
     line = datacenter.new_line()
-    assert "is not for servers" in run("secure", line[0], "-server", f"-config-dir={tmp_path / 'no'}", line[1]).stderr
-    assert "no token for joining" in run("secure", "join", f"-config-dir={tmp_path / 'no'}", "x.y.z").stderr
+    assert "is not valid for servers" in run("secure", line[0], "-server", f"-config-dir={tmp_path / 'no'}", line[1]).stderr
+    assert "invalid join token" in run("secure", "join", f"-config-dir={tmp_path / 'no'}", "x.y.z").stderr
     again = run("secure", f"-config-dir={tmp_path / 'first'}", f"-bind={datacenter.address}")
     assert again.returncode == 1 and "is there already" in again.stderr
 
@@ -174,7 +174,7 @@ def test_servers_that_give_certificates_to_everybody(agents, own):
     assert {"DNS:client.dc1.consul", "DNS:app.example", "IP Address:10.1.2.3"} <= names_shown(client)
     for wanted in ("server.dc1.consul", "*.dc1.consul", "SERVER.dc1.Consul."):
         bold = client_of(agents, server, own, wait=False, auto_encrypt={"tls": True, "dns_san": [wanted]})
-        says(bold, "the datacenter's own names say who somebody is")
+        says(bold, "reserved for agent identities")
 
 
 def test_servers_that_give_certificates_to_nobody(agents, own):
@@ -212,7 +212,7 @@ def test_a_clients_configuration_comes_by_a_token_that_somebody_else_signed(agen
     assert joined.put("/v1/kv/a", "1").text.strip() == "true"
     assert "Gossip Encryption: true" in joined.log_text()
     says(client(by="strange"), "no known key successfully validated the token signature")
-    says(client(sub="n3"), "the token does not say what auto_config.authorization wants")
+    says(client(sub="n3"), "the token's claims do not satisfy auto_config.authorization")
     says(client(aud="dc2"), "aud claim does not match")
 
 
@@ -260,4 +260,4 @@ def test_a_services_certificate_is_no_nodes(sealed, agents):
     file = datacenter.folder / "leaf.pem"
     file.write_text(leaf["PrivateKeyPEM"] + leaf["CertPEM"])
     service = knows_the_pools_key(datacenter, agents, cert_file=str(file), key_file=str(file))
-    wait_for(lambda: "its certificate is that of a service" in service.get("/v1/catalog/nodes").text, what="why it asks in vain")
+    wait_for(lambda: "a service's leaf certificate cannot be used" in service.get("/v1/catalog/nodes").text, what="why it asks in vain")

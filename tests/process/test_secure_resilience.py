@@ -91,14 +91,14 @@ def test_clients_and_servers_get_separate_tokens(agents, tmp_path):
     def join(name, *words):
         return run("secure", "join", f"-config-dir={tmp_path / name}", "-bind=127.0.0.1", *words)
 
-    assert "not for servers" in join("a", "-server", dc.line[1]).stderr
+    assert "not valid for servers" in join("a", "-server", dc.line[1]).stderr
     assert "also admits servers" in join("b", dc.server_line[1]).stderr
     assert join("c", dc.line[1]).stderr == ""
     changed = join("c", "-server", dc.server_line[1])
     assert changed.returncode == 1 and "configures a client of dc1" in changed.stderr
     settings = tmp_path / "c" / "troupe.secure.hcl"
     settings.write_text(settings.read_text().replace("= false", "= true"))
-    logs(dc.start("c", own_address(), wait=False), "the token is not for servers")
+    logs(dc.start("c", own_address(), wait=False), "the join token is not valid for servers")
     assert "with WAN gossip" in run("secure", "federate", "dc2", **dc.environment()).stderr
 
 
@@ -135,7 +135,7 @@ def test_a_second_datacenter_federates_in_two_commands(agents, tmp_path, primary
     assert "already federated" in run("secure", "federate", "dc2", **primary.environment()).stderr
     assert "only a primary" in run("secure", "federate", "dc3", **dc2.environment()).stderr
     again = dc2.join("again", "-server", line=("join", dc2.federation_token), wait=False)
-    logs(again, "the token is used up")
+    logs(again, "the join token has reached its maximum number of uses")
 
     primary.first.kill()
     restart([dc2.first, server, client])
@@ -147,11 +147,11 @@ def test_bad_requests_for_a_federation_token_create_nothing(tmp_path, primary):
     primary.wait_until_serving(primary.first)
     for words, cause in (
         ([], "name of the secondary"),
-        (["DC1"], "another name than the primary"),
+        (["DC1"], "must differ from the primary"),
         (["dc 2"], "only lowercase letters"),
         (["-uses=2", "dc2"], "-uses must be 1"),
         (["-ttl=0s", "dc2"], "-ttl must be"),
-        (["-ttl=999h", "dc2"], "at most 30 days"),
+        (["-ttl=999h", "dc2"], "limited to 30 days"),
         (["-token=00000000-0000-0000-0000-00000000000f", "dc2"], "403"),
     ):
         refused = run("secure", "federate", *words, **primary.environment())

@@ -114,7 +114,7 @@ def test_services_of_two_datacenters_trust_each_other(agents, tmp_path):
     web, db = service(there, "web", tmp_path), service(here, "db", tmp_path)
     assert sorted(names_told(web, db)) == sorted(names_told(db, web)) == ["db", "web"]
     refused = here.put("/v1/connect/ca/configuration", {"Config": OTHER_ROOTS[1]})
-    assert (refused.status, "choose its key there" in refused.text) == (500, True)
+    assert (refused.status, "change the root key there" in refused.text) == (500, True)
     before = roots(here)["ActiveRootID"]
     assert there.put("/v1/connect/ca/configuration", {"Config": OTHER_ROOTS[1]}).status == 200
     assert sorted(names_told(web, db)) == ["db", "web"]
@@ -148,7 +148,7 @@ def test_a_root_of_ones_own_with_a_certificate_s_name_as_it_was_written(agents, 
 def test_settings_that_cannot_be_used_are_named_and_leave_an_authority(agents, wrong):
     agent = agents(config={"connect": {"ca_config": wrong}})
     wait_for(lambda: agent.get("/v1/connect/ca/roots").json()["Roots"], what="the authority")
-    assert "connect.ca_config: " in agent.log_text()
+    assert "connect.ca_config" in agent.log_text()
 
 
 @pytest.mark.safety

@@ -67,4 +67,4 @@ def test_an_agent_is_ready_once_it_has_joined(agents, manager, managed):
 
 def test_a_manager_that_is_gone_does_not_keep_an_agent_from_its_work(agents, tmp_path):
     agent = agents(environment={"NOTIFY_SOCKET": str(tmp_path / "nobody")})
-    assert "the service manager is not told READY=1: No such file or directory" in agent.log_text()
+    assert "failed to notify systemd of READY=1: No such file or directory" in agent.log_text()

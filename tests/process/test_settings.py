@@ -361,7 +361,7 @@ def test_limits_of_requests_and_their_change(agents, tmp_path):
     assert {agent.get("/v1/kv/a").status for _ in range(20)} == {200}
     line = "RPC exceeded allowed rate limit: rpc=KvGet limit_type=global/read limit_enforced=false"
     wait_for(lambda: agent.get("/v1/kv/a").status == 200 and line in agent.log_text(), what="one line a second")
-    assert "at the next start only" not in agent.log_text()
+    assert "require a restart to take effect" not in agent.log_text()
 
 
 def test_what_a_client_agent_may_ask(agents):

@@ -23,7 +23,7 @@ def test_a_question_is_not_an_order(agents):
 
 @pytest.mark.parametrize("end, named", [
     (signal.SIGTERM, "signal=terminated"), (signal.SIGINT, "signal=interrupt"),
-    (signal.SIGQUIT, "==> the agent ends by signal SIGQUIT")])
+    (signal.SIGQUIT, "==> agent terminated by signal SIGQUIT")])
 def test_what_ends_an_agent_is_named(agents, end, named):
     server = agents()
     server.process.send_signal(end)

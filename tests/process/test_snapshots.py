@@ -465,7 +465,7 @@ def test_a_store_that_says_nothing_does_not_hold_up_the_agents_end(agents):
         with asks:
             assert asks.recv(3) == b"GET"
             assert server.stop() == 1  # as every server that does not leave
-    assert "took too long" not in server.log_text()
+    assert "graceful shutdown timed out" not in server.log_text()
 
 
 def test_an_endpoint_that_is_none_is_refused_at_once():

@@ -78,7 +78,7 @@ def test_names_that_settings_had_before_there_was_a_block(agents, own):
     assert curl(agent, *trusted, "--cert", given["cert_file"], "--key", given["key_file"]).returncode == 0
     with socket.create_connection(("127.0.0.1", chosen["server"]), 10) as plain:
         plain.sendall(b"TRPE")
-        wait_for(lambda: "does not seal what it says" in agent.log_text(), what="its refusal")
+        wait_for(lambda: "rejected non-TLS connection" in agent.log_text(), what="its refusal")
 
 
 def test_checks_show_the_agents_certificate_where_they_are_to(agents, own):
@@ -118,7 +118,7 @@ def test_a_reload_replaces_a_certificate_and_no_connection_ends(agents, own):
     with open(given["key_file"], "w") as file:
         file.write("no key")
     assert agent.put("/v1/agent/reload").status == 500
-    wait_for(lambda: "the configuration is not reloaded: tls: key_file" in agent.log_text(), what="the reason")
+    wait_for(lambda: "failed to reload the configuration: tls: key_file" in agent.log_text(), what="the reason")
     with connect() as still:
         assert ask(still)
 
@@ -129,7 +129,7 @@ def test_what_is_wrong_with_a_file_is_said_at_the_start(own, strange, tmp_path):
         "cert_file /none.pem": {**good, "cert_file": "/none.pem"},
         "private key does not match": {**good, "key_file": strange.sign()["key_file"]},
         "ca_file /none.pem": {**good, "ca_file": "/none.pem"},
-        '"TLSv9" is none of': {**good, "tls_min_version": "TLSv9"},
+        '"TLSv9" is not one of': {**good, "tls_min_version": "TLSv9"},
         '"x" is unknown': {**good, "tls_cipher_suites": "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,x"},
         "both must be set": {**good, "key_file": ""},
     }
@@ -190,7 +190,7 @@ def test_nodes_that_seal_what_they_say(agents, own, strange):
     assert client.put("/v1/kv/a", "1").text == "true"
 
     plain = start("plain", {}, *join(servers[0]))
-    wait_for(lambda: any("does not seal what it says" in each.log_text() for each in servers), seconds=20, what="its refusal")
+    wait_for(lambda: any("rejected non-TLS connection" in each.log_text() for each in servers), seconds=20, what="its refusal")
     assert plain.get("/v1/kv/a").status == 500
     other = start("other", strange.sign("client"), *join(servers[0]), verify_outgoing=True)
     wait_for(
@@ -200,7 +200,11 @@ def test_nodes_that_seal_what_they_say(agents, own, strange):
     )
     # Whatever it says of itself, a client's certificate is none of a server: it is told nothing.
     false = start("false", own.sign("client"), "-server", "-bootstrap-expect=3", *join(servers[0]), **SEALED)
-    wait_for(lambda: any("adding false: the server was not heard of" in each.log_text() for each in servers), seconds=30, what="the reason")
+    wait_for(
+        lambda: any("failed to add server false, will retry: the server did not respond" in each.log_text() for each in servers),
+        seconds=30,
+        what="the reason",
+    )
     assert not asked(false, "GET", "/v1/kv/a?stale")
     rows = servers[0].get("/v1/operator/raft/configuration").json()["Servers"]
     assert not any(row["Voter"] for row in rows if row["Node"] == "false")

@@ -150,7 +150,7 @@ def test_ca_path(root, tmp_path):
         ({"https": {"verify_incoming": True}}, "verify_incoming for HTTPS needs a CA"),
         ({"internal_rpc": {"verify_incoming": True, "ca_file": "ca.pem"}}, "needs a server certificate"),
         ({"defaults": {"cert_file": "cert.pem"}}, "cert_file, key_file: both must be set"),
-        ({"https": {"tls_min_version": "TLSv1.2"}}, '"TLSv1.2" is none of'),
+        ({"https": {"tls_min_version": "TLSv1.2"}}, '"TLSv1.2" is not one of'),
         ({"defaults": {"tls_cipher_suites": "AES128-SHA"}}, '"AES128-SHA" is unknown'),
     ],
 )
@@ -178,7 +178,7 @@ def test_a_bad_reload_changes_nothing(agents, root):
     assert reload(rsa.settings(root)).status == 200
     assert served_certificate(agent) == rsa.file.read_text()
     assert "web" in agent.get("/v1/agent/services").json()
-    assert "next start only" not in agent.log_text()
+    assert "require a restart to take effect" not in agent.log_text()
 
 
 def expiry_gauge(agent):

@@ -158,7 +158,7 @@ def test_a_reload_begins_new_watches_ends_old_ones_and_leaves_the_rest(agents, t
         handlers[name].last(lambda told: told, what=f"the change of {name}")
     assert len(handlers["old"].calls()) == 1
     assert len(handlers["same"].calls()) == 2, "it was not begun anew"
-    assert "at the next start only" not in agent.log_text()
+    assert "require a restart to take effect" not in agent.log_text()
     conf.write_text('{"watches": [{"type": "zonk", "args": ["x"]}]}')
     refused = agent.put("/v1/agent/reload")
     assert (refused.status, refused.text) == (500, "watches[0]: Unsupported watch type: zonk")

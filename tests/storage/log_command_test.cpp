@@ -103,7 +103,7 @@ TEST(log_command, that_is_damaged_stops_the_server) {
   EXPECT_TRUE(is_damaged(cut));
   const auto read = from_log(cut);
   ASSERT_FALSE(read);
-  EXPECT_EQ(read.error().detail, "log entry 1 is no command: damaged");
+  EXPECT_EQ(read.error().detail, "log entry 1 is damaged: not a valid command");
 }
 
 TEST(log_command, says_what_an_earlier_version_would_pass_over) {

@@ -203,7 +203,7 @@ TEST_F(state_machine_test, takes_an_older_snapshot_if_the_newest_is_damaged) {
   ASSERT_TRUE(store.open());
   EXPECT_EQ(store.machine().report().restored_from.index.value, 10u);
   ASSERT_EQ(store.machine().report().rejected.size(), 1u);
-  EXPECT_NE(store.machine().report().rejected[0].find("its hash differs"), std::string::npos);
+  EXPECT_NE(store.machine().report().rejected[0].find("checksum mismatch"), std::string::npos);
   EXPECT_EQ(store.dump(), before);
 }
 
@@ -216,7 +216,7 @@ TEST_F(state_machine_test, does_not_start_if_the_log_was_cut_and_no_snapshot_is_
   const auto opened = store.open();
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().code, m::errc::corrupt);
-  EXPECT_NE(opened.error().detail.find("no whole snapshot reaches so far"), std::string::npos);
+  EXPECT_NE(opened.error().detail.find("no intact snapshot reaches that index"), std::string::npos);
 }
 
 TEST_F(state_machine_test, does_not_start_if_the_log_was_lost) {
@@ -226,7 +226,8 @@ TEST_F(state_machine_test, does_not_start_if_the_log_was_lost) {
   const auto opened = store.open();
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().code, m::errc::corrupt);
-  EXPECT_NE(opened.error().detail.find("it was lost"), std::string::npos) << opened.error().detail;
+  EXPECT_NE(opened.error().detail.find("log entries were lost"), std::string::npos)
+      << opened.error().detail;
 }
 
 TEST_F(state_machine_test, does_not_start_with_the_log_of_another_server) {
@@ -243,7 +244,7 @@ TEST_F(state_machine_test, does_not_start_with_the_log_of_another_server) {
   }
   const auto opened = store.open();
   ASSERT_FALSE(opened);
-  EXPECT_NE(opened.error().detail.find("not of one server"), std::string::npos);
+  EXPECT_NE(opened.error().detail.find("from different servers"), std::string::npos);
 }
 
 // -- snapshots -------------------------------------------------------------------------
@@ -412,7 +413,7 @@ TEST(disk, that_may_not_be_written_fails_clearly) {
   const auto opened = data_directory::open(mount);
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().code, m::errc::io);
-  EXPECT_NE(opened.error().detail.find("no permission"), std::string::npos)
+  EXPECT_NE(opened.error().detail.find("permission denied"), std::string::npos)
       << opened.error().detail;
   ::umount(mount.c_str());
 }

@@ -77,13 +77,13 @@ TEST_F(enrollment_test, a_token_is_for_one_datacenter_and_time_and_for_servers_i
   EXPECT_TRUE(outcome()->knows_the_datacenter);
   EXPECT_EQ(outcome()->use->token_id(), "t1");
   asked.set_server(true);
-  EXPECT_EQ(refusal(), "the token is not for servers");
+  EXPECT_EQ(refusal(), "the join token is not valid for servers");
   asked.set_intro_token(token("dc1", true, 60));
   EXPECT_EQ(refusal(), "none");
   asked.set_intro_token(token("dc2", true, 60));
   EXPECT_EQ(refusal(), "the token is for the datacenter dc2");
   asked.set_intro_token(token("dc1", true, -1));
-  EXPECT_NE(refusal().find("the token has ended"), std::string::npos);
+  EXPECT_NE(refusal().find("the join token has expired"), std::string::npos);
 }
 
 TEST_F(enrollment_test, only_a_federation_token_of_this_primary_yields_an_intermediate) {
@@ -100,7 +100,7 @@ TEST_F(enrollment_test, only_a_federation_token_of_this_primary_yields_an_interm
   EXPECT_EQ(outcome()->federation.value().replication_accessor_id, "accessor");
   EXPECT_FALSE(outcome()->federation.value().creates_datacenter);
   asked.set_federates(false);
-  EXPECT_EQ(refusal(), "a federation token yields no node certificate");
+  EXPECT_EQ(refusal(), "a federation token cannot be used to obtain a node certificate");
   asked.set_federates(true);
   asked.mutable_terms()->set_datacenter("dc2");
   EXPECT_EQ(refusal(), "the token is for the datacenter dc1");

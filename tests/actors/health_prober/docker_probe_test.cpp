@@ -100,9 +100,9 @@ TEST_F(docker_probe_test, tells_what_the_daemon_refuses) {
       answer("404 Not Found", R"({"message":"No such container: web"})");
   EXPECT_EQ(look(), critical("create exec failed: No such container: web (status 404)"));
   EXPECT_EQ(look("tcp://" + daemon_.address(), "../secrets").output,
-            "not the name of a container: ../secrets");
+            "invalid container name: ../secrets");
   EXPECT_EQ(look("ssh://a").output,
-            "Cannot connect to the Docker daemon: DOCKER_HOST is neither unix:// nor tcp://");
+            "Cannot connect to the Docker daemon: DOCKER_HOST must start with unix:// or tcp://");
 }
 
 TEST_F(docker_probe_test, waits_no_longer_than_its_timeout) {

@@ -50,7 +50,8 @@ TEST(timeline_lines, are_no_more_a_second_than_can_be_read) {
   const std::vector flood(most + 50, entry_at(1));
   const auto first = lines.of(flood, time_point(), noon);
   ASSERT_EQ(first.size(), most + 1);
-  EXPECT_EQ(first.back(), "timeline: more happens than is told here: see `troupe timeline`");
+  EXPECT_EQ(first.back(),
+            "timeline: log rate limit reached; see `troupe timeline` for all entries");
   EXPECT_EQ(lines.of(flood, time_point() + 900ms, noon), texts{});
   EXPECT_EQ(lines.of({entry_at(1)}, time_point() + 1s, noon).size(), 1U);
 }

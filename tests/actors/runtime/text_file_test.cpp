@@ -94,7 +94,7 @@ TEST_F(text_file_test, says_what_is_no_file) {
 TEST_F(text_file_test, reads_a_pipe_that_somebody_writes_to) {
   ASSERT_EQ(::mkfifo(path("pipe").c_str(), 0600), 0);
   EXPECT_EQ(error(read_file(path("pipe"), {.writer_timeout = 10ms})),
-            "read pipe: nobody writes to this pipe");
+            "read pipe: the pipe has no writer");
   std::thread writer([this] { file("pipe", "what came through"); });
   const auto read = read_file(path("pipe"));
   writer.join();

@@ -76,7 +76,10 @@ TEST_F(log_watch_test, drops_what_is_not_fetched_in_time_and_says_how_much) {
   std::string kept;
   for (std::size_t i = 0; i < limits::log_watch_lines_max; ++i)
     kept += "x\n";
-  EXPECT_EQ(one->take(), kept + "[WARN]  agent: monitor: 7 lines were dropped: read too slowly\n");
+  EXPECT_EQ(
+      one->take(),
+      kept +
+          "[WARN]  agent: monitor: 7 log lines were dropped: the client is reading too slowly\n");
   publish(log_level::info, "again");
   EXPECT_EQ(one->take(), "again\n");
 }

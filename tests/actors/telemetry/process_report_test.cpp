@@ -41,10 +41,9 @@ TEST(process_facts, are_those_of_this_process) {
 TEST(process_report, has_the_names_of_prometheus_own_libraries) {
   const auto text =
       to_prometheus(process_facts{.cpu_seconds = 1.5, .open_files = 7, .open_files_max = 1024});
-  EXPECT_TRUE(
-      text.starts_with("# HELP process_cpu_seconds_total Time on processors, in seconds.\n"
-                       "# TYPE process_cpu_seconds_total counter\n"
-                       "process_cpu_seconds_total 1.5\n"))
+  EXPECT_TRUE(text.starts_with(
+      "# HELP process_cpu_seconds_total Total user and system CPU time, in seconds.\n# TYPE "
+      "process_cpu_seconds_total counter\nprocess_cpu_seconds_total 1.5\n"))
       << text;
   EXPECT_NE(text.find("\nprocess_open_fds 7\n"), std::string::npos) << text;
   EXPECT_NE(text.find("\nprocess_max_fds 1024\n"), std::string::npos) << text;

@@ -75,12 +75,12 @@ decoded_frames reference_frames(std::string_view bytes, std::size_t frame_bytes_
       length = length << 8U | static_cast<unsigned char>(byte);
     bytes.remove_prefix(link::frame_header_bytes);
     if (length > frame_bytes_max)
-      return {out.frames, "a frame that is too large"};
+      return {out.frames, "RPC frame is too large"};
     if (length > bytes.size())
       break;
     messages::LinkFrame frame;
     if (!frame.ParseFromArray(bytes.data(), static_cast<int>(length)))
-      return {out.frames, "a malformed frame"};
+      return {out.frames, "malformed RPC frame"};
     out.frames.push_back(frame.SerializeAsString());
     bytes.remove_prefix(length);
   }

@@ -23,7 +23,7 @@ TEST(acl_explanation, names_the_rule_that_decides_and_the_one_that_would_allow_i
             R"(key "app/x" { policy = "deny" })");
   EXPECT_EQ(explain(may, resource::operator_, "", access::write).to_add, R"(operator = "write")");
   EXPECT_EQ(to_text(explain(may, resource::node, "a", access::read)),
-            R"(no rule speaks of it, so the default policy decides; to allow it, add: )"
+            R"(no rule matches, so the default policy applies; to allow it, add: )"
             R"(node "a" { policy = "read" })");
 }
 

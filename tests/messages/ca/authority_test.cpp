@@ -201,7 +201,7 @@ TEST_F(certificate_authority_test, refuses_what_cannot_sign_with_the_reason) {
               wanted.mutable_config()->set_private_key(other->root().private_key());
               wanted.mutable_config()->set_root_cert(made.root().root_cert());
             }),
-            "could not initialize provider: the key is not the authority's");
+            "could not initialize provider: the private key does not match the CA certificate");
   const auto leaf = leaf_of(made.root());
   EXPECT_NE(why([&](auto& wanted) {
               wanted.mutable_config()->set_private_key("x");

@@ -111,7 +111,7 @@ TEST(join_token, verifies_when_numbers_have_leading_zeros) {
 TEST(join_token, cannot_be_signed_by_every_key) {
   const auto token = sign_join_token(root_with("ec", 224), some_token());
   ASSERT_FALSE(token);
-  EXPECT_NE(token.error().detail.find("signs no tokens"), std::string::npos);
+  EXPECT_NE(token.error().detail.find("cannot sign a join token"), std::string::npos);
 }
 
 }  // namespace

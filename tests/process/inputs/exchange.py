@@ -5,7 +5,7 @@ import json
 import socket
 
 # What Consul answers 5xx to is told in its own words. These are of requests that went astray inside.
-ASTRAY = [b"internal request failed", b"timed out", b"deadline", b"cannot be read", b"No cluster leader", b"not ready"]
+ASTRAY = [b"internal request failed", b"timed out", b"deadline", b"failed to decode the", b"No cluster leader", b"not ready"]
 
 http.client._MAXLINE = 1 << 20  # a redirect repeats the path that was asked for
 

@@ -142,7 +142,7 @@ TEST_F(acl_test, tokens_whose_time_is_over_go_and_what_everybody_needs_stays) {
 }
 
 TEST_F(acl_test, what_has_no_name_is_refused_whoever_leads) {
-  const std::string why = "a policy, role or token without its name";
+  const std::string why = "a policy, role or token is missing its name or ID";
   EXPECT_EQ(refusal(token("", {})), why);
   EXPECT_EQ(refusal(policy("p", "", "")), why);
   EXPECT_EQ(refusal(policy("", "p", "")), why);

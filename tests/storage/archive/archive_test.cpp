@@ -124,17 +124,17 @@ TEST_F(archive, holds_every_row_as_it_is_stored) {
 TEST_F(archive, of_anything_else_is_refused_in_consuls_words) {
   EXPECT_EQ(why(""), "failed to decompress snapshot: EOF");
   EXPECT_EQ(why("junkjunkjunk"), "failed to decompress snapshot: gzip: invalid header");
-  EXPECT_EQ(why(packed("no tar archive")),
-            "failed to read snapshot file: it is no tar archive, or damaged");
+  EXPECT_EQ(why(packed("not a tar archive")),
+            "failed to read snapshot file: not a tar archive, or damaged");
   EXPECT_EQ(why(packed(tar_of("notes.txt", "hello"))),
-            "failed to read snapshot file: there is no meta.json where it should be");
+            "failed to read snapshot file: missing archive member meta.json");
 }
 
 TEST_F(archive, of_consul_names_the_way_to_take_its_keys_along) {
   const std::string theirs =
       R"({"Version":1,"ID":"2-13-1603221729747","Index":13,"Term":2,"Peers":"ka4xMjc=","Size":4471})";
   const auto told = why(packed(tar_of("meta.json", theirs) + tar_of("state.bin", "\x82")));
-  EXPECT_NE(told.find("snapshot of Consul"), std::string::npos) << told;
+  EXPECT_NE(told.find("a Consul snapshot"), std::string::npos) << told;
   EXPECT_NE(told.find("kv export"), std::string::npos) << told;
   EXPECT_NE(told.find("kv import"), std::string::npos) << told;
 }

@@ -118,8 +118,8 @@ TEST_F(log_migration_test, leaves_the_old_log_whole_when_the_disk_is_full) {
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().detail,
             "the Raft log " + (directory() / format_file).string() +
-                " is to be copied into its present format, which needs as much space again; it is "
-                "left as it was: no space left on the disk");
+                " must be converted to the current format, which needs as much free space again; "
+                "it is unchanged: no space left on the disk");
   EXPECT_EQ(*files->list(), std::vector<std::string>{format_file}) << "the space it had taken";
   EXPECT_EQ(files->content(format_file), old);
   files->have_space(UINT64_MAX);
@@ -143,7 +143,7 @@ TEST_F(log_migration_test, that_was_cut_short_is_corrupt_and_no_crash) {
 TEST_F(log_migration_test, without_its_segments_is_corrupt) {
   ASSERT_TRUE(open_stored_log(directory(), nullptr, {}));
   std::filesystem::remove(directory() / "000000000001.segment");
-  EXPECT_EQ(refusal(), "the Raft log " + directory().string() + " has lost its segments");
+  EXPECT_EQ(refusal(), "the Raft log " + directory().string() + " is missing its segments");
 }
 
 TEST_F(log_migration_test, of_a_newer_version_is_refused) {

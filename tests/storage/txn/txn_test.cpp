@@ -238,7 +238,7 @@ TEST_F(large_txn_test, one_that_became_too_large_in_the_log_is_made_and_says_so)
   const auto made = store.run(txn(ops)).result;
   EXPECT_TRUE(made.done());
   EXPECT_EQ(made.txn().results_size(), 0);
-  EXPECT_EQ(made.error(), "the transaction was made, but what it read is too large to answer with");
+  EXPECT_EQ(made.error(), "the transaction was committed, but its results are too large to return");
   EXPECT_EQ(store.value("a"), "1");
 }
 

@@ -302,7 +302,7 @@ TEST_F(local_registry_test, an_order_for_another_node_goes_to_the_catalog) {
   m::SetMaintenance maintenance;
   maintenance.set_node("n2");
   maintenance.set_enable(true);
-  EXPECT_EQ(ask<m::Done>(maintenance).error().detail, "No agent of a node \"n2\" is known");
+  EXPECT_EQ(ask<m::Done>(maintenance).error().detail, "No agent found for node \"n2\"");
   auto& health = *script.checks.add_checks();
   health.set_node("N2");
   health.set_check_id("serfHealth");

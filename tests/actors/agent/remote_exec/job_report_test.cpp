@@ -94,7 +94,7 @@ TEST_F(job_report_test, leaves_out_what_is_too_much_and_says_so_once) {
   for (const auto& each : rest())
     told += each.key == "exit" ? "" : each.value;
   EXPECT_EQ(told, std::string(job_report::output_bytes_max, 'x') +
-                      "\n(the output is too long: the rest is left out)\n");
+                      "\n(output truncated: size limit reached)\n");
 }
 
 }  // namespace

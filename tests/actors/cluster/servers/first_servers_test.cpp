@@ -47,7 +47,8 @@ TEST(first_servers, a_server_that_expects_nobody_never_begins) {
 TEST(first_servers, different_expectations_are_named_and_nothing_begins) {
   const auto list = list_of({some_server("a", 1), some_server("b", 2, 5), some_server("c", 3)});
   const auto step = next_step(list, "id-a");
-  EXPECT_EQ(std::get<wait_for_others>(step).reason, "member b expects 5 servers and not 3");
+  EXPECT_EQ(std::get<wait_for_others>(step).reason,
+            "member b has bootstrap_expect = 5, but this server has 3");
 }
 
 TEST(first_servers, wait_for_one_that_elects_itself) {

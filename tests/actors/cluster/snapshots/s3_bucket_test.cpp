@@ -75,7 +75,8 @@ TEST(s3_bucket, does_not_take_a_broken_list_for_a_short_one) {
     store.http->reply(200,
                       "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>t"
                       "</NextContinuationToken></ListBucketResult>");
-  EXPECT_EQ(store.bucket().names().error().detail, "GET s3://b/p/: the listing does not end");
+  EXPECT_EQ(store.bucket().names().error().detail,
+            "GET s3://b/p/: the bucket listing does not terminate");
 }
 
 TEST(s3_bucket, says_what_the_store_says) {

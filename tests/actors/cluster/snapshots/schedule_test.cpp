@@ -187,7 +187,7 @@ TEST_F(schedule, slow_deletions_do_not_delay_the_next_snapshot) {
   writer one(store, {.count = 1});
   one.run_until(1h);
   EXPECT_THAT(store->attempts, ElementsAre(0, hour));
-  EXPECT_EQ(one.problems.at(0), "95 of 100 old snapshots were not deleted: out of time");
+  EXPECT_EQ(one.problems.at(0), "95 of 100 old snapshots were not deleted: timed out");
 }
 
 TEST_F(schedule, backs_off_and_deletes_nothing_while_saves_fail) {

@@ -45,7 +45,7 @@ TEST(validate_write, refuses_what_consul_refuses_before_the_log) {
       {R"(deregister { node: "x" datacenter: "nodc" })", "No path to datacenter"},
       {R"(kv { entry { } })", "Must provide key"},
       {R"(kv { verb: DELETE_TREE entry { } })", ""},
-      {R"()", "the write names no command"},
+      {R"()", "the write request has no command"},
   };
   for (const auto& one : cases) {
     auto command = command_of(one.command);

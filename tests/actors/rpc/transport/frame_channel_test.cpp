@@ -102,14 +102,14 @@ TEST_F(frame_channel_test, takes_a_frame_that_is_larger_than_one_read) {
 
 TEST_F(frame_channel_test, ends_with_what_is_no_frame_or_too_large_a_one) {
   say("\xff\xff\xff\xff");
-  EXPECT_EQ(ended, reasons{"a frame that is too large"});
+  EXPECT_EQ(ended, reasons{"RPC frame is too large"});
   channel->send(frame_with(1));
   EXPECT_EQ(heard(), "");
 }
 
 TEST_F(frame_channel_test, ends_with_a_malformed_frame) {
   say({"\0\0\0\2\xff\xff", 6});
-  EXPECT_EQ(ended, reasons{"a malformed frame"});
+  EXPECT_EQ(ended, reasons{"malformed RPC frame"});
 }
 
 TEST_F(frame_channel_test, tells_once_that_the_other_side_hung_up) {
@@ -148,7 +148,7 @@ TEST_F(frame_channel_test, ends_when_the_other_side_does_not_read) {
     channel->send(one);
     turn();
   }
-  EXPECT_EQ(ended, reasons{"the other side does not read"});
+  EXPECT_EQ(ended, reasons{"the peer is not reading: send buffer is full"});
 }
 
 }  // namespace

@@ -89,7 +89,7 @@ TEST_F(peer_links_test, bring_no_command_to_a_raft_peer) {
   const auto written = a.ask<m::CommandResult>(anything, m::Propose());
   ASSERT_FALSE(written);
   EXPECT_EQ(written.error().code, m::errc::bad_request);
-  EXPECT_EQ(written.error().detail, "no such request");
+  EXPECT_EQ(written.error().detail, "unknown RPC request");
   EXPECT_EQ(b.traffic().raft_requests, 0U);
 }
 
@@ -194,7 +194,8 @@ TEST_F(peer_links_test, refuse_to_talk_to_another_node_than_meant) {
   a.knows({known_server("c", b.port())});
   const auto answer = a.get("c", "x");
   ASSERT_FALSE(answer);
-  EXPECT_NE(answer.error().detail.find("another node answers: node-b"), std::string::npos);
+  EXPECT_NE(answer.error().detail.find("a different node responded at this address: node-b"),
+            std::string::npos);
 }
 
 TEST(peer_links, work_over_a_stream_that_shakes_hands_and_writes_in_order_to_read) {
@@ -295,7 +296,7 @@ TEST(peer_links, believe_no_server_that_does_not_prove_to_be_one) {
   a.knows({b.as_known()});
   const auto refused = a.get("b", "x");
   ASSERT_FALSE(refused);
-  EXPECT_NE(m::text_of(refused.error()).find("certificate is not that of a server"),
+  EXPECT_NE(m::text_of(refused.error()).find("certificate is not valid for a server"),
             std::string::npos);
 }
 

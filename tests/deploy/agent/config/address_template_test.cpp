@@ -120,7 +120,7 @@ TEST(address_template, calculates) {
   EXPECT_EQ(lan(R"("network" "-2")"), "192.168.50.254/24 fd00:50::ffff:ffff:ffff:fffe/64");
   EXPECT_EQ(lan(R"("mask" "16")"), "192.168.0.0/16 fd00::/16");
   EXPECT_EQ(lan(R"("mask" "28")"), "192.168.50.0/24 fd00:50::/28");
-  EXPECT_THAT(lan(R"("address" "1")"), HasSubstr("\"1\" is no number with a sign"));
+  EXPECT_THAT(lan(R"("address" "1")"), HasSubstr("\"1\" is not a signed number"));
 }
 
 TEST(address_template, takes_out_attributes) {
@@ -177,26 +177,26 @@ TEST(address_template, says_in_a_line_what_is_wrong_or_not_there) {
   const std::pair<const char*, const char*> rows[] = {
       {"{{ GetPrivateIP", "unclosed action"},
       {"{{ GetPrivateIp }}",
-       "there is no function \"GetPrivateIp\" here: did you mean GetPrivateIP?"},
-      {"{{ GetPrivateIP | printf \"%s\" }}", "there is no function \"printf\" here"},
+       "function \"GetPrivateIp\" is not supported: did you mean GetPrivateIP?"},
+      {"{{ GetPrivateIP | printf \"%s\" }}", "function \"printf\" is not supported"},
       {"{{ GetAllInterfaces }}",
-       "interfaces are no text: end with attr \"address\" or join \"address\" \" \""},
-      {"{{ GetAllInterfaces | join }}", "join takes 3 arguments, and is given 1"},
+       "cannot print interfaces as a string: end with attr \"address\" or join \"address\" \" \""},
+      {"{{ GetAllInterfaces | join }}", "join takes 3 arguments, got 1"},
       {"{{ GetAllInterfaces | limit \"1\" }}", "argument 1 of limit must be a number"},
       {"{{ GetPrivateIP | attr \"address\" }}", "argument 2 of attr must be a list of interfaces"},
       {"{{ GetAllInterfaces | include \"name\" \"(\" }}",
        "error parsing regexp: missing closing ): `(`"},
-      {"{{ GetAllInterfaces | include \"colour\" \"red\" }}", "nothing is chosen by \"colour\""},
+      {"{{ GetAllInterfaces | include \"colour\" \"red\" }}", "unknown selector \"colour\""},
       {"{{ GetAllInterfaces | include \"rfc\" \"1\" }}", "RFC \"1\" is not known"},
-      {"{{ GetAllInterfaces | sort \"colour\" }}", "nothing is sorted by \"colour\""},
+      {"{{ GetAllInterfaces | sort \"colour\" }}", "unknown sort key \"colour\""},
       {"{{ GetAllInterfaces | attr \"colour\" }}", "127.0.0.1 has no attribute \"colour\""},
       {"{{ range GetAllInterfaces }}{{ .Name }}{{ end }}",
-       "fields like .Name are not available here: see attr"},
-      {"{{ define \"x\" }}", "there is no function \"define\" here"},
-      {"{{ if GetPrivateIP }}", "a block without its {{ end }}"},
+       "fields like .Name are not supported: use attr"},
+      {"{{ define \"x\" }}", "function \"define\" is not supported"},
+      {"{{ if GetPrivateIP }}", "missing {{ end }}"},
       {"{{ end }}", "unexpected {{ end }}"},
       {"{{ $x }}", "undefined variable $x"},
-      {"{{ \"a\" | \"b\" }}", "can't give an argument to what is no function"},
+      {"{{ \"a\" | \"b\" }}", "can't give argument to non-function"},
       {"{{ (GetPrivateIP }}", "unclosed left paren"},
   };
   for (const auto& [text, why] : rows)
@@ -210,9 +210,10 @@ TEST(address_template, has_bounds) {
     nested = "{{ if true }}" + nested + "{{ end }}";
   for (int i = 0; i < 10; ++i)
     many = "{{ range GetAllInterfaces }}" + many + "{{ end }}";
-  EXPECT_THAT(expanded(nested), HasSubstr("too many blocks"));
-  EXPECT_THAT(expanded(many), HasSubstr("it takes too long"));
-  EXPECT_THAT(expanded("{{ " + std::string(100'000, '(')), HasSubstr("too many parentheses"));
+  EXPECT_THAT(expanded(nested), HasSubstr("blocks are nested too deeply"));
+  EXPECT_THAT(expanded(many), HasSubstr("template evaluation exceeded the step limit"));
+  EXPECT_THAT(expanded("{{ " + std::string(100'000, '(')),
+              HasSubstr("parentheses are nested too deeply"));
 }
 
 TEST(default_interface, is_that_of_the_first_route_with_a_gateway) {

@@ -155,9 +155,9 @@ TEST_F(agent_config_test, has_a_developers_defaults_with_dev) {
 
 TEST_F(agent_config_test, never_ignores_what_protects) {
   EXPECT_EQ(error({"-hcl", "acl { default_policy = \"x\" }"}),
-            "acl.default_policy: \"x\" is neither allow nor deny");
+            "acl.default_policy: \"x\" must be allow or deny");
   EXPECT_EQ(error({"-hcl", "acl { down_policy = \"x\" }"}),
-            "acl.down_policy: \"x\" is none of allow, deny, extend-cache, async-cache");
+            "acl.down_policy: \"x\" is not one of allow, deny, extend-cache, async-cache");
   EXPECT_EQ(error({"-encrypt", "x"}),
             "encrypt has invalid key: illegal base64 data at input byte 0");
   EXPECT_FALSE(
@@ -340,8 +340,10 @@ TEST_F(addresses_test, are_texts_or_templates) {
   EXPECT_EQ(expanded("10.0.0.0/8"), "bind_addr: invalid ip address: 10.0.0.0/8");
   EXPECT_EQ(expanded("1.2.3.4 5.6.7.8"), "bind_addr cannot contain multiple addresses");
   EXPECT_EQ(expanded("{{ GetInterfaceIP \"eth9\" }}"), "");
-  EXPECT_THAT(warnings_, ElementsAre("bind_addr: \"{{ GetInterfaceIP \\\"eth9\\\" }}\" gives no "
-                                     "address of this machine"));
+  EXPECT_THAT(
+      warnings_,
+      ElementsAre(
+          "bind_addr: \"{{ GetInterfaceIP \\\"eth9\\\" }}\" matches no address of this host"));
   const auto several = expand_addresses(
       "client_addr", "{{ GetAllInterfaces | join \"address\" \" \" }} unix:///run/x", local_);
   ASSERT_TRUE(several.has_value());
@@ -356,7 +358,7 @@ TEST_F(addresses_test, of_others_may_be_names_and_programs) {
   EXPECT_EQ(places({"region=eu secret_access_key=s provider=aws tag_key=x"}),
             "retry_join: provider=aws is not available in this version" + way_out);
   EXPECT_EQ(places({"exce=/bin/find"}), "retry_join: \"exce=\" is not known" + way_out);
-  EXPECT_EQ(places({"exec= "}), "retry_join: exec= names no program");
+  EXPECT_EQ(places({"exec= "}), "retry_join: exec= requires a program");
 }
 
 TEST_F(agent_config_test, takes_templates_wherever_an_address_stands) {
@@ -371,7 +373,7 @@ TEST_F(agent_config_test, takes_templates_wherever_an_address_stands) {
                           config.retry_join_wan.addresses.at(0), config.recursors.at(0)})
     EXPECT_EQ(one, "127.0.0.1");
   EXPECT_THAT(config.retry_join.addresses, ElementsAre("127.0.0.1:1"));
-  EXPECT_THAT(error({"-bind={{ GetInterfaceIP \"nothing\" }}"}), HasSubstr("gives no address"));
+  EXPECT_THAT(error({"-bind={{ GetInterfaceIP \"nothing\" }}"}), HasSubstr("matches no address"));
 }
 
 TEST(go_flags, read_as_gos_flag_package_does) {

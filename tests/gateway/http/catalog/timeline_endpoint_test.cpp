@@ -46,7 +46,7 @@ TEST(timeline_endpoint, takes_a_time_and_how_long_ago_it_was) {
 
 TEST(timeline_endpoint, refuses_what_it_cannot_read) {
   constexpr auto bad_since =
-      R"(Invalid since "%s": it has to be a duration as 10m, or a time as 2006-01-02T15:04:05Z)";
+      R"(Invalid since "%s": must be a duration such as 10m, or a time such as 2006-01-02T15:04:05Z)";
   const auto since = [&](const std::string& text) {
     std::string expected = bad_since;
     return expected.replace(expected.find("%s"), 2, text);
@@ -54,9 +54,9 @@ TEST(timeline_endpoint, refuses_what_it_cannot_read) {
   const std::pair<const char*, std::string> cases[] = {
       {"kind=checks",
        R"(Invalid kind "checks": there are check, member, leader, server, maintenance, session)"},
-      {"limit=0", "Invalid limit: it has to be a number above 0"},
-      {"limit=x", "Invalid limit: it has to be a number above 0"},
-      {"after=7", "Invalid after: it has to be what X-Troupe-After said"},
+      {"limit=0", "Invalid limit: must be a positive integer"},
+      {"limit=x", "Invalid limit: must be a positive integer"},
+      {"after=7", "Invalid after: must be the value of an X-Troupe-After response header"},
       {"since=10", since("10")},
       {"since=-10m", since("-10m")},
       {"since=yesterday", since("yesterday")},

@@ -436,7 +436,7 @@ TEST_F(server, bounds_the_answers_that_nobody_fetches) {
       refused = http_client(port).get("/v1/kv/large?raw");
   } while (!refused || refused->status == 200);
   EXPECT_EQ(refused->status, 503U);
-  EXPECT_EQ(refused->body, "Too many answers wait for clients that do not fetch them: try again");
+  EXPECT_EQ(refused->body, "Too many responses are buffered for slow clients: try again");
   EXPECT_EQ(status_of("/v1/kv/a?raw"), 200U) << "a small one needs no room";
   // Who takes nothing for some seconds is cut off, and the others are answered again.
   while (status_of("/v1/kv/large?raw") != 200)
