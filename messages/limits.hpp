@@ -227,8 +227,8 @@ inline constexpr int query_relay_factor_max = 5;
 inline constexpr std::size_t gossip_queue_depth_min = 4096;  // serf's MaxQueueDepth
 // The Lamport times of which events and queries are told apart; older ones are dropped.
 inline constexpr std::size_t event_buffer_slots = 512;
-// Of one Lamport time: two members seldom choose the same; only an attacker fills a slot.
-inline constexpr std::size_t events_per_slot_max = 64;
+// Of one Lamport time: members that fire at the same moment, from cron for example, share it.
+inline constexpr std::size_t events_per_slot_max = 1024;
 inline constexpr std::size_t event_buffer_bytes_max = std::size_t{4} << 20;
 inline constexpr std::size_t buffered_intents_max = 16'384;  // of members not known yet
 inline constexpr std::size_t own_queries_max = 1024;         // waiting for answers
