@@ -136,9 +136,7 @@ def test_the_settings_of_sidecars_take_effect(agents, closed_port):
     call(agent, "PUT", "agent/service/register", hosted, None)
     proxy = read(agent, PROXY, None)
     assert (proxy["Port"], proxy["Proxy"]["Config"]) == (closed_port, {"hosted": True})
-    assert (
-        f"no free port in the range {closed_port}-{closed_port}" in agent.put("/v1/agent/service/register", {**hosted, "Name": "b"}).text
-    )
+    assert f"no free port in the range {closed_port}-{closed_port}" in agent.put("/v1/agent/service/register", {**hosted, "Name": "b"}).text
 
     agent.stop()
     agent.command += ["-hcl", "connect { hosted_sidecars = false }"]
