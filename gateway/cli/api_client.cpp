@@ -50,7 +50,41 @@ std::string escape(std::string_view text, bool keep_slash) {
 }
 
 void api_client::add_flags(messages::go_flags& flags) {
-  http_addr_ = from_environment("CONSUL_HTTP_ADDR", "127.0.0.1:8500");
+  http_addr_ = "127.0.0.1:8500";
+  flags.heading("HTTP API Options")
+      .add(
+          "http-addr", &http_addr_,
+          "Address of the agent's HTTP API: host:port, an http:// or https:// URL, or unix://path.")
+      .add("token", &token_, "ACL token for the request. Default: the agent's default token.")
+      .add("token-file", &token_file_, "File that contains the ACL token. Overrides -token.")
+      .add("datacenter", &datacenter_,
+           "Datacenter to query. Has no effect on commands that act on the agent itself. Default: "
+           "the agent's datacenter.")
+      .add("stale", &stale_,
+           "Allow any server, not only the leader, to serve reads; results may be stale. Has no "
+           "effect on writes and locks.")
+      .add("ca-file", &ca_file_, "CA certificate file for verifying the agent over HTTPS.")
+      .add("ca-path", &ca_path_, "Directory of CA certificates for verifying the agent over HTTPS.")
+      .add("client-cert", &client_cert_, "Client certificate file for mutual TLS.")
+      .add("client-key", &client_key_, "Private key file for -client-cert.")
+      .add("tls-server-name", &tls_server_name_,
+           "Server name for SNI and certificate verification. Default: the host of -http-addr.")
+      .add("namespace", &namespace_, "Not supported: namespaces are a Consul Enterprise feature.")
+      .add("partition", &partition_,
+           "Not supported: admin partitions are a Consul Enterprise feature.")
+      .variable("CONSUL_HTTP_ADDR", "Default for -http-addr.")
+      .variable("CONSUL_HTTP_TOKEN", "Default for -token.")
+      .variable("CONSUL_HTTP_TOKEN_FILE", "Default for -token-file.")
+      .variable("CONSUL_HTTP_AUTH", "HTTP basic credentials, as user:password.")
+      .variable("CONSUL_HTTP_SSL", "If true, use HTTPS for a host:port address.")
+      .variable("CONSUL_HTTP_SSL_VERIFY", "If false, skip TLS certificate verification.")
+      .variable("CONSUL_CACERT", "Default for -ca-file.")
+      .variable("CONSUL_CAPATH", "Default for -ca-path.")
+      .variable("CONSUL_CLIENT_CERT", "Default for -client-cert.")
+      .variable("CONSUL_CLIENT_KEY", "Default for -client-key.")
+      .variable("CONSUL_TLS_SERVER_NAME", "Default for -tls-server-name.");
+  // After the declarations, so that help never shows a token as a default.
+  http_addr_ = from_environment("CONSUL_HTTP_ADDR", http_addr_);
   token_ = from_environment("CONSUL_HTTP_TOKEN");
   token_file_ = from_environment("CONSUL_HTTP_TOKEN_FILE");
   ca_file_ = from_environment("CONSUL_CACERT");
@@ -58,19 +92,6 @@ void api_client::add_flags(messages::go_flags& flags) {
   client_cert_ = from_environment("CONSUL_CLIENT_CERT");
   client_key_ = from_environment("CONSUL_CLIENT_KEY");
   tls_server_name_ = from_environment("CONSUL_TLS_SERVER_NAME");
-  flags.heading("HTTP API Options")
-      .add("http-addr", &http_addr_, "Address and port of the agent: host:port or unix://path.")
-      .add("token", &token_, "ACL token to send with the request.")
-      .add("token-file", &token_file_, "File that holds the ACL token.")
-      .add("datacenter", &datacenter_, "Datacenter to ask; the agent's own if not given.")
-      .add("stale", &stale_, "Lets any server answer, not only the leader.")
-      .add("ca-file", &ca_file_, "Certificate authority for HTTPS.")
-      .add("ca-path", &ca_path_, "Folder of certificate authorities for HTTPS.")
-      .add("client-cert", &client_cert_, "Client certificate for HTTPS.")
-      .add("client-key", &client_key_, "Key of the client certificate.")
-      .add("tls-server-name", &tls_server_name_, "Name expected in the server's certificate.")
-      .add("namespace", &namespace_, "A feature of Consul Enterprise.")
-      .add("partition", &partition_, "A feature of Consul Enterprise.");
 }
 
 // "127.0.0.1:8500", "http://proxy/consul", "unix:///run/troupe.sock".

@@ -54,8 +54,11 @@ end_of_wait wait_for(int descriptor, short events, attention& minding) {
 caught_signals::caught_signals(std::initializer_list<int> which) {
   sigset_t caught;
   sigemptyset(&caught);
-  for (const int each : which)
-    sigaddset(&caught, each);
+  for (const int each : which) {
+    struct sigaction action {};
+    if (each != SIGHUP || ::sigaction(each, nullptr, &action) != 0 || action.sa_handler != SIG_IGN)
+      sigaddset(&caught, each);
+  }
   pthread_sigmask(SIG_BLOCK, &caught, &before_);
   descriptor_ = signalfd(-1, &caught, SFD_CLOEXEC | SFD_NONBLOCK);
 }
@@ -69,10 +72,17 @@ caught_signals::~caught_signals() {
 }
 
 std::optional<int> caught_signals::next() const {
+  const auto caught = next_with_origin();
+  return caught ? std::optional(caught->number) : std::nullopt;
+}
+
+std::optional<caught_signal> caught_signals::next_with_origin() const {
   signalfd_siginfo caught{};
   if (::read(descriptor_, &caught, sizeof caught) != sizeof caught)
     return std::nullopt;
-  return static_cast<int>(caught.ssi_signo);
+  const auto number = static_cast<int>(caught.ssi_signo);
+  return caught_signal{number,
+                       caught.ssi_code == SI_KERNEL && (number == SIGINT || number == SIGQUIT)};
 }
 
 }  // namespace troupe::gateway::cli

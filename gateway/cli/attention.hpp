@@ -32,7 +32,13 @@ enum class end_of_wait : std::uint8_t { ready, called, too_late };
 // Waits for these events of poll(). Without a descriptor, -1, it is a pause.
 end_of_wait wait_for(int descriptor, short events, attention& minding);
 
+struct caught_signal {
+  int number = 0;
+  bool is_from_keyboard = false;  // Ctrl-C or Ctrl-\, which the whole foreground group receives
+};
+
 // Signals that the command answers itself: as long as this lives they end nothing, but can be read.
+// SIGHUP stays ignored under nohup.
 class caught_signals {
  public:
   caught_signals(std::initializer_list<int> which);
@@ -43,6 +49,7 @@ class caught_signals {
   int descriptor() const { return descriptor_; }
   // The next that has come; does not wait.
   std::optional<int> next() const;
+  std::optional<caught_signal> next_with_origin() const;
 
  private:
   sigset_t before_{};

@@ -9,6 +9,7 @@
 #include "gateway/cli/command_table.hpp"
 #include "gateway/cli/completion_setup.hpp"
 #include "gateway/cli/help.hpp"
+#include "gateway/cli/not_implemented.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/nearest_word.hpp"
 
@@ -82,6 +83,11 @@ int run(const std::vector<std::string>& args, std::vector<command> own, const te
                                         args.end());
   if (found.what != nullptr)
     return found.what->run(*found.what, behind, with);
+  if (const auto* missing = find_missing_command(args)) {
+    with.err(fmt::format("Error: Consul's \"{}\" command is not implemented.\n{}", missing->name,
+                         messages::wrapped_help(named(missing->advice, with.program), "")));
+    return 1;
+  }
   const auto help = found.name.empty() ? overview(commands, with.program)
                                        : help_of_group(found.name, commands, with.program);
   if (!behind.empty() && asks_for_help(behind.front())) {

@@ -9,7 +9,7 @@
 namespace troupe::gateway::cli {
 
 // `own` are the caller's own commands (agent, validate). Returns the exit code: 127 for an unknown
-// command or none, 1 for a group without a subcommand.
+// command or none, 1 for a group without a subcommand or a Consul command that is not implemented.
 int run(const std::vector<std::string>& args, std::vector<command> own, const terminal& with);
 
 // Standard input, output and error of a program that was called as `called_as`: argv[0].

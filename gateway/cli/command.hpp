@@ -28,7 +28,7 @@ struct command {
   std::string_view name;       // "kv get"
   std::string_view synopsis;   // one line
   std::string_view arguments;  // what may stand behind the name: "[options] [KEY_OR_PREFIX]"
-  std::string_view about;      // what it does, lines of at most 77 columns
+  std::string_view about;      // what it does; help wraps it, and "\n\n" starts a paragraph
   std::string_view examples;   // one a line, as typed
   // Gets what stands behind the name. Returns the exit code.
   std::function<int(const command& self, const std::vector<std::string>& args,

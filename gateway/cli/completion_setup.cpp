@@ -144,11 +144,11 @@ int for_every_shell(const terminal& with, bool (*change)(const shell_file&),
 }  // namespace
 
 int set_up_completion(const terminal& with) {
-  return for_every_shell(with, add_lines, "Completion is set up for new shells in");
+  return for_every_shell(with, add_lines, "Installed shell completion for new shells in");
 }
 
 int take_completion_away(const terminal& with) {
-  return for_every_shell(with, remove_lines, "Completion is taken out of");
+  return for_every_shell(with, remove_lines, "Removed shell completion from");
 }
 
 }  // namespace troupe::gateway::cli

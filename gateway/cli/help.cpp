@@ -15,39 +15,39 @@ struct group {
 };
 
 const std::map<std::string_view, group> groups{
-    {"acl", {"Says who may do what", "acl bootstrap"}},
-    {"acl auth-method", {"Lets people log in", "acl auth-method list"}},
-    {"acl binding-rule", {"Says what logins may do", "acl binding-rule list"}},
-    {"acl node", {"Revokes and reinstates nodes", "acl node list-revoked"}},
+    {"acl", {"Manage ACL tokens, policies and roles", "acl bootstrap"}},
+    {"acl auth-method", {"Manage auth methods for login", "acl auth-method list"}},
+    {"acl binding-rule", {"Manage the binding rules of auth methods", "acl binding-rule list"}},
+    {"acl node", {"Revoke and reinstate node certificates", "acl node list-revoked"}},
     {"acl tokenless-agents",
-     {"Allows or denies agents without a token", "acl tokenless-agents status"}},
-    {"acl policy", {"Looks after policies", "acl policy list"}},
-    {"acl role", {"Looks after roles", "acl role list"}},
-    {"acl templated-policy", {"Shows policies for a name", "acl templated-policy list"}},
-    {"config",
-     {"Looks after configuration entries", "config read -kind=service-resolver -name=web"}},
-    {"connect", {"Runs mesh proxies and manages their CA", "connect ca get-config"}},
-    {"connect ca", {"Manages the CA that signs service certificates", "connect ca get-config"}},
-    {"intention", {"Controls which services may connect", "intention create -deny web db"}},
-    {"secure", {"Makes and extends sealed datacenters", "secure -bind=10.0.0.1"}},
-    {"tls", {"Makes certificates", "tls ca create"}},
-    {"tls ca", {"Makes authorities", "tls ca create"}},
-    {"tls cert", {"Makes certificates of an authority", "tls cert create -server"}},
-    {"acl token", {"Looks after tokens", "acl token list"}},
+     {"Allow or deny agents without an ACL token", "acl tokenless-agents status"}},
+    {"acl policy", {"Manage ACL policies", "acl policy list"}},
+    {"acl role", {"Manage ACL roles", "acl role list"}},
+    {"acl templated-policy", {"Inspect templated policies", "acl templated-policy list"}},
+    {"config", {"Manage config entries", "config read -kind=service-resolver -name=web"}},
+    {"connect", {"Run service mesh proxies and manage the CA", "connect ca get-config"}},
+    {"connect ca", {"Manage the service mesh CA", "connect ca get-config"}},
+    {"intention", {"Manage service mesh intentions", "intention create -deny web db"}},
+    {"secure", {"Set up TLS, gossip encryption and ACLs", "secure -bind=10.0.0.1"}},
+    {"tls", {"Create a CA and certificates for agent TLS", "tls ca create"}},
+    {"tls ca", {"Create a certificate authority (CA)", "tls ca create"}},
+    {"tls cert", {"Create TLS certificates", "tls cert create -server"}},
+    {"acl token", {"Manage ACL tokens", "acl token list"}},
     {"data-dir",
      {"Inspect, export or recover a stopped server", "data-dir inspect /var/lib/troupe"}},
-    {"kv", {"Reads and writes the key/value store", "kv put app/limit 10"}},
-    {"catalog", {"Lists datacenters, nodes and services", "catalog services -tags"}},
-    {"services", {"Registers and exports services", "services register -name=web -port=8080"}},
-    {"snapshot", {"Saves and restores the whole state", "snapshot save backup.snap"}},
-    {"session", {"Looks after sessions, which hold locks", "session list"}},
-    {"operator", {"Looks after the servers", "operator raft list-peers"}},
+    {"kv", {"Read and write the key/value (KV) store", "kv put app/limit 10"}},
+    {"catalog", {"List datacenters, nodes and services", "catalog services -tags"}},
+    {"services",
+     {"Manage service registrations and exports", "services register -name=web -port=8080"}},
+    {"snapshot", {"Save, restore and inspect snapshots", "snapshot save backup.snap"}},
+    {"session", {"Manage sessions for locks", "session list"}},
+    {"operator", {"Manage Raft, Autopilot and replication", "operator raft list-peers"}},
     {"operator autopilot",
-     {"Shows and sets by what rules servers are looked after", "operator autopilot state"}},
-    {"operator raft", {"Shows and changes which servers there are", "operator raft list-peers"}},
+     {"Configure Autopilot and show server health", "operator autopilot state"}},
+    {"operator raft", {"Manage Raft peers and leadership", "operator raft list-peers"}},
     {"operator replication",
-     {"Shows and resumes replication between datacenters", "operator replication status"}},
-    {"operator usage", {"Shows how much there is", "operator usage instances"}},
+     {"Monitor and resume replication between datacenters", "operator replication status"}},
+    {"operator usage", {"Report node and service counts", "operator usage instances"}},
 };
 
 std::string first_word(std::string_view name) {
@@ -83,6 +83,25 @@ std::string indented(std::string_view text, std::string_view margin) {
   return out;
 }
 
+std::string help_paragraphs(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const auto end = std::min(text.find("\n\n"), text.size());
+    out += messages::wrapped_help(text.substr(0, end), "  ") + '\n';
+    text.remove_prefix(std::min(end + 2, text.size()));
+  }
+  return out;
+}
+
+std::string environment_help(const messages::go_flags& flags) {
+  if (flags.variables().empty())
+    return {};
+  std::string out = "Environment Variables\n\n";
+  for (const auto& each : flags.variables())
+    out += fmt::format("  {:<22}  {}\n", each.name, each.help);
+  return out + '\n';
+}
+
 }  // namespace
 
 std::string named(std::string_view text, std::string_view program) {
@@ -96,16 +115,21 @@ std::string named(std::string_view text, std::string_view program) {
 
 std::string help_of(const command& self, const messages::go_flags& flags,
                     std::string_view program) {
-  return fmt::format("Usage: {} {}{}{}\n\n{}\nExample:\n\n{}\n{}", program, self.name,
-                     self.arguments.empty() ? "" : " ", self.arguments,
-                     indented(named(self.about, program), "  "),
-                     indented(named(self.examples, program), "  $ "), flags.usage());
+  const auto all = flags.describe();
+  const bool has_own_flags = !all.empty() && all.front().heading.empty();
+  return fmt::format(
+      "Usage: {} {}{}{}\n\n{}Example:\n\n{}\n{}{}{}", program, self.name,
+      self.arguments.empty() ? "" : " ", self.arguments,
+      help_paragraphs(named(self.about, program)), indented(named(self.examples, program), "  $ "),
+      has_own_flags ? "Command Options\n\n" : "", flags.usage(), environment_help(flags));
 }
 
 std::string overview(const std::vector<command>& commands, std::string_view program) {
   return fmt::format(
       "Usage: {0} [-version] [-help] [-autocomplete-install] <command> [<args>]\n\n"
       "Available commands are:\n{1}\n"
+      "Most commands call an agent's HTTP API. Set CONSUL_HTTP_ADDR to its address\n"
+      "(default: 127.0.0.1:8500) and CONSUL_HTTP_TOKEN to an ACL token.\n\n"
       "Example:\n\n  $ {0} agent -dev\n  $ {0} members\n  $ {0} help kv get\n",
       program, list_behind("", commands));
 }
@@ -117,9 +141,10 @@ bool is_group(std::string_view name) {
 std::string help_of_group(std::string_view group, const std::vector<command>& commands,
                           std::string_view program) {
   return fmt::format(
-      "Usage: {0} {1} <subcommand> [options] [args]\n\nSubcommands:\n{2}\n"
+      "Usage: {0} {1} <subcommand> [options] [args]\n\n  {4}.\n\nSubcommands:\n{2}\n"
       "Example:\n\n  $ {0} {3}\n",
-      program, group, list_behind(std::string(group) + ' ', commands), groups.at(group).example);
+      program, group, list_behind(std::string(group) + ' ', commands), groups.at(group).example,
+      groups.at(group).synopsis);
 }
 
 }  // namespace troupe::gateway::cli

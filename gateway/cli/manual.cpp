@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/help.hpp"
+#include "gateway/cli/not_implemented.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::gateway::cli {
@@ -13,48 +14,42 @@ namespace troupe::gateway::cli {
 namespace {
 
 constexpr std::string_view description = R"(.SH DESCRIPTION
-Service discovery by HTTP and DNS, health checks, and a replicated key/value store with sessions and
-locks, in one program that speaks the API of Consul.
+A Consul\-compatible agent and CLI: service discovery over HTTP and DNS, health checks, a service
+mesh, and a replicated key/value store with sessions and locks.
 .B agent
-runs on every machine, on some as a server; all other commands ask the agent.
+runs on every node, as a server or a client. Most other commands call an agent's HTTP API.
+.SH OPTIONS
+.TP
+.B \-help
+Show help. It also works after any command.
+.TP
+.B \-version
+Print the version.
+.TP
+.B \-autocomplete\-install\fR, \fB\-autocomplete\-uninstall
+Add or remove completion for bash, zsh and fish in the current user's shell configuration.
 )";
 
-constexpr std::string_view after_the_commands = R"(.SH ENVIRONMENT
-.TP
-.B CONSUL_HTTP_ADDR
-The agent's address, for commands without
-.BR \-http\-addr .
-.TP
-.B CONSUL_HTTP_TOKEN\fR, \fBCONSUL_HTTP_TOKEN_FILE
-The token that is sent, or the file that holds it.
-.TP
-.B CONSUL_HTTP_AUTH
-User and password for a proxy before the agent, as
-.IR user:password .
-.TP
-.B NOTIFY_SOCKET
-Where the agent tells that it answers requests; see
-.BR sd_notify (3).
-.SH FILES
+constexpr std::string_view after_the_commands = R"(.SH FILES
 .TP
 .I /etc/troupe
-Configuration of the agent that systemd starts: every .hcl and .json file.
+Configuration directory of the systemd service. The agent loads every .hcl and .json file in it.
 .TP
 .I /var/lib/troupe
-Its data.
+Data directory of the systemd service.
 .SH SIGNALS
-SIGHUP makes the agent read its configuration again, SIGUSR1 makes it write its metrics to the log.
-SIGINT and SIGTERM end it; whether it leaves the datacenter first is up to
+SIGHUP reloads the agent's configuration. SIGUSR1 writes its metrics to the log.
+SIGINT and SIGTERM stop it;
 .I skip_leave_on_interrupt
 and
-.IR leave_on_terminate .
-A second one ends it at once.
-Others that ask nothing of an agent are named in the log.
+.I leave_on_terminate
+control whether it first leaves the cluster gracefully.
+A second SIGINT or SIGTERM forces an immediate exit.
+Signals that have no meaning for the agent are logged and ignored.
 .SH EXIT STATUS
-0 if all went well, 1 if not; 127 if there is no such command.
-.B members
-ends with 2 if no member matches.
-An agent that is ended without leaving its datacenter ends with 1.
+0 on success, 1 on an error, 127 for an unknown command.
+A command's description lists its other codes.
+An agent that stops without leaving the cluster exits with 1.
 .SH SEE ALSO
 .BR systemctl (1),
 .BR journalctl (1)
@@ -80,7 +75,11 @@ std::string literal(std::string_view text) {
 
 std::string entry(const messages::go_flags::description& flag) {
   return fmt::format(".TP\n\\fB\\-{}\\fR{}\n{}\n", literal(flag.name),
-                     flag.takes_value ? "=\\fIvalue\\fR" : "", literal(flag.help));
+                     flag.takes_value ? "=\\fIvalue\\fR" : "", literal(flag.help_with_default()));
+}
+
+std::string manual_term(std::string_view name, std::string_view text) {
+  return fmt::format(".TP\n.B {}\n{}\n", literal(name), literal(text));
 }
 
 }  // namespace
@@ -93,6 +92,7 @@ std::string manual(const std::vector<command>& commands, const terminal& with) {
       messages::troupe_version, with.program, description);
   // Flags under a heading are those of many commands: they stand once, behind all.
   std::map<std::string, std::map<std::string, std::string>> shared;
+  std::map<std::string, std::string> shared_variables;
   for (const auto& each : commands) {
     out += fmt::format(".SS {} {} {}\n{}\n.PP\n.EX\n{}\n.EE\n", with.program, literal(each.name),
                        literal(each.arguments), literal(named(each.about, with.program)),
@@ -105,6 +105,12 @@ std::string manual(const std::vector<command>& commands, const terminal& with) {
         else
           shared[std::string(flag.heading)][std::string(flag.name)] = entry(flag);
       }
+      for (const auto& variable : flags.variables()) {
+        if (variable.heading.empty())
+          out += manual_term(variable.name, "Environment variable. " + variable.help);
+        else
+          shared_variables[variable.name] = variable.help;
+      }
     };
     each.run(each, {}, looking);
   }
@@ -112,10 +118,17 @@ std::string manual(const std::vector<command>& commands, const terminal& with) {
     std::string title = heading;
     std::transform(title.begin(), title.end(), title.begin(),
                    [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-    out += fmt::format(".SH {}\nAll commands that ask an agent take these.\n", title);
+    out += fmt::format(
+        ".SH {}\nEvery command that calls an agent's HTTP API accepts these options.\n", title);
     for (const auto& [name, text] : entries)
       out += text;
   }
+  out += ".SH ENVIRONMENT\n";
+  for (const auto& [name, text] : shared_variables)
+    out += manual_term(name, text);
+  out += ".SH CONSUL COMMANDS THAT ARE NOT IMPLEMENTED\n";
+  for (const auto& each : missing_commands())
+    out += manual_term(each.name, named(each.advice, with.program));
   return out + std::string(after_the_commands);
 }
 

@@ -16,7 +16,7 @@ namespace troupe::gateway::cli {
 class output_format {
  public:
   void add_flag(messages::go_flags& flags,
-                const std::string& help = "pretty, or json: as the HTTP API answers, indented.");
+                const std::string& help = "Output format: pretty or json.");
   // read_flags(), which refuses a format that there is not, too.
   std::optional<int> read_flags(const command& self, messages::go_flags& flags,
                                 const std::vector<std::string>& args, const terminal& with) const;

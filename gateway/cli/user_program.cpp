@@ -15,13 +15,8 @@ namespace troupe::gateway::cli {
 
 using namespace std::chrono_literals;
 
-namespace {
-
-// Less than the 15 s for which nobody else gets a lock that was lost.
-constexpr auto grace = 5s;
-
 // As Go says it.
-std::string words_of_end(int status) {
+std::string exit_status_text(int status) {
   if (status != -1 && WIFEXITED(status))
     return WEXITSTATUS(status) == 0 ? "" : fmt::format("exit status {}", WEXITSTATUS(status));
   std::string name = ::strsignal(WTERMSIG(status));
@@ -29,17 +24,20 @@ std::string words_of_end(int status) {
   return "signal: " + name;
 }
 
-}  // namespace
+messages::result<actors::child_process> start_user_child(const std::vector<std::string>& words,
+                                                         bool by_shell,
+                                                         const actors::child_input& input) {
+  const std::vector<std::string> line{from_environment("SHELL", "/bin/sh"), "-c",
+                                      fmt::format("{}", fmt::join(words, " "))};
+  return actors::start_child(by_shell ? line : words, input, actors::child_output::ours);
+}
 
 messages::result<std::unique_ptr<user_program>> user_program::start(
     const std::vector<std::string>& words, bool by_shell, const actors::child_input& input) {
-  const std::vector<std::string> line{from_environment("SHELL", "/bin/sh"), "-c",
-                                      fmt::format("{}", fmt::join(words, " "))};
-  const auto child =
-      actors::start_child(by_shell ? line : words, input, actors::child_output::ours);
+  const auto child = start_user_child(words, by_shell, input);
   if (!child)
     return child.error();
-  return std::unique_ptr<user_program>(new user_program(*child, !input.is_ours));
+  return std::unique_ptr<user_program>(new user_program(*child));
 }
 
 user_program::~user_program() {
@@ -48,27 +46,20 @@ user_program::~user_program() {
   ::close(child_.exit_descriptor);
 }
 
-void user_program::send(int signal) const {
-  ::kill(child_.pid, signal);
-}
-
-void user_program::send_to_all(int signal) const {
-  ::kill(has_own_group_ ? -child_.pid : child_.pid, signal);
-}
-
 std::string user_program::wait() {
   has_ended_ = true;
-  return words_of_end(actors::take_exit_status(child_.pid));
+  return exit_status_text(actors::take_exit_status(child_.pid));
 }
 
 bool user_program::is_there() const {
-  return !has_ended_ || (has_own_group_ && ::kill(-child_.pid, 0) == 0);
+  return !has_ended_ || ::kill(-child_.pid, 0) == 0;
 }
 
 void user_program::end(int signal) {
   constexpr auto look_again = 20ms;  // nothing tells of the end of a group
-  const auto last = attention::clock::now() + grace;
-  send_to_all(signal);
+  const auto last = attention::clock::now() + termination_grace;
+  ::kill(-child_.pid, signal);
+  ::kill(-child_.pid, SIGCONT);  // a stopped process cannot handle the signal
   while (is_there() && attention::clock::now() < last) {
     attention until_then{.until = has_ended_ ? attention::clock::now() + look_again : last};
     const int descriptor = has_ended_ ? -1 : child_.exit_descriptor;
@@ -77,7 +68,7 @@ void user_program::end(int signal) {
   }
   if (!is_there())
     return;
-  send_to_all(SIGKILL);
+  ::kill(-child_.pid, SIGKILL);
   if (!has_ended_)
     wait();
 }

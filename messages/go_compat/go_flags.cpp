@@ -118,10 +118,31 @@ bool is_boolean(const go_flags::target& fills) {
          std::holds_alternative<std::optional<bool>*>(fills);
 }
 
-void append_wrapped(std::string& out, std::string_view text) {
+struct default_printer {
+  std::string operator()(bool* value) const { return *value ? "true" : ""; }
+  std::string operator()(std::int64_t* value) const {
+    return *value == 0 ? "" : std::to_string(*value);
+  }
+  std::string operator()(std::uint64_t* value) const {
+    return *value == 0 ? "" : std::to_string(*value);
+  }
+  std::string operator()(std::string* value) const { return *value; }
+  std::string operator()(std::chrono::nanoseconds* value) const {
+    return value->count() == 0 ? "" : to_go_duration(*value);
+  }
+  template <class T>
+  std::string operator()(T* /*optional_or_repeated*/) const {
+    return {};
+  }
+};
+
+}  // namespace
+
+std::string wrapped_help(std::string_view text, std::string_view indent) {
+  std::string out;
   std::size_t column = 0;
   while (!text.empty()) {
-    const auto word_end = std::min(text.find(' '), text.size());
+    const auto word_end = std::min(text.find_first_of(" \n"), text.size());
     const auto word = text.substr(0, word_end);
     text.remove_prefix(std::min(word_end + 1, text.size()));
     if (word.empty())
@@ -130,14 +151,12 @@ void append_wrapped(std::string& out, std::string_view text) {
       out += '\n';
       column = 0;
     }
-    out += column == 0 ? usage_indent : " ";
-    column += (column == 0 ? usage_indent.size() : 1) + word.size();
+    out += column == 0 ? indent : " ";
+    column += (column == 0 ? indent.size() : 1) + word.size();
     out += word;
   }
-  out += '\n';
+  return out + '\n';
 }
-
-}  // namespace
 
 std::optional<bool> parse_go_bool(std::string_view text) {
   constexpr std::array<std::string_view, 6> yes{"1", "t", "T", "TRUE", "true", "True"};
@@ -150,9 +169,22 @@ std::optional<bool> parse_go_bool(std::string_view text) {
 }
 
 go_flags& go_flags::add(std::string name, target fills, std::string help) {
-  const bool is_new =
-      flags_.emplace(std::move(name), flag{fills, std::move(help), headings_.size() - 1}).second;
+  last_added_ = name;
+  flag added{fills, std::move(help), headings_.size() - 1, std::visit(default_printer{}, fills)};
+  const bool is_new = flags_.emplace(std::move(name), std::move(added)).second;
   ensure(is_new);
+  return *this;
+}
+
+go_flags& go_flags::shown_default(std::string text) {
+  const auto last = flags_.find(last_added_);
+  ensure(last != flags_.end());
+  last->second.default_text = std::move(text);
+  return *this;
+}
+
+go_flags& go_flags::variable(std::string name, std::string help) {
+  variables_.push_back({std::move(name), std::move(help), headings_.back()});
   return *this;
 }
 
@@ -231,10 +263,15 @@ std::vector<go_flags::description> go_flags::describe() const {
   for (std::size_t heading = 0; heading < headings_.size(); ++heading) {
     for (const auto& [name, what] : flags_) {
       if (what.heading == heading)
-        all.push_back({name, what.help, headings_[heading], !is_boolean(what.fills)});
+        all.push_back(
+            {name, what.help, headings_[heading], !is_boolean(what.fills), what.default_text});
     }
   }
   return all;
+}
+
+std::string go_flags::description::help_with_default() const {
+  return std::string(help) + (default_text.empty() ? "" : " Default: " + std::string(default_text));
 }
 
 std::string go_flags::usage() const {
@@ -245,7 +282,7 @@ std::string go_flags::usage() const {
       out += std::string(each.heading) + "\n\n";
     heading = each.heading;
     out += "  -" + std::string(each.name) + (each.takes_value ? "=<value>\n" : "\n");
-    append_wrapped(out, each.help);
+    out += wrapped_help(each.help_with_default(), usage_indent);
     out += '\n';
   }
   return out;

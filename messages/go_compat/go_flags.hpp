@@ -31,7 +31,15 @@ class go_flags {
                    std::map<std::string, std::string>*>;
 
   // `name` without dashes. `fills` outlives this object. Names are unique.
+  // Help shows what `fills` holds now as the default, unless that is empty, zero or false: assign
+  // values from the environment, above all secrets, only afterwards.
   go_flags& add(std::string name, target fills, std::string help);
+
+  // Replaces the default that help shows for the flag added last.
+  go_flags& shown_default(std::string text);
+
+  // Documents an environment variable that the command reads.
+  go_flags& variable(std::string name, std::string help);
 
   // Flags added from here on stand under this heading in usage(); at first there is none.
   go_flags& heading(std::string title);
@@ -59,15 +67,27 @@ class go_flags {
     std::string_view help;
     std::string_view heading;
     bool takes_value = true;
+    std::string_view default_text{};  // empty: none to show
+
+    std::string help_with_default() const;
   };
   // By heading and name.
   std::vector<description> describe() const;
+
+  struct environment_variable {
+    std::string name;
+    std::string help;
+    std::string heading;
+  };
+  // In the order of their declaration.
+  const std::vector<environment_variable>& variables() const { return variables_; }
 
  private:
   struct flag {
     target fills;
     std::string help;
     std::size_t heading = 0;
+    std::string default_text{};
   };
 
   result<void> parse_flag(const std::vector<std::string>& args, std::size_t& at);
@@ -75,12 +95,17 @@ class go_flags {
   result<void> fill(const std::string& name, const flag& what, const std::string& value);
 
   std::map<std::string, flag, std::less<>> flags_;
+  std::string last_added_;
+  std::vector<environment_variable> variables_;
   std::vector<std::string> headings_{std::string{}};
   std::set<std::string, std::less<>> given_;
   std::vector<std::string> rest_;
   char map_separator_ = '=';
   bool help_requested_ = false;
 };
+
+// One paragraph of help, wrapped at 79 columns; ends with a line feed.
+std::string wrapped_help(std::string_view text, std::string_view indent);
 
 // strconv.ParseBool: 1, t, T, TRUE, true, True and their opposites; else nothing.
 std::optional<bool> parse_go_bool(std::string_view text);

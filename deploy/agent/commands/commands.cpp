@@ -78,7 +78,7 @@ int wait_for_the_end(node& running, signals& requests) {
         running.log_metrics();
         break;
       case request_to_agent::leave:
-        actors::log::info("agent: it was asked to leave");
+        actors::log::info("agent: graceful leave requested");
         running.stop_listening();
         return 0;
       case request_to_agent::give_up:
@@ -205,8 +205,9 @@ int validate(const command& self, const std::vector<std::string>& args, const te
   bool quiet = false;
   std::string format;
   messages::go_flags flags;
-  flags.add("quiet", &quiet, "Say nothing if the configuration is valid.")
-      .add("config-format", &format, "hcl or json, for files with another ending.");
+  flags.add("quiet", &quiet, "Print nothing if the configuration is valid.")
+      .add("config-format", &format,
+           "Format of the configuration files: hcl or json. Default: by file extension.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (flags.rest().empty()) {
@@ -239,13 +240,16 @@ int validate(const command& self, const std::vector<std::string>& args, const te
 
 std::vector<command> commands() {
   std::vector<command> all{
-      {"agent", "Runs an agent", "[options]", "Starts an agent and runs until it is told to end.",
-       "$0 agent -dev\n"
-       "$0 agent -server -bootstrap-expect=1 -data-dir=/var/lib/troupe -bind=127.0.0.1",
+      {"agent", "Run an agent", "[options]",
+       "Runs a server or client agent in the foreground until it is stopped. Flags override "
+       "configuration files. SIGHUP reloads the configuration.",
+       "$0 agent -dev\n$0 agent -config-dir=/etc/troupe\n$0 agent -server -bootstrap-expect=1 "
+       "-data-dir=/var/lib/troupe -bind=127.0.0.1",
        run_agent},
-      {"validate", "Says whether a configuration is valid", "[options] FILE_OR_DIRECTORY...",
-       "Says whether an agent would start with this configuration.", "$0 validate /etc/troupe",
-       validate},
+      {"validate", "Validate configuration files", "[options] FILE_OR_DIRECTORY...",
+       "Checks configuration files and directories as the agent does at startup, without starting "
+       "it. Pass the complete configuration. Exits with 1 if it is invalid.",
+       "$0 validate /etc/troupe", validate},
   };
   for (auto& group : {secure_commands(), snapshot_commands(), debug_commands(), data_dir_commands(),
                       proxy_commands()})

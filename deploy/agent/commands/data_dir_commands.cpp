@@ -107,6 +107,7 @@ result<std::string> describe_data_dir(const std::string& path, const terminal& w
 int inspect_data_dir(const command& self, const std::vector<std::string>& args,
                      const terminal& with) {
   messages::go_flags flags;
+  flags.variable("TMPDIR", "Directory for the temporary copy. Default: /tmp");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (flags.rest().size() != 1)
@@ -269,8 +270,9 @@ int recover_data_dir(const command& self, const std::vector<std::string>& args,
   std::string peers_file;
   bool alone = false;
   messages::go_flags flags;
-  flags.add("alone", &alone, "Continue with this server as the only one.")
-      .add("peers", &peers_file, "Continue with the servers in this file, as in raft/peers.json.");
+  flags.add("alone", &alone, "Recover with this server as the only Raft peer.")
+      .add("peers", &peers_file,
+           "Recover with the servers in this file, which has the format of raft/peers.json.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (flags.rest().size() != 1 || alone == !peers_file.empty())
@@ -302,8 +304,9 @@ std::vector<command> data_dir_commands() {
            "$0 data-dir export /var/lib/troupe survivor.snap", export_data_dir},
           {"data-dir recover", "Replace a stopped server's peers after a quorum loss",
            "[options] DIRECTORY",
-           "Does what raft/peers.json does at a start. Use it only when a majority of\n"
-           "servers is lost for good: writes that reached only those servers are lost.",
+           "Replaces the Raft configuration of a stopped server, as raft/peers.json does at "
+           "startup. Use it only if a majority of servers is permanently lost: writes that reached "
+           "only those servers are lost.",
            "$0 data-dir recover -alone /var/lib/troupe\n"
            "$0 data-dir recover -peers=peers.json /var/lib/troupe",
            recover_data_dir}};

@@ -79,16 +79,17 @@ struct capture_wishes {
   void add_flags(messages::go_flags& flags) {
     flags
         .add("capture", &captured,
-             fmt::format("One of {}; may be repeated. Everything if it is not given.",
+             fmt::format("Data to capture: {}. Can be repeated. Default: all.",
                          fmt::join(targets, ", ")))
-        .add("duration", &duration, "How long the log and the metrics are followed.")
-        .add("interval", &interval, "The time from one look at the metrics to the next.")
+        .add("duration", &duration, "Total time to capture logs and metrics; at least 10s.")
+        .add("interval", &interval, "Time between metric samples; at least 5s.")
         .add("since", &since,
-             "Also saves this much of the past log from this host's systemd journal, as 1h. The "
-             "default duration is then one interval.")
-        .add("output", &output,
-             "The folder that is written, and the archive's name before .tar.gz.")
-        .add("archive", &is_packed, "Pack the folder into an archive, and remove it.");
+             "Also save the logs of this past period, such as 1h, from this host's systemd "
+             "journal. -duration then defaults to one interval.")
+        .add("output", &output, "Output directory, and the archive's name without .tar.gz.")
+        .shown_default("troupe-debug-TIMESTAMP")
+        .add("archive", &is_packed,
+             "Compress the output directory into a .tar.gz archive and remove the directory.");
   }
 
   bool has(std::string_view target) const {
@@ -122,7 +123,7 @@ struct capture_wishes {
     const auto name = std::filesystem::path(output).filename() / longest_name;
     if (!std::filesystem::path(output).has_filename() ||
         name.string().size() > packed_name_bytes_max)
-      return wrong("output is no name for a folder: " + output);
+      return wrong("invalid output directory name: " + output);
     std::error_code unknown;
     for (const auto& each : {output, result_name()}) {
       if (std::filesystem::exists(each, unknown))
@@ -163,7 +164,7 @@ class capture {
     std::ofstream file(folder_ / name);
     file << gateway::cli::indented_json(json, "\t") << '\n';
     if (!file.flush())
-      warn(name, "it cannot be written");
+      warn(name, "failed to write the file");
   }
 
   void keep_answer(const fact& which) {
@@ -293,8 +294,8 @@ int debug(const command& self, const std::vector<std::string>& args, const termi
     wanted.leave_out("pprof");
     if (wanted.captured.empty())
       return refuse(
-          "Capture validation failed: this agent gives no profiles: set enable_debug on it");
-    with.out("    pprof is left out: set enable_debug on the agent to have profiles\n");
+          "Capture validation failed: profiling is disabled: set enable_debug on the agent");
+    with.out("    Skipping pprof: set enable_debug on the agent to capture profiles\n");
   }
   const auto version =
       text_at(object_at(gateway::cli::object_of(agent->body), "Config"), "Version");
@@ -324,10 +325,10 @@ int debug(const command& self, const std::vector<std::string>& args, const termi
 }  // namespace
 
 std::vector<command> debug_commands() {
-  return {{"debug", "Gathers what an agent says of itself", "[options]",
-           "Follows an agent's log and metrics for a while and packs them with what it says\n"
-           "of itself, its host and its members, for whoever looks for a fault. Interrupted,\n"
-           "it packs what it has. Read it before you pass it on: it names your services.",
+  return {{"debug", "Capture a debug archive from an agent", "[options]",
+           "Captures an agent's logs, metrics, profiles, configuration, host information and "
+           "member list into an archive for troubleshooting. If interrupted, it saves what it has "
+           "captured. Review the archive before you share it: it contains node and service names.",
            "$0 debug -duration=1m -interval=10s\n$0 debug -capture=agent -capture=members", debug}};
 }
 

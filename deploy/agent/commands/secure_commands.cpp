@@ -72,10 +72,11 @@ std::string how_to_start(const terminal& with, const secure_node& node) {
 }
 
 void add_node_flags(messages::go_flags& flags, secure_node& node) {
-  flags.add("config-dir", &node.config_dir, "The agent's folder of configuration.")
+  flags.add("config-dir", &node.config_dir, "The agent's configuration directory.")
       .add("data-dir", &node.data_dir,
-           "The agent's data directory. Default: data_dir of the configuration.")
-      .add("bind", &node.bind, "The address at which other nodes reach this one.");
+           "The agent's data directory. Default: data_dir from the configuration.")
+      .add("bind", &node.bind,
+           "Address at which other nodes reach this node. Default: the host's private address.");
 }
 
 // -- the first server ---------------------------------------------------------------------
@@ -102,8 +103,8 @@ int secure(const command& self, const texts& args, const terminal& with) {
   std::int64_t uses = 1;
   messages::go_flags flags;
   add_node_flags(flags, node);
-  flags.add("datacenter", &datacenter, "The datacenter's name.")
-      .add("uses", &uses, "How many nodes may join by each line that is printed.");
+  flags.add("datacenter", &datacenter, "Name of the new datacenter.")
+      .add("uses", &uses, "Number of nodes that can use each printed join token.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (!flags.rest().empty())
@@ -123,9 +124,9 @@ int secure(const command& self, const texts& args, const terminal& with) {
   with.out(fmt::format(
       "==> Wrote {0}\n==> Wrote {1}\n\n"
       "Start this server:\n    {2}\n\n"
-      "The first token, which may do everything (CONSUL_HTTP_TOKEN):\n    {3}\n\n"
+      "Initial management token (CONSUL_HTTP_TOKEN):\n    {3}\n\n"
       "On a client agent, within an hour:\n    {4} secure join {5}\n\n"
-      "On another server, within an hour (this token gives access to everything):\n"
+      "On another server, within an hour (this join token grants full access):\n"
       "    {4} secure join -server {6}\n",
       node.settings_file().string(), (fs::path(node.config_dir) / secure_authority_name).string(),
       how_to_start(with, node), made.management_token, with.program, *for_clients, *for_servers));
@@ -142,20 +143,24 @@ int make_token(const command& self, const texts& args, const terminal& with) {
   bool no_services = false;
   gateway::cli::api_client client;
   messages::go_flags flags;
-  flags.add("server", &for_servers, "For servers. Such a token gives access to everything.")
-      .add("uses", &uses, "How many nodes may join by it.")
+  flags
+      .add("server", &for_servers,
+           "Create a join token for servers. It grants full access to the cluster.")
+      .add("uses", &uses, "Number of nodes that can use the join token.")
       .add("service", &services,
-           "Limits the services that the node may register without an ACL token. Repeatable. "
-           "Default: any.")
-      .add("no-services", &no_services, "The node may register no service without an ACL token.")
-      .add("ttl", &ttl, "How long it is good for: 30m, 24h.");
+           "Service that the node may register without an ACL token. Can be repeated. Default: any "
+           "service.")
+      .add("no-services", &no_services,
+           "Require an ACL token for every service that the node registers.")
+      .add("ttl", &ttl, "Time until the join token expires, such as 30m or 24h.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (const auto time = messages::parse_go_duration(ttl); !time || time->count() <= 0)
-    return wrong_words(self, flags, "-ttl: \"" + ttl + "\" is no time", with);
+    return wrong_words(self, flags, "-ttl: \"" + ttl + "\" is not a positive duration, such as 30m",
+                       with);
   if (uses < 1)
-    return wrong_words(self, flags, "-uses has to be 1 or more", with);
+    return wrong_words(self, flags, "-uses must be at least 1", with);
   boost::json::object wanted{{"Server", for_servers}, {"Uses", uses}, {"TTL", ttl}};
   if (!services.empty())
     wanted["Services"] = boost::json::array(services.begin(), services.end());
@@ -164,11 +169,12 @@ int make_token(const command& self, const texts& args, const terminal& with) {
   const auto answer =
       client.expect("PUT", "/v1/operator/join-token", {}, boost::json::serialize(wanted));
   if (!answer)
-    return failed(with, "Error making a token: " + answer.error().detail);
+    return failed(with, "Error creating a join token: " + answer.error().detail);
   const auto made = gateway::cli::object_of(answer->body);
   const auto issued = certificates::read_join_token(gateway::cli::text_at(made, "Token"));
   if ((no_services || !services.empty()) && !(issued && issued->services))
-    return failed(with, "Error making a token: limiting services needs 0.11.0 on all servers");
+    return failed(with,
+                  "Error creating a join token: limiting services requires 0.11.0 on all servers");
   with.out(fmt::format("{} secure join {}{}\n", with.program, for_servers ? "-server " : "",
                        gateway::cli::text_at(made, "Token")));
   return 0;
@@ -178,20 +184,22 @@ int join(const command& self, const texts& args, const terminal& with) {
   secure_node node;
   messages::go_flags flags;
   add_node_flags(flags, node);
-  flags.add("server", &node.server, "This node becomes a server.");
+  flags.add("server", &node.server, "Configure this node as a server.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (flags.rest().size() != 1)
-    return wrong_words(self, flags, "One token is needed", with);
+    return wrong_words(self, flags, "Error: exactly one join token is required", with);
   const auto& token = flags.rest().front();
   const auto said = certificates::read_join_token(token);
   if (!said)
     return failed(with, said.error().detail);
   if (said->ends_unix_s < actors::unix_now_ns() / certificates::ns_a_second)
-    return failed(with,
-                  "The token has ended. `troupe secure token` on a server makes another one.");
+    return failed(
+        with,
+        "The join token has expired. Run `troupe secure token` on a server to create a new one.");
   if (node.server && !said->for_servers)
-    return failed(with, "The token is not for servers. `troupe secure token -server` makes one.");
+    return failed(
+        with, "This join token is not for servers. Create one with `troupe secure token -server`.");
   if (!node.server && said->federation)
     return failed(with, "This is a federation token, for a server: add -server.");
   std::error_code ignored;
@@ -218,7 +226,7 @@ int revoke_token(const command& self, const texts& args, const terminal& with) {
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (flags.rest().size() != 1)
-    return wrong_words(self, flags, "Error: give exactly one join token", with);
+    return wrong_words(self, flags, "Error: exactly one join token is required", with);
   const boost::json::object body{{"Token", flags.rest().front()}};
   const auto response =
       client.expect("PUT", "/v1/operator/join-token/revoke", {}, boost::json::serialize(body));
@@ -232,22 +240,24 @@ int revoke_token(const command& self, const texts& args, const terminal& with) {
 
 std::vector<command> secure_commands() {
   return {
-      {"secure", "Makes a datacenter that is sealed from the start", "[options]",
-       "On the first server: writes the configuration of a datacenter with sealed links,\n"
-       "an encrypted pool, an authority of its own and access control that denies\n"
-       "everything, and prints the first token and the lines by which clients and\n"
-       "servers join. `secure token` prints such a line for further nodes.",
+      {"secure", "Set up TLS, gossip encryption and ACLs", "[options]",
+       "Run this on the first server. It writes the configuration of a new datacenter with a "
+       "built-in CA, mutual TLS, gossip encryption and default-deny ACLs. It prints the initial "
+       "management token and the join commands for clients and servers.\n\nSubcommands: `secure "
+       "token` creates more join tokens, `secure join` configures a node with one, `secure revoke` "
+       "revokes one, and `secure federate` adds a datacenter.",
        "$0 secure -bind=10.0.0.1", secure},
-      {"secure join", "Makes this node one of a sealed datacenter", "[options] TOKEN",
-       "Writes the configuration of a node that joins by a token. A node that has\n"
-       "joined before enrolls again with the new token when it next starts.",
+      {"secure join", "Configure this node to join a secure datacenter", "[options] TOKEN",
+       "Writes a configuration with which the agent uses a join token to obtain its TLS "
+       "certificate and gossip key. A node that has joined before enrolls again with the new token "
+       "when it next starts.",
        "$0 secure join -server eyJhbGciOi...", join},
-      {"secure token", "Lets further nodes join a sealed datacenter", "[options]",
-       "Prints the line by which further nodes join.", "$0 secure token -server -uses=2",
-       make_token},
-      {"secure revoke", "Revokes a join token", "[options] TOKEN",
-       "No further node can enroll with the token. Nodes that already have stay\n"
-       "members: see `acl node revoke`. Needs acl:write.",
+      {"secure token", "Create a join token", "[options]",
+       "Creates a join token and prints the command to run on the new nodes.",
+       "$0 secure token -server -uses=2", make_token},
+      {"secure revoke", "Revoke a join token", "[options] TOKEN",
+       "Prevents further nodes from enrolling with a join token. Nodes that have already enrolled "
+       "stay members: see `$0 acl node revoke`. Requires acl:write.",
        "$0 secure revoke eyJhbGciOi...", revoke_token},
       secure_federate_command(),
   };

@@ -140,9 +140,11 @@ int run_federate(const gateway::cli::command& self, const std::vector<std::strin
   federation_order order;
   api_client client;
   messages::go_flags flags;
-  flags.add("ttl", &order.ttl, "How long the token is valid: 30m, 24h.")
-      .add("renew", &order.renew, "For the servers of a secondary whose intermediate CA expired.")
-      .add("uses", &order.uses, "With -renew: how many servers may use the token.");
+  flags.add("ttl", &order.ttl, "Time until the federation token expires, such as 30m or 24h.")
+      .add("renew", &order.renew,
+           "Create a token for the servers of a secondary datacenter whose intermediate CA has "
+           "expired.")
+      .add("uses", &order.uses, "With -renew: number of servers that can use the token.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -164,10 +166,10 @@ int run_federate(const gateway::cli::command& self, const std::vector<std::strin
 
 gateway::cli::command secure_federate_command() {
   return {"secure federate",
-          "Lets a new datacenter federate with this one",
+          "Federate a new datacenter with this one",
           "[options] DATACENTER",
-          "In the primary datacenter: creates a replication token, and prints the line\n"
-          "to run on the first server of the new datacenter.",
+          "Run this in the primary datacenter. It creates an ACL replication token and prints the "
+          "join command for the first server of the new secondary datacenter.",
           "$0 secure federate dc2",
           run_federate};
 }

@@ -137,7 +137,7 @@ result<void> write_first_server(const secure_node& node, const new_datacenter& m
   std::error_code ignored;
   if (fs::exists(file, ignored))
     return failure{errc::conflict,
-                   file.string() + " is there already. `troupe secure token` lets others join."};
+                   file.string() + " already exists. To add nodes, run `troupe secure token`."};
   const auto settings = fmt::format(
       R"(# Written by `troupe secure`: mutual TLS, gossip encryption, and ACLs that deny by default.
 {}encrypt          = "{}"
@@ -157,8 +157,8 @@ acl {{
 )",
       node_settings(node, made.name), made.gossip_key, made.management_token);
   const auto authority = fmt::format(
-      R"(# The datacenter's certificate authority. Its servers have it once the first one runs: keep this file
-# somewhere else then.
+      R"(# The datacenter's root CA and its private key. Once the first server has started, the cluster
+# stores them: then move this file to secure storage.
 connect {{
   ca_config {{
     cluster_id  = "{}"

@@ -99,8 +99,9 @@ int save_snapshot(const command& self, const std::vector<std::string>& args, con
   std::string parts;
   api_client client;
   messages::go_flags flags;
-  flags.add("append-filename", &parts,
-            "What of the agent is put into the file's name: version, dc, node, status.");
+  flags.add(
+      "append-filename", &parts,
+      "Comma-separated agent properties to append to the file name: version, dc, node, status.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -210,27 +211,38 @@ int run_snapshot_agent(const command& self, const std::vector<std::string>& args
   saved_snapshot_options wanted{.path = {}, .s3 = s3_settings_of_environment(), .keep = 30};
   api_client client;
   messages::go_flags flags;
-  flags.add("path", &wanted.path, "Folder that the snapshots are saved in.")
-      .add("aws-s3-bucket", &wanted.s3.bucket, "Bucket of an S3 store, in place of a folder.")
-      .add("aws-s3-region", &wanted.s3.region, "The bucket's region; AWS_REGION.")
-      .add("aws-s3-key-prefix", &wanted.s3.key_prefix, "What stands before the files' names.")
-      .add("aws-s3-endpoint", &wanted.s3.endpoint, "URL of a store that is not Amazon's.")
+  flags.add("path", &wanted.path, "Directory to save snapshots in.")
+      .add("aws-s3-bucket", &wanted.s3.bucket, "S3 bucket to save snapshots in, instead of -path.")
+      .add("aws-s3-region", &wanted.s3.region, "Region of the S3 bucket.")
+      .shown_default(actors::snapshots::s3_settings{}.region)
+      .add("aws-s3-key-prefix", &wanted.s3.key_prefix, "Prefix of the S3 object keys.")
+      .add("aws-s3-endpoint", &wanted.s3.endpoint,
+           "URL of an S3-compatible service. Default: Amazon S3.")
       .add("aws-access-key-id", &wanted.s3.credentials.key_id,
-           "Access key ID. Without it, credentials are found as the AWS SDKs find them.")
+           "AWS access key ID. Default: the standard AWS credential chain.")
       .add("aws-secret-access-key", &wanted.s3.credentials.secret,
-           "Its secret. Other users can see flags: prefer AWS_ACCESS_KEY_ID and "
-           "AWS_SECRET_ACCESS_KEY, or a role.")
-      .add("interval", &wanted.interval, "How often one is saved.")
-      .add("keep", &wanted.keep, "How many are kept; 0: all.")
+           "AWS secret access key. Other users can see command lines, so prefer the environment "
+           "variables or an IAM role.")
+      .add("interval", &wanted.interval, "Time between snapshots.")
+      .add("keep", &wanted.keep, "Number of snapshots to retain; 0 retains all.")
       .add("keep-for", &wanted.keep_for,
-           "How long one is kept; 0: for ever. The newest always stays.");
+           "Maximum age of retained snapshots. The newest is always retained. Default: no limit.")
+      .variable("AWS_REGION", "Default for -aws-s3-region.")
+      .variable("AWS_ACCESS_KEY_ID", "AWS access key ID.")
+      .variable("AWS_SECRET_ACCESS_KEY", "AWS secret access key.")
+      .variable("AWS_SESSION_TOKEN", "Session token of temporary AWS credentials.")
+      .variable("AWS_PROFILE", "Profile in the shared AWS credentials file.")
+      .variable("AWS_CA_BUNDLE", "CA certificate file for the S3 endpoint.")
+      .variable("TMPDIR", "Directory for snapshots before their upload.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (wanted.path.empty() == wanted.s3.bucket.empty())
-    return wrong_words(self, flags, "either -path or -aws-s3-bucket is wanted", with);
+    return wrong_words(self, flags, "Error: specify exactly one of -path and -aws-s3-bucket", with);
   if (wanted.interval < std::chrono::seconds{1} || wanted.keep_for.count() < 0)
-    return wrong_words(self, flags, "-interval or -keep-for is too short", with);
+    return wrong_words(self, flags,
+                       "Error: -interval must be at least 1s, and -keep-for must not be negative",
+                       with);
   fs::path scratch;
   if (!wanted.s3.bucket.empty()) {
     const auto sources =
@@ -254,28 +266,27 @@ int run_snapshot_agent(const command& self, const std::vector<std::string>& args
 
 std::vector<command> snapshot_commands() {
   return {
-      {"snapshot save", "Saves the whole state of the servers to a file", "[options] FILE",
-       "Saves the whole state of the servers at one moment to a file: keys, catalog,\n"
-       "sessions, prepared queries, access control and the certificate authority, with\n"
-       "their secrets. With -stale any server answers, also without a leader.",
+      {"snapshot save", "Save a snapshot of the cluster state", "[options] FILE",
+       "Saves and verifies a point-in-time snapshot of the servers' state: KV entries, catalog, "
+       "sessions, prepared queries, config entries, ACLs and the CA. The file contains secrets. "
+       "With -stale, any server can provide it, even without a leader.",
        "$0 snapshot save backup.snap\n$0 snapshot save -stale backup.snap", save_snapshot},
-      {"snapshot restore", "Restores the state of the servers from a file", "[options] FILE",
-       "Puts what \"$0 snapshot save\" has written in place of the state of all\n"
-       "servers. The file is checked whole before; if anything fails, the state stays\n"
-       "as it was. The servers go on serving meanwhile.",
+      {"snapshot restore", "Restore the cluster state from a snapshot", "[options] FILE",
+       "Replaces the state of all servers with a snapshot from `$0 snapshot save`. The whole file "
+       "is verified first, and a failed restore leaves the state unchanged. The servers keep "
+       "serving requests during the restore.",
        "$0 snapshot restore backup.snap", restore_snapshot},
-      {"snapshot inspect", "Shows what is in a snapshot", "[options] FILE",
-       "Checks a file of \"$0 snapshot save\" whole and shows what is in it.",
+      {"snapshot inspect", "Show a summary of a snapshot file", "[options] FILE",
+       "Verifies a snapshot file and shows its metadata and the size of each record type.",
        "$0 snapshot inspect backup.snap\n$0 snapshot inspect -kvdetails -kvdepth=1 backup.snap",
        inspect_snapshot},
-      {"snapshot decode", "Prints the rows of a snapshot as JSON", "FILE",
-       "Prints each row of a file of \"$0 snapshot save\" as a line of JSON, with the\n"
-       "secrets that are in it.",
+      {"snapshot decode", "Print the records of a snapshot file as JSON", "FILE",
+       "Prints each record of a snapshot file as one line of JSON. The output includes secrets.",
        "$0 snapshot decode backup.snap", decode_snapshot},
-      {"snapshot agent", "Saves the state of the servers again and again", "[options]",
-       "Saves the state of the servers to a folder or to a bucket of an S3 store every\n"
-       "so often, until it is ended, and removes old files. Servers do the same with a\n"
-       "`snapshots` block in their configuration.",
+      {"snapshot agent", "Save snapshots on a schedule", "[options]",
+       "Saves snapshots to a directory or an S3 bucket at a fixed interval and deletes old ones, "
+       "until it is stopped. Servers can do the same with a `snapshots` block in their "
+       "configuration.",
        "$0 snapshot agent -path=/var/backups/troupe -interval=1h -keep=48\n"
        "$0 snapshot agent -aws-s3-bucket=backups -aws-s3-region=eu-central-1",
        run_snapshot_agent},

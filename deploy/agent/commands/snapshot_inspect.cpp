@@ -166,10 +166,11 @@ int inspect_snapshot(const command& self, const std::vector<std::string>& args,
                      const terminal& with) {
   inspect_options options;
   messages::go_flags flags;
-  flags.add("format", &options.format, "Output format {pretty|json}")
-      .add("kvdetails", &options.kv_details, "Shows what the keys of the store take, too.")
-      .add("kvdepth", &options.kv_depth, "How many parts of a key tell it from others.")
-      .add("kvfilter", &options.kv_filter, "Shows only keys that begin like this.");
+  flags.add("format", &options.format, "Output format: pretty or json.")
+      .add("kvdetails", &options.kv_details, "Also show KV usage by key prefix.")
+      .add("kvdepth", &options.kv_depth,
+           "With -kvdetails: number of path segments to group keys by.")
+      .add("kvfilter", &options.kv_filter, "With -kvdetails: include only keys with this prefix.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   const auto name = file_argument(flags.rest(), with);

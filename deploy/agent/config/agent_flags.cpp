@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "deploy/agent/config/agent_config.hpp"
+#include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_flags.hpp"
 #include "messages/hcl/fill.hpp"
 #include "messages/hcl/value.hpp"
@@ -30,89 +31,144 @@ struct flag_row {
 };
 
 constexpr flag_row rows[] = {
-    {"advertise", "advertise_addr", takes::text, "Address that is told to other nodes."},
+    {"advertise", "advertise_addr", takes::text, "Address to advertise to other nodes."},
     {"advertise-wan", "advertise_addr_wan", takes::text,
-     "Address that is told to servers of other datacenters."},
+     "Address to advertise to servers in other datacenters."},
     {"allow-write-http-from", "http_config.allow_write_http_from", takes::list,
-     "Networks from which writing requests are taken. May be given several times."},
-    {"alt-domain", "alt_domain", takes::text, "Another domain for the DNS interface."},
+     "Network, in CIDR notation, from which HTTP write requests are allowed. Can be repeated."},
+    {"alt-domain", "alt_domain", takes::text, "Additional domain for the DNS interface."},
     {"auto-reload-config", "auto_reload_config", takes::boolean,
-     "Watches the configuration files and reloads them."},
-    {"bind", "bind_addr", takes::text, "Address for traffic between nodes."},
-    {"bootstrap", "bootstrap", takes::boolean, "Lets this server elect itself alone."},
+     "Reload the configuration when its files change."},
+    {"bind", "bind_addr", takes::text, "Address to bind for cluster traffic: RPC and gossip."},
+    {"bootstrap", "bootstrap", takes::boolean,
+     "Allow this server to elect itself leader. Use it on at most one server."},
     {"bootstrap-expect", "bootstrap_expect", takes::integer,
-     "Number of servers to wait for before the first election."},
+     "Number of servers to wait for before electing the first leader."},
     {"check_output_max_size", "check_output_max_size", takes::integer,
-     "Bytes that are kept of a check's output."},
+     "Maximum size of a health check's stored output, in bytes."},
     {"client", "client_addr", takes::text,
-     "Addresses for clients: HTTP and DNS. Blanks separate several."},
-    {"data-dir", "data_dir", takes::text, "Directory for what is kept."},
-    {"datacenter", "datacenter", takes::text, "Datacenter of this node."},
+     "Space-separated addresses to bind for the HTTP, HTTPS and DNS interfaces."},
+    {"data-dir", "data_dir", takes::text,
+     "Directory for the agent's persistent state. Required unless -dev is set."},
+    {"datacenter", "datacenter", takes::text, "Name of this node's datacenter."},
     {"default-query-time", "default_query_time", takes::text,
-     "How long a blocking query waits that does not say."},
+     "Timeout of a blocking query that has no wait parameter."},
     {"disable-host-node-id", "disable_host_node_id", takes::boolean,
-     "Makes the node's id at random, not from the host."},
+     "Accepted for compatibility; has no effect: a generated node ID is always random."},
     {"disable-keyring-file", "disable_keyring_file", takes::boolean,
-     "Does not keep the gossip keys on disk."},
-    {"dns-port", "ports.dns", takes::integer, "Port of the DNS interface."},
-    {"domain", "domain", takes::text, "Domain of the DNS interface."},
+     "Do not persist the gossip keyring to disk."},
+    {"dns-port", "ports.dns", takes::integer, "DNS port; -1 disables it."},
+    {"domain", "domain", takes::text, "Domain for the DNS interface."},
     {"enable-local-script-checks", "enable_local_script_checks", takes::boolean,
-     "Allows script checks from configuration files."},
+     "Allow script checks that are defined in configuration files."},
     {"enable-script-checks", "enable_script_checks", takes::boolean,
-     "Allows script checks, also from the HTTP API."},
-    {"encrypt", "encrypt", takes::text, "Key of the gossip, base64."},
-    {"grpc-port", "ports.grpc", takes::integer, "Port of the gRPC interface."},
-    {"grpc-tls-port", "ports.grpc_tls", takes::integer, "Port of the gRPC interface with TLS."},
-    {"http-port", "ports.http", takes::integer, "Port of the HTTP API."},
-    {"https-port", "ports.https", takes::integer, "Port of the HTTPS API."},
-    {"join", "start_join", takes::list, "An older name of -retry-join."},
-    {"join-wan", "start_join_wan", takes::list, "An older name of -retry-join-wan."},
-    {"log-file", "log_file", takes::text, "File that the log is also written to."},
-    {"log-json", "log_json", takes::boolean, "Writes the log as JSON."},
-    {"log-level", "log_level", takes::text, "trace, debug, info, warn or error."},
-    {"log-rotate-bytes", "log_rotate_bytes", takes::integer, "Size of a log file."},
-    {"log-rotate-duration", "log_rotate_duration", takes::text, "Age of a log file."},
+     "Allow script checks, including those registered through the HTTP API. Without ACLs this "
+     "permits remote code execution."},
+    {"encrypt", "encrypt", takes::text,
+     "Gossip encryption key in Base64, as generated by the keygen command."},
+    {"grpc-port", "ports.grpc", takes::integer,
+     "Accepted for compatibility; has no effect: the agent has no gRPC (xDS) listener."},
+    {"grpc-tls-port", "ports.grpc_tls", takes::integer,
+     "Accepted for compatibility; has no effect: the agent has no gRPC (xDS) listener."},
+    {"http-port", "ports.http", takes::integer, "HTTP API port; -1 disables it."},
+    {"https-port", "ports.https", takes::integer, "HTTPS API port; -1 disables it."},
+    {"join", "start_join", takes::list, "Deprecated: use -retry-join."},
+    {"join-wan", "start_join_wan", takes::list, "Deprecated: use -retry-join-wan."},
+    {"log-file", "log_file", takes::text, "Also write the log to this file or directory."},
+    {"log-json", "log_json", takes::boolean, "Write the log as JSON."},
+    {"log-level", "log_level", takes::text,
+     "Minimum log level: trace, debug, info, warn or error."},
+    {"log-rotate-bytes", "log_rotate_bytes", takes::integer,
+     "Rotate the log file at this size in bytes."},
+    {"log-rotate-duration", "log_rotate_duration", takes::text, "Rotate the log file at this age."},
     {"log-rotate-max-files", "log_rotate_max_files", takes::integer,
-     "Older log files that are kept."},
-    {"max-query-time", "max_query_time", takes::text, "The longest a blocking query may wait."},
+     "Number of rotated log files to retain; 0 retains all, -1 none."},
+    {"max-query-time", "max_query_time", takes::text, "Maximum timeout of a blocking query."},
     {"node", "node_name", takes::text, "Name of this node, unique in the cluster."},
-    {"node-id", "node_id", takes::text, "Id of this node, a UUID."},
-    {"node-meta", "node_meta", takes::map,
-     "A pair key:value of this node's metadata. May be given several times."},
-    {"non-voting-server", "read_replica", takes::boolean, "An older name of -read-replica."},
-    {"pid-file", "pid_file", takes::text, "File for the process id."},
-    {"primary-gateway", "primary_gateways", takes::list, "A mesh gateway of the primary."},
-    {"protocol", "protocol", takes::integer, "Version of the protocol between nodes."},
-    {"raft-protocol", "raft_protocol", takes::integer, "Version of the Raft protocol."},
-    {"read-replica", "read_replica", takes::boolean, "A server without a vote."},
-    {"recursor", "recursors", takes::list, "Address of a DNS server for other domains."},
-    {"rejoin", "rejoin_after_leave", takes::boolean, "Joins again although it left before."},
-    {"retry-interval", "retry_interval", takes::text, "Time between attempts to join."},
-    {"retry-interval-wan", "retry_interval_wan", takes::text,
-     "Time between attempts to join other datacenters."},
+    {"node-id", "node_id", takes::text, "ID of this node, a UUID."},
+    {"node-meta", "node_meta", takes::map, "Node metadata as key:value. Can be repeated."},
+    {"non-voting-server", "read_replica", takes::boolean, "Deprecated: use -read-replica."},
+    {"pid-file", "pid_file", takes::text, "File to write the agent's process ID to."},
+    {"primary-gateway", "primary_gateways", takes::list,
+     "Accepted for compatibility; has no effect: federation through mesh gateways is not "
+     "implemented."},
+    {"protocol", "protocol", takes::integer, "Accepted for compatibility; has no effect."},
+    {"raft-protocol", "raft_protocol", takes::integer,
+     "Accepted for compatibility; has no effect."},
+    {"read-replica", "read_replica", takes::boolean,
+     "Run this server as a non-voting Raft member."},
+    {"recursor", "recursors", takes::list,
+     "Address of an upstream DNS server for names outside the domain. Can be repeated."},
+    {"rejoin", "rejoin_after_leave", takes::boolean,
+     "Rejoin the cluster at startup even after a graceful leave."},
+    {"retry-interval", "retry_interval", takes::text, "Time between join attempts."},
+    {"retry-interval-wan", "retry_interval_wan", takes::text, "Time between WAN join attempts."},
     {"retry-join", "retry_join", takes::list,
-     "Address of a node to join, tried until it works. May be given several times."},
+     "Address of an agent to join at startup, with retries. Can be repeated."},
     {"retry-join-wan", "retry_join_wan", takes::list,
-     "Address of a server of another datacenter. May be given several times."},
-    {"retry-max", "retry_max", takes::integer, "Attempts to join; 0 is no limit."},
+     "Address of a server in another datacenter to federate with, with retries. Can be repeated."},
+    {"retry-max", "retry_max", takes::integer,
+     "Maximum number of join attempts; 0 means no limit."},
     {"retry-max-wan", "retry_max_wan", takes::integer,
-     "Attempts to join other datacenters; 0 is no limit."},
-    {"segment", "segment", takes::text, "Network segment."},
+     "Maximum number of WAN join attempts; 0 means no limit."},
+    {"segment", "segment", takes::text,
+     "Accepted for compatibility; has no effect: network segments are a Consul Enterprise "
+     "feature."},
     {"serf-lan-allowed-cidrs", "serf_lan_allowed_cidrs", takes::list,
-     "Networks from which nodes may join."},
-    {"serf-lan-bind", "serf_lan", takes::text, "Address of the gossip in the datacenter."},
-    {"serf-lan-port", "ports.serf_lan", takes::integer, "Port of the gossip in the datacenter."},
+     "Network, in CIDR notation, from which LAN gossip is accepted. Can be repeated."},
+    {"serf-lan-bind", "serf_lan", takes::text, "Address to bind for LAN gossip."},
+    {"serf-lan-port", "ports.serf_lan", takes::integer, "LAN gossip port."},
     {"serf-wan-allowed-cidrs", "serf_wan_allowed_cidrs", takes::list,
-     "Networks from which other datacenters may join."},
-    {"serf-wan-bind", "serf_wan", takes::text, "Address of the gossip between datacenters."},
-    {"serf-wan-port", "ports.serf_wan", takes::integer, "Port of the gossip between datacenters."},
-    {"server", "server", takes::boolean, "Runs as a server."},
-    {"server-port", "ports.server", takes::integer, "Port for requests between nodes."},
-    {"syslog", "enable_syslog", takes::boolean, "Logs to syslog too."},
-    {"ui", "ui_config.enabled", takes::boolean, "Serves the web page that is built in."},
-    {"ui-content-path", "ui_config.content_path", takes::text, "Path of the web page."},
-    {"ui-dir", "ui_config.dir", takes::text, "Directory of a web page of one's own."},
+     "Network, in CIDR notation, from which WAN gossip is accepted. Can be repeated."},
+    {"serf-wan-bind", "serf_wan", takes::text, "Address to bind for WAN gossip."},
+    {"serf-wan-port", "ports.serf_wan", takes::integer, "WAN gossip port; -1 disables federation."},
+    {"server", "server", takes::boolean, "Run as a server instead of a client."},
+    {"server-port", "ports.server", takes::integer, "Server RPC port."},
+    {"syslog", "enable_syslog", takes::boolean, "Also write the log to syslog."},
+    {"ui", "ui_config.enabled", takes::boolean, "Serve the built-in web UI."},
+    {"ui-content-path", "ui_config.content_path", takes::text, "URL path of the web UI."},
+    {"ui-dir", "ui_config.dir", takes::text, "Serve a custom web UI from this directory."},
 };
+
+// For help. The flags' own variables start unset, so that configuration files can set the values.
+std::map<std::string_view, std::string> flag_defaults() {
+  using messages::to_go_duration;
+  using std::to_string;
+  const auto config = agent_config();
+  return {
+      {"advertise", "the bind address, or the host's private address"},
+      {"advertise-wan", "the advertise address"},
+      {"allow-write-http-from", "all networks"},
+      {"bind", config.addresses.bind},
+      {"check_output_max_size", to_string(config.checks.output_bytes_max)},
+      {"client", config.addresses.client.front()},
+      {"datacenter", config.datacenter},
+      {"default-query-time", to_go_duration(config.default_query_time)},
+      {"dns-port", to_string(config.ports.dns)},
+      {"domain", config.domain},
+      {"http-port", to_string(config.ports.http)},
+      {"https-port", to_string(config.ports.https)},
+      {"log-level", config.log.level},
+      {"log-rotate-bytes", "no limit"},
+      {"log-rotate-duration", to_go_duration(config.log.file.rotate_duration)},
+      {"log-rotate-max-files", to_string(config.log.file.rotate_files_max)},
+      {"max-query-time", to_go_duration(config.max_query_time)},
+      {"node", "the host name"},
+      {"node-id", "generated once and stored in the data directory"},
+      {"retry-interval", to_go_duration(config.retry_join.interval)},
+      {"retry-interval-wan", to_go_duration(config.retry_join_wan.interval)},
+      {"retry-max", to_string(config.retry_join.attempts_max)},
+      {"retry-max-wan", to_string(config.retry_join_wan.attempts_max)},
+      {"serf-lan-allowed-cidrs", "all networks"},
+      {"serf-lan-bind", "the bind address"},
+      {"serf-lan-port", to_string(config.ports.serf_lan)},
+      {"serf-wan-allowed-cidrs", "all networks"},
+      {"serf-wan-bind", "the bind address"},
+      {"serf-wan-port", to_string(config.ports.serf_wan)},
+      {"server-port", to_string(config.ports.server)},
+      {"ui-content-path", config.ui.content_path},
+  };
+}
 
 // What one row was given.
 struct slot {
@@ -196,14 +252,28 @@ struct reader {
     flags.map_separator(':');
     flags
         .add("config-dir", &out.config_paths,
-             "Directory of .json and .hcl files, read in the order of their names. May be given "
-             "several times.")
-        .add("config-file", &out.config_paths, "A .json or .hcl file. May be given several times.")
-        .add("config-format", &out.config_format, "hcl or json, whatever the files are called.")
-        .add("dev", &out.dev, "A server for trying things out: keeps nothing, is open to all.")
-        .add("hcl", &out.hcl, "A piece of configuration. May be given several times.");
+             "Directory of .hcl and .json configuration files, loaded in alphabetical order. Can "
+             "be repeated.")
+        .add("config-file", &out.config_paths,
+             "Configuration file in HCL or JSON. Can be repeated.")
+        .add("config-format", &out.config_format,
+             "Format of the configuration files: hcl or json. Default: by file extension.")
+        .add("dev", &out.dev,
+             "Run a single development server on 127.0.0.1, with the web UI and debug logging. It "
+             "persists no state. Not for production.")
+        .add("hcl", &out.hcl, "Configuration fragment in HCL. Can be repeated.")
+        .variable("CONSUL_INTRO_TOKEN", "Intro token for auto_config.")
+        .variable("DOCKER_HOST", "Docker daemon address for Docker checks.")
+        .variable("HTTP_PROXY", "Proxy for outbound HTTP requests.")
+        .variable("HTTPS_PROXY", "Proxy for outbound HTTPS requests.")
+        .variable("NO_PROXY", "Hosts to contact without a proxy.")
+        .variable("NOTIFY_SOCKET", "Socket for systemd readiness notifications.");
+    auto defaults = flag_defaults();
     for (const auto& row : rows)
-      flags.add(row.flag, slots.emplace_back().target(row.what), row.help);
+      flags
+          .add(row.flag, slots.emplace_back().target(row.what),
+               std::string(row.help) + " Config key: " + row.key + ".")
+          .shown_default(defaults[row.flag]);
   }
   reader(const reader&) = delete;
   reader& operator=(const reader&) = delete;

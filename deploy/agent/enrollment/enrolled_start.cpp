@@ -56,8 +56,8 @@ result<bool> check_first_server(const agent_config& config,
       errc::conflict,
       (marked ? std::string() : marked.error().detail + "\n") + "This server has no data in " +
           config.data_dir + ", and will not bootstrap a second cluster.\n" +
-          "To rejoin the datacenter, run `troupe secure token -server` on a running server, and "
-          "the line that it prints here.\n"
+          "To rejoin the datacenter, run `troupe secure token -server` on a running server, then "
+          "run the printed join command on this node.\n"
           "If the datacenter has no other server, start this one once with -bootstrap."};
 }
 
@@ -86,7 +86,7 @@ result<bool> enroll_if_needed(const agent_config& config, const storage::data_di
   const auto enrolled = enroll_once(config);
   if (!enrolled)
     actors::log::warn(
-        "agent: failed to enroll with the new join token, keeping the present certificate until "
+        "agent: failed to enroll with the new join token; keeping the current certificate until "
         "the next start: {}",
         enrolled.error().detail);
   return enrolled.has_value();

@@ -118,7 +118,7 @@ result<introduction> introduction_of(const agent_config& config) {
   }
   if (made.servers.empty())
     return failure{errc::bad_request,
-                   "this agent has no certificate yet and knows no server to ask for one: set "
+                   "this agent has no certificate and no server address to request one from: set "
                    "auto_config.server_addresses or retry_join"};
   return made;
 }
@@ -172,7 +172,7 @@ result<net::stream_maker> stream_of(const agent_config& config, const introducti
 result<messages::Enrolled> ask_all(const agent_config& config, const introduction& by,
                                    actors::link::dial_plan plan,
                                    const messages::EnrollRequest& request) {
-  failure last{errc::io, "nobody to ask"};
+  failure last{errc::io, "no server addresses"};
   for (const auto& server : by.servers) {
     const auto places = lookup(server, config.ports.server);
     if (!places) {
@@ -233,12 +233,12 @@ std::string with_remedy(const failure& why, const introduction& by) {
   if (by.said->ends_unix_s * certificates::ns_a_second < actors::unix_now_ns())
     return why.detail + "; the join token expired at " +
            certificates::utc_text(by.said->ends_unix_s) + ": run " + remedy +
-           ", and the line that it prints here";
+           ", then run the printed join command on this node";
   if (why.detail.find("failed to verify certificate") != std::string::npos)
     return why.detail +
            "; if the servers have certificate files of their own, set ca_file to their CA; if the "
            "CA was rotated after the join token was created, run " +
-           remedy + ", and the line that it prints here";
+           remedy + ", then run the printed join command on this node";
   return why.detail;
 }
 
@@ -258,7 +258,7 @@ void discard_stale_keyrings(const fs::path& data_dir, const std::string& shared_
       continue;
     std::error_code ignored;
     if (fs::remove(file, ignored))
-      actors::log::info("agent: replaced {}, which lacked the present gossip key", file.string());
+      actors::log::info("agent: replaced {}, which lacked the current gossip key", file.string());
   }
 }
 
@@ -295,7 +295,7 @@ result<void> keep_enrollment(const agent_config& config, const enrollment_attemp
     return kept;
   std::error_code ignored;
   fs::remove(files.asking_key, ignored);
-  actors::log::info("agent: it has a certificate of the datacenter's authority");
+  actors::log::info("agent: enrolled: received a TLS certificate from the datacenter's CA");
   return {};
 }
 
@@ -367,10 +367,11 @@ result<void> enroll(const agent_config& config, const enrollment_pause& wait) {
     const auto enrolled = ask_all(current, attempt->by, attempt->plan, attempt->request);
     if (enrolled)
       return keep_enrollment(current, *attempt, *enrolled);
-    actors::log::error("agent: it has no certificate yet: {}",
+    actors::log::error("agent: failed to obtain a TLS certificate from the servers; retrying: {}",
                        with_remedy(enrolled.error(), attempt->by));
     if (!wait(pause))
-      return failure{errc::unavailable, "the agent was told to end before it had a certificate"};
+      return failure{errc::unavailable,
+                     "the agent was stopped before it obtained a TLS certificate"};
   }
 }
 

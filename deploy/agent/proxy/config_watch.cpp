@@ -49,7 +49,8 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
       return;
     if (config) {
       if (!std::exchange(logged_failure, {}).empty())
-        events.log(actors::log_level::info, "proxy: the agent provides the configuration");
+        events.log(actors::log_level::info,
+                   "proxy: configuration updates from the agent have resumed");
       has_started = true;
       pause = poll_retry_min;
       if (std::exchange(version, config->version()) != config->version())
@@ -69,7 +70,7 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
       events.on_refusal(why);
     } else if (is_new) {
       events.log(actors::log_level::warn,
-                 fmt::format("proxy: no configuration from the agent; {}: {}",
+                 fmt::format("proxy: failed to get the configuration from the agent; {}: {}",
                              has_started ? "keeping the last one and retrying" : "retrying", why));
       events.on_outage();
     }

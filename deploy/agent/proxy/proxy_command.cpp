@@ -77,8 +77,8 @@ int run_connect_proxy(const gateway::cli::command& self, const std::vector<std::
   proxy_flags given;
   gateway::cli::api_client client;
   messages::go_flags flags;
-  client.add_flags(flags);
   given.declare(flags);
+  client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (!flags.rest().empty())
@@ -110,10 +110,10 @@ int run_connect_proxy(const gateway::cli::command& self, const std::vector<std::
 }  // namespace
 
 std::vector<gateway::cli::command> proxy_commands() {
-  return {{"connect proxy", "Runs the built-in mTLS proxy", "[options]",
-           "Runs a service's L4 proxy until it gets SIGTERM or SIGINT. It accepts mTLS\n"
-           "connections that intentions allow, and carries the service's connections to\n"
-           "its upstreams. The token needs service:write on the service.",
+  return {{"connect proxy", "Run the built-in mTLS proxy", "[options]",
+           "Runs a service's L4 proxy until it gets SIGTERM or SIGINT. It accepts the mTLS "
+           "connections that intentions allow, and forwards the service's connections to its "
+           "upstreams. The ACL token needs service:write on the service.",
            "$0 connect proxy -sidecar-for=web\n"
            "$0 connect proxy -service=web -upstream=db:8181\n"
            "$0 connect proxy -service=db -listen=:8443 -service-addr=:5432 -register",

@@ -102,27 +102,28 @@ messages::result<proxy_subject> subject_of(const proxy_flags& given) {
 }  // namespace
 
 void proxy_flags::declare(messages::go_flags& flags) {
-  flags.heading("Command Options")
+  flags
       .add("sidecar-for", &sidecar_for,
-           "ID of the local service instance whose registered sidecar to run. Also "
-           "CONNECT_SIDECAR_FOR.")
-      .add("proxy-id", &proxy_id, "ID of the registered proxy to run. Also CONNECT_PROXY_ID.")
+           "ID of the local service instance whose registered sidecar to run.")
+      .add("proxy-id", &proxy_id, "ID of the registered proxy to run.")
       .add("service", &service, "Name of the service to represent, without a registered proxy.")
       .add("upstream", &upstreams,
            "With -service: an upstream as name:port or name:host:port; name.query for a prepared "
            "query. Can be repeated.")
       .add("listen", &listen, "With -service: host:port of the public listener.")
       .add("service-addr", &service_address, "With -listen: host:port of the local service.")
-      .add("register", &registers, "With -listen: registers the proxy while it runs.")
+      .add("register", &registers, "With -listen: register the proxy while it runs.")
       .add("register-id", &register_id, "Suffix of the service ID that -register uses.")
-      .add("log-level", &log_level, "trace, debug, info, warn or error.")
-      .add("log-json", &log_json, "Logs in JSON.")
+      .add("log-level", &log_level, "Minimum log level: trace, debug, info, warn or error.")
+      .add("log-json", &log_json, "Write the log as JSON.")
       .add("metrics-addr", &metrics_address, "host:port to serve /metrics and /ready on.")
-      .add("access-log", &access_log, "Logs each connection to stdout, stderr or this file.")
+      .add("access-log", &access_log, "Log each connection to stdout, stderr or this file.")
       .add("drain-timeout", &drain_timeout,
-           "How long open connections may continue after SIGTERM or SIGINT; 5s by default.")
+           "Time that open connections may continue after SIGTERM or SIGINT.")
       .add("pprof-addr", &pprof_address, "Accepted for compatibility; has no effect.")
-      .add("pprof-timeout", &pprof_timeout, "Accepted for compatibility; has no effect.");
+      .add("pprof-timeout", &pprof_timeout, "Accepted for compatibility; has no effect.")
+      .variable("CONNECT_SIDECAR_FOR", "Default for -sidecar-for.")
+      .variable("CONNECT_PROXY_ID", "Default for -proxy-id.");
 }
 
 messages::result<proxy_plan> plan_proxy(const proxy_flags& given) {

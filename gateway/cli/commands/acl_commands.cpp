@@ -24,11 +24,12 @@ struct policy_given {
   texts datacenters;
 
   void add_flags(messages::go_flags& flags) {
-    flags.add("name", &name, "The policy's name.")
-        .add("description", &description, "What it is for.")
-        .add("rules", &rules, "What it allows: the text, @FILE, or - for standard input.")
+    flags.add("name", &name, "Name of the policy.")
+        .add("description", &description, "Human-readable description.")
+        .add("rules", &rules,
+             "Policy rules in HCL or JSON: the text, @FILE, or - for standard input.")
         .add("valid-datacenter", &datacenters,
-             "A datacenter that it counts in; else all. May be given more than once.");
+             "Datacenter in which the policy applies. Can be repeated. Default: all datacenters.");
   }
   messages::result<void> apply_to(json::object& body, const terminal& with) const {
     if (!name.empty())
@@ -69,8 +70,9 @@ int update_policy(const command& self, const texts& args, const terminal& with) 
   policy_given given;
   given.add_flags(request.flags);
   bool no_merge = false;
-  request.flags.add("id", &given.id, "The policy's ID or a unique prefix; needed to rename it.")
-      .add("no-merge", &no_merge, "Clears the description, rules and datacenters unless given.");
+  request.flags.add("id", &given.id, "ID of the policy, or a unique prefix. Required to rename it.")
+      .add("no-merge", &no_merge,
+           "Clear the description, rules and datacenters unless they are specified.");
   if (const auto done = request.read(args))
     return *done;
   if (given.id.empty() && given.name.empty())
@@ -96,8 +98,8 @@ int create_role(const command& self, const texts& args, const terminal& with) {
   links_given links;
   std::string name;
   std::string description;
-  request.flags.add("name", &name, "The role's name.")
-      .add("description", &description, "What it is for.");
+  request.flags.add("name", &name, "Name of the role.")
+      .add("description", &description, "Human-readable description.");
   links.add_flags(request.flags, false);
   if (const auto done = request.read(args))
     return *done;
@@ -117,10 +119,11 @@ int update_role(const command& self, const texts& args, const terminal& with) {
   std::string name;
   std::optional<std::string> description;
   bool no_merge = false;
-  request.flags.add("id", &id, "The role's ID or a unique prefix; needed to rename it.")
-      .add("name", &name, "The role's name.")
-      .add("description", &description, "What it is for.")
-      .add("no-merge", &no_merge, "What is given takes the place of all that it had.");
+  request.flags.add("id", &id, "ID of the role, or a unique prefix. Required to rename it.")
+      .add("name", &name, "Name of the role.")
+      .add("description", &description, "Human-readable description.")
+      .add("no-merge", &no_merge,
+           "Replace the description and all links instead of merging with the current ones.");
   request.add_meta();
   links.add_flags(request.flags, false);
   links.appended.templates.add_flags(request.flags, "append-");
@@ -156,8 +159,8 @@ int read_named(const command& self, const texts& args, const terminal& with) {
   request.add_meta();
   std::string id;
   std::string name;
-  request.flags.add("id", &id, "Which one, by its ID or a unique prefix.")
-      .add("name", &name, "Which one, by its name.");
+  request.flags.add("id", &id, "Select by ID or unique ID prefix.")
+      .add("name", &name, "Select by name.");
   if (const auto done = request.read(args))
     return *done;
   if (id.empty() && name.empty())
@@ -176,11 +179,11 @@ int read_named(const command& self, const texts& args, const terminal& with) {
 template <bool is_policy>
 int delete_named(const command& self, const texts& args, const terminal& with) {
   constexpr const char* kind = is_policy ? "policy" : "role";
-  acl_request request(self, with);
+  acl_request request(self, with, acl_request::format_unused);
   std::string id;
   std::string name;
-  request.flags.add("id", &id, "Which one, by its ID or a unique prefix.")
-      .add("name", &name, "Which one, by its name.");
+  request.flags.add("id", &id, "Select by ID or unique ID prefix.")
+      .add("name", &name, "Select by name.");
   if (const auto done = request.read(args))
     return *done;
   if (id.empty() && name.empty())
@@ -201,33 +204,40 @@ int delete_named(const command& self, const texts& args, const terminal& with) {
 
 std::vector<command> acl_commands() {
   return {
-      {"acl policy create", "Makes a policy", "[options]",
-       "Its rules say what whoever has it may do.",
+      {"acl policy create", "Create an ACL policy", "[options]",
+       "Creates a named set of ACL rules that tokens and roles can link to.",
        "$0 acl policy create -name=reader -rules='key_prefix \"\" { policy = \"read\" }'",
        create_policy},
-      {"acl policy read", "Shows a policy", "[options]",
-       "With its rules. Warns on standard error about doubtful ones.",
+      {"acl policy read", "Show an ACL policy", "[options]",
+       "Shows a policy and its rules. Warnings about rules that are probably mistakes go to "
+       "standard error.",
        "$0 acl policy read -name=reader", read_named<true>},
-      {"acl policy list", "Lists all policies", "[options]",
-       "Without their rules. Warns on standard error about doubtful ones.", "$0 acl policy list",
-       list_all<&all_policies, show_policy>},
-      {"acl policy update", "Changes a policy", "[options]", "What is not given stays as it is.",
+      {"acl policy list", "List ACL policies", "[options]",
+       "Lists all policies without their rules. Warnings about rules that are probably mistakes go "
+       "to standard error.",
+       "$0 acl policy list", list_all<&all_policies, show_policy>},
+      {"acl policy update", "Update an ACL policy", "[options]",
+       "Updates a policy. Fields that are not specified keep their values.",
        "$0 acl policy update -name=reader -rules=@reader.hcl", update_policy},
-      {"acl policy delete", "Deletes a policy", "[options]",
-       "Whoever had it may do without it from then on.", "$0 acl policy delete -name=reader",
-       delete_named<true>},
-      {"acl role create", "Makes a role", "[options]", "Policies and identities under one name.",
+      {"acl policy delete", "Delete an ACL policy", "[options]",
+       "Deletes a policy. Tokens and roles that link to it lose its permissions.",
+       "$0 acl policy delete -name=reader", delete_named<true>},
+      {"acl role create", "Create an ACL role", "[options]",
+       "Creates a named set of policies and identities that tokens can link to.",
        "$0 acl role create -name=web -policy-name=reader", create_role},
-      {"acl role read", "Shows a role", "[options]", "With what it links to.",
-       "$0 acl role read -name=web", read_named<false>},
-      {"acl role list", "Lists all roles", "[options]", "With what each links to.",
-       "$0 acl role list", list_all<&all_roles, show_role>},
-      {"acl role update", "Changes a role", "[options]",
-       "Links that are given come to those that it has.",
+      {"acl role read", "Show an ACL role", "[options]",
+       "Shows a role with its policies and identities.", "$0 acl role read -name=web",
+       read_named<false>},
+      {"acl role list", "List ACL roles", "[options]",
+       "Lists all roles with their policies and identities.", "$0 acl role list",
+       list_all<&all_roles, show_role>},
+      {"acl role update", "Update an ACL role", "[options]",
+       "Updates a role. The specified policies and identities are added to the current ones unless "
+       "-no-merge is set.",
        "$0 acl role update -name=web -service-identity=web", update_role},
-      {"acl role delete", "Deletes a role", "[options]",
-       "Whoever had it may do without it from then on.", "$0 acl role delete -name=web",
-       delete_named<false>},
+      {"acl role delete", "Delete an ACL role", "[options]",
+       "Deletes a role. Tokens that link to it lose its permissions.",
+       "$0 acl role delete -name=web", delete_named<false>},
   };
 }
 

@@ -16,7 +16,15 @@ namespace {
 
 namespace hcl = messages::hcl;
 
-constexpr const char* repeatable_flag = " May be given more than once.";
+constexpr const char* repeatable_flag = " Can be repeated.";
+
+std::string link_help(const std::string& prefix, const char* name, const std::string& plain) {
+  if (prefix.empty())
+    return plain;
+  return fmt::format("Like -{}, but {}.", name,
+                     prefix == "append-" ? "adds to the current links"
+                                         : "replaces the current templated policies");
+}
 
 json::object templated_policy(const std::string& from, const std::string& name) {
   json::object policy;
@@ -148,12 +156,12 @@ messages::result<void> add_links(json::object& body, const link_flags& given,
 }  // namespace
 
 void template_flags::add_flags(messages::go_flags& flags, const std::string& prefix) {
-  flags
-      .add(prefix + "templated-policy", &names,
-           std::string("A template by its name, filled in by -var.") + repeatable_flag)
-      .add(
-          prefix + "templated-policy-file", &files,
-          R"(An HCL or JSON file of blocks such as TemplatedPolicy "builtin/service" { Name = "web" }.)");
+  const auto add = [&](const char* name, texts* into, const std::string& what) {
+    flags.add(prefix + name, into, link_help(prefix, name, what + repeatable_flag));
+  };
+  add("templated-policy", &names, "Name of a templated policy to link. -var sets its variable.");
+  add("templated-policy-file", &files,
+      R"(HCL or JSON file with blocks such as TemplatedPolicy "builtin/service" { Name = "web" }.)");
 }
 
 messages::result<std::vector<json::object>> template_flags::load(const texts& variables) const {
@@ -178,17 +186,17 @@ messages::result<std::vector<json::object>> template_flags::load(const texts& va
 
 void link_flags::add_flags(messages::go_flags& flags, bool with_roles, const std::string& prefix) {
   const auto add = [&](const char* name, texts* into, const std::string& what) {
-    flags.add(prefix + name, into, what + repeatable_flag);
+    flags.add(prefix + name, into, link_help(prefix, name, what + repeatable_flag));
   };
-  add("policy-id", &policy_ids, "A policy by its ID or a unique prefix of it.");
-  add("policy-name", &policy_names, "A policy by its name.");
-  add("service-identity", &services, "A service identity: NAME or NAME:DC1,DC2.");
-  add("node-identity", &nodes, "A node identity: NAME:DATACENTER.");
+  add("policy-id", &policy_ids, "ID or unique ID prefix of a policy to link.");
+  add("policy-name", &policy_names, "Name of a policy to link.");
+  add("service-identity", &services, "Service identity to link, as NAME or NAME:DC1,DC2.");
+  add("node-identity", &nodes, "Node identity to link, as NAME:DATACENTER.");
   templates.add_flags(flags, prefix);
   if (!with_roles)
     return;
-  add("role-id", &role_ids, "A role by its ID or a unique prefix of it.");
-  add("role-name", &role_names, "A role by its name.");
+  add("role-id", &role_ids, "ID or unique ID prefix of a role to link.");
+  add("role-name", &role_names, "Name of a role to link.");
 }
 
 bool link_flags::any() const {
@@ -198,7 +206,7 @@ bool link_flags::any() const {
 
 void links_given::add_flags(messages::go_flags& flags, bool with_roles) {
   plain.add_flags(flags, with_roles, {});
-  flags.add("var", &variables, "The variable of a templated policy, as name:web.");
+  flags.add("var", &variables, "Variable for the templated policies, such as name:web.");
 }
 
 messages::result<void> links_given::apply_to(json::object& body, const acl_request& request) const {

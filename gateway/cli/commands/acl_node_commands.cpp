@@ -84,28 +84,29 @@ int list_revoked(const command& self, const texts& args, const terminal& with) {
 
 std::vector<command> acl_node_commands() {
   return {
-      {"acl tokenless-agents status", "Shows whether agents need a token", "[options]",
-       "A datacenter upgraded from 0.10.0 or earlier allows tokenless agents until\n"
-       "an operator denies them.",
+      {"acl tokenless-agents status", "Show whether agents need an ACL token", "[options]",
+       "Shows whether servers accept agents that have no ACL token. A datacenter upgraded from "
+       "0.10.0 or earlier allows them until an operator denies them.",
        "$0 acl tokenless-agents status", read_tokenless},
-      {"acl tokenless-agents allow", "Accepts agents without a token", "[options]",
-       "Any agent that can reach the servers may then register any service, and\n"
-       "servers of other datacenters may replicate keys, without a token.",
+      {"acl tokenless-agents allow", "Accept agents without an ACL token", "[options]",
+       "Allows any agent that can reach the servers to register any service, and servers of other "
+       "datacenters to replicate keys, without an ACL token.",
        "$0 acl tokenless-agents allow", set_tokenless<true>},
-      {"acl tokenless-agents deny", "Requires a token or node certificate", "[options]",
-       "Run \"$0 acl refused\" first to see which agents still need a token.",
+      {"acl tokenless-agents deny", "Require an ACL token or node certificate", "[options]",
+       "Requires every agent to have an ACL token or a node certificate. Run `$0 acl refused` "
+       "first to see which agents still need a token.",
        "$0 acl tokenless-agents deny", set_tokenless<false>},
-      {"acl node revoke", "Revokes a node's certificates", "[options] NAME",
-       "Servers reject every certificate issued to the node until now, and its\n"
-       "services are deregistered. A new join token enrolls it again. Its ACL\n"
-       "tokens stay valid. A server cannot be revoked.",
+      {"acl node revoke", "Revoke a node's certificates", "[options] NAME",
+       "Revokes every certificate issued to the node so far and deregisters its services. A new "
+       "join token enrolls it again. Its ACL tokens stay valid. A server cannot be revoked.",
        "$0 acl node revoke web-3", set_revoked<true>},
-      {"acl node reinstate", "Undoes the revocation of a node", "[options] NAME",
-       "Servers accept the node's earlier certificates again.", "$0 acl node reinstate web-3",
+      {"acl node reinstate", "Undo the revocation of a node", "[options] NAME",
+       "Makes servers accept the node's earlier certificates again.", "$0 acl node reinstate web-3",
        set_revoked<false>},
-      {"acl node list-revoked", "Lists revoked nodes", "[options]",
-       "Certificates issued before the time shown are rejected.", "$0 acl node list-revoked",
-       list_revoked},
+      {"acl node list-revoked", "List revoked nodes", "[options]",
+       "Lists revoked nodes. Servers reject their certificates that were issued before the time "
+       "shown.",
+       "$0 acl node list-revoked", list_revoked},
   };
 }
 

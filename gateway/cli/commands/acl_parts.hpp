@@ -32,14 +32,17 @@ inline constexpr acl_kind binding_rule_kind{"binding-rule", "/v1/acl/binding-rul
 // A command's request, from its flags to what is shown.
 class acl_request {
  public:
-  acl_request(const command& self, const terminal& with) : self_(self), with_(with) {
-    flags.add("format", &format, "How it is shown: pretty or json.");
+  // For commands that print no object.
+  static constexpr const char* format_unused = "Accepted for compatibility; has no effect.";
+
+  acl_request(const command& self, const terminal& with,
+              const char* format_help = "Output format: pretty or json.")
+      : self_(self), with_(with) {
+    flags.add("format", &format, format_help);
   }
 
   // For commands that show rows.
-  void add_meta() {
-    flags.add("meta", &with_meta, "Also shows its hash and the indexes it was written at.");
-  }
+  void add_meta() { flags.add("meta", &with_meta, "Also show the hash and the Raft indexes."); }
   std::optional<int> read(const texts& args);
   int misused(const std::string& why) const {
     with_.err(why + "\n");

@@ -41,8 +41,8 @@ int read_policy_template(const command& self, const texts& args, const terminal&
   acl_request request(self, with);
   std::string name;
   bool with_schema = false;
-  request.flags.add("name", &name, "Which one, as builtin/service.")
-      .add("meta", &with_schema, "Also shows the JSON schema of its variables.");
+  request.flags.add("name", &name, "Name of the templated policy, such as builtin/service.")
+      .add("meta", &with_schema, "Also show the JSON schema of the template's variables.");
   if (const auto done = request.read(args))
     return *done;
   if (name.empty())
@@ -56,9 +56,10 @@ int preview_policy_template(const command& self, const texts& args, const termin
   acl_request request(self, with);
   template_flags given;
   texts variables;
-  request.flags.add("name", &given.names, "Which one, as builtin/service.")
-      .add("var", &variables, "Its variable, as name:web.")
-      .add("file", &given.files, "An HCL or JSON file with one TemplatedPolicy block.");
+  request.flags.add("name", &given.names, "Name of the templated policy, such as builtin/service.")
+      .add("var", &variables, "Template variable, such as name:web.")
+      .add("file", &given.files,
+           "HCL or JSON file with one TemplatedPolicy block, instead of -name and -var.");
   if (const auto done = request.read(args))
     return *done;
   if (!given.any())
@@ -79,12 +80,14 @@ int preview_policy_template(const command& self, const texts& args, const termin
 
 std::vector<command> acl_template_commands() {
   return {
-      {"acl templated-policy list", "Lists the policies that are filled in with a name",
-       "[options]", "Their names alone.", "$0 acl templated-policy list", list_policy_templates},
-      {"acl templated-policy read", "Shows a templated policy", "[options]", "As it is written.",
+      {"acl templated-policy list", "List templated policies", "[options]",
+       "Lists the names of the built-in policy templates.", "$0 acl templated-policy list",
+       list_policy_templates},
+      {"acl templated-policy read", "Show a templated policy", "[options]",
+       "Shows a policy template with its variables unexpanded.",
        "$0 acl templated-policy read -name=builtin/service", read_policy_template},
-      {"acl templated-policy preview", "Shows what a templated policy allows", "[options]",
-       "Filled in with a name.",
+      {"acl templated-policy preview", "Preview the rules of a templated policy", "[options]",
+       "Shows the rules that a policy template produces for the given variables.",
        "$0 acl templated-policy preview -name=builtin/service -var=name:web",
        preview_policy_template},
   };

@@ -33,7 +33,7 @@ int bootstrap(const command& self, const texts& args, const terminal& with) {
 messages::go_flags& add_accessor_flags(messages::go_flags& flags, std::string& accessor) {
   return flags
       .add("accessor-id", &accessor,
-           "The token's accessor ID, a unique prefix of it, or anonymous.")
+           "Accessor ID of the token, a unique prefix of it, or \"anonymous\".")
       .add("id", &accessor, "Deprecated: use -accessor-id.");
 }
 
@@ -86,12 +86,15 @@ int create_token(const command& self, const texts& args, const terminal& with) {
   std::string name;
   std::string ttl;
   bool local = false;
-  request.flags.add("accessor", &accessor, "Its accessor ID; else one is made.")
-      .add("name", &name, "The token's name.")
-      .add("secret", &secret, "Its secret ID; else one is made.")
-      .add("description", &description, "What it is for.")
-      .add("expires-ttl", &ttl, "How long it is good for, as 30m; else for ever.")
-      .add("local", &local, "Only for this datacenter.");
+  request.flags
+      .add("accessor", &accessor, "Accessor ID for the token, a UUID. Default: a random UUID.")
+      .add("name", &name, "Name of the token.")
+      .add("secret", &secret, "Secret ID for the token, a UUID. Default: a random UUID.")
+      .add("description", &description, "Human-readable description.")
+      .add("expires-ttl", &ttl,
+           "Time until the token expires, such as 30m. Default: no expiration.")
+      .add("local", &local,
+           "Create a token that is valid only in this datacenter and is not replicated.");
   links.add_flags(request.flags, true);
   if (const auto done = request.read(args))
     return *done;
@@ -121,8 +124,8 @@ int update_token(const command& self, const texts& args, const terminal& with) {
   std::string name;
   std::optional<std::string> description;
   add_accessor_flags(request.flags, accessor)
-      .add("name", &name, "A new name for the token.")
-      .add("description", &description, "What it is for.");
+      .add("name", &name, "New name of the token.")
+      .add("description", &description, "Human-readable description.");
   links.add_flags(request.flags, true);
   links.appended.add_flags(request.flags, true, "append-");
   links.replacing.add_flags(request.flags, "replace-");
@@ -159,8 +162,9 @@ int read_token(const command& self, const texts& args, const terminal& with) {
   bool own = false;
   bool expanded = false;
   add_accessor_flags(request.flags, accessor)
-      .add("expanded", &expanded, "Also shows the rules of its policies, roles and identities.")
-      .add("self", &own, "The one that is shown with the request.");
+      .add("expanded", &expanded,
+           "Also show the rules of the token's policies, roles and identities.")
+      .add("self", &own, "Show the token that authenticates this request.");
   if (const auto done = request.read(args))
     return *done;
   if (accessor.empty() && !own)
@@ -183,7 +187,7 @@ int clone_token(const command& self, const texts& args, const terminal& with) {
   std::string accessor;
   std::string description;
   add_accessor_flags(request.flags, accessor)
-      .add("description", &description, "What the new one is for.");
+      .add("description", &description, "Description of the new token.");
   if (const auto done = request.read(args))
     return *done;
   if (accessor.empty())
@@ -197,7 +201,7 @@ int clone_token(const command& self, const texts& args, const terminal& with) {
 }
 
 int delete_token(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+  acl_request request(self, with, acl_request::format_unused);
   std::string accessor;
   add_accessor_flags(request.flags, accessor);
   if (const auto done = request.read(args))
@@ -217,12 +221,12 @@ int delete_token(const command& self, const texts& args, const terminal& with) {
 constexpr const char* all_tokens = token_kind.list_path;
 
 int set_agent_token(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+  acl_request request(self, with, acl_request::format_unused);
   if (const auto done = request.read(args))
     return *done;
   const auto& words = request.flags.rest();
   if (words.size() != 2)
-    return wrong_words(self, request.flags, "Error: a kind of token and a token are required",
+    return wrong_words(self, request.flags, "Error: a token type and a token secret are required",
                        with);
   const auto set = request.client.expect("PUT", "/v1/agent/token/" + escape(words[0], false), {},
                                          json::serialize(json::object{{"Token", words[1]}}));
@@ -236,28 +240,36 @@ int set_agent_token(const command& self, const texts& args, const terminal& with
 
 std::vector<command> acl_token_commands() {
   return {
-      {"acl bootstrap", "Makes the first token", "[options] [SECRET]",
-       "Makes the token that may do everything. It works once; what it prints is shown\n"
-       "never again.",
+      {"acl bootstrap", "Bootstrap the ACL system", "[options] [SECRET]",
+       "Creates the initial management token, which has unlimited permissions. This works only "
+       "once, so store the secret ID. To choose the secret ID, pass a UUID as SECRET: the text, "
+       "@FILE, or - for standard input.",
        "$0 acl bootstrap", bootstrap},
-      {"acl set-agent-token", "Gives the agent a token for its own use", "[options] KIND TOKEN",
-       "KIND is default, agent, recovery, dns, replication or\n"
-       "config_file_service_registration.",
+      {"acl set-agent-token", "Set one of the agent's own ACL tokens", "[options] TYPE TOKEN",
+       "Sets an ACL token that the agent uses. TYPE is default, agent, recovery, dns, replication "
+       "or config_file_service_registration. The token survives a restart only if "
+       "acl.enable_token_persistence is set.",
        "$0 acl set-agent-token default 5d2b1f0e-0d0e-4b6a-9b0b-1d5f7a3f1c11", set_agent_token},
-      {"acl token create", "Makes a token", "[options]",
-       "The token may do what its policies, roles and identities allow.",
+      {"acl token create", "Create an ACL token", "[options]",
+       "Creates a token with the permissions of the linked policies, roles and identities. At "
+       "least one link is required.",
        "$0 acl token create -description=web -service-identity=web", create_token},
-      {"acl token read", "Shows a token", "[options]", "By its accessor ID, or one's own.",
+      {"acl token read", "Show an ACL token", "[options]",
+       "Shows the token with the given accessor ID, or with -self the caller's token.",
        "$0 acl token read -self", read_token},
-      {"acl token list", "Lists all tokens", "[options]", "With what each may do.",
-       "$0 acl token list", list_all<&all_tokens, show_token>},
-      {"acl token update", "Changes a token", "[options]",
-       "-policy-*, -role-* and the identity flags replace all of the token's links.\n"
-       "-append-* adds links. -replace-* replaces only its templated policies.",
+      {"acl token list", "List ACL tokens", "[options]",
+       "Lists all tokens with their policies, roles and identities.", "$0 acl token list",
+       list_all<&all_tokens, show_token>},
+      {"acl token update", "Update an ACL token", "[options]",
+       "Updates a token. The -policy-*, -role-* and identity flags replace all of the token's "
+       "links. The -append-* flags add links. The -replace-* flags replace only its templated "
+       "policies.",
        "$0 acl token update -accessor-id=ID -policy-name=reader", update_token},
-      {"acl token clone", "Makes a token that may do the same", "[options]",
-       "It has ids of its own.", "$0 acl token clone -accessor-id=ID", clone_token},
-      {"acl token delete", "Ends a token", "[options]", "From then on nobody gets in by it.",
+      {"acl token clone", "Clone an ACL token", "[options]",
+       "Creates a token with the same permissions and a new accessor ID and secret ID.",
+       "$0 acl token clone -accessor-id=ID", clone_token},
+      {"acl token delete", "Delete an ACL token", "[options]",
+       "Deletes a token. Requests that use it are then rejected.",
        "$0 acl token delete -accessor-id=ID", delete_token},
   };
 }

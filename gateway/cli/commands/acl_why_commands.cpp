@@ -22,14 +22,15 @@ int why(const command& self, const texts& args, const terminal& with) {
   const auto split = words.empty() ? std::string::npos : words[0].find(':');
   if (split == std::string::npos || words.size() > 2)
     return wrong_words(self, request.flags,
-                       "Error: what is to be done is needed, as key:write app/db", with);
+                       "Error: specify a permission and an optional name, such as key:write app/db",
+                       with);
   api_client::parameters query{{"resource", words[0].substr(0, split)},
                                {"access", words[0].substr(split + 1)}};
   if (words.size() == 2)
     query.emplace_back("name", words[1]);
   const auto answer = request.client.expect("GET", "/v1/acl/why", std::move(query));
   if (!answer)
-    return failed_request(with, "Error asking what the token may do", answer.error());
+    return failed_request(with, "Error checking the token's permissions", answer.error());
   if (request.format == "json") {
     with.out(answer->body + "\n");
     return 0;
@@ -40,7 +41,7 @@ int why(const command& self, const texts& args, const terminal& with) {
   const auto rule = text_at(said, "Rule");
   std::string out = may ? "Allowed\n" : "Denied\n";
   out += rule.empty()
-             ? "  No rule speaks of it: the default policy decides.\n"
+             ? "  No rule matches: the default policy applies.\n"
              : fmt::format("  Decided by: {}\n  In policy:  {}\n", rule, text_at(said, "Policy"));
   if (const auto missing = text_at(said, "ToAdd"); !missing.empty())
     out += fmt::format("  To allow it: {}\n", missing);
@@ -86,13 +87,14 @@ int refused(const command& self, const texts& args, const terminal& with) {
 
 std::vector<command> acl_why_commands() {
   return {
-      {"acl why", "Tells why a token may do something or not", "[options] RESOURCE:ACCESS [NAME]",
-       "For the token that is shown: the rule that decides, whose it is, and what would\n"
-       "have to be added. Exits with 1 if it may not.",
+      {"acl why", "Explain why a token is allowed or denied access",
+       "[options] RESOURCE:ACCESS [NAME]",
+       "Shows the rule and policy that decide a permission for the caller's token, and the rule to "
+       "add if access is denied. Exits with 1 if access is denied.",
        "$0 acl why -token=SECRET key:write app/db", why},
-      {"acl refused", "Lists requests that were accepted without permission", "[options]",
-       "Shows what was accepted only because acl.enforce is false or tokenless agents are\n"
-       "allowed. Each server counts since its start.",
+      {"acl refused", "List requests that ACL enforcement would deny", "[options]",
+       "Lists requests that were accepted only because acl.enforce is false or tokenless agents "
+       "are allowed. Each server counts since it started.",
        "$0 acl refused", refused},
   };
 }

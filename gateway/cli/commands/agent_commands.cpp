@@ -82,10 +82,11 @@ int members(const command& self, const std::vector<std::string>& args, const ter
   messages::go_flags flags;
   format.add_flag(flags);
   flags.add("detailed", &detailed, "Show each member's tags.")
-      .add("filter", &filter, "Expression that a member must match.")
-      .add("segment", &segment, "A feature of Consul Enterprise.")
-      .add("status", &status, "Regular expression for the status.")
-      .add("wan", &wan, "Show the servers of all datacenters.");
+      .add("filter", &filter, "Filter expression to apply to the members.")
+      .add("segment", &segment, "Not supported: network segments are a Consul Enterprise feature.")
+      .add("status", &status,
+           "Regular expression that the status (alive, leaving, left or failed) must match.")
+      .add("wan", &wan, "List the WAN gossip pool: the servers of all federated datacenters.");
   client.add_flags(flags);
   if (const auto done = format.read_flags(self, flags, args, with))
     return *done;
@@ -182,8 +183,8 @@ int monitor(const command& self, const std::vector<std::string>& args, const ter
   bool json = false;
   api_client client;
   messages::go_flags flags;
-  flags.add("log-json", &json, "One JSON object a line.")
-      .add("log-level", &level, "Lines of this level and above: trace, debug, info, warn, error.");
+  flags.add("log-json", &json, "Print one JSON object per line.")
+      .add("log-level", &level, "Minimum log level: trace, debug, info, warn or error.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -195,14 +196,14 @@ int monitor(const command& self, const std::vector<std::string>& args, const ter
   std::signal(SIGINT, SIG_DFL);
   if (!ended)
     return failed_request(with, "Error starting monitor", ended.error());
-  with.err("\nThe agent has ended the monitor: it was stopped or has crashed.\n");
+  with.err("\nThe agent closed the log stream: it has stopped or crashed.\n");
   return 1;
 }
 
 int version(const command& self, const std::vector<std::string>& args, const terminal& with) {
   std::string format = "pretty";
   messages::go_flags flags;
-  flags.add("format", &format, "pretty or json.");
+  flags.add("format", &format, "Output format: pretty or json.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (format == "json") {
@@ -228,21 +229,27 @@ int version(const command& self, const std::vector<std::string>& args, const ter
 
 std::vector<command> agent_commands() {
   return {
-      {"members", "Lists the members of the cluster", "[options]",
-       "Lists the members that the agent knows.", "$0 members\n$0 members -status='failed|left'",
-       members},
-      {"info", "Shows the agent's counters", "[options]",
-       "Shows the agent's counters, for whoever looks for a fault.", "$0 info", info},
-      {"leave", "Makes the agent leave the cluster and end", "[options]",
-       "Makes the agent say goodbye to the cluster and end.", "$0 leave", leave},
-      {"reload", "Makes the agent read its configuration again", "[options]",
-       "Makes the agent read its configuration again; services, checks and the log's\n"
-       "level take effect at once.",
+      {"members", "List the members of the cluster", "[options]",
+       "Lists the members of the agent's gossip pool. Exits with 2 if no member matches.",
+       "$0 members\n$0 members -status='failed|left'", members},
+      {"info", "Show the agent's runtime statistics", "[options]",
+       "Shows the agent's Raft, gossip and runtime statistics for troubleshooting.", "$0 info",
+       info},
+      {"leave", "Leave the cluster gracefully and shut down", "[options]",
+       "Makes the agent leave the cluster gracefully and shut down. Other members see it as left "
+       "instead of failed.",
+       "$0 leave", leave},
+      {"reload", "Reload the agent's configuration", "[options]",
+       "Makes the agent reload its configuration files, like SIGHUP. Reloadable settings, such as "
+       "services, checks and the log level, take effect immediately.",
        "$0 reload", reload},
-      {"monitor", "Shows the agent's log as it occurs", "[options]",
-       "Shows the agent's log as it occurs, until it is interrupted.",
+      {"monitor", "Stream the agent's log", "[options]",
+       "Streams the agent's log until interrupted. The level is independent of the agent's own log "
+       "level.",
        "$0 monitor -log-level=debug", monitor},
-      {"version", "Says which version this is", "[options]", "Says which version this is.",
+      {"version", "Print the version", "[options]",
+       "Prints the Consul version that this program is compatible with, and the troupe release as "
+       "the revision.",
        "$0 version -format=json", version},
   };
 }

@@ -30,9 +30,12 @@ int set_authority(const command& self, const std::vector<std::string>& args, con
   bool force = false;
   api_client client;
   messages::go_flags flags;
-  flags.add("config-file", &file, "The configuration, JSON; - for standard input.")
+  flags
+      .add("config-file", &file,
+           "JSON file with the CA configuration, or - for standard input. Required.")
       .add("force-without-cross-signing", &force,
-           "Another root takes over even if the present one cannot sign it.");
+           "Rotate the root even if the current root cannot cross-sign the new one. Connections "
+           "can fail until all leaf certificates are renewed.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -59,12 +62,13 @@ int set_authority(const command& self, const std::vector<std::string>& args, con
 
 std::vector<command> authority_commands() {
   return {
-      {"connect ca get-config", "Shows how services' certificates are made", "[options]",
-       "Shows how services' certificates are made: by whom, and how long they are good for.",
+      {"connect ca get-config", "Show the service mesh CA configuration", "[options]",
+       "Prints the configuration of the service mesh certificate authority (CA) as JSON: the "
+       "provider and the certificate lifetimes.",
        "$0 connect ca get-config", show_authority},
-      {"connect ca set-config", "Changes how services' certificates are made", "[options]",
-       "Changes how services' certificates are made. Another key makes another root, to\n"
-       "which services go over while they run.",
+      {"connect ca set-config", "Update the service mesh CA configuration", "[options]",
+       "Updates the configuration of the service mesh CA. A new private key rotates the root "
+       "certificate without interrupting services.",
        "$0 connect ca set-config -config-file=ca.json", set_authority},
   };
 }

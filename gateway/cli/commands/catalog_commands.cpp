@@ -90,11 +90,13 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
   api_client client;
   messages::go_flags flags;
   format.add_flag(flags);
-  flags.add("detailed", &detailed, "Show addresses and metadata too.")
-      .add("filter", &filter, "Expression that a node must match.")
-      .add("near", &near, "Sort by round-trip time from this node.")
-      .add("node-meta", &node_meta, "Metadata that a node must have; may be repeated.")
-      .add("service", &service, "Only nodes that offer this service.");
+  flags.add("detailed", &detailed, "Also show full node IDs, tagged addresses and metadata.")
+      .add("filter", &filter, "Filter expression to apply to the nodes.")
+      .add("near", &near,
+           "Sort by estimated round-trip time from this node; _agent means the agent's node.")
+      .add("node-meta", &node_meta,
+           "Include only nodes with this metadata, as key=value. Can be repeated.")
+      .add("service", &service, "List only nodes that provide this service.");
   client.add_flags(flags);
   if (const auto done = format.read_flags(self, flags, args, with))
     return *done;
@@ -175,9 +177,10 @@ int services(const command& self, const std::vector<std::string>& args, const te
   api_client client;
   messages::go_flags flags;
   format.add_flag(flags);
-  flags.add("node", &node, "Only services of this node.")
-      .add("node-meta", &node_meta, "Metadata that a node must have; may be repeated.")
-      .add("tags", &tags, "Show each service's tags too.");
+  flags.add("node", &node, "List only the services on this node.")
+      .add("node-meta", &node_meta,
+           "Include only nodes with this metadata, as key=value. Can be repeated.")
+      .add("tags", &tags, "Also show each service's tags.");
   client.add_flags(flags);
   if (const auto done = format.read_flags(self, flags, args, with))
     return *done;
@@ -211,12 +214,14 @@ int services(const command& self, const std::vector<std::string>& args, const te
 
 std::vector<command> catalog_commands() {
   return {
-      {"catalog datacenters", "Lists all known datacenters", "[options]",
-       "Lists the datacenters, nearest first.", "$0 catalog datacenters", datacenters},
-      {"catalog nodes", "Lists all nodes in the given datacenter", "[options]",
-       "Lists the nodes of a datacenter.", "$0 catalog nodes -service=web -detailed", nodes},
-      {"catalog services", "Lists all registered services in a datacenter", "[options]",
-       "Lists the services of a datacenter.", "$0 catalog services -tags", services},
+      {"catalog datacenters", "List all known datacenters", "[options]",
+       "Lists the known datacenters, sorted by estimated round-trip time.",
+       "$0 catalog datacenters", datacenters},
+      {"catalog nodes", "List the nodes in a datacenter", "[options]",
+       "Lists the nodes in the catalog of a datacenter.", "$0 catalog nodes -service=web -detailed",
+       nodes},
+      {"catalog services", "List the services in a datacenter", "[options]",
+       "Lists the services in the catalog of a datacenter.", "$0 catalog services -tags", services},
   };
 }
 

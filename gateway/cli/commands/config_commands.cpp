@@ -49,9 +49,11 @@ struct cas_flags {
   std::int64_t modify_index = 0;
 
   void add_to(messages::go_flags& flags) {
-    flags.add("cas", &cas, "Only if it is as it was at -modify-index.")
+    flags
+        .add("cas", &cas,
+             "Check-and-set: proceed only if the entry's ModifyIndex equals -modify-index.")
         .add("modify-index", &modify_index,
-             "Its ModifyIndex as read before; 0: only if there is none.");
+             "Expected ModifyIndex for -cas. For a write, 0 means that the entry must not exist.");
   }
   api_client::parameters query() const {
     return cas ? api_client::parameters{{"cas", std::to_string(modify_index)}}
@@ -77,7 +79,8 @@ int read_entry(const command& self, const std::vector<std::string>& args, const 
   entry_name wanted;
   api_client client;
   messages::go_flags flags;
-  flags.add("kind", &wanted.kind, "Its kind.").add("name", &wanted.name, "Its name.");
+  flags.add("kind", &wanted.kind, "Kind of the config entry, such as service-defaults.")
+      .add("name", &wanted.name, "Name of the config entry.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -97,7 +100,8 @@ int list_entries(const command& self, const std::vector<std::string>& args, cons
   std::string filter;
   api_client client;
   messages::go_flags flags;
-  flags.add("kind", &kind, "Their kind.").add("filter", &filter, "Only those that it matches.");
+  flags.add("kind", &kind, "Kind of the config entries to list. Required.")
+      .add("filter", &filter, "Filter expression to apply to the entries.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -170,9 +174,10 @@ int delete_entry(const command& self, const std::vector<std::string>& args, cons
   cas_flags only;
   api_client client;
   messages::go_flags flags;
-  flags.add("filename", &file, "A file with the entry, in place of -kind and -name.")
-      .add("kind", &doomed.kind, "Its kind.")
-      .add("name", &doomed.name, "Its name.");
+  flags
+      .add("filename", &file, "File that contains the entry to delete, instead of -kind and -name.")
+      .add("kind", &doomed.kind, "Kind of the config entry, such as service-defaults.")
+      .add("name", &doomed.name, "Name of the config entry.");
   only.add_to(flags);
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
@@ -198,20 +203,19 @@ int delete_entry(const command& self, const std::vector<std::string>& args, cons
 
 std::vector<command> config_commands() {
   return {
-      {"config read", "Shows a configuration entry", "[options]",
-       "Shows a configuration entry as JSON, which \"$0 config write\" takes back.",
+      {"config read", "Show a config entry", "[options]",
+       "Prints a config entry as JSON, in a form that `$0 config write` accepts.",
        "$0 config read -kind=service-resolver -name=web", read_entry},
-      {"config list", "Lists the configuration entries of a kind", "[options]",
-       "Lists the names of the configuration entries of a kind.",
+      {"config list", "List config entries", "[options]",
+       "Lists the names of the config entries of one kind.",
        "$0 config list -kind=service-resolver", list_entries},
-      {"config write", "Writes a configuration entry", "[options] FILE",
-       "Writes the configuration entry that stands in a file, in HCL or JSON; - is\n"
-       "standard input. Kinds: service-defaults, proxy-defaults, service-router,\n"
-       "service-splitter, service-resolver, service-intentions, ingress-gateway,\n"
-       "terminating-gateway, exported-services, mesh.",
+      {"config write", "Create or update a config entry", "[options] FILE",
+       "Writes the config entry in an HCL or JSON file; - reads standard input. Supported kinds: "
+       "service-defaults, proxy-defaults, service-router, service-splitter, service-resolver, "
+       "service-intentions, ingress-gateway, terminating-gateway, exported-services and mesh.",
        "$0 config write web.hcl\n$0 config write -cas -modify-index=123 web.hcl", write_entry},
-      {"config delete", "Deletes a configuration entry", "[options]",
-       "Deletes a configuration entry.",
+      {"config delete", "Delete a config entry", "[options]",
+       "Deletes the config entry given by -kind and -name, or by -filename.",
        "$0 config delete -kind=service-resolver -name=web\n$0 config delete -filename=web.hcl",
        delete_entry},
   };

@@ -25,10 +25,10 @@ int event(const command& self, const std::vector<std::string>& args, const termi
   std::string tag;
   api_client client;
   messages::go_flags flags;
-  flags.add("name", &name, "Name of the event.")
-      .add("node", &node, "Regular expression for the nodes that are meant.")
-      .add("service", &service, "Regular expression for the services of nodes that are meant.")
-      .add("tag", &tag, "Regular expression for tags of these services.");
+  flags.add("name", &name, "Name of the event. Required.")
+      .add("node", &node, "Regular expression that selects nodes by name.")
+      .add("service", &service, "Regular expression that selects nodes by the services they run.")
+      .add("tag", &tag, "Regular expression that selects nodes by service tag. Requires -service.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -119,8 +119,8 @@ int rtt(const command& self, const std::vector<std::string>& args, const termina
   output_format format;
   api_client client;
   messages::go_flags flags;
-  flags.add("wan", &wan, "By the servers' coordinates; nodes are named NODE.DATACENTER.");
-  format.add_flag(flags, "pretty or json.");
+  flags.add("wan", &wan, "Use the servers' WAN coordinates. Nodes are then named NODE.DATACENTER.");
+  format.add_flag(flags, "Output format: pretty or json.");
   client.add_flags(flags);
   if (const auto done = format.read_flags(self, flags, args, with))
     return *done;
@@ -154,10 +154,13 @@ int rtt(const command& self, const std::vector<std::string>& args, const termina
 
 std::vector<command> event_commands() {
   return {
-      {"event", "Fires an event", "[options] -name NAME [PAYLOAD]",
-       "Fires an event that every agent of a datacenter gets.", "$0 event -name=deploy v42", event},
-      {"rtt", "Estimates the round-trip time between nodes", "[options] NODE1 [NODE2]",
-       "Estimates the round-trip time from one node to another, or to the agent's own.",
+      {"event", "Fire a user event", "[options] -name NAME [PAYLOAD]",
+       "Broadcasts a user event to the agents of a datacenter over gossip. Watches of type event "
+       "receive it. Delivery is best effort.",
+       "$0 event -name=deploy v42", event},
+      {"rtt", "Estimate the round-trip time between nodes", "[options] NODE1 [NODE2]",
+       "Estimates the round-trip time between two nodes from their network coordinates. NODE2 "
+       "defaults to the agent's node.",
        "$0 rtt web-1 web-2", rtt},
   };
 }

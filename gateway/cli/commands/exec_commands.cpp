@@ -17,14 +17,18 @@ using messages::failure;
 using messages::result;
 
 void add_flags(exec_options& options, messages::go_flags& flags) {
-  flags.add("node", &options.node, "Regular expression for the nodes that run it.")
-      .add("service", &options.service, "Regular expression for services of these nodes.")
-      .add("tag", &options.tag, "Regular expression for tags of these services.")
-      .add("prefix", &options.prefix, "Where in the key/value store nodes find it and answer.")
-      .add("wait", &options.wait, "It is over once no node has said anything for so long.")
-      .add("wait-repl", &options.replication_wait, "How long servers have to copy it.")
-      .add("shell", &options.by_shell, "Give it to a shell; else it is a program and arguments.")
-      .add("verbose", &options.is_verbose, "Tell each step.");
+  flags.add("node", &options.node, "Regular expression that selects nodes by name.")
+      .add("service", &options.service,
+           "Regular expression that selects nodes by the services they run.")
+      .add("tag", &options.tag,
+           "Regular expression that selects nodes by service tag. Requires -service.")
+      .add("prefix", &options.prefix, "KV prefix that stores the job and its results.")
+      .add("wait", &options.wait, "Stop waiting after this long without a response from any node.")
+      .add("wait-repl", &options.replication_wait,
+           "Time to let the job replicate to all servers before notifying the nodes.")
+      .add("shell", &options.by_shell,
+           "Run the command in a shell. With -shell=false, run it directly.")
+      .add("verbose", &options.is_verbose, "Print progress messages.");
 }
 
 result<void> check(const exec_options& options) {
@@ -91,10 +95,10 @@ int exec(const command& self, const std::vector<std::string>& args, const termin
 }  // namespace
 
 std::vector<command> exec_commands() {
-  return {{"exec", "Runs a program on many nodes", "[options] [-|COMMAND...]",
-           "Runs a command on every node that is meant, or with - the script on standard\n"
-           "input, and shows what comes of it. Exits with 2 if it failed anywhere. Only\n"
-           "agents with disable_remote_exec = false run anything.",
+  return {{"exec", "Run a command on remote nodes", "[options] [-|COMMAND...]",
+           "Runs a command on the selected nodes and prints their output. With -, runs the script "
+           "read from standard input. Only agents with disable_remote_exec = false run it. Exits "
+           "with 2 if it fails on any node.",
            "$0 exec -service=web uptime\n$0 exec -node='^db' - <check.sh", exec}};
 }
 

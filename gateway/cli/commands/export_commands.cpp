@@ -79,9 +79,10 @@ int export_service(const command& self, const std::vector<std::string>& args,
   std::vector<std::string> partitions;
   api_client client;
   messages::go_flags flags;
-  flags.add("name", &name, "Name of the service; * is each of them.")
-      .add("consumer-peers", &peers, "Names of the peers that may use it, with commas.")
-      .add("consumer-partitions", &partitions, "Partitions, which only Consul Enterprise has.");
+  flags.add("name", &name, "Name of the service to export, or * for all services. Required.")
+      .add("consumer-peers", &peers, "Comma-separated names of the cluster peers to export to.")
+      .add("consumer-partitions", &partitions,
+           "Not supported: admin partitions are a Consul Enterprise feature.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -112,7 +113,7 @@ int export_service(const command& self, const std::vector<std::string>& args,
     return failed_request(with, fmt::format("Error exporting service \"{}\"", name),
                           answer.error());
   if (!answer->body.starts_with("true")) {
-    with.err("Somebody else has changed what is exported in the meantime: try again\n");
+    with.err("Error: the exported-services config entry was modified concurrently; try again\n");
     return 1;
   }
   with.out(fmt::format("Exported service \"{}\" to {}\n", name, fmt::join(peers, ", ")));
@@ -125,7 +126,7 @@ int list_exported(const command& self, const std::vector<std::string>& args, con
   api_client client;
   messages::go_flags flags;
   format.add_flag(flags);
-  flags.add("filter", &filter, "Only those that it matches.");
+  flags.add("filter", &filter, "Filter expression to apply to the exported services.");
   client.add_flags(flags);
   if (const auto done = format.read_flags(self, flags, args, with))
     return *done;
@@ -161,13 +162,12 @@ int list_exported(const command& self, const std::vector<std::string>& args, con
 
 std::vector<command> export_commands() {
   return {
-      {"services export", "Lets peers use a service", "[options]",
-       "Adds a service to what peers may use: to the configuration entry\n"
-       "exported-services. What a peer then sees is told by \"$0 services\n"
-       "exported-services\".",
+      {"services export", "Export a service to cluster peers", "[options]",
+       "Adds a service to the exported-services config entry. The entry is stored, but has no "
+       "effect on traffic: cluster peering is not implemented.",
        "$0 services export -name=web -consumer-peers=east,west", export_service},
-      {"services exported-services", "Lists which services peers may use", "[options]",
-       "Lists the services that are exported, each with the peers that may use it.",
+      {"services exported-services", "List exported services", "[options]",
+       "Lists the services in the exported-services config entry, with their consumer peers.",
        "$0 services exported-services -format=json", list_exported},
   };
 }

@@ -34,8 +34,8 @@ struct audit_request {
 
   std::optional<int> read(const command& self, const std::vector<std::string>& args,
                           const terminal& with) {
-    flags.add("destination", &destination, "Only the connections to this service.");
-    format.add_flag(flags, "pretty or json.");
+    flags.add("destination", &destination, "Include only connections to this service.");
+    format.add_flag(flags, "Output format: pretty or json.");
     client.add_flags(flags);
     if (const auto done = format.read_flags(self, flags, args, with))
       return done;
@@ -79,7 +79,7 @@ std::string observed_table(const observed_rows& observed) {
 int show_observed(const command& self, const std::vector<std::string>& args, const terminal& with) {
   audit_request request;
   bool clears = false;
-  request.flags.add("clear", &clears, "Forget the connections instead of listing them.");
+  request.flags.add("clear", &clears, "Delete the recorded connections instead of listing them.");
   if (const auto done = request.read(self, args, with))
     return *done;
   const auto answer =
@@ -178,11 +178,11 @@ int suggest(const command& self, const std::vector<std::string>& args, const ter
 
 std::vector<command> intention_audit_commands() {
   return {
-      {"intention observed", "Lists the connections that proxies have seen", "[options]",
+      {"intention observed", "List the connections that proxies have observed", "[options]",
        "Lists which services have connected to which in this datacenter, as reported\n"
        "by proxies with audit_connections = true in their Config.",
        "$0 intention observed\n$0 intention observed -clear -destination=db", show_observed},
-      {"intention suggest", "Prints the intentions that observed traffic needs", "[options]",
+      {"intention suggest", "Suggest intentions for the observed traffic", "[options]",
        "Prints the commands that would allow exactly the observed, allowed traffic\n"
        "under default deny. It reads all datacenters unless -datacenter names one,\n"
        "and fails if one is unreachable or ACLs hide a connection. Denied pairs\n"

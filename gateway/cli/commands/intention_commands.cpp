@@ -164,8 +164,9 @@ int create_intention(const command& self, const word_list& args, const terminal&
   messages::go_flags flags;
   flags.add("allow", &options.allow, "Allow the connections. This is the default.")
       .add("deny", &options.deny, "Deny the connections.")
-      .add("file", &options.from_files, "The arguments are JSON files; - is standard input.")
-      .add("meta", &options.meta, "Metadata as key=value. May be repeated.")
+      .add("file", &options.from_files,
+           "Treat the arguments as JSON files; - reads standard input.")
+      .add("meta", &options.meta, "Metadata as key=value. Can be repeated.")
       .add("replace", &options.replace,
            "Replace an intention with the same source and destination.");
   client.add_flags(flags);
@@ -270,8 +271,9 @@ int match_intentions(const command& self, const word_list& args, const terminal&
   intention_request request;
   bool by_source = false;
   bool by_destination = false;
-  request.flags.add("source", &by_source, "The service is the source.")
-      .add("destination", &by_destination, "The service is the destination. This is the default.");
+  request.flags.add("source", &by_source, "Match the service as the source.")
+      .add("destination", &by_destination,
+           "Match the service as the destination. This is the default.");
   if (const auto done = request.read(self, args, with))
     return *done;
   if (request.flags.rest().size() != 1)
@@ -331,29 +333,29 @@ int check_connection(const command& self, const word_list& args, const terminal&
 
 std::vector<command> intention_commands() {
   std::vector<command> all = {
-      {"intention create", "Allows or denies connections between two services",
+      {"intention create", "Allow or deny connections between two services",
        "[options] SRC DST | -file FILE...",
-       "Creates an intention from SRC to DST; * stands for every service. With -file,\n"
-       "each file holds one intention in JSON, or an array of them.",
+       "Creates an intention from SRC to DST; * matches every service. With -file, each file "
+       "contains one intention in JSON, or an array of them.",
        "$0 intention create web db\n$0 intention create -deny -replace '*' db", create_intention},
-      {"intention list", "Lists the intentions", "[options]",
+      {"intention list", "List intentions", "[options]",
        "Lists the intentions, highest precedence first. Exits with 2 if there are\nnone.",
        "$0 intention list", list_intentions},
-      {"intention get", "Shows an intention", "[options] SRC DST | ID",
+      {"intention get", "Show an intention", "[options] SRC DST | ID",
        "Shows the intention with exactly this source and destination, or this ID.",
        "$0 intention get web db", get_intention},
-      {"intention delete", "Deletes an intention", "[options] SRC DST | ID",
+      {"intention delete", "Delete an intention", "[options] SRC DST | ID",
        "Deletes the intention with exactly this source and destination, or this ID.",
        "$0 intention delete web db", delete_intention},
-      {"intention match", "Lists the intentions that apply to a service", "[options] SERVICE",
+      {"intention match", "List the intentions that apply to a service", "[options] SERVICE",
        "Lists the intentions that apply to a destination or a source, in the order\n"
        "in which they are evaluated.",
        "$0 intention match db\n$0 intention match -source web", match_intentions},
-      {"intention check", "Tells whether a service may connect to another", "[options] SRC DST",
-       "Tells whether SRC may connect to DST. Exits with 0 if it is allowed, 1 if it\n"
+      {"intention check", "Check whether a connection is allowed", "[options] SRC DST",
+       "Checks whether SRC may connect to DST. Exits with 0 if the connection is allowed, 1 if it "
        "is denied, and 2 on an error.",
        "$0 intention check web db", check_connection<false>},
-      {"intention why", "Tells why a connection is allowed or denied", "[options] SRC DST",
+      {"intention why", "Explain why a connection is allowed or denied", "[options] SRC DST",
        "Names the intention or default policy that decides whether SRC may connect\n"
        "to DST, and what it overrides. Exits with 0 if it is allowed, 1 if it is\n"
        "denied, and 2 on an error.",

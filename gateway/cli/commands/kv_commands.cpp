@@ -132,12 +132,14 @@ int kv_get(const command& self, const std::vector<std::string>& args, const term
   get_options options;
   api_client client;
   messages::go_flags flags;
-  flags.add("base64", &options.base64, "Show values as base64.")
-      .add("detailed", &options.detailed, "Show everything that is known of an entry.")
+  flags.add("base64", &options.base64, "Print values in Base64.")
+      .add("detailed", &options.detailed,
+           "Also show each entry's indexes, flags, session and expiration time.")
       .add("keys", &options.keys,
-           "Show only keys: the next level below the prefix, or all with -recurse.")
+           "List only key names: one level below the prefix, or all levels with -recurse.")
       .add("recurse", &options.recurse, "Show every entry whose key starts with the prefix.")
-      .add("separator", &options.separator, "Cut keys behind this, with -keys.");
+      .add("separator", &options.separator,
+           "With -keys: list key names only up to this separator.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -180,14 +182,18 @@ int kv_put(const command& self, const std::vector<std::string>& args, const term
   put_options options;
   api_client client;
   messages::go_flags flags;
-  flags.add("acquire", &options.acquire, "Take the lock on the key; needs -session.")
-      .add("base64", &options.base64, "The data is base64.")
-      .add("cas", &options.cas, "Write only if -modify-index is the key's.")
-      .add("flags", &options.flags, "Number kept with the value.")
-      .add("modify-index", &options.modify_index, "For -cas; 0: only if the key is absent.")
-      .add("release", &options.release, "Give the lock on the key back; needs -session.")
-      .add("session", &options.session, "Session for -acquire and -release.")
-      .add("ttl", &options.ttl, "How long the key is to be there, as in 30s; else for good.");
+  flags.add("acquire", &options.acquire, "Acquire the lock on the key. Requires -session.")
+      .add("base64", &options.base64, "Decode DATA from Base64.")
+      .add("cas", &options.cas,
+           "Check-and-set: write only if the key's ModifyIndex equals -modify-index.")
+      .add("flags", &options.flags,
+           "Unsigned integer to store with the value, for the application's own use.")
+      .add("modify-index", &options.modify_index,
+           "Expected ModifyIndex for -cas; 0 means that the key must not exist.")
+      .add("release", &options.release, "Release the lock on the key. Requires -session.")
+      .add("session", &options.session, "Session ID for -acquire and -release.")
+      .add("ttl", &options.ttl,
+           "Delete the key after this time, such as 30s. Default: no expiration.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -232,8 +238,9 @@ int kv_delete(const command& self, const std::vector<std::string>& args, const t
   std::uint64_t modify_index = 0;
   api_client client;
   messages::go_flags flags;
-  flags.add("cas", &cas, "Delete only if -modify-index is the key's.")
-      .add("modify-index", &modify_index, "For -cas.")
+  flags
+      .add("cas", &cas, "Check-and-set: delete only if the key's ModifyIndex equals -modify-index.")
+      .add("modify-index", &modify_index, "Expected ModifyIndex for -cas.")
       .add("recurse", &recurse, "Delete every key that starts with the prefix.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
@@ -295,19 +302,22 @@ int kv_export(const command& self, const std::vector<std::string>& args, const t
 
 std::vector<command> kv_commands() {
   return {
-      {"kv get", "Retrieves or lists data from the key/value store", "[options] [KEY_OR_PREFIX]",
-       "Shows the value of a key, or with -recurse or -keys what is below a prefix.",
+      {"kv get", "Read or list keys in the KV store", "[options] [KEY_OR_PREFIX]",
+       "Prints the value of a key, or with -recurse or -keys the entries under a prefix. Exits "
+       "with 1 if a single key does not exist.",
        "$0 kv get app/limit\n$0 kv get -recurse app/", kv_get},
-      {"kv put", "Sets or updates data in the key/value store", "[options] KEY [DATA]",
-       "Writes data to a key: the text given, @file, or - for standard input.",
+      {"kv put", "Write a key to the KV store", "[options] KEY [DATA]",
+       "Writes DATA to a key. DATA is the text itself, @FILE, or - for standard input.",
        "$0 kv put app/limit 10\n$0 kv put app/settings @settings.json", kv_put},
-      {"kv delete", "Removes data from the key/value store", "[options] KEY_OR_PREFIX",
-       "Removes a key, or a whole prefix.", "$0 kv delete app/limit\n$0 kv delete -recurse app/",
-       kv_delete},
-      {"kv export", "Exports a tree from the key/value store as JSON", "[options] [PREFIX]",
-       "Writes what is below a prefix as JSON.", "$0 kv export app/ > app.json", kv_export},
-      {"kv import", "Imports a tree stored as JSON to the key/value store", "[options] DATA",
-       "Writes what `kv export` made: the text given, @file, or - for standard input.",
+      {"kv delete", "Delete keys from the KV store", "[options] KEY_OR_PREFIX",
+       "Deletes a key, or with -recurse all keys under a prefix.",
+       "$0 kv delete app/limit\n$0 kv delete -recurse app/", kv_delete},
+      {"kv export", "Export keys from the KV store as JSON", "[options] [PREFIX]",
+       "Prints all entries under a prefix as JSON, for `$0 kv import`.",
+       "$0 kv export app/ > app.json", kv_export},
+      {"kv import", "Import keys into the KV store from JSON", "[options] DATA",
+       "Imports the output of `$0 kv export`. DATA is the JSON text, @FILE, or - for standard "
+       "input. Keys that have expired are skipped.",
        "$0 kv import @app.json", kv_import},
   };
 }

@@ -53,7 +53,7 @@ result<KvEntry> parse_entry(const json::value& from) {
       !read)
     return read.error();
   if (entry.key().empty())
-    return failure{errc::bad_request, "it has no key"};
+    return failure{errc::bad_request, "missing key"};
   return entry;
 }
 
@@ -122,7 +122,7 @@ int write_all(const api_client& client, const std::vector<KvEntry>& entries,
     const auto ttl = time_left(entry);
     if (!ttl) {
       ++written;
-      with.out("Not imported, for its time is over: " + entry.key() + "\n");
+      with.out("Skipped expired key: " + entry.key() + "\n");
       continue;
     }
     const auto done = write(client, entry, *ttl);
@@ -148,7 +148,7 @@ int kv_import(const command& self, const std::vector<std::string>& args, const t
   std::string prefix;
   api_client client;
   messages::go_flags flags;
-  flags.add("prefix", &prefix, "Put before every key.");
+  flags.add("prefix", &prefix, "Prefix to prepend to every imported key.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;

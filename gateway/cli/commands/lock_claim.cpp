@@ -138,8 +138,9 @@ class slot_claim final : public lock_claim {
                              {{"acquire", session}, {"flags", std::to_string(slots_flags)}});
     if (done && *done)
       return {};
-    return while_it("make contender entry",
-                    done ? failure{errc::conflict, "somebody else has locked it"} : done.error());
+    return while_it(
+        "make contender entry",
+        done ? failure{errc::conflict, "the key is locked by another session"} : done.error());
   }
 
   result<lock_view> look(api_client::parameters query) const override {

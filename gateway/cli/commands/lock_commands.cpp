@@ -7,8 +7,8 @@
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
 #include "gateway/cli/commands/lock_holder.hpp"
+#include "gateway/cli/commands/lock_job.hpp"
 #include "gateway/cli/json_text.hpp"
-#include "gateway/cli/user_program.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -27,17 +27,23 @@ struct lock_wishes {
   bool is_verbose = false;
 
   void add_flags(messages::go_flags& flags) {
-    flags.add("child-exit-code", &shows_failure, "Exit with 2 if the child fails; else with 0.")
-        .add("n", &limit, "How many may hold the lock at once.")
+    flags
+        .add("child-exit-code", &shows_failure,
+             "Exit with 2 if the child fails. Without this flag, its exit status is ignored.")
+        .add("n", &limit,
+             "Maximum number of concurrent holders. More than 1 makes the lock a semaphore.")
         .add("monitor-retry", &retries,
-             "How many times in a row the agent may fail to say who holds the lock, a second "
-             "apart, before it counts as lost.")
-        .add("name", &session_name, "Name of the lock's session; by default what is run.")
-        .add("pass-stdin", &passes_input, "Let the child read the command's standard input.")
-        .add("shell", &by_shell, "Run the child by a shell: that in SHELL, or /bin/sh.")
-        .add("timeout", &timeout, "Give up if the lock is not there by then; 0s: never.")
-        .add("try", &timeout, "Older name of -timeout.")
-        .add("verbose", &is_verbose, "Say what is done.");
+             "Number of times to retry a failed read of the lock, one second apart, before "
+             "treating the lock as lost.")
+        .add("name", &session_name,
+             "Name of the lock's session. Default: derived from the command and prefix.")
+        .add("pass-stdin", &passes_input, "Pass standard input to the child.")
+        .add("shell", &by_shell, "Run the child in a shell. With -shell=false, run it directly.")
+        .add("timeout", &timeout,
+             "Maximum time to wait for the lock, such as 1m. Default: no timeout.")
+        .add("try", &timeout, "Deprecated: use -timeout.")
+        .add("verbose", &is_verbose, "Print progress messages.")
+        .variable("SHELL", "Shell for -shell. Default: /bin/sh");
   }
 
   // Empty: nothing is wrong.
@@ -79,10 +85,7 @@ class locked_run {
       with_->err("Shutdown triggered or timeout during lock acquisition\n");
       return 1;
     }
-    // Ctrl-Z would stop the command alone, and the lock be lost while the child goes on.
-    const auto before = wanted_->passes_input ? SIG_DFL : std::signal(SIGTSTP, SIG_IGN);
     const bool is_done = run();
-    std::signal(SIGTSTP, before);
     if (const auto back = holder_.give_back(); !back)
       return failed_request(*with_, "Lock release failed", back.error());
     const auto clean = holder_.clean_up();
@@ -101,53 +104,59 @@ class locked_run {
   // Whether the child has done what it was to do, or was ended by the user.
   bool run() {
     say("Starting handler");
-    const auto child = user_program::start(
+    lock_job job;
+    const auto started = job.start(
         words_, wanted_->by_shell,
         {.text = {}, .variables = {"CONSUL_LOCK_HELD=true"}, .is_ours = wanted_->passes_input});
-    if (!child) {
-      failed_request(*with_, "Error starting handler", child.error());
+    if (!started) {
+      failed_request(*with_, "Error starting handler", started.error());
       return false;
     }
-    const attention end_of_child{.descriptors = {(*child)->exit_descriptor()}};
-    for (;;) {
-      const auto lost = holder_.keep({signals_.descriptor(), (*child)->exit_descriptor()});
-      if (end_of_child.is_called())
-        return has_succeeded(**child);
-      if (!lost.empty()) {
-        with_->err(fmt::format("Lock lost, ending the child: {}\n", lost));
-        (*child)->end();
-        return false;
+    bool is_lost = false;
+    while (!job.poll()) {
+      const std::vector<int> events{signals_.descriptor(), job.exit_descriptor()};
+      if (is_lost) {
+        attention next_poll{.descriptors = events};
+        next_poll.wait_at_most(lock_holder::poll_interval);
+        wait_for(-1, 0, next_poll);
+      } else if (const auto why = holder_.keep(events, [&job] { return job.poll(); });
+                 !why.empty() && !job.poll()) {
+        is_lost = true;
+        job.terminate({SIGTERM});
+        with_->err(fmt::format("Lock lost, terminating the child: {}\n", why));
       }
-      if (pass_signals_on(**child))
-        return true;
+      forward_signals(job);
     }
+    return !is_lost && (is_shutting_down_ || has_succeeded(job));
   }
 
-  bool has_succeeded(user_program& child) const {
-    const auto why = child.wait();
+  bool has_succeeded(const lock_job& job) const {
+    const auto why = job.failure_text();
     if (!why.empty())
       with_->err(fmt::format("Error running handler: {}\n", why));
     say("Child terminated, releasing lock");
     return why.empty();
   }
 
-  // True: the child has ended by one. What others mean is the child's to say.
-  bool pass_signals_on(user_program& child) const {
-    while (const auto signal = signals_.next()) {
-      if (*signal == SIGINT || *signal == SIGTERM) {
-        say("Shutdown triggered, ending the child");
-        child.end(*signal);
-        return true;
+  // Only SIGINT and SIGTERM force the job to exit: a job may use the others to reload.
+  void forward_signals(lock_job& job) {
+    while (const auto signal = signals_.next_with_origin()) {
+      if (signal->number == SIGINT || signal->number == SIGTERM) {
+        is_shutting_down_ = true;
+        job.terminate(*signal);
+        say("Shutdown triggered, terminating the child");
+      } else if (signal->number != SIGPIPE) {
+        job.send(*signal);
       }
-      child.send(*signal);
     }
-    return false;
   }
 
   const lock_wishes* wanted_;
   std::vector<std::string> words_;
   const terminal* with_;
-  caught_signals signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2};
+  // SIGPIPE, so that a closed output pipe cannot end the command before its job.
+  caught_signals signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGPIPE};
+  bool is_shutting_down_ = false;
   lock_holder holder_;
 };
 
@@ -180,11 +189,13 @@ int lock(const command& self, const std::vector<std::string>& args, const termin
 
 std::vector<command> lock_commands() {
   return {
-      {"lock", "Runs a command while it holds a lock", "[options] PREFIX CHILD...",
-       "Waits for the lock at a prefix of the key/value store, runs the child and gives\n"
-       "the lock back. Signals are passed on to the child. If the lock is lost, the child\n"
-       "is asked to end, and is killed after five seconds. It finds CONSUL_LOCK_HELD=true\n"
-       "in its environment.",
+      {"lock", "Run a command while holding a lock", "[options] PREFIX CHILD...",
+       "Acquires the lock at a KV prefix, runs the child with CONSUL_LOCK_HELD=true in its "
+       "environment, and releases the lock once every process of the job has exited, including "
+       "background processes. A daemon that detaches with setsid is not part of the "
+       "job.\n\nSIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 are forwarded to the whole job. SIGINT and "
+       "SIGTERM are forwarded too, and SIGKILL follows after 5 seconds. If the lock is lost, the "
+       "job gets SIGTERM, and SIGKILL after 5 seconds.",
        "$0 lock jobs/backup ./backup.sh\n$0 lock -n=3 -timeout=1m jobs/import ./import.sh", lock},
   };
 }

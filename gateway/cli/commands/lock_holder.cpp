@@ -74,7 +74,7 @@ result<bool> lock_holder::take(const std::string& session_name, attention& mindi
     return unless_over(announced.error());
   for (std::uint64_t index = 0; !is_over();) {
     if (!renew())
-      return failure{messages::errc::failed, "the session has ended"};
+      return failure{messages::errc::failed, "the session was invalidated"};
     const auto seen = claim_->look({{"index", std::to_string(index)}, {"wait", look_wait}});
     if (!seen)
       return unless_over(seen.error());
@@ -93,26 +93,40 @@ result<bool> lock_holder::take(const std::string& session_name, attention& mindi
   return false;
 }
 
-std::string lock_holder::keep(const std::vector<int>& descriptors) {
+std::string lock_holder::keep(const std::vector<int>& descriptors,
+                              const std::function<bool()>& is_done) {
   attention minding{.descriptors = descriptors};
+  bool done = false;
+  clock::time_point deadline;
+  minding.when_due = [&]() -> std::optional<clock::time_point> {
+    done = done || is_done();
+    if (done || clock::now() >= deadline)
+      return std::nullopt;
+    return std::min(deadline, clock::now() + poll_interval);
+  };
+  const auto set_timeout = [&](clock::duration timeout) {
+    minding.until = clock::now();
+    deadline = minding.until + timeout;
+  };
+  const auto is_interrupted = [&] { return done || minding.is_called(); };
   client_->mind(&minding);
   std::uint64_t index = 0;
-  for (std::int64_t failures = 0; !minding.is_called();) {
-    minding.wait_at_most(answer_time);
+  for (std::int64_t failures = 0; !is_interrupted();) {
+    set_timeout(answer_time);
     if (!renew())
-      return "its session has ended";
+      return "the session was invalidated";
     if (clock::now() - renewed_ >= session_ttl)
-      return fmt::format("the agent has not renewed its session for {}s", session_ttl / 1s);
+      return fmt::format("failed to renew the session for {}s", session_ttl / 1s);
     const auto seen =
         claim_->look({{"index", std::to_string(index)}, {"wait", look_wait}, {"consistent", ""}});
     if (seen && !claim_->is_held(*seen, session_))
-      return "it is not held any more";
+      return "the session no longer holds the lock";
     index = seen ? seen->index : 0;
     failures = seen ? 0 : failures + 1;
-    if (failures > retries_ && !minding.is_called())
+    if (failures > retries_ && !is_interrupted())
       return seen.error().detail;
     if (!seen) {
-      minding.wait_at_most(pause);
+      set_timeout(pause);
       wait_for(-1, 0, minding);
     }
   }

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -25,8 +26,10 @@ class lock_holder {
 
   // Waits for it; false: something else called, or the time was over.
   messages::result<bool> take(const std::string& session_name, attention& minding);
-  // Returns once the lock is lost, and says why; or, empty, once something calls.
-  std::string keep(const std::vector<int>& descriptors);
+  // Renews the session until the lock is lost, and returns why. Returns empty once a descriptor is
+  // readable or `is_done` returns true; that is called every `poll_interval`, even during requests.
+  std::string keep(const std::vector<int>& descriptors, const std::function<bool()>& is_done);
+  static constexpr std::chrono::milliseconds poll_interval{100};
   messages::result<void> give_back();
   // Removes what nobody needs; false: others do.
   messages::result<bool> clean_up();

@@ -31,7 +31,8 @@ messages::result<lock_slots> parse_lock_slots(std::string_view json) {
   const auto* limit = object == nullptr ? nullptr : object->if_contains("Limit");
   const auto* holders = object == nullptr ? nullptr : object->if_contains("Holders");
   if (limit == nullptr || !limit->is_int64() || (holders != nullptr && !holders->is_object()))
-    return messages::failure{messages::errc::corrupt, "lock decoding failed: it names no holders"};
+    return messages::failure{messages::errc::corrupt,
+                             "lock decoding failed: expected a JSON object with Limit and Holders"};
   lock_slots slots{.limit = limit->as_int64()};
   if (holders != nullptr) {
     for (const auto& each : holders->as_object())

@@ -25,18 +25,26 @@ struct auth_method_given {
   std::optional<std::string> host, ca_cert, account;
 
   void add_flags(messages::go_flags& flags, bool is_new) {
-    flags.add("name", &name, "The method's name.")
-        .add("display-name", &display_name, "What people are shown in place of the name.")
-        .add("description", &description, "What it is for.")
-        .add("config", &config, "Its settings in JSON: the text, @FILE, or - for standard input.")
-        .add("max-token-ttl", &ttl, "How long tokens made by it are good for; else for ever.")
-        .add("token-locality", &locality, "local or global: where its tokens are good.")
-        .add("token-name-format", &name_format, "What its tokens are called.")
-        .add("kubernetes-host", &host, "The Kubernetes API server, as https://10.0.0.1:6443.")
-        .add("kubernetes-ca-cert", &ca_cert, "Its authority in PEM: the text, @FILE, or -.")
-        .add("kubernetes-service-account-jwt", &account, "The token to ask it with.");
+    flags.add("name", &name, "Name of the auth method. Required.")
+        .add("display-name", &display_name, "Name to display in user interfaces.")
+        .add("description", &description, "Human-readable description.")
+        .add("config", &config,
+             "Configuration of the auth method in JSON: the text, @FILE, or - for standard input.")
+        .add("max-token-ttl", &ttl,
+             "Lifetime of the tokens that it creates, such as 1h. Without it, they do not expire.")
+        .add("token-locality", &locality,
+             "Scope of the tokens that it creates: local or global. Without it, they are local.")
+        .add("token-name-format", &name_format,
+             "Template for the names of the tokens that it creates.")
+        .add("kubernetes-host", &host,
+             "URL of the Kubernetes API server, such as https://10.0.0.1:6443.")
+        .add("kubernetes-ca-cert", &ca_cert,
+             "CA certificate of the Kubernetes API server in PEM: the text, @FILE, or - for "
+             "standard input.")
+        .add("kubernetes-service-account-jwt", &account,
+             "Service account JWT for calls to the Kubernetes TokenReview API.");
     if (is_new)
-      flags.add("type", &type, "Who vouches: jwt or kubernetes.");
+      flags.add("type", &type, "Type of the auth method: jwt or kubernetes. Required.");
   }
 
   messages::result<void> apply_to(json::object& body, const terminal& with) const {
@@ -96,7 +104,7 @@ int update_auth_method(const command& self, const texts& args, const terminal& w
   auth_method_given given;
   bool no_merge = false;
   given.add_flags(request.flags, false);
-  request.flags.add("no-merge", &no_merge, "What is not given is taken away.");
+  request.flags.add("no-merge", &no_merge, "Clear the fields that are not specified.");
   if (const auto done = request.read(args))
     return *done;
   if (given.name.empty())
@@ -119,13 +127,20 @@ struct binding_rule_given {
   std::map<std::string, std::string> variables;
 
   void add_flags(messages::go_flags& flags, bool is_new) {
-    flags.add("bind-type", &kind, "service (the default), node, role, policy or templated-policy.")
-        .add("bind-name", &name, "Its name; ${value.NAME} stands for what the login says.")
-        .add("bind-vars", &variables, "What a template is filled in with, as name=web.")
-        .add("selector", &selector, "Which logins, as value.team==ops; else all.")
-        .add("description", &description, "What it is for.");
+    flags
+        .add("bind-type", &kind,
+             "What to grant: service, node, role, policy or templated-policy. A new rule defaults "
+             "to service.")
+        .add("bind-name", &name,
+             "Name of the identity, role or policy to grant. ${value.NAME} expands to an attribute "
+             "of the login.")
+        .add("bind-vars", &variables, "Variable for a templated policy, such as name=web.")
+        .add("selector", &selector,
+             "Expression that a login must match, such as value.team==ops. An empty selector "
+             "matches every login.")
+        .add("description", &description, "Human-readable description.");
     if (is_new)
-      flags.add("method", &method, "The auth method that it is for.");
+      flags.add("method", &method, "Name of the auth method that the rule applies to. Required.");
   }
   void apply_to(json::object& body) const {
     for (const auto& [key, value] :
@@ -163,8 +178,8 @@ int update_binding_rule(const command& self, const texts& args, const terminal& 
   std::string id;
   bool no_merge = false;
   given.add_flags(request.flags, false);
-  request.flags.add("id", &id, "Which rule.")
-      .add("no-merge", &no_merge, "What is not given is taken away.");
+  request.flags.add("id", &id, "ID or unique ID prefix of the binding rule. Required.")
+      .add("no-merge", &no_merge, "Clear the fields that are not specified.");
   if (const auto done = request.read(args))
     return *done;
   if (id.empty())
@@ -187,7 +202,7 @@ int list_binding_rules(const command& self, const texts& args, const terminal& w
   acl_request request(self, with);
   request.add_meta();
   std::string method;
-  request.flags.add("method", &method, "Only the rules of this auth method.");
+  request.flags.add("method", &method, "List only the rules of this auth method.");
   if (const auto done = request.read(args))
     return *done;
   api_client::parameters query;
@@ -205,9 +220,12 @@ struct kind_of_row {
   const char* flag;
   const char* what;   // "auth method"
   const char* title;  // "Auth method"
+  const char* label;  // of the flag's value, in help
 };
-constexpr kind_of_row auth_methods{"/v1/acl/auth-method/", "name", "auth method", "Auth method"};
-constexpr kind_of_row binding_rules{"/v1/acl/binding-rule/", "id", "binding rule", "Binding rule"};
+constexpr kind_of_row auth_methods{"/v1/acl/auth-method/", "name", "auth method", "Auth method",
+                                   "name"};
+constexpr kind_of_row binding_rules{"/v1/acl/binding-rule/", "id", "binding rule", "Binding rule",
+                                    "ID or a unique prefix of it"};
 
 messages::result<std::string> row_key(const acl_request& request, const kind_of_row& kind,
                                       const std::string& given) {
@@ -221,7 +239,8 @@ int read_one(const command& self, const texts& args, const terminal& with) {
   acl_request request(self, with);
   request.add_meta();
   std::string which;
-  request.flags.add(kind->flag, &which, "Which one.");
+  request.flags.add(kind->flag, &which,
+                    fmt::format("The {}'s {}. Required.", kind->what, kind->label));
   if (const auto done = request.read(args))
     return *done;
   if (which.empty())
@@ -235,9 +254,10 @@ int read_one(const command& self, const texts& args, const terminal& with) {
 
 template <const kind_of_row* kind>
 int delete_one(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+  acl_request request(self, with, acl_request::format_unused);
   std::string which;
-  request.flags.add(kind->flag, &which, "Which one.");
+  request.flags.add(kind->flag, &which,
+                    fmt::format("The {}'s {}. Required.", kind->what, kind->label));
   if (const auto done = request.read(args))
     return *done;
   if (which.empty())
@@ -259,7 +279,7 @@ struct aws_login_flags {
   std::map<std::string, std::string> values;
 
   void add_flags(messages::go_flags& flags) {
-    const std::string unsupported = "Not supported: there is no aws-iam auth method.";
+    const std::string unsupported = "Not supported: the aws-iam auth method is not implemented.";
     for (const auto* name : {"aws-auto-bearer-token", "aws-include-entity"})
       flags.add(name, &switches[name], unsupported);
     for (const auto* name :
@@ -274,7 +294,7 @@ struct aws_login_flags {
 };
 
 int log_in(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+  acl_request request(self, with, acl_request::format_unused);
   std::string method;
   std::string bearer;
   std::string sink;
@@ -282,11 +302,12 @@ int log_in(const command& self, const texts& args, const terminal& with) {
   aws_login_flags aws;
   aws.add_flags(request.flags);
   std::map<std::string, std::string> meta;
-  request.flags.add("method", &method, "The auth method to log in by.")
-      .add("type", &type, "The auth method's type: jwt or kubernetes. Optional.")
-      .add("bearer-token-file", &bearer, "The file with what shows who you are.")
-      .add("token-sink-file", &sink, "Where the new token's secret is to be kept.")
-      .add("meta", &meta, "What the token is to say of itself, as KEY=VALUE.");
+  request.flags.add("method", &method, "Name of the auth method to log in with. Required.")
+      .add("type", &type, "Type of the auth method: jwt or kubernetes. Optional.")
+      .add("bearer-token-file", &bearer,
+           "File that contains the bearer token (a JWT) to authenticate with. Required.")
+      .add("token-sink-file", &sink, "File to write the new token's secret ID to. Required.")
+      .add("meta", &meta, "Metadata to record in the new token, as key=value. Can be repeated.");
   if (const auto done = request.read(args))
     return *done;
   if (aws.any())
@@ -319,7 +340,7 @@ int log_in(const command& self, const texts& args, const terminal& with) {
 }
 
 int log_out(const command& self, const texts& args, const terminal& with) {
-  acl_request request(self, with);
+  acl_request request(self, with, acl_request::format_unused);
   if (const auto done = request.read(args))
     return *done;
   const auto gone = request.client.expect("POST", "/v1/acl/logout");
@@ -330,39 +351,46 @@ int log_out(const command& self, const texts& args, const terminal& with) {
 
 std::vector<command> login_commands() {
   return {
-      {"acl auth-method create", "Lets people log in by somebody else's word", "[options]",
-       "By signed JSON Web Tokens, or by what a Kubernetes cluster says of them.",
+      {"acl auth-method create", "Create an auth method", "[options]",
+       "Creates an auth method, which exchanges a signed JWT or a Kubernetes service account token "
+       "for an ACL token.",
        "$0 acl auth-method create -name=ci -type=jwt -config=@ci.json", create_auth_method},
-      {"acl auth-method read", "Shows an auth method", "[options]", "With its configuration.",
-       "$0 acl auth-method read -name=ci", read_one<&auth_methods>},
-      {"acl auth-method update", "Changes an auth method", "[options]",
-       "What is not given stays as it is.", "$0 acl auth-method update -name=ci -max-token-ttl=1h",
-       update_auth_method},
-      {"acl auth-method delete", "Deletes an auth method", "[options]",
-       "The tokens that were got by it go with it.", "$0 acl auth-method delete -name=ci",
-       delete_one<&auth_methods>},
-      {"acl auth-method list", "Lists all auth methods", "[options]",
-       "Without their configuration.", "$0 acl auth-method list",
+      {"acl auth-method read", "Show an auth method", "[options]",
+       "Shows an auth method and its configuration.", "$0 acl auth-method read -name=ci",
+       read_one<&auth_methods>},
+      {"acl auth-method update", "Update an auth method", "[options]",
+       "Updates an auth method. Fields that are not specified keep their values.",
+       "$0 acl auth-method update -name=ci -max-token-ttl=1h", update_auth_method},
+      {"acl auth-method delete", "Delete an auth method", "[options]",
+       "Deletes an auth method and the tokens that were created with it.",
+       "$0 acl auth-method delete -name=ci", delete_one<&auth_methods>},
+      {"acl auth-method list", "List auth methods", "[options]",
+       "Lists all auth methods without their configuration.", "$0 acl auth-method list",
        list_all<&all_auth_methods, show_plain>},
-      {"acl binding-rule create", "Says what a login may do", "[options]",
-       "For those logins that the selector chooses.",
+      {"acl binding-rule create", "Create a binding rule", "[options]",
+       "Creates a rule that grants an identity, role or policy to the logins that match its "
+       "selector.",
        "$0 acl binding-rule create -method=ci -bind-type=role -bind-name=deployer",
        create_binding_rule},
-      {"acl binding-rule read", "Shows a binding rule", "[options]", "By its ID.",
-       "$0 acl binding-rule read -id=ID", read_one<&binding_rules>},
-      {"acl binding-rule update", "Changes a binding rule", "[options]",
-       "What is not given stays as it is.",
+      {"acl binding-rule read", "Show a binding rule", "[options]",
+       "Shows the binding rule with the given ID.", "$0 acl binding-rule read -id=ID",
+       read_one<&binding_rules>},
+      {"acl binding-rule update", "Update a binding rule", "[options]",
+       "Updates a binding rule. Fields that are not specified keep their values.",
        "$0 acl binding-rule update -id=ID -selector=value.team==ops", update_binding_rule},
-      {"acl binding-rule delete", "Deletes a binding rule", "[options]",
-       "Tokens that were got by it stay as they are.", "$0 acl binding-rule delete -id=ID",
-       delete_one<&binding_rules>},
-      {"acl binding-rule list", "Lists all binding rules", "[options]",
-       "Of every auth method, or of the one given by -method.", "$0 acl binding-rule list",
-       list_binding_rules},
-      {"login", "Gets a token by an auth method", "[options]",
-       "Keeps the token's secret in a file that only you can read.",
+      {"acl binding-rule delete", "Delete a binding rule", "[options]",
+       "Deletes a binding rule. Existing tokens keep the permissions that it granted.",
+       "$0 acl binding-rule delete -id=ID", delete_one<&binding_rules>},
+      {"acl binding-rule list", "List binding rules", "[options]",
+       "Lists the binding rules of all auth methods, or of the one given by -method.",
+       "$0 acl binding-rule list", list_binding_rules},
+      {"login", "Log in with an auth method", "[options]",
+       "Exchanges a bearer token for an ACL token, and writes the secret ID to a file that only "
+       "its owner can read.",
        "$0 login -method=ci -bearer-token-file=job.jwt -token-sink-file=token", log_in},
-      {"logout", "Ends a token that was got by login", "[options]", "The one that is shown.",
+      {"logout", "Destroy a token created by login", "[options]",
+       "Destroys the ACL token that authenticates this request. The token must have been created "
+       "by `$0 login`.",
        "$0 logout -token-file=token", log_out},
   };
 }

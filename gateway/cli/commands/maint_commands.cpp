@@ -106,16 +106,16 @@ int maint(const command& self, const std::vector<std::string>& args, const termi
   maintenance_options options;
   api_client client;
   messages::go_flags flags;
-  options.format.add_flag(flags,
-                          "Of the list: pretty, or json: its checks as the HTTP API answers.");
-  flags.add("disable", &options.disable, "Put the node or service back into use.")
-      .add("enable", &options.enable, "Take the node or service out of use.")
+  options.format.add_flag(flags, "Output format of the list: pretty or json.");
+  flags.add("disable", &options.disable, "Disable maintenance mode.")
+      .add("enable", &options.enable, "Enable maintenance mode.")
       .add("node", &options.node,
-           "Name of the node; the agent's own if not given. One that is away is told once it is "
-           "back.")
-      .add("reason", &options.reason, "Why, for whoever looks at its checks.")
+           "Name of the node. An offline node applies the change when it returns. Default: the "
+           "agent's node.")
+      .add("reason", &options.reason,
+           "With -enable: the reason, which is stored in the maintenance check's notes.")
       .add("service", &options.service,
-           "ID of a service of the node; the whole node if not given.");
+           "ID of a service instance on the node. Default: the whole node.");
   client.add_flags(flags);
   if (const auto done = options.format.read_flags(self, flags, args, with))
     return *done;
@@ -130,10 +130,10 @@ int maint(const command& self, const std::vector<std::string>& args, const termi
 }  // namespace
 
 std::vector<command> maint_commands() {
-  return {{"maint", "Takes a node or service out of use for a while", "[options]",
-           "Takes a node, or one of its services, out of use: DNS and queries for healthy\n"
-           "services pass over it. Without -enable and -disable it lists what is out\n"
-           "of use now, and why.",
+  return {{"maint", "Control node or service maintenance mode", "[options]",
+           "Puts a node or a service instance into maintenance mode, which excludes it from DNS "
+           "responses and from queries for healthy instances. Without -enable or -disable, lists "
+           "what is in maintenance mode and why.",
            "$0 maint -enable -service=web -reason=\"new disk\"\n$0 maint\n"
            "$0 maint -enable -node=app-6\n"
            "$0 maint -disable -service=web",

@@ -95,8 +95,8 @@ int remove_peer(const command& self, const std::vector<std::string>& args, const
   std::string id;
   api_client client;
   messages::go_flags flags;
-  flags.add("address", &address, "The server's address, IP:port, as list-peers shows it.")
-      .add("id", &id, "The server's ID.");
+  flags.add("address", &address, "Raft address of the server as IP:port, as shown by list-peers.")
+      .add("id", &id, "ID of the server, as shown by list-peers.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -119,7 +119,8 @@ int transfer_leader(const command& self, const std::vector<std::string>& args,
   std::string id;
   api_client client;
   messages::go_flags flags;
-  flags.add("id", &id, "The server that is to lead; without it the one that is furthest.");
+  flags.add("id", &id,
+            "ID of the server to become the leader. Default: the most up-to-date voter.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -188,20 +189,21 @@ struct rule_changes {
   void add_flags(messages::go_flags& flags) {
     flags
         .add("cleanup-dead-servers", &cleanup_dead_servers,
-             "Whether servers that died are taken out of the datacenter.")
+             "Remove dead servers from the Raft configuration automatically.")
         .add("disable-upgrade-migration", &disable_upgrade_migration,
-             "Kept for other tools; nothing here acts on it.")
+             "Stored for compatibility; has no effect.")
         .add("last-contact-threshold", &last_contact_threshold,
-             "A healthy server has heard from the leader within this time.")
+             "Maximum time without contact with the leader before a server is unhealthy.")
         .add("max-trailing-logs", &max_trailing_logs,
-             "A healthy server is at most this many log entries behind the leader.")
-        .add("min-quorum", &min_quorum, "Dead servers stay where fewer voters would be left.")
+             "Maximum number of log entries that a healthy server may trail the leader by.")
+        .add("min-quorum", &min_quorum,
+             "Minimum number of voters to keep when removing dead servers.")
         .add("redundancy-zone-tag", &redundancy_zone_tag,
-             "Kept for other tools; nothing here acts on it.")
+             "Stored for compatibility; has no effect.")
         .add("server-stabilization-time", &server_stabilization_time,
-             "How long a server must have been dead before it is taken out.")
+             "Time that a server must have been dead before it is removed.")
         .add("upgrade-version-tag", &upgrade_version_tag,
-             "Kept for other tools; nothing here acts on it.");
+             "Stored for compatibility; has no effect.");
   }
 
   void apply_to(json::object& rules) const {
@@ -338,23 +340,25 @@ int state(const command& self, const std::vector<std::string>& args, const termi
 
 std::vector<command> operator_commands() {
   return {
-      {"operator raft list-peers", "Shows the servers that Raft knows", "[options]",
-       "Shows the servers that Raft knows, and how far each one's log is.",
+      {"operator raft list-peers", "List the Raft peers", "[options]",
+       "Lists the servers in the Raft configuration and how far each trails the leader. Use -stale "
+       "if the cluster has no leader.",
        "$0 operator raft list-peers", list_peers},
-      {"operator raft remove-peer", "Takes a server out of Raft", "[options]",
-       "Takes a server out of Raft that is gone for good. While it is still a member,\n"
-       "\"$0 force-leave\" is the better way.",
+      {"operator raft remove-peer", "Remove a server from the Raft configuration", "[options]",
+       "Removes a permanently failed server from the Raft configuration. If `$0 members` still "
+       "lists it, use `$0 force-leave` instead.",
        "$0 operator raft remove-peer -address=10.0.0.3:8300", remove_peer},
-      {"operator raft transfer-leader", "Lets another server lead", "[options]",
-       "Lets another server lead.", "$0 operator raft transfer-leader", transfer_leader},
-      {"operator autopilot get-config", "Shows by what rules the servers are looked after",
-       "[options]", "Shows by what rules the servers are looked after.",
+      {"operator raft transfer-leader", "Transfer Raft leadership to another server", "[options]",
+       "Transfers Raft leadership to another voter.", "$0 operator raft transfer-leader",
+       transfer_leader},
+      {"operator autopilot get-config", "Show the Autopilot configuration", "[options]",
+       "Shows the thresholds for server health and dead server cleanup.",
        "$0 operator autopilot get-config", get_config},
-      {"operator autopilot set-config", "Changes by what rules the servers are looked after",
-       "[options]", "Changes the rules that are given and leaves the others.",
+      {"operator autopilot set-config", "Update the Autopilot configuration", "[options]",
+       "Updates the specified Autopilot settings. The others keep their values.",
        "$0 operator autopilot set-config -cleanup-dead-servers=false", set_config},
-      {"operator autopilot state", "Shows how each server does", "[options]",
-       "Shows how each server does and how many may fail.",
+      {"operator autopilot state", "Show server health and failure tolerance", "[options]",
+       "Shows the health of each server, and how many servers can fail without loss of quorum.",
        "$0 operator autopilot state -format=json", state},
   };
 }

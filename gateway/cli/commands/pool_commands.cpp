@@ -22,7 +22,8 @@ int join(const command& self, const std::vector<std::string>& args, const termin
   bool wan = false;
   api_client client;
   messages::go_flags flags;
-  flags.add("wan", &wan, "Join the pool of the servers of all datacenters.");
+  flags.add("wan", &wan,
+            "Join the WAN gossip pool, which federates the servers of all datacenters.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -52,8 +53,8 @@ int force_leave(const command& self, const std::vector<std::string>& args, const
   bool wan = false;
   api_client client;
   messages::go_flags flags;
-  flags.add("prune", &prune, "Forget the member too.")
-      .add("wan", &wan, "In the pool of the servers of all datacenters.");
+  flags.add("prune", &prune, "Also remove the member from the member list.")
+      .add("wan", &wan, "Act on the WAN gossip pool.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -161,15 +162,17 @@ int keyring(const command& self, const std::vector<std::string>& args, const ter
   keyring_options options;
   api_client client;
   messages::go_flags flags;
-  options.format.add_flag(flags, "Of a list: pretty, or json as the HTTP API answers, indented.");
-  flags.add("install", &options.install, "Add this key to the ring of every member.")
-      .add("list", &options.list, "Show the keys and how many members have each.")
-      .add("list-primary", &options.list_primary, "Show the keys that members encrypt with.")
-      .add("local-only", &options.local_only, "List this datacenter's pool alone.")
+  options.format.add_flag(flags, "Output format of a list: pretty or json.");
+  flags.add("install", &options.install, "Install this key on every member.")
+      .add("list", &options.list, "List the installed keys and how many members have each.")
+      .add("list-primary", &options.list_primary,
+           "List the primary keys, which members encrypt with.")
+      .add("local-only", &options.local_only, "List only the keys of the local datacenter.")
       .add("relay-factor", &options.relay_factor,
-           "Members that pass each answer on too, 0 to 5, where the network loses much.")
-      .add("remove", &options.remove, "Take this key, not the one in use, from every ring.")
-      .add("use", &options.use, "Let every member encrypt with this key, which it must have.");
+           "Number of extra members, 0 to 5, that relay each response. Use it on lossy networks.")
+      .add("remove", &options.remove,
+           "Remove this key from every member. The primary key cannot be removed.")
+      .add("use", &options.use, "Make this installed key the primary key on every member.");
   client.add_flags(flags);
   if (const auto done = options.format.read_flags(self, flags, args, with))
     return *done;
@@ -213,15 +216,20 @@ int keygen(const command& self, const std::vector<std::string>& args, const term
 
 std::vector<command> pool_commands() {
   return {
-      {"join", "Makes the agent join a cluster", "[options] ADDRESS...",
-       "Makes the agent join the pool of the members at these addresses.", "$0 join 10.0.0.1",
-       join},
-      {"force-leave", "Makes a failed member count as one that left", "[options] NODE",
-       "Makes a failed member count as one that left.", "$0 force-leave web-3", force_leave},
-      {"keyring", "Manages the keys of the gossip", "[options]",
-       "Shows or changes the keys that the pools' packets are encrypted with.",
+      {"join", "Join the agent to a cluster", "[options] ADDRESS...",
+       "Makes the agent join a cluster by contacting existing members at the given addresses. "
+       "Fails only if none can be joined.",
+       "$0 join 10.0.0.1", join},
+      {"force-leave", "Force a failed member into the left state", "[options] NODE",
+       "Marks a failed member as left, so that the cluster stops trying to reconnect to it. A "
+       "server is also removed from the Raft configuration.",
+       "$0 force-leave web-3", force_leave},
+      {"keyring", "Manage gossip encryption keys", "[options]",
+       "Lists or changes the gossip encryption keys of all members. To rotate the key, run "
+       "-install and -use with the new key, then -remove with the old one.",
        "$0 keyring -list\n$0 keyring -install \"$NEW\" && $0 keyring -use \"$NEW\"", keyring},
-      {"keygen", "Makes a key for the gossip", "", "Makes a key for -encrypt.",
+      {"keygen", "Generate a gossip encryption key", "",
+       "Prints a random 32-byte key in Base64, for the agent's encrypt setting.",
        "$0 agent -encrypt \"$($0 keygen)\" -data-dir=/var/lib/troupe", keygen},
   };
 }

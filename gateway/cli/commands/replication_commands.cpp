@@ -165,12 +165,12 @@ int resume_replication(const command& self, const std::vector<std::string>& args
 
 std::vector<command> replication_commands() {
   return {
-      {"operator replication status", "Shows each replicator's state, lag and latest error",
+      {"operator replication status", "Show each replicator's state, lag and latest error",
        "[options]",
        "Shows the replicators of ACLs, config entries, the CA and keys that run in\n"
        "this datacenter. Exits with 2 unless all of them are ok.",
        "$0 operator replication status", show_replication},
-      {"operator replication resume", "Accepts a rebuilt source datacenter", "[options]",
+      {"operator replication resume", "Resume replication from a rebuilt datacenter", "[options]",
        "Replicators stop when their source has a new cluster ID. This accepts the new\n"
        "ID, and the replicas then follow the rebuilt source. Without -force it\n"
        "refuses if that would remove data or change the trust domain.",

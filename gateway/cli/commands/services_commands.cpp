@@ -112,15 +112,17 @@ int register_services(const command& self, const std::vector<std::string>& args,
   service_flags given;
   api_client client;
   messages::go_flags flags;
-  flags.add("address", &given.address, "Address of the service.")
-      .add("id", &given.id, "Id; the name if not given.")
-      .add("kind", &given.kind, "Kind of the service.")
-      .add("meta", &given.meta, "Metadata key=value; may be repeated.")
+  flags.add("address", &given.address, "Address of the service. Default: the node's address.")
+      .add("id", &given.id, "ID of the service instance. Default: the service name.")
+      .add("kind", &given.kind,
+           "Kind of the service, such as connect-proxy. Default: a regular service.")
+      .add("meta", &given.meta, "Metadata as key=value. Can be repeated.")
       .add("name", &given.name, "Name of the service.")
       .add("port", &given.port, "Port of the service.")
-      .add("socket", &given.socket, "Unix socket of the service.")
-      .add("tag", &given.tags, "Tag; may be repeated.")
-      .add("tagged-address", &given.tagged_addresses, "tag=address:port; may be repeated.");
+      .add("socket", &given.socket, "Path of the service's Unix domain socket.")
+      .add("tag", &given.tags, "Tag of the service. Can be repeated.")
+      .add("tagged-address", &given.tagged_addresses,
+           "Tagged address as tag=address:port. Can be repeated.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -149,8 +151,8 @@ int deregister_services(const command& self, const std::vector<std::string>& arg
   std::string node;
   api_client client;
   messages::go_flags flags;
-  flags.add("id", &id, "Id of the service.")
-      .add("node", &node, "Whose agent has it; the agent that is asked if not given.");
+  flags.add("id", &id, "ID of the service instance.")
+      .add("node", &node, "Node whose agent has the service. Default: the agent's node.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -183,13 +185,13 @@ int deregister_services(const command& self, const std::vector<std::string>& arg
 
 std::vector<command> services_commands() {
   return {
-      {"services register", "Registers services with the local agent", "[options] [FILE...]",
-       "Registers the services of files, or the one that flags describe.",
+      {"services register", "Register services with the local agent", "[options] [FILE...]",
+       "Registers the services defined in HCL or JSON files, or one service described by flags.",
        "$0 services register -name=web -port=8080 -tag=blue\n$0 services register web.json",
        register_services},
-      {"services deregister", "Deregisters services with the local agent", "[options] [FILE...]",
-       "Deregisters the services of files, or the one with -id.", "$0 services deregister -id=web",
-       deregister_services},
+      {"services deregister", "Deregister services from an agent", "[options] [FILE...]",
+       "Deregisters the services defined in HCL or JSON files, or the instance given by -id.",
+       "$0 services deregister -id=web", deregister_services},
   };
 }
 

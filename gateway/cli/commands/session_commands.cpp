@@ -24,7 +24,7 @@ struct session_request {
 
   // The exit code, if there is nothing more to do.
   std::optional<int> read(const std::vector<std::string>& args, bool names_one) {
-    format.add_flag(flags, "pretty or json.");
+    format.add_flag(flags, "Output format: pretty or json.");
     client.add_flags(flags);
     if (const auto done = format.read_flags(*self, flags, args, *with))
       return done;
@@ -97,15 +97,22 @@ int create_session(const command& self, const std::vector<std::string>& args,
   std::string behavior;
   std::vector<std::string> checks;
   std::vector<std::string> service_checks;
-  request.flags.add("name", &name, "What it is for.")
-      .add("node", &node, "The node that it belongs to; by default the agent's own.")
-      .add("ttl", &ttl, "It ends if it is not renewed within this time, as in 30s; else it stays.")
-      .add("lock-delay", &delay, "How long nobody gets the locks that it loses; 15s by default.")
-      .add("behavior", &behavior, "What its end does to the keys that it holds: release or delete.")
+  request.flags.add("name", &name, "Human-readable name of the session.")
+      .add("node", &node, "Node that the session belongs to. Default: the agent's node.")
+      .add("ttl", &ttl,
+           "Invalidate the session unless it is renewed within this time, such as 30s. Default: no "
+           "TTL.")
+      .add("lock-delay", &delay,
+           "Time after invalidation during which the session's locks cannot be acquired. Default: "
+           "15s.")
+      .add("behavior", &behavior,
+           "What happens to locked keys when the session is invalidated: release or delete. "
+           "Default: release.")
       .add("check", &checks,
-           "ID of a check of the node that ends it by failing, in place of serfHealth; may be "
-           "repeated.")
-      .add("service-check", &service_checks, "The same of a service's check.");
+           "ID of a node check whose failure invalidates the session. Can be repeated. Default: "
+           "serfHealth.")
+      .add("service-check", &service_checks,
+           "ID of a service check whose failure invalidates the session. Can be repeated.");
   if (const auto done = request.read(args, false))
     return *done;
   boost::json::object body;
@@ -147,7 +154,7 @@ int read_session(const command& self, const std::vector<std::string>& args, cons
 int list_sessions(const command& self, const std::vector<std::string>& args, const terminal& with) {
   session_request request(self, with);
   std::string node;
-  request.flags.add("node", &node, "Only those of this node.");
+  request.flags.add("node", &node, "List only the sessions of this node.");
   if (const auto done = request.read(args, false))
     return *done;
   const auto answer = request.client.expect(
@@ -193,19 +200,19 @@ int destroy_session(const command& self, const std::vector<std::string>& args,
 
 std::vector<command> session_commands() {
   return {
-      {"session create", "Makes a session", "[options]",
-       "Makes a session and shows its ID. Locks are taken by it, as in kv put -acquire;\n"
-       "it loses them when it ends.",
+      {"session create", "Create a session", "[options]",
+       "Creates a session and prints its ID, for use with `$0 kv put -acquire`. Its locks are "
+       "released when it is invalidated.",
        "$0 session create -name=import -ttl=30s", create_session},
-      {"session read", "Shows a session", "[options] ID", "Shows what a session was made with.",
+      {"session read", "Show a session", "[options] ID",
+       "Shows a session's node, TTL, lock delay, behavior and checks.",
        "$0 session read 0f5a4c56-9b3e-4a0b-8f1c-2d6b7e1a9c33", read_session},
-      {"session list", "Lists all sessions", "[options]", "Lists the sessions of a datacenter.",
+      {"session list", "List sessions", "[options]", "Lists the sessions in a datacenter.",
        "$0 session list -node=web-1", list_sessions},
-      {"session renew", "Lets a session live on", "[options] ID",
-       "Starts the time anew after which a session ends.",
+      {"session renew", "Renew a session", "[options] ID", "Resets the TTL of a session.",
        "$0 session renew 0f5a4c56-9b3e-4a0b-8f1c-2d6b7e1a9c33", renew_session},
-      {"session destroy", "Ends a session", "[options] ID",
-       "Ends a session. What it holds is free once its lock delay is over.",
+      {"session destroy", "Destroy a session", "[options] ID",
+       "Destroys a session. Its locks can be acquired again after the lock delay.",
        "$0 session destroy 0f5a4c56-9b3e-4a0b-8f1c-2d6b7e1a9c33", destroy_session},
   };
 }

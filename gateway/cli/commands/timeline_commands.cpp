@@ -76,16 +76,21 @@ struct wishes {
   output_format format;
 
   void add_flags(messages::go_flags& flags) {
-    flags.add("since", &since, "Only what is not older: 10m, or a time as 2006-01-02T15:04:05Z.")
+    flags
+        .add("since", &since,
+             "Show only events since this duration ago or RFC 3339 time, such as 10m or "
+             "2006-01-02T15:04:05Z.")
         .add("kind", &kinds,
-             fmt::format("One of {}; may be repeated.",
+             fmt::format("Show only events of this kind: {}. Can be repeated.",
                          fmt::join(messages::timeline_kinds::all, ", ")))
-        .add("node", &node, "Only what happened on this node.")
-        .add("service", &service, "Only what happened to this service.")
-        .add("check", &check, "Only what happened to the check with this ID.")
-        .add("limit", &limit, "The latest so many; without -since 50 if it is not given.")
-        .add("follow", &follows, "Go on with what happens from now on, until it is interrupted.");
-    format.add_flag(flags, "pretty or json; with -follow one object a line.");
+        .add("node", &node, "Show only events of this node.")
+        .add("service", &service, "Show only events of this service.")
+        .add("check", &check, "Show only events of the check with this ID.")
+        .add("limit", &limit,
+             "Show at most this many of the latest events. Default: 50, or no limit with -since.")
+        .add("follow", &follows, "Stream new events until interrupted.");
+    format.add_flag(
+        flags, "Output format: pretty or json. With -follow, json prints one object per line.");
   }
 
   api_client::parameters query() const {
@@ -133,7 +138,7 @@ int follow(const api_client& client, const wishes& wanted, std::uint64_t known,
   std::signal(SIGINT, SIG_DFL);
   if (!ended)
     return failed_request(with, "Error following the timeline", ended.error());
-  with.err("\nThe agent has ended the timeline: it was stopped or has crashed.\n");
+  with.err("\nThe agent closed the event stream: it has stopped or crashed.\n");
   return 1;
 }
 
@@ -162,7 +167,7 @@ int timeline(const command& self, const std::vector<std::string>& args, const te
     return follow(client, wanted, entries.empty() ? 0 : entries.back().index(), with);
   }
   if (entries.empty())
-    with.err("Nothing in the timeline matches.\n");
+    with.err("No events match.\n");
   else
     with.out(table_of(entries));
   return 0;
@@ -172,9 +177,9 @@ int timeline(const command& self, const std::vector<std::string>& args, const te
 
 std::vector<command> timeline_commands() {
   return {
-      {"timeline", "Shows what changed its state, when, and why", "[options]",
-       "Shows the latest changes of state in a datacenter, the newest last: checks,\n"
-       "members, leaders, servers, maintenance, and sessions that ended.",
+      {"timeline", "Show recent state changes and their causes", "[options]",
+       "Shows the latest state changes in a datacenter, oldest first: health checks, members, "
+       "leader elections, servers, maintenance mode and invalidated sessions.",
        "$0 timeline -since=2h -service=web\n$0 timeline -kind=leader -kind=member -follow",
        timeline},
   };

@@ -36,7 +36,7 @@ int save(const terminal& with, const std::string& name, const certificates::issu
   certificate << made.certificate;
   certificate.close();
   if (!certificate)
-    return failed(with, "open " + name + ".pem: it cannot be written");
+    return failed(with, "open " + name + ".pem: failed to write the file");
   if (auto written = write_for_owner(name + "-key.pem", made.key); !written)
     return failed(with, written.error().detail);
   with.out(fmt::format("==> Saved {0}.pem\n==> Saved {0}-key.pem\n", name));
@@ -51,12 +51,15 @@ int create_authority(const command& self, const texts& args, const terminal& wit
   bool constrained = false;
   texts more;
   messages::go_flags flags;
-  flags.add("days", &days, "How many days it is good for.")
-      .add("domain", &domain, "The datacenters' domain; part of the files' names.")
-      .add("common-name", &name, "What it is called.")
-      .add("cluster-id", &cluster_id, "The id of a service mesh's authority.")
-      .add("name-constraint", &constrained, "It may sign for the domain and localhost alone.")
-      .add("additional-name-constraint", &more, "With that, for this name, too.");
+  flags.add("days", &days, "Validity period in days.")
+      .add("domain", &domain, "Cluster domain, which is also the prefix of the file names.")
+      .add("common-name", &name, "Common name (CN) of the CA. Default: Consul Agent CA.")
+      .add("cluster-id", &cluster_id,
+           "Cluster ID for the CA's SPIFFE URI, if the CA is to be used for the service mesh.")
+      .add("name-constraint", &constrained,
+           "Add X.509 name constraints that limit the CA to the domain and localhost.")
+      .add("additional-name-constraint", &more,
+           "With -name-constraint: another permitted DNS name. Can be repeated.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   const auto file = domain + "-agent-ca";
@@ -110,17 +113,19 @@ int create_certificate(const command& self, const texts& args, const terminal& w
   texts names;
   texts addresses;
   messages::go_flags flags;
-  flags.add("server", &for_server, "For a server.")
-      .add("client", &for_client, "For a client agent.")
-      .add("cli", &for_cli, "For commands and other programs that ask an agent.")
-      .add("dc", &datacenter, "The datacenter.")
-      .add("node", &node, "The node's name, for which it is good, too.")
-      .add("domain", &domain, "The datacenters' domain.")
-      .add("ca", &authority_file, "The authority's certificate; #DOMAIN# stands for the domain.")
-      .add("key", &key_file, "The authority's key.")
-      .add("days", &days, "How many days it is good for.")
-      .add("additional-dnsname", &names, "Another name that it is good for.")
-      .add("additional-ipaddress", &addresses, "Another address that it is good for.");
+  flags.add("server", &for_server, "Create a certificate for a server agent.")
+      .add("client", &for_client, "Create a certificate for a client agent.")
+      .add("cli", &for_cli, "Create a client certificate for the CLI or another HTTP API client.")
+      .add("dc", &datacenter, "Datacenter in the certificate's name.")
+      .add("node", &node, "Node name to add as a DNS subject alternative name (SAN).")
+      .add("domain", &domain, "Cluster domain in the certificate's name.")
+      .add("ca", &authority_file, "CA certificate file. #DOMAIN# expands to the value of -domain.")
+      .add("key", &key_file, "CA private key file. #DOMAIN# expands to the value of -domain.")
+      .add("days", &days, "Validity period in days.")
+      .add("additional-dnsname", &names,
+           "Additional DNS subject alternative name. Can be repeated.")
+      .add("additional-ipaddress", &addresses,
+           "Additional IP subject alternative name. Can be repeated.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (for_server + for_client + for_cli != 1)
@@ -159,11 +164,13 @@ int create_certificate(const command& self, const texts& args, const terminal& w
 
 std::vector<command> tls_commands() {
   return {
-      {"tls ca create", "Makes an authority for agents' certificates", "[options]",
-       "Writes its certificate, which every agent needs, and its key, which none does.",
+      {"tls ca create", "Create a CA for agent TLS", "[options]",
+       "Writes a new CA certificate and private key to the current directory. Every agent needs "
+       "the certificate. No agent needs the key: keep it secret.",
        "$0 tls ca create", create_authority},
-      {"tls cert create", "Makes a certificate for an agent", "[options]",
-       "Signed by the authority that `tls ca create` has made.",
+      {"tls cert create", "Create a TLS certificate for an agent or the CLI", "[options]",
+       "Writes a certificate and private key to the current directory, signed by the CA from `$0 "
+       "tls ca create`. Specify one of -server, -client and -cli.",
        "$0 tls cert create -server -dc=dc1", create_certificate},
   };
 }

@@ -107,9 +107,10 @@ int show_instances(const command& self, const std::vector<std::string>& args,
   api_client client;
   messages::go_flags flags;
   format.add_flag(flags);
-  flags.add("all-datacenters", &of_all, "Of every datacenter that is known.")
-      .add("billable", &only_billable, "Without the parts of a service mesh.")
-      .add("connect", &only_mesh, "The parts of a service mesh alone.");
+  flags.add("all-datacenters", &of_all, "Report on all known datacenters.")
+      .add("billable", &only_billable,
+           "Report only regular service instances, without proxies and gateways.")
+      .add("connect", &only_mesh, "Report only service mesh instances.");
   client.add_flags(flags);
   if (const auto done = format.read_flags(self, flags, args, with))
     return *done;
@@ -148,10 +149,10 @@ int report_utilization(const command& self, const std::vector<std::string>& args
   bool is_sure = false;
   api_client client;
   messages::go_flags flags;
-  flags.add("message", &message, "A text to go with the report.")
-      .add("output", &output, "The file that the report is written to.")
-      .add("today-only", &only_today, "Of today alone.")
-      .add("y", &is_sure, "Asks nothing.");
+  flags.add("message", &message, "Accepted for compatibility; has no effect.")
+      .add("output", &output, "Accepted for compatibility; has no effect.")
+      .add("today-only", &only_today, "Accepted for compatibility; has no effect.")
+      .add("y", &is_sure, "Accepted for compatibility; has no effect.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -165,12 +166,13 @@ int report_utilization(const command& self, const std::vector<std::string>& args
 }  // namespace
 
 std::vector<command> usage_commands() {
-  return {{"operator utilization", "Says where usage is reported", "[options]",
-           "Asks the agent for Consul's report on its use, which only the paid edition of\n"
-           "Consul has. What there is here is counted by \"$0 operator usage instances\".",
+  return {{"operator utilization", "Request a license report (Consul Enterprise only)", "[options]",
+           "License utilization reports are a Consul Enterprise feature and are not implemented, "
+           "so this command fails as it does in Consul CE. Use `$0 operator usage instances` to "
+           "count nodes and services.",
            "$0 operator utilization", report_utilization},
-          {"operator usage instances", "Counts nodes and instances of services", "[options]",
-           "Counts the nodes and the instances of services of a datacenter.",
+          {"operator usage instances", "Count nodes and service instances", "[options]",
+           "Counts the nodes, services and service instances in a datacenter.",
            "$0 operator usage instances -all-datacenters", show_instances}};
 }
 

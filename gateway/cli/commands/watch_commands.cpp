@@ -35,19 +35,22 @@ struct watch_wishes {
   void add_flags(messages::go_flags& flags) {
     flags
         .add("type", &type,
-             "What is watched: key, keyprefix, services, nodes, service, checks, event, "
-             "connect_roots, connect_leaf or agent_service.")
-        .add("key", &key, "The key, for key.")
-        .add("prefix", &prefix, "What the keys start with, for keyprefix.")
+             "Watch type: key, keyprefix, services, nodes, service, checks, event, connect_roots, "
+             "connect_leaf or agent_service. Required.")
+        .add("key", &key, "Key to watch, for type key.")
+        .add("prefix", &prefix, "Key prefix to watch, for type keyprefix.")
         .add("service", &service,
-             "The service, for service, checks and connect_leaf; its ID for agent_service.")
-        .add("tag", &tags, "Only instances with this tag, for service; may be repeated.")
+             "Service name for types service, checks and connect_leaf; service ID for type "
+             "agent_service.")
+        .add("tag", &tags,
+             "Include only instances with this tag, for type service. Can be repeated.")
         .add("passingonly", &passing_only,
-             "true: only instances whose checks all pass, for service.")
-        .add("state", &state, "Only checks in this state, for checks.")
-        .add("name", &name, "Only events of this name, for event.")
-        .add("filter", &filter, "Expression that each entry must match.")
-        .add("shell", &by_shell, "Run the child by a shell: that in SHELL, or /bin/sh.");
+             "If true, include only instances whose checks all pass, for type service.")
+        .add("state", &state, "Include only checks in this state, for type checks.")
+        .add("name", &name, "Include only events with this name, for type event.")
+        .add("filter", &filter, "Filter expression to apply to the results.")
+        .add("shell", &by_shell, "Run the handler in a shell. With -shell=false, run it directly.")
+        .variable("SHELL", "Shell for -shell. Default: /bin/sh");
   }
 
   // As it would stand in a configuration.
@@ -87,6 +90,11 @@ actors::watches::watch_answer answer_of(const messages::result<http_answer>& giv
   return {static_cast<unsigned>(given->status), given->index, given->body};
 }
 
+// As a shell reports it, unless the signal is the normal way to stop a watch.
+int exit_code_for_signal(int signal) {
+  return signal == SIGINT || signal == SIGTERM ? 0 : 128 + signal;
+}
+
 // The exit code, if that was the end of it.
 std::optional<int> tell_child(const watch_news& news, const std::vector<std::string>& words,
                               bool by_shell, const caught_signals& signals, const terminal& with) {
@@ -99,7 +107,7 @@ std::optional<int> tell_child(const watch_news& news, const std::vector<std::str
   wait_for(-1, 0, either);
   if (const auto signal = signals.next()) {
     (*child)->end(*signal);
-    return 0;
+    return exit_code_for_signal(*signal);
   }
   const auto why = (*child)->wait();
   if (why.empty())
@@ -112,7 +120,7 @@ std::optional<int> tell_child(const watch_news& news, const std::vector<std::str
 // an answer.
 int follow_news(api_client& client, const watch_plan& plan, const std::vector<std::string>& child,
                 bool by_shell, const terminal& with) {
-  const caught_signals signals{SIGINT, SIGTERM};
+  const caught_signals signals{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2};
   attention minding{.descriptors = {signals.descriptor()}};
   client.mind(&minding);
   for (watch_core core(plan); !minding.is_called();) {
@@ -134,7 +142,8 @@ int follow_news(api_client& client, const watch_plan& plan, const std::vector<st
     pause.wait_at_most(step.pause);
     wait_for(-1, 0, pause);
   }
-  return 0;
+  const auto signal = signals.next();
+  return signal ? exit_code_for_signal(*signal) : 0;
 }
 
 int watch(const command& self, const std::vector<std::string>& args, const terminal& with) {
@@ -161,11 +170,13 @@ int watch(const command& self, const std::vector<std::string>& args, const termi
 
 std::vector<command> watch_commands() {
   return {
-      {"watch", "Runs a command at each change", "[options] -type TYPE [CHILD...]",
-       "Runs the child for what is there now and after each change: it reads the news as\n"
-       "JSON from its standard input, and finds their index as CONSUL_INDEX in its\n"
-       "environment. Changes that come while it runs are one to it. If it fails, the\n"
-       "watch ends. Without a child it shows what is there, and ends.",
+      {"watch", "Run a handler whenever data changes", "[options] -type TYPE [HANDLER...]",
+       "Runs the handler with the current data, and again after each change. The handler gets the "
+       "data as JSON on standard input and its index in CONSUL_INDEX. Changes that occur while it "
+       "runs are coalesced. If it fails, the watch exits with 1. Without a handler, prints the "
+       "current data and exits.\n\nSIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 stop the "
+       "watch. The process group of a running handler gets the signal, and SIGKILL after 5 "
+       "seconds.",
        "$0 watch -type=key -key=app/limit\n"
        "$0 watch -type=service -service=web -passingonly=true ./write-upstreams.sh",
        watch},
