@@ -116,9 +116,12 @@ void proxy_config_core::cancel(query_id id, time_point now) {
 void proxy_config_core::run(time_point now) {
   watches_.on_time(now);
   outdated_.merge(watches_.take_outdated());
-  for (const auto id : std::exchange(outdated_, {})) {
-    if (proxies_.contains(id))
-      rebuild(id, now);
+  // In turn, so that a proxy whose inputs keep changing delays no other.
+  for (std::size_t done = 0; done < builds_per_run && !outdated_.empty(); ++done) {
+    const auto next = outdated_.upper_bound(last_built_);
+    last_built_ = outdated_.extract(next == outdated_.end() ? outdated_.begin() : next).value();
+    if (proxies_.contains(last_built_))
+      rebuild(last_built_, now);
   }
   while (!deadlines_.empty() && deadlines_.begin()->first <= now)
     respond(deadlines_.begin()->second, now);

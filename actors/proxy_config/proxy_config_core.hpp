@@ -33,6 +33,8 @@ struct config_query {
 class proxy_config_core {
  public:
   static constexpr std::size_t proxies_max = 16'384;
+  // Then the thread's connections have their turn, and the first responses leave.
+  static constexpr std::size_t builds_per_run = 32;
   // A configuration outlives its last query by this much, so that a proxy can poll again.
   static constexpr std::chrono::seconds linger{30};
   // A client learns after this long why there is no configuration.
@@ -50,6 +52,7 @@ class proxy_config_core {
 
   watch_table& watches() { return watches_; }
   // Rebuilds what is outdated, once however many of its inputs have changed, and ends what is due.
+  // Call it again while has_work().
   void run(time_point now);
   bool has_work() const { return !outdated_.empty() || watches_.has_outdated(); }
   time_point next_deadline() const;
@@ -98,6 +101,7 @@ class proxy_config_core {
   std::set<subscriber_id> outdated_;
   std::vector<std::pair<query_id, m::result<config_ptr>>> responses_;
   subscriber_id last_id_ = 0;
+  subscriber_id last_built_ = 0;
   std::uint64_t builds_ = 0;
 };
 

@@ -36,8 +36,9 @@ std::function<void(messages::LocalProxies)> proxy_reporter(shared_mesh_actors me
 }
 
 void node::parts::start_mesh() {
+  // The first thread has the request cache, which works at the same moments.
   const auto configs =
-      actors::proxy_config::spawn_proxy_configs(*system, *threads.front(),
+      actors::proxy_config::spawn_proxy_configs(*system, *threads.back(),
                                                 {.datacenter = config.datacenter,
                                                  .node = config.node_name,
                                                  .default_allow = configured_default_allow(config),
