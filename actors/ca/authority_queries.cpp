@@ -1,7 +1,7 @@
 #include "actors/ca/authority_queries.hpp"
 
 #include "actors/ca/refusal.hpp"
-#include "actors/runtime/http_text.hpp"
+#include "actors/runtime/spiffe_id.hpp"
 #include "messages/ca/authority_update.hpp"
 #include "messages/ca/intermediate.hpp"
 #include "messages/ca/leaf.hpp"
@@ -18,8 +18,7 @@ namespace {
 constexpr std::int64_t ns_a_second = 1'000'000'000;
 
 std::string uri_of(const m::CaSign& request, const std::string& cluster_id) {
-  return "spiffe://" + cluster_id + ".consul/ns/default/dc/" +
-         percent_encoded(request.datacenter()) + "/svc/" + percent_encoded(request.service());
+  return format_service_spiffe_id(cluster_id + ".consul", request.datacenter(), request.service());
 }
 
 }  // namespace

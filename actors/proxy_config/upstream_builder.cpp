@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "actors/runtime/http_text.hpp"
+#include "actors/runtime/spiffe_id.hpp"
 #include "messages/failure_text.hpp"
 
 namespace troupe::actors::proxy_config {
@@ -78,8 +78,7 @@ void set_endpoint_health(const m::CheckServiceNode& instance, bool only_passing,
 
 void add_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
                    const upstream_origin& origin, bool only_passing, m::ProxyTarget& out) {
-  out.set_spiffe_id("spiffe://" + origin.trust_domain + "/ns/default/dc/" +
-                    percent_encoded(out.datacenter()) + "/svc/" + percent_encoded(out.service()));
+  out.set_spiffe_id(format_service_spiffe_id(origin.trust_domain, out.datacenter(), out.service()));
   for (const auto& instance : instances) {
     m::ProxyEndpoint endpoint;
     set_endpoint_address(instance, out.datacenter() != origin.datacenter, endpoint);

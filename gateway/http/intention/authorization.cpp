@@ -1,12 +1,11 @@
 #include "gateway/http/intention/authorization.hpp"
 
 #include <algorithm>
-#include <vector>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "gateway/http/intention/intention_names.hpp"
-#include "gateway/http/url.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/intention_rules.hpp"
 #include "messages/text/ascii.hpp"
@@ -14,21 +13,6 @@
 namespace troupe::gateway {
 
 namespace {
-
-// Decoded; none if one of them is empty or malformed.
-std::vector<std::string> spiffe_segments(std::string_view path) {
-  constexpr std::size_t segments_max = 8;
-  std::vector<std::string> segments;
-  while (!path.empty()) {
-    path.remove_prefix(1);
-    const auto segment = path.substr(0, path.find('/'));
-    if (segment.empty() || segments.size() == segments_max ||
-        !percent_decode(segment, false, segments.emplace_back()))
-      return {};
-    path.remove_prefix(segment.size());
-  }
-  return segments;
-}
 
 std::string matched_reason(const messages::intentions::decision& decided) {
   const auto& rule = *decided.rule;
@@ -43,30 +27,18 @@ std::string matched_reason(const messages::intentions::decision& decided) {
 }  // namespace
 
 messages::result<client_identity> parse_client_identity(std::string_view uri) {
-  const auto not_valid = [](std::string_view kind) {
-    return messages::failure{messages::errc::bad_request,
-                             fmt::format("ClientCertURI not a valid {} identifier", kind)};
-  };
+  if (auto id = actors::parse_service_spiffe_id(uri))
+    return *std::move(id);
+  // Consul tells the ID of an agent or a CA from no SPIFFE ID at all.
   constexpr std::string_view scheme = "spiffe://";
-  // With a query or fragment, "web?x" would escape a deny for "web".
-  if (!uri.starts_with(scheme) || uri.find_first_of("?#") != std::string_view::npos)
-    return not_valid("Connect");
-  uri.remove_prefix(scheme.size());
-  client_identity client;
-  client.trust_domain = uri.substr(0, uri.find('/'));
-  const auto path = uri.substr(client.trust_domain.size());
-  if (path.size() <= 1 || path.starts_with("/agent/"))
-    return not_valid("Service");
-  auto parts = spiffe_segments(path);
-  if (parts.size() == 8 && parts[0] == "ap") {
-    client.partition = parts[1];
-    parts.erase(parts.begin(), parts.begin() + 2);
+  bool is_other_id = uri.starts_with(scheme) && uri.find_first_of("?#") == std::string_view::npos;
+  if (is_other_id) {
+    const auto path = uri.substr(std::min(uri.find('/', scheme.size()), uri.size()));
+    is_other_id = path.size() <= 1 || path.starts_with("/agent/");
   }
-  if (parts.size() != 6 || parts[0] != "ns" || parts[2] != "dc" || parts[4] != "svc")
-    return not_valid("Connect");
-  client.name_space = parts[1];
-  client.service = parts[5];
-  return client;
+  return messages::failure{
+      messages::errc::bad_request,
+      fmt::format("ClientCertURI not a valid {} identifier", is_other_id ? "Service" : "Connect")};
 }
 
 authorization authorize_client(const client_identity& client, std::string_view trust_domain,

@@ -4,18 +4,13 @@
 #include <string>
 #include <string_view>
 
+#include "actors/runtime/spiffe_id.hpp"
 #include "messages/mesh/intention.pb.h"
 #include "messages/result.hpp"
 
 namespace troupe::gateway {
 
-// The parts of a service's SPIFFE ID.
-struct client_identity {
-  std::string trust_domain;
-  std::string partition = "default";
-  std::string name_space;
-  std::string service;
-};
+using client_identity = actors::service_spiffe_id;
 
 // Fails with errc::bad_request and Consul's text.
 messages::result<client_identity> parse_client_identity(std::string_view uri);

@@ -129,6 +129,28 @@ class proxy_config_test : public testing::Test {
   query_id last_id = 0;
 };
 
+TEST_F(proxy_config_test, a_run_builds_a_batch_and_every_proxy_gets_its_turn) {
+  constexpr auto count = 3 * proxy_config_core::builds_per_run;
+  for (std::size_t i = 0; i < count; ++i)
+    ask(proxy_of("s" + std::to_string(i), "db"));
+  supply_security();
+  respond_to_all<m::DiscoveryChainQuery>(chain_to("db"));
+  respond_to_all<m::ServiceHealthQuery>(m::ServiceHealth());
+  while (core.has_work())
+    settle();
+  ASSERT_EQ(responses.size(), count);
+  for (std::size_t i = 0; i < count; ++i)
+    ask(proxy_of("s" + std::to_string(i), "db"), (*responses.at(i + 1))->version());
+  responses.clear();
+  // All of them are outdated again before each run.
+  for (int run = 1; run <= 3; ++run) {
+    m::ServiceHealth health;
+    add_instance(health, run, "passing");
+    respond_to_all<m::ServiceHealthQuery>(health);
+    EXPECT_EQ(responses.size(), run * proxy_config_core::builds_per_run);
+  }
+}
+
 TEST_F(proxy_config_test, endpoints_have_the_weight_of_their_health) {
   m::ServiceHealth health;
   add_instance(health, 4, "critical");
