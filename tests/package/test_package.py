@@ -8,8 +8,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 def installation():
-    """The line of the README's first screen."""
-    return re.search(r"^    (apt install .*troupe.*)$", (ROOT / "README.md").read_text(), re.M).group(1)
+    """The manual's command."""
+    return re.search(r"^    (apt install .*troupe.*)$", (ROOT / "deploy/docs/getting-started.md").read_text(), re.M).group(1)
 
 
 def succeeds(machine, command, **more):
