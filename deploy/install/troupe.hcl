@@ -1,28 +1,28 @@
-# The agent reads every .hcl and .json file of this folder. `troupe validate` says whether it would
-# start with them; `systemctl reload troupe` applies services, checks, watches, limits and the log's
-# level, and a restart the rest.
+# The agent loads every .hcl and .json file in this directory. Check them with
+# `troupe validate /etc/troupe`. `systemctl reload troupe` applies changes to services, checks,
+# watches, limits and the log level. Most other settings require a restart.
 
-# One server on its own. Of three, each says 3 here, has a bind_addr that the others reach, and
-# names them in retry_join.
+# A single-server cluster. For three servers, set bootstrap_expect = 3 on each, set bind_addr to an
+# address that the others can reach, and list all of them in retry_join.
 server           = true
 bootstrap_expect = 1
 bind_addr        = "127.0.0.1"
 # retry_join     = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]
 
-# An agent that is no server: server = false, no bootstrap_expect, and the servers in retry_join.
+# For a client agent, set server = false, remove bootstrap_expect, and list the servers in retry_join.
 
 data_dir = "/var/lib/troupe"
 
-# Where programs ask: HTTP on port 8500, DNS on port 8600. Whoever reaches this address may read and
-# write everything.
+# Address of the HTTP API (port 8500) and DNS (port 8600). Without ACLs, any host that can connect
+# has full read and write access. `troupe secure` sets up ACLs and TLS.
 client_addr = "127.0.0.1"
 
-# http://127.0.0.1:8500/ui/
+# The web UI: http://127.0.0.1:8500/ui/
 ui_config {
   enabled = true
 }
 
-# The key that members of the pool share, from `troupe keygen`. Without one, packets are not encrypted.
+# Gossip encryption key from `troupe keygen`, the same on all agents. Without it, gossip is plaintext.
 # encrypt = ""
 
 # Hourly snapshots of a server's state. The systemd unit allows writing to this directory.
@@ -30,10 +30,10 @@ ui_config {
 #   path = "/var/backups/troupe"
 # }
 
-# Checks that run programs on this machine, as the agent's user.
+# Allows script checks in configuration files. They run as the agent's user.
 # enable_local_script_checks = true
 
-# A service of this machine:
+# Example service definition:
 # service {
 #   name = "web"
 #   port = 8080

@@ -22,7 +22,7 @@ def test_the_demo_shows_two_datacenters_and_leaves_nothing(scratch):
     done = subprocess.run([DEMO], capture_output=True, text=True, timeout=140, check=False, env={**os.environ, "TROUPE": BINARY})
     assert done.returncode == 0, done.stdout + done.stderr
     assert len(re.findall(r"^dc[12]-server-[123]\.dc[12] +10\.[12]\.0\.[123]:8302 +alive ", done.stdout, re.M)) == 6, done.stdout
-    for expected in ('"Node":"dc2-client-1"', "before: dc1: web-dc1", "after:  dc2: web-dc2", "dc2 is there again after"):
+    for expected in ('"Node":"dc2-client-1"', "before: dc1: web-dc1", "after:  dc2: web-dc2", "dc2 is reachable again after"):
         assert expected in done.stdout, f"{expected} is missing in:\n{done.stdout}"
     here, there = re.findall(r"curl -X PUT localhost:8500/v1/kv/here -d 1\n  (\w+)", done.stdout)
     assert here == there == "true", "each goes on by itself"

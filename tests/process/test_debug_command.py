@@ -36,7 +36,7 @@ def test_an_archive_of_all_there_is(debug, tmp_path):
     command = debug("-output=found", "-duration=10s", "-interval=5s")
     out, err = command.communicate(timeout=60)
     assert (command.returncode, err) == (0, "")
-    assert "pprof is left out" in out and out.endswith("Saved debug archive: found.tar.gz\n")
+    assert "Skipping pprof" in out and out.endswith("Saved debug archive: found.tar.gz\n")
     assert not (tmp_path / "found").exists()
     assert stat.S_IMODE((tmp_path / "found.tar.gz").stat().st_mode) == 0o600
     with tarfile.open(tmp_path / "found.tar.gz") as archive:
@@ -93,9 +93,9 @@ def test_what_cannot_be_gathered_is_said(debug, tmp_path, closed_port):
     assert refusal(debug("-interval=1s")) == "interval must be longer than 5s"
     assert refusal(debug("-duration=10s", "-interval=11s")) == "duration (10s) must be longer than interval (11s)"
     assert refusal(debug("-capture=zonk")) == "target not found: zonk"
-    assert refusal(debug("-capture=pprof")) == "this agent gives no profiles: set enable_debug on it"
+    assert refusal(debug("-capture=pprof")) == "profiling is disabled: set enable_debug on the agent"
     assert refusal(debug("-output=old")) == "output already exists: old"
-    assert refusal(debug("-output=" + "x" * 100)).startswith("output is no name for a folder: ")
+    assert refusal(debug("-output=" + "x" * 100)).startswith("invalid output directory name: ")
     assert refusal(debug("x")) == "==> debug: Too many arguments provided, expected 0"
     assert refusal(debug(f"-http-addr=127.0.0.1:{closed_port}")).startswith("error querying target agent: Get ")
     assert [file.name for file in tmp_path.iterdir()] == ["old"]

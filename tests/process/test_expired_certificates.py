@@ -116,7 +116,7 @@ def test_a_node_that_missed_rotations(agents, tmp_path):
     dc.wait_until_serving(client)
     restart([client])
     dc.wait_until_serving(client)
-    assert client.log_text().count("it has a certificate of the datacenter's authority") == 2, "a token is used once"
+    assert client.log_text().count("received a TLS certificate") == 2, "a token is used once"
 
 
 @pytest.mark.no_sanitizer("preloads libfaketime")

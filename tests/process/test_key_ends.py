@@ -113,7 +113,7 @@ def test_the_commands_show_write_and_take_along_an_end(agents):
     assert [each.get("expires_at") for each in exported] == [None, end]
     over = {**exported[1], "key": "app/over", "expires_at": "2020-01-01T00:00:00Z"}
     imported = run(other, "kv import", json.dumps([*exported, over]))
-    assert (imported.returncode, imported.stdout.splitlines()[-1]) == (0, "Not imported, for its time is over: app/over")
+    assert (imported.returncode, imported.stdout.splitlines()[-1]) == (0, "Skipped expired key: app/over")
     assert other.get("/v1/kv/app/?keys").json() == ["app/kept", "app/lease"]
     assert abs(end_of(entry(other, "app/lease")) - end_of(entry(server, "app/lease"))) < 60
     assert "ExpiresAt" not in entry(other, "app/kept")

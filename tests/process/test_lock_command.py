@@ -123,7 +123,7 @@ def test_a_child_is_ended_with_all_it_started_when_the_lock_is_lost(server, lock
     session = wait_for(lambda: holder(server), what="the lock")
     wait_for(lambda: (tmp_path / "pid").exists() and (tmp_path / "pid").read_text(), what="the child")
     server.put(f"/v1/session/destroy/{session}")
-    assert end_of(command) == (2, "", "Lock lost, ending the child: it is not held any more\n")
+    assert end_of(command) == (2, "", "Lock lost, terminating the child: the session no longer holds the lock\n")
     assert (tmp_path / "asked").exists()
     with pytest.raises(ProcessLookupError):
         os.kill(int((tmp_path / "pid").read_text()), 0)
@@ -135,7 +135,7 @@ def test_an_agent_that_is_gone_has_lost_the_lock(server, lock, tmp_path):
     server.kill()
     code, _, err = end_of(command)
     assert code == 1, "it could not be given back"
-    assert err.startswith("Lock lost, ending the child: failed to read lock: Get ")
+    assert err.startswith("Lock lost, terminating the child: failed to read lock: Get ")
     assert "\nLock release failed: failed to release lock: Put " in err
 
 

@@ -526,9 +526,9 @@ def test_it_serves_without_its_agent_and_may_start_before_it(meshes, agents):
     mesh.agent.kill()
     back.proxy.wait_for_metric("config_current", 0)
     waiting = mesh.proxy("-sidecar-for=" + late.name)
-    waiting.wait_for_log("no configuration from the agent")
+    waiting.wait_for_log("failed to get the configuration")
     assert waiting.get("/ready")[0] == 503 and passes(*mesh.connect(front, back))
-    assert back.proxy.log().count("no configuration from the agent") == 1
+    assert back.proxy.log().count("failed to get the configuration") == 1
     mesh.agent.start()
     back.proxy.wait_for_metric("config_current", 1)
     assert waiting.ready() and listens(late.port)

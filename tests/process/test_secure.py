@@ -109,12 +109,12 @@ def test_a_token_has_to_be_of_this_datacenter_and_in_time(sealed, tmp_path):
     says(other, "if the CA was rotated after the join token was created, run `troupe secure token`")
     line = datacenter.new_line("-ttl=1s")
     late = datacenter.folder / "late"
-    wait_for(lambda: "The token has ended" in run("secure", *line[:1], f"-config-dir={late}", line[1]).stderr, what="its end")
+    wait_for(lambda: "The join token has expired" in run("secure", *line[:1], f"-config-dir={late}", line[1]).stderr, what="its end")
     line = datacenter.new_line()
     assert "is not valid for servers" in run("secure", line[0], "-server", f"-config-dir={tmp_path / 'no'}", line[1]).stderr
     assert "invalid join token" in run("secure", "join", f"-config-dir={tmp_path / 'no'}", "x.y.z").stderr
     again = run("secure", f"-config-dir={tmp_path / 'first'}", f"-bind={datacenter.address}")
-    assert again.returncode == 1 and "is there already" in again.stderr
+    assert again.returncode == 1 and "already exists" in again.stderr
 
 
 def test_a_revoked_token_enrolls_nobody(sealed):
@@ -180,7 +180,7 @@ def test_servers_that_give_certificates_to_everybody(agents, own):
 def test_servers_that_give_certificates_to_nobody(agents, own):
     server = manual_server(agents, own)
     client = client_of(agents, server, own, wait=False, auto_encrypt={"tls": True})
-    says(client, "it has no certificate yet")
+    says(client, "failed to obtain a TLS certificate")
     assert client.process.poll() is None
 
 

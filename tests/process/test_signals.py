@@ -41,7 +41,7 @@ def test_a_request_to_leave_is_named(agents):
     server = agents()
     server.put("/v1/agent/leave")
     assert server.process.wait(20) == 0
-    assert "it was asked to leave" in server.log_text()
+    assert "graceful leave requested" in server.log_text()
 
 
 def states_of(server):
@@ -81,6 +81,6 @@ def test_who_is_alone_leaves_at_once(agents, how):
         assert server.process.wait(20) == 0
     else:
         assert server.stop(how, seconds=20) == 0
-    times = [datetime.datetime.fromisoformat(time) for time in re.findall(r"^(\S+)Z .*(?:asked to leave|Caught|Exit code)",
+    times = [datetime.datetime.fromisoformat(time) for time in re.findall(r"^(\S+)Z .*(?:leave requested|Caught|Exit code)",
                                                                         server.log_text(), re.M)]
     assert times[-1] - times[0] < datetime.timedelta(seconds=2), "the pool has nobody to hear of it"

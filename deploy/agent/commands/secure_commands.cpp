@@ -199,7 +199,8 @@ int join(const command& self, const texts& args, const terminal& with) {
         "The join token has expired. Run `troupe secure token` on a server to create a new one.");
   if (node.server && !said->for_servers)
     return failed(
-        with, "This join token is not for servers. Create one with `troupe secure token -server`.");
+        with,
+        "This join token is not valid for servers. Create one with `troupe secure token -server`.");
   if (!node.server && said->federation)
     return failed(with, "This is a federation token, for a server: add -server.");
   std::error_code ignored;

@@ -1,3 +1,3 @@
-# The program itself says what fits; where it knows nothing, files do.
+# The program completes commands and flags itself. File names are the fallback.
 complete -o default -C troupe troupe
 complete -o default -C consul consul

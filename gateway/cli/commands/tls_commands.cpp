@@ -150,10 +150,9 @@ int create_certificate(const command& self, const texts& args, const terminal& w
   request.addresses.insert(request.addresses.end(), addresses.begin(), addresses.end());
   if (for_server)
     with.out(
-        "==> WARNING: Server Certificates grants authority to become a\n"
-        "    server and access all state in the cluster including root keys\n"
-        "    and all ACL tokens. Do not distribute them to production hosts\n"
-        "    that are not server nodes. Store them as securely as CA keys.\n");
+        "==> WARNING: Any host with a server certificate and its key can join as a\n"
+        "    server and read all cluster state, including CA keys and ACL tokens.\n"
+        "    Install them only on servers, and protect them like the CA key.\n");
   const auto certificate = certificates::sign_certificate({*authority, *key}, request);
   if (!certificate)
     return failed(with, certificate.error().detail);

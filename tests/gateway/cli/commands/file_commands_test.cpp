@@ -159,7 +159,7 @@ TEST_F(kv_file, writes_nothing_of_data_that_is_not_sound) {
             "Error! Cannot unmarshal FILE: syntax error (line 2)\n");
   EXPECT_EQ(error(R"([{"key": "a", "value": "MQ=="}, {"key": "b", "value": "?"}])"),
             "Error! Cannot unmarshal FILE: entry 2: illegal base64 data at input byte 0\n");
-  EXPECT_EQ(error("[{\"value\": \"\"}]"), "Error! Cannot unmarshal FILE: entry 1: it has no key\n");
+  EXPECT_EQ(error("[{\"value\": \"\"}]"), "Error! Cannot unmarshal FILE: entry 1: missing key\n");
   EXPECT_EQ(error("key;value"), "Error! Cannot unmarshal FILE: syntax error (line 1)\n");
   EXPECT_EQ(error("[]\n[]"), "Error! Cannot unmarshal FILE: extra data (line 2)\n");
   EXPECT_EQ(error("["), "Error! Cannot unmarshal FILE: incomplete JSON (line 1)\n");

@@ -32,20 +32,22 @@ TEST_F(operator_group, without_a_command_lists_what_there_is_and_fails) {
   EXPECT_EQ(all.exit_code, 1);
   EXPECT_EQ(all.out, "");
   EXPECT_EQ(all.err,
-            "Usage: troupe operator <subcommand> [options] [args]\n\nSubcommands:\n"
-            "    autopilot      Shows and sets by what rules servers are looked after\n"
-            "    raft           Shows and changes which servers there are\n"
-            "    replication    Shows and resumes replication between datacenters\n"
-            "    usage          Shows how much there is\n"
-            "    utilization    Says where usage is reported\n\n"
+            "Usage: troupe operator <subcommand> [options] [args]\n\n"
+            "  Manage Raft, Autopilot and replication.\n\nSubcommands:\n"
+            "    autopilot      Configure Autopilot and show server health\n"
+            "    raft           Manage Raft peers and leadership\n"
+            "    replication    Monitor and resume replication between datacenters\n"
+            "    usage          Report node and service counts\n"
+            "    utilization    Request a license report (Consul Enterprise only)\n\n"
             "Example:\n\n  $ troupe operator raft list-peers\n");
   const auto raft = run_as_typed({"operator", "raft", "zonk"});
   EXPECT_EQ(raft.exit_code, 1);
   EXPECT_EQ(raft.err,
-            "Usage: troupe operator raft <subcommand> [options] [args]\n\nSubcommands:\n"
-            "    list-peers         Shows the servers that Raft knows\n"
-            "    remove-peer        Takes a server out of Raft\n"
-            "    transfer-leader    Lets another server lead\n\n"
+            "Usage: troupe operator raft <subcommand> [options] [args]\n\n"
+            "  Manage Raft peers and leadership.\n\nSubcommands:\n"
+            "    list-peers         List the Raft peers\n"
+            "    remove-peer        Remove a server from the Raft configuration\n"
+            "    transfer-leader    Transfer Raft leadership to another server\n\n"
             "Example:\n\n  $ troupe operator raft list-peers\n\n"
             "Unknown command \"operator raft zonk\"\n");
 }
@@ -53,8 +55,7 @@ TEST_F(operator_group, without_a_command_lists_what_there_is_and_fails) {
 TEST_F(operator_group, gives_help_that_is_asked_for) {
   const auto seen = run_as_typed({"operator", "autopilot", "-h"});
   EXPECT_EQ(seen.exit_code, 0);
-  EXPECT_NE(seen.out.find("    set-config    Changes by what rules"), std::string::npos)
-      << seen.out;
+  EXPECT_NE(seen.out.find("    set-config    Update the Autopilot"), std::string::npos) << seen.out;
   EXPECT_EQ(run_as_typed({"operator", "-help"}).exit_code, 0);
   const auto command = run_as_typed({"operator", "raft", "remove-peer", "-h"});
   EXPECT_EQ(command.exit_code, 0);

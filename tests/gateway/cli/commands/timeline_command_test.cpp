@@ -50,7 +50,7 @@ TEST_F(timeline_command, asks_for_what_is_wanted) {
   EXPECT_EQ(run({"timeline", "-since=2h", "-kind=check", "-kind=member", "-node=n1", "-service=web",
                  "-check=c"})
                 .err,
-            "Nothing in the timeline matches.\n");
+            "No events match.\n");
   run({"timeline", "-since=2h", "-limit=3"});
   EXPECT_EQ(agent_.asked(),
             (lines{"GET /v1/timeline?kind=check&kind=member&since=2h&node=n1&service=web&check=c",
