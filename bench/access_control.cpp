@@ -97,7 +97,7 @@ measured measure_gets(const cluster& agents, bool at_client, const std::string& 
   });
   // A refusal is cheap and would pass for a good figure.
   if (result.load.errors != 0 || result.load.answers == 0)
-    give_up("not every GET succeeded");
+    give_up("a GET failed");
   return result;
 }
 
@@ -113,7 +113,7 @@ void compare(const std::string& binary, double seconds) {
   write_keys(with_acls);
   const auto token = token_of_many_policies(with_acls.server_ports.http);
   if (ask_once(with_acls.client_ports.http, http_request("GET", key_of(1))) != 403)
-    give_up("a GET without a token was not refused");
+    give_up("a GET without a token was not denied");
   for (const bool at_client : {false, true}) {
     std::vector<double> ratios;
     for (int round = 0; round < rounds; ++round) {

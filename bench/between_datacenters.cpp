@@ -35,7 +35,7 @@ double seconds_until(const char* what, double most, const std::function<bool()>&
   const auto gone = [&] { return std::chrono::duration<double>(clock::now() - began).count(); };
   while (!condition()) {
     if (gone() > most) {
-      std::fprintf(stderr, "%s: not within %.0f s\n", what, most);
+      std::fprintf(stderr, "%s: timed out after %.0f s\n", what, most);
       std::exit(1);
     }
     usleep(10'000);
@@ -76,7 +76,7 @@ int run(const std::string& binary, double seconds) {
     return [query](std::uint64_t n) { return http_request("GET", key_of(n, query)); };
   };
   run_load({far_ports.http, connections, 3}, put(""));
-  seconds_until("the way to dc2", 30,
+  seconds_until("waiting for a route to dc2", 30,
                 [&] { return answers(near_ports.http, key_of(0, "?dc=dc2")); });
 
   const struct {
@@ -88,11 +88,11 @@ int run(const std::string& binary, double seconds) {
     const auto direct = measure({&*far}, {far_ports.http, connections, seconds}, kind.there);
     const auto forwarded =
         measure({&near, &*far}, {near_ports.http, connections, seconds}, kind.from_afar);
-    print((std::string(kind.name) + " there").c_str(), direct);
-    print((std::string(kind.name) + " from the other datacenter").c_str(), forwarded);
+    print((std::string(kind.name) + " locally").c_str(), direct);
+    print((std::string(kind.name) + " forwarded with ?dc=").c_str(), forwarded);
     const auto alone = run_load({far_ports.http, 1, seconds}, kind.there);
     const auto alone_forwarded = run_load({near_ports.http, 1, seconds}, kind.from_afar);
-    std::printf("  added to one %s at p50              %9.3f ms\n", kind.name,
+    std::printf("  added latency per %s, p50           %9.3f ms\n", kind.name,
                 (alone_forwarded.percentile_us(0.5) - alone.percentile_us(0.5)) / 1000);
     std::fflush(stdout);
   }
@@ -105,18 +105,20 @@ int run(const std::string& binary, double seconds) {
     run_load({near_ports.http, connections, 3 * seconds}, get("?dc=dc2"));
   });
   const auto beside = writes();
-  std::printf("a local PUT beside a silent datacenter, p50 and p99: %.2f and %.2f times\n",
-              beside.percentile_us(0.5) / before.percentile_us(0.5),
-              beside.percentile_us(0.99) / before.percentile_us(0.99));
+  std::printf(
+      "local PUT while the other datacenter is unresponsive, p50 and p99: %.2f x and %.2f x\n",
+      beside.percentile_us(0.5) / before.percentile_us(0.5),
+      beside.percentile_us(0.99) / before.percentile_us(0.99));
   std::fflush(stdout);
 
   far.reset();
-  std::printf("a killed datacenter has failed after  %9.1f s\n",
-              seconds_until("the failure", 180, [&] { return has_status(near_ports.http, 4); }));
+  std::printf("killed datacenter marked failed after %9.1f s\n",
+              seconds_until("waiting for failure detection", 180,
+                            [&] { return has_status(near_ports.http, 4); }));
   std::fflush(stdout);
   far.emplace(start_far());
-  std::printf("started again it answers after        %9.1f s\n",
-              seconds_until("the way to dc2", 60,
+  std::printf("restarted datacenter responds after   %9.1f s\n",
+              seconds_until("waiting for a route to dc2", 60,
                             [&] { return answers(near_ports.http, key_of(0, "?dc=dc2")); }));
   return 0;
 }

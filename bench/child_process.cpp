@@ -155,7 +155,7 @@ void wait_until_ready(int port, const std::string& target) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
   while (ask_once(port, http_request("GET", target)) != 200) {
     if (std::chrono::steady_clock::now() > deadline) {
-      std::fprintf(stderr, "no answer on port %d\n", port);
+      std::fprintf(stderr, "no response on port %d\n", port);
       std::exit(1);
     }
     usleep(500);

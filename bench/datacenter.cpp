@@ -54,7 +54,7 @@ std::string get(std::uint64_t n) {
 // The middle and the most of some runs.
 void print_times(const std::string& what, std::vector<double> times_ms) {
   std::sort(times_ms.begin(), times_ms.end());
-  std::printf("%-58s median %5.0f ms  most %5.0f ms  (%zu runs)\n", what.c_str(),
+  std::printf("%-58s median %5.0f ms  max %5.0f ms  (%zu runs)\n", what.c_str(),
               times_ms[times_ms.size() / 2], times_ms.back(), times_ms.size());
   std::fflush(stdout);
 }
@@ -67,7 +67,7 @@ void first_writes(const plan& what) {
       fresh.start(n);
     times.push_back(milliseconds_to_write(fresh.port(datacenter::servers - 1)));
   }
-  print_times("first accepted write of a new datacenter, from last start", times);
+  print_times("bootstrap: last start to first accepted write", times);
 }
 
 struct places {
@@ -89,9 +89,9 @@ void speeds(const plan& what, const datacenter& all) {
   run_load({all.port(at.leader), connections, 3}, put);  // the keys that are read
 
   const auto constant = measure({&yardstick}, {constant_port, connections, what.seconds}, get);
-  print("Beast server, a constant", constant);
+  print("baseline: constant response", constant);
   const double synced = synced_writes(what.home, what.seconds / 2).rate();
-  std::printf("%-34s %9.0f /s\n", "one write, one sync, in a loop", synced);
+  std::printf("%-34s %9.0f /s\n", "baseline: write and sync loop", synced);
   const struct {
     const char* name;
     std::size_t agent;
@@ -102,10 +102,10 @@ void speeds(const plan& what, const datacenter& all) {
     const load_options options{all.port(row.agent), connections, what.seconds};
     const auto written = measure(all.processes(), options, put);
     print((std::string("PUT at ") + row.name).c_str(), written);
-    std::printf("  ratio to the loop                %9.1f x\n", written.load.rate() / synced);
+    std::printf("  ratio to the sync loop           %9.1f x\n", written.load.rate() / synced);
     const auto read = measure(all.processes(), options, get);
     print((std::string("GET (default) at ") + row.name).c_str(), read);
-    std::printf("  ratio to the constant            %9.0f %%\n",
+    std::printf("  ratio to the constant response   %9.0f %%\n",
                 100 * read.load.rate() / constant.load.rate());
   }
   for (std::size_t n = 0; n <= datacenter::servers; ++n)
@@ -137,8 +137,8 @@ void failovers(datacenter& all, const std::string& settings) {
     at_client.push_back(other.get());
     all.start(leader);
   }
-  print_times("kill -9 of the leader to a write at a follower, " + settings, at_follower);
-  print_times("kill -9 of the leader to a write at the client, " + settings, at_client);
+  print_times("failover to a write at a follower, " + settings, at_follower);
+  print_times("failover to a write at the client, " + settings, at_client);
 }
 
 void run(const plan& what) {

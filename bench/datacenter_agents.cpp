@@ -24,7 +24,7 @@ void wait_for(const char* what, const std::function<bool()>& condition) {
   const auto deadline = clock::now() + std::chrono::seconds(20);
   while (!condition()) {
     if (clock::now() > deadline) {
-      std::fprintf(stderr, "%s: not within 20 s\n", what);
+      std::fprintf(stderr, "timed out after 20 s waiting for %s\n", what);
       std::exit(1);
     }
     usleep(2'000);
@@ -124,7 +124,7 @@ std::size_t datacenter::leader() const {
 }
 
 void datacenter::wait_until_all_know_the_leader() const {
-  wait_for("a leader known to all", [&] {
+  wait_for("all agents to know the leader", [&] {
     for (std::size_t n = 0; n <= servers; ++n) {
       if (!knows_a_leader(port(n)))
         return false;

@@ -43,7 +43,7 @@ int udp_socket_to(int port) {
   const timeval patience{.tv_sec = 10, .tv_usec = 0};
   setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   if (connect(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
-    give_up("no socket for DNS");
+    give_up("failed to open a DNS socket");
   return descriptor;
 }
 
@@ -61,11 +61,11 @@ load_report run_dns_load(int port, const dns_question& question, double seconds)
     const auto asked = clock::now();
     if (send(descriptor, packet.data(), packet.size(), 0) < 0 ||
         recv(descriptor, answer.data(), answer.size(), 0) < header_bytes)
-      give_up("no answer for " + question.name);
+      give_up("no response for " + question.name);
     report.latencies_us.push_back(static_cast<std::uint32_t>(ms_since(asked) * 1000));
     const bool has_records = answer[6] != 0 || answer[7] != 0;
     if (question.exists ? !has_records : (answer[3] & 0x0f) != no_such_name)
-      give_up("a wrong answer for " + question.name);
+      give_up("unexpected response for " + question.name);
     report.seconds = ms_since(began) / 1000;
   }
   close(descriptor);

@@ -70,7 +70,7 @@ int etcd_servers::leader_port() const {
     }
     usleep(20'000);
   }
-  std::fprintf(stderr, "etcd has no leader after 20 s: is it there (Debian: etcd-server)?\n");
+  std::fprintf(stderr, "etcd has no leader after 20 s; is it installed (Debian: etcd-server)?\n");
   std::exit(1);
 }
 

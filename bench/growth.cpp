@@ -71,14 +71,14 @@ struct question {
 // Each is asked anew: no answer is that of another one.
 constexpr std::array questions = {
     question{"one key", "/v1/kv/a?"},
-    question{"a folder of 10 keys", "/v1/kv/folder/?recurse&"},
-    question{"a page of 10 keys of all", "/v1/kv/top/many/?recurse&limit=10&"},
-    question{"the one folder that holds all", "/v1/kv/top/?keys&separator=/&"},
+    question{"a prefix with 10 keys", "/v1/kv/folder/?recurse&"},
+    question{"a page of 10 of all keys", "/v1/kv/top/many/?recurse&limit=10&"},
+    question{"the top-level prefix (?keys)", "/v1/kv/top/?keys&separator=/&"},
     question{"a service with 3 instances", "/v1/health/service/web?"},
     question{"a node with 3 services", "/v1/catalog/node/m?"},
-    question{"the checks that fail", "/v1/health/state/critical?"},
+    question{"failing checks", "/v1/health/state/critical?"},
     question{"the timeline's last entry", "/v1/timeline?limit=1&"},
-    question{"how much there is", "/v1/operator/usage?"},
+    question{"usage counts", "/v1/operator/usage?"},
 };
 
 void register_what_is_asked_for(int port) {
@@ -119,12 +119,12 @@ void ask_all(const child& agent, int http_port, int dns_port, table& out) {
       return http_request("GET", each.path + std::string("n=") + std::to_string(n));
     });
     if (cost.load.errors != 0)
-      give_up(std::string(each.path) + " was refused");
+      give_up(std::string(each.path) + " failed");
     out.add(each.name + std::string(", us CPU"), cost.cpu_us);
   }
   const dns_question whose{
       .name = "1.2.0.192.in-addr.arpa", .type = dns_question::ptr, .exists = false};
-  out.add("DNS: an address that nobody has, us CPU",
+  out.add("DNS: an unknown address, us CPU",
           measure({&agent}, [&] { return run_dns_load(dns_port, whose, 1); }).cpu_us);
 }
 
@@ -142,8 +142,8 @@ void run(const std::string& binary, const std::filesystem::path& home, int large
     fill(ports.http, size, next);
     figures.add("instances, and as many keys", next);
     ask_all(agent, ports.http, dns_port, figures);
-    figures.add("allocated then, MB", agent.allocated_megabytes());
-    figures.add("resident, with the state's file, MB", agent.resident_megabytes());
+    figures.add("allocated, MB", agent.allocated_megabytes());
+    figures.add("RSS with the state file, MB", agent.resident_megabytes());
   }
   figures.print();
 }

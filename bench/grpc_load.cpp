@@ -68,12 +68,13 @@ class connection {
  public:
   explicit connection(load_state& all) : all_(all), descriptor_(connect_to(all.options.port)) {
     nghttp2_session_callbacks* callbacks = nullptr;
-    must(nghttp2_session_callbacks_new(&callbacks) == 0, "no memory");
+    must(nghttp2_session_callbacks_new(&callbacks) == 0, "out of memory");
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
-    must(nghttp2_session_client_new(&session_, callbacks, this) == 0, "no memory");
+    must(nghttp2_session_client_new(&session_, callbacks, this) == 0, "out of memory");
     nghttp2_session_callbacks_del(callbacks);
-    must(nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, nullptr, 0) == 0, "no settings");
+    must(nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, nullptr, 0) == 0,
+         "failed to submit HTTP/2 settings");
   }
   connection(const connection&) = delete;
   connection& operator=(const connection&) = delete;
@@ -95,7 +96,7 @@ class connection {
     must(count > 0, "the server closed a connection");
     must(
         nghttp2_session_mem_recv(session_, buffer.data(), static_cast<std::size_t>(count)) == count,
-        "the server does not speak HTTP/2");
+        "the server does not support HTTP/2");
     send_waiting();
   }
 
@@ -115,7 +116,7 @@ class connection {
     nghttp2_data_provider body{.source = {.ptr = made.get()}, .read_callback = on_read};
     const auto stream = nghttp2_submit_request(session_, nullptr, headers.data(), headers.size(),
                                                &body, made.get());
-    must(stream > 0, "no more calls on a connection");
+    must(stream > 0, "failed to open an HTTP/2 stream");
     calls_.emplace(stream, std::move(made));
   }
 
@@ -123,7 +124,7 @@ class connection {
     const std::uint8_t* bytes = nullptr;
     std::string whole;
     for (ssize_t count = 0; (count = nghttp2_session_mem_send(session_, &bytes)) != 0;) {
-      must(count > 0, "nothing can be sent");
+      must(count > 0, "failed to send");
       whole.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(count));
     }
     for (std::size_t sent = 0; sent < whole.size();) {

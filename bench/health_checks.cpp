@@ -158,7 +158,7 @@ void report(const figures& told, double cpu, int seconds) {
   std::printf("runs %.0f, passing %llu, failing %llu\n", ended,
               static_cast<unsigned long long>(told.passing),
               static_cast<unsigned long long>(told.failing));
-  std::printf("cpu %.3f cores, %.1f us a run, %ld MB resident at most\n", cpu / seconds,
+  std::printf("CPU %.3f cores, %.1f us per run, peak RSS %ld MB\n", cpu / seconds,
               cpu / ended * 1e6, used.ru_maxrss / 1024);
   std::printf("starts per 100 ms: mean %.1f, max %d, max/mean %.2f\n", mean,
               *std::max_element(slots.begin(), slots.end()),

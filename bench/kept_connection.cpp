@@ -32,7 +32,7 @@ kept_connection::~kept_connection() {
 
 void kept_connection::send(const std::string& request) const {
   if (::write(descriptor_, request.data(), request.size()) != static_cast<ssize_t>(request.size()))
-    give_up("the agent took no request");
+    give_up("failed to send a request to the agent");
 }
 
 std::string kept_connection::receive() const {

@@ -132,7 +132,7 @@ SSL* seal(ssl_ctx_st* by, int descriptor) {
   SSL* made = SSL_new(by);
   SSL_set_fd(made, descriptor);
   if (SSL_connect(made) != 1) {
-    std::fprintf(stderr, "the server does not shake hands\n");
+    std::fprintf(stderr, "TLS handshake failed\n");
     std::exit(1);
   }
   return made;

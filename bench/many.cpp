@@ -38,7 +38,7 @@ void tell(const std::string& what, double figure, const std::string& unit) {
   static std::map<std::string, double> before;
   std::printf("  %-58s %9.2f %-12s", what.c_str(), figure, unit.c_str());
   if (const auto [known, is_new] = before.try_emplace(what + unit, figure); !is_new)
-    std::printf(" %9.2f before: %.3f x", known->second, figure / known->second);
+    std::printf(" %9.2f for BEFORE, ratio %.3f", known->second, figure / known->second);
   std::printf("\n");
   std::fflush(stdout);
 }
@@ -88,8 +88,8 @@ void ask_the_same(const child& agent, int port) {
 }
 
 void tell(const std::string& what, const watch_report& report) {
-  tell("10,000 watch " + what + ": all told", report.told_ms, "ms");
-  tell("10,000 watch " + what + ": each", report.cpu_us, "us CPU");
+  tell("10,000 watchers, " + what + ": all notified", report.told_ms, "ms");
+  tell("10,000 watchers, " + what + ": per watcher", report.cpu_us, "us CPU");
 }
 
 watch_report watch_service(const child& agent, int port, const std::string& query = {}) {
@@ -113,8 +113,7 @@ void fill_catalog(const child& agent, int port, int instances) {
   write_many(port, instances,
              [](int i) { return registration("s" + std::to_string(i % names), i); });
   const auto all = std::to_string(instances) + " instances";
-  tell(all + ", one by one over HTTP: each", (agent.cpu_seconds() - cpu) * 1e6 / instances,
-       "us CPU");
+  tell(all + ", registration over HTTP", (agent.cpu_seconds() - cpu) * 1e6 / instances, "us CPU");
   const kept_connection one(port);
   std::vector<double> took;
   for (int i = 0; i < 9; ++i) {
@@ -123,8 +122,8 @@ void fill_catalog(const child& agent, int port, int instances) {
     one.ask(http_request("GET", "/v1/catalog/services"));
     took.push_back(ms_since(began));
   }
-  tell("/v1/catalog/services, 3,500 names, just changed", median(took), "ms");
-  tell(all + ": resident", agent.resident_megabytes(), "MB");
+  tell("/v1/catalog/services, 3,500 names, after a change", median(took), "ms");
+  tell(all + ": RSS", agent.resident_megabytes(), "MB");
 }
 
 void look_up_large_service(const child& agent, int http_port, int dns_port) {
@@ -151,7 +150,7 @@ void run_one_server(const std::string& binary, const std::filesystem::path& home
   ask_the_same(server, ports.http);
   const auto watched = watch_service(server, ports.http);
   tell("50 instances", watched);
-  tell("the same, beside a server that only writes the bytes",
+  tell("the same, ratio to a server that only writes the bytes",
        watched.cpu_us / watch_bare_server(watchers, watched.answer_bytes).cpu_us, "x its CPU");
   fill_catalog(server, ports.http, instances);
   look_up_large_service(server, ports.http, dns_port);
@@ -167,7 +166,7 @@ void run_with_client(const std::string& binary, const std::filesystem::path& hom
   const agent_ports ports;
   const child client = start_client(binary, home / "client", ports, of_server, {any_connections});
   milliseconds_to_write(ports.http);
-  tell("50 instances at a client agent", watch_service(server, ports.http));
+  tell("50 instances, client agent", watch_service(server, ports.http));
   tell("the same with ?cached", watch_service(client, ports.http, "cached&"));
 }
 

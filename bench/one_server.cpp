@@ -59,17 +59,17 @@ void compare_reads(const std::string& binary, const fs::path& data, double secon
   run_load({ports.http, connections, 3}, put);  // the keys that are read
 
   const auto constant = measure({&yardstick}, {port, connections, seconds}, get);
-  print("Beast server, a constant", constant);
+  print("baseline: constant response", constant);
   const auto read = measure({&agent}, {ports.http, connections, seconds}, get);
   print("KV GET (default, linearizable)", read);
-  std::printf("  ratio to the constant            %9.0f %%\n",
+  std::printf("  ratio to the constant response   %9.0f %%\n",
               100 * read.load.rate() / constant.load.rate());
   const auto write = measure({&agent}, {ports.http, connections, seconds}, put);
   print("KV PUT (durable)", write);
   std::printf("  CPU, ratio to a GET's            %9.1f x\n", write.cpu_us / read.cpu_us);
   const auto synced = synced_writes(data, seconds / 2);
-  print("one write, one sync, in a loop", {synced, 0});
-  std::printf("  rate of PUTs, ratio to it        %9.1f x\n", write.load.rate() / synced.rate());
+  print("baseline: write and sync loop", {synced, 0});
+  std::printf("  PUT rate, ratio to the loop      %9.1f x\n", write.load.rate() / synced.rate());
   const auto alone = measure({&agent}, {ports.http, 1, seconds / 2}, put);
   print("KV PUT, one connection", alone);
   std::printf("  p50, ratio to one sync's         %9.1f x\n",

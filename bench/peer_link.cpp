@@ -141,8 +141,8 @@ int main(int count, char** words) {
   const auto remote = here.to("there", port);
   for (const std::size_t bytes : {100, 4096}) {
     measure(here, "in process", here.own_router(), 128, bytes, time);
-    measure(here, "over a link", remote, 128, bytes, time);
-    measure(here, "over a link", remote, 1, bytes, time);
+    measure(here, "over RPC", remote, 128, bytes, time);
+    measure(here, "over RPC", remote, 1, bytes, time);
   }
   std::fflush(stdout);
   _exit(0);  // what is measured is over

@@ -176,8 +176,8 @@ void return_all(const char* what, const child& server, std::vector<caf::actor>& 
     usleep(1'000);
   const auto cost = server.cpu_seconds() - cpu;
   std::printf(
-      "  %-24s %6d registered, %d agents failed; %.0f us of CPU an agent, %.1f us an instance; "
-      "%.1f s\n",
+      "  %-24s %6d registered, %d agents failed; CPU %.0f us per agent, %.1f us per instance; %.1f "
+      "s\n",
       what, all->registered.load(), all->failures.load(), cost * 1e6 / agents,
       cost * 1e6 / agents / instances_of_each,
       std::chrono::duration<double>(clock::now() - began).count());
@@ -197,8 +197,8 @@ void run(const std::string& binary, const std::filesystem::path& home, int agent
     nodes.emplace_back("link-" + std::to_string(i));
     ways.push_back(nodes.back().to(id, static_cast<std::uint16_t>(ports.server)));
   }
-  return_all("all they have is new", server, ways, nodes, agents);
-  return_all("all they have is there", server, ways, nodes, agents);
+  return_all("all instances new", server, ways, nodes, agents);
+  return_all("all instances in sync", server, ways, nodes, agents);
   std::fflush(stdout);
 }
 

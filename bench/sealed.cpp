@@ -132,7 +132,7 @@ void compare_new_connections(const std::filesystem::path& home, int https, SSL_C
   if (nginx)
     std::printf(", %.0f %% of nginx's\n", 100 * median(ratios));
   else
-    std::printf("; nginx is not installed (NGINX_PROGRAM=...), and so not measured beside it\n");
+    std::printf("; no baseline: nginx is not installed (set NGINX_PROGRAM)\n");
 }
 
 void compare_https(const std::string& binary, const std::filesystem::path& home, double seconds) {
@@ -174,13 +174,13 @@ void compare_links(const std::string& binary, const std::filesystem::path& home,
       run_load({three.port(leader), connections, 1}, put);
       const auto written =
           measure(three.processes(), {three.port(leader), connections, seconds}, put);
-      print(which == 0 ? "KV PUT, three servers, plain links" : "KV PUT, three servers, sealed",
+      print(which == 0 ? "KV PUT, three servers, plain RPC" : "KV PUT, three servers, mTLS RPC",
             written);
       rates[which] = written.load.rate();
     }
     ratios.push_back(rates[1] / rates[0]);
   }
-  std::printf("sealed links, ratio to plain ones: %.0f %%\n", 100 * median(ratios));
+  std::printf("mTLS RPC, ratio to plain: %.0f %%\n", 100 * median(ratios));
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ measured measure_puts(const std::string& binary, const std::string& interval, do
   auto result = measure(all.processes(), {port, connections, seconds},
                         [](std::uint64_t n) { return put_request(n % keys); });
   if (result.load.errors != 0 || result.load.answers == 0)
-    give_up("not every PUT succeeded");
+    give_up("a PUT failed");
   const auto metrics = answer_to(
       port,
       "GET /v1/agent/metrics?format=prometheus HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");

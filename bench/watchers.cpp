@@ -37,10 +37,10 @@ void receive_news(int poll, int watchers, std::uint64_t after) {
   for (int told = 0; told < watchers;) {
     const int ready = epoll_wait(poll, events.data(), static_cast<int>(events.size()), 60'000);
     if (ready <= 0)
-      give_up("a watcher was not told within a minute");
+      give_up("a watcher was not notified within a minute");
     for (const auto& event : std::span(events).first(static_cast<std::size_t>(ready))) {
       if (index_in(static_cast<kept_connection*>(event.data.ptr)->receive()) <= after)
-        give_up("a watcher was told nothing new");
+        give_up("a watcher received an unchanged result");
     }
     told += ready;
   }
@@ -83,7 +83,7 @@ watch_report watch_bare_server(int watchers, std::size_t answer_bytes) {
   const auto address = loopback(port);
   if (bind(listener, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
       listen(listener, watchers) != 0)
-    give_up("no port for the bare server");
+    give_up("no free port for the baseline server");
   const auto server = child::function([&] { serve_barely(listener, watchers, answer_bytes); });
   close(listener);
   return watch(server, {port, watchers, "/?", [](int) { return http_request("PUT", "/"); }});

@@ -37,74 +37,77 @@ struct switch_option {
 };
 
 constexpr number_option numbers[] = {
-    {"alpha", "a suspicion lasts at least so many times log10(members) intervals", false,
-     [](swim_settings& of, double to) { of.suspicion_multiplier = to; }},
-    {"beta", "and at most so many times that", false,
+    {"alpha",
+     "minimum suspicion timeout, in units of log10(members) probe intervals (suspicion_mult)",
+     false, [](swim_settings& of, double to) { of.suspicion_multiplier = to; }},
+    {"beta", "maximum suspicion timeout, as a multiple of the minimum", false,
      [](swim_settings& of, double to) { of.suspicion_max_multiplier = to; }},
-    {"indirect-checks", "members that ping for another whose ping was not answered", true,
+    {"indirect-checks", "members asked for an indirect probe after a ping times out", true,
      [](swim_settings& of, double to) { of.indirect_checks = static_cast<int>(to); }},
-    {"gossip-nodes", "members that are told news at a time", true,
+    {"gossip-nodes", "members to gossip to per interval (gossip_nodes)", true,
      [](swim_settings& of, double to) { of.gossip_nodes = static_cast<int>(to); }},
-    {"retransmit", "news is told so many times log10(members + 1)", true,
-     [](swim_settings& of, double to) { of.retransmit_multiplier = static_cast<int>(to); }},
-    {"health-max", "largest score of one's own health (the paper's S)", true,
+    {"retransmit", "transmissions per update, in units of log10(members + 1) (retransmit_mult)",
+     true, [](swim_settings& of, double to) { of.retransmit_multiplier = static_cast<int>(to); }},
+    {"health-max", "maximum local health score (the paper's S)", true,
      [](swim_settings& of, double to) { of.lifeguard.health_score_max = static_cast<int>(to); }},
-    {"confirmations", "that take a suspicion to its least time (the paper's K); -1: alpha - 2",
+    {"confirmations",
+     "confirmations that cut a suspicion to its minimum timeout (the paper's K); -1: alpha - 2",
      true,
      [](swim_settings& of, double to) {
        of.lifeguard.confirmations_wanted = static_cast<int>(to);
      }},
-    {"nack-after", "part of its time after which a helper says that it heard nothing", false,
-     [](swim_settings& of, double to) { of.lifeguard.nack_after = to; }},
-    {"packet-bytes", "largest packet", true,
+    {"nack-after", "fraction of the probe timeout after which an indirect prober sends a nack",
+     false, [](swim_settings& of, double to) { of.lifeguard.nack_after = to; }},
+    {"packet-bytes", "maximum packet size", true,
      [](swim_settings& of, double to) {
        of.packet_bytes_max = static_cast<std::size_t>(std::max(0.0, to));
      }},
 };
 
 constexpr time_option times[] = {
-    {"probe-interval", "from one ping to the next",
+    {"probe-interval", "interval between probes (probe_interval)",
      [](swim_settings& of) -> nanoseconds& { return of.probe_interval; }},
-    {"probe-timeout", "how long an ack may take before others are asked",
+    {"probe-timeout", "ack timeout before indirect probes start (probe_timeout)",
      [](swim_settings& of) -> nanoseconds& { return of.probe_timeout; }},
-    {"gossip-interval", "between two times at which news is told",
+    {"gossip-interval", "interval between gossip rounds (gossip_interval)",
      [](swim_settings& of) -> nanoseconds& { return of.gossip_interval; }},
-    {"gossip-to-the-dead", "how long the dead are told, too",
+    {"gossip-to-the-dead", "how long dead members still receive gossip",
      [](swim_settings& of) -> nanoseconds& { return of.gossip_to_the_dead_time; }},
-    {"push-pull-interval", "between two exchanges of whole views, up to 32 members; 0s: none",
+    {"push-pull-interval",
+     "interval between full state syncs, for up to 32 members; 0s disables them",
      [](swim_settings& of) -> nanoseconds& { return of.push_pull_interval; }},
-    {"growth-interval",
-     "how soon a member whose view has grown much exchanges views again; 0s: never early",
+    {"growth-interval", "delay of the extra push/pull after a view has grown; 0s disables it",
      [](swim_settings& of) -> nanoseconds& { return of.growth_interval; }},
-    {"join-storm-wait",
-     "how long the answers to members that join wait for each other while many do; 0s: not",
+    {"join-storm-wait", "how long join responses are batched during a join storm; 0s disables it",
      [](swim_settings& of) -> nanoseconds& { return of.join_storm_wait; }},
 };
 
 constexpr switch_option switches[] = {
-    {"stream-pings", "who does not answer is pinged over TCP, too",
+    {"stream-pings", "fall back to a TCP ping",
      [](swim_settings& of) -> bool& { return of.stream_pings; }},
-    {"lha-probe", "the unhealthy probe less often",
+    {"lha-probe", "a member with a poor local health score probes less often",
      [](swim_settings& of) -> bool& { return of.lifeguard.local_health_probe; }},
-    {"lha-suspicion", "a suspicion lasts long until others confirm it",
+    {"lha-suspicion", "start with the maximum suspicion timeout; confirmations shorten it",
      [](swim_settings& of) -> bool& { return of.lifeguard.local_health_suspicion; }},
-    {"buddy", "a ping to the suspected tells them so",
+    {"buddy", "a ping to a suspected member carries the suspicion",
      [](swim_settings& of) -> bool& { return of.lifeguard.buddy_system; }},
-    {"stretch-timeout", "the unhealthy wait longer for an ack (the paper)",
+    {"stretch-timeout", "a poor local health score also extends the ack timeout (as in the paper)",
      [](swim_settings& of) -> bool& { return of.lifeguard.stretches_probe_timeout; }},
-    {"count-failed-probes", "a failed probe costs health beside its missed nacks (the paper)",
+    {"count-failed-probes",
+     "a failed probe worsens the health score in addition to its missed nacks (as in the paper)",
      [](swim_settings& of) -> bool& { return of.lifeguard.failed_probe_always_counts; }},
-    {"listen-first", "members accuse nobody before they have heard what waits in their sockets",
+    {"listen-first", "self-ping before accusing, so that queued packets are read first",
      [](swim_settings& of) -> bool& { return of.lifeguard.listens_first; }},
-    {"ping-again", "who does not answer is pinged once more beside the helpers",
+    {"ping-again", "repeat the direct ping along with the indirect probes",
      [](swim_settings& of) -> bool& { return of.lifeguard.pings_again; }},
-    {"settle-directly", "accuser and accused tell each other at once",
+    {"settle-directly",
+     "send a suspicion directly to the accused, and the refutation to the accuser",
      [](swim_settings& of) -> bool& { return of.lifeguard.settles_directly; }},
-    {"call-the-dead", "the dead are told so now and then, and refute if they are not",
+    {"call-the-dead", "notify dead members periodically, so that live ones refute",
      [](swim_settings& of) -> bool& { return of.lifeguard.calls_the_dead; }},
-    {"damp-refutations", "members that refute again and again are held out",
+    {"damp-refutations", "hold out members that refute repeatedly",
      [](swim_settings& of) -> bool& { return of.damping.counts_refutations; }},
-    {"damp-returns", "members that come back from the dead again and again are held out",
+    {"damp-returns", "hold out members that return from the dead repeatedly",
      [](swim_settings& of) -> bool& { return of.damping.counts_returns; }},
 };
 
@@ -127,7 +130,7 @@ detector_options::detector_options()
     : numbers_(std::size(numbers)), times_(std::size(times)), switches_(std::size(switches)) {}
 
 void detector_options::declare(messages::go_flags& flags) {
-  flags.heading("Detector, each in place of the settings' own (-name=false: off)");
+  flags.heading("Failure detector (each overrides -settings; -name=false disables a switch)");
   for (std::size_t i = 0; i < numbers_.size(); ++i)
     flags.add(numbers[i].name, &numbers_[i], numbers[i].help);
   for (std::size_t i = 0; i < times_.size(); ++i)

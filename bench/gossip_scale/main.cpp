@@ -31,6 +31,11 @@ int main(int argc, char** argv) {
     return troupe::gossip_scale::paper_command({args.begin() + 1, args.end()}, stop);
   if (!args.empty() && args.front() == "live")
     return troupe::gossip_scale::live_command({args.begin() + 1, args.end()}, stop);
-  std::fprintf(stderr, "usage: gossip_scale simulate|paper|live [options]; -help lists them\n");
+  std::fprintf(stderr,
+               "usage: gossip_scale simulate|paper|live [options]\n"
+               "  simulate  run one scenario in virtual time\n"
+               "  paper     repeat the Lifeguard paper's experiments\n"
+               "  live      run real members over UDP and TCP\n"
+               "Run gossip_scale COMMAND -help for the options.\n");
   return 2;
 }

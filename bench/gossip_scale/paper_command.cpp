@@ -32,18 +32,21 @@ result<paper_options> parse(const std::vector<std::string>& args) {
   paper_options made;
   std::uint64_t repetitions = 0;
   messages::go_flags flags;
-  flags.add("quick", &made.extent.is_quick, "a ninth of the anomalies, once: minutes, not hours")
-      .add("repetitions", &repetitions, "of each anomaly (the paper's 10; 1 with -quick)")
-      .add("cores", &made.cores, "runs at a time (all)")
+  flags
+      .add("quick", &made.extent.is_quick,
+           "run a ninth of the anomalies, once; takes minutes instead of hours")
+      .add("repetitions", &repetitions,
+           "repetitions of each anomaly (10, as in the paper; 1 with -quick)")
+      .add("cores", &made.cores, "parallel runs (all cores)")
       .add("results", &made.results,
-           "the file that keeps what is done; the next call goes on there "
-           "(gossip_scale_paper.results)")
-      .add("plot", &made.plots, "write plots (SVG) into this folder")
-      .add("report", &made.only_report, "run nothing, report what is there");
+           "file of completed runs, from which the next call resumes (gossip_scale_paper.results)")
+      .add("plot", &made.plots, "write plots (SVG) into this directory")
+      .add("report", &made.only_report, "only report the completed runs");
   if (const auto parsed = flags.parse(args); !parsed)
     return flags.help_requested() ? failure{errc::bad_request, flags.usage()} : parsed.error();
   if (!flags.rest().empty())
-    return failure{errc::bad_request, "what is \"" + flags.rest().front() + "\"? see -help"};
+    return failure{errc::bad_request,
+                   "unexpected argument \"" + flags.rest().front() + "\"; see -help"};
   if (!flags.given("repetitions"))
     repetitions = made.extent.is_quick ? 1 : 10;
   if (repetitions < 1 || repetitions > 100 || made.cores < 1 || made.cores > 1024)

@@ -55,9 +55,9 @@ std::string seconds_cells(const std::vector<double>& values, double percent, dou
 std::string false_positive_table(const std::vector<paper_configuration>& configurations,
                                  const sweep_summary& found) {
   std::string text =
-      "\nFalse positives a run, at all members and at healthy ones.\n\n"
-      "| configuration | at all | paper | % of swim (95 %) | paper "
-      "| at healthy | paper | % of swim (95 %) | paper |\n|---|---|---|---|---|---|---|---|---|\n";
+      "\nFalse positives per run, at all members and at healthy ones.\n\n| configuration | at all "
+      "| paper | % of swim (95 %) | paper | at healthy | paper | % of swim (95 %) | paper "
+      "|\n|---|---|---|---|---|---|---|---|---|\n";
   const auto& swim = found.configurations.front();
   const published_baseline paper;
   for (std::size_t i = 0; i < configurations.size(); ++i) {
@@ -77,10 +77,10 @@ std::string false_positive_table(const std::vector<paper_configuration>& configu
 std::string latency_table(const std::vector<paper_configuration>& configurations,
                           const sweep_summary& found) {
   std::string text = fmt::format(
-      "\nSeconds from the start of an anomaly (95 %). Detected: of {} members that stood still for "
-      "16 s or 33 s.\n\n"
-      "| configuration | detected | first, median | paper | first, 99 % | paper "
-      "| known to all healthy, median | paper |\n|---|---|---|---|---|---|---|---|\n",
+      "\nSeconds from the start of an anomaly (95 %). Detected: of {} members that were blocked "
+      "for 16 s or 33 s.\n\n| configuration | detected | first detection, median | paper | first "
+      "detection, p99 | paper | full dissemination, median | paper "
+      "|\n|---|---|---|---|---|---|---|---|\n",
       found.long_anomalies);
   for (std::size_t i = 0; i < configurations.size(); ++i) {
     const auto& each = found.configurations[i];
@@ -97,8 +97,8 @@ std::string latency_table(const std::vector<paper_configuration>& configurations
 std::string load_table(const std::vector<paper_configuration>& configurations,
                        const sweep_summary& found) {
   std::string text =
-      "\n| configuration | messages a run | paper | % of swim (95 %) | paper "
-      "| KiB a run | paper | % of swim (95 %) | paper |\n|---|---|---|---|---|---|---|---|---|\n";
+      "\n| configuration | messages per run | paper | % of swim (95 %) | paper | KiB per run | "
+      "paper | % of swim (95 %) | paper |\n|---|---|---|---|---|---|---|---|---|\n";
   constexpr double kibibyte = 1024;
   const auto& swim = found.configurations.front();
   const published_baseline paper;
@@ -178,7 +178,7 @@ sweep_summary summarize(const std::vector<paper_run>& plan,
 std::string paper_tables(const std::vector<paper_configuration>& configurations,
                          const sweep_summary& found) {
   if (found.is_empty())
-    return "No anomaly has been through all configurations yet.\n";
+    return "No anomaly has been run with all configurations yet.\n";
   return fmt::format("{} interval runs and {} threshold runs of each of {} configurations\n",
                      found.interval_strata.size(), found.threshold_runs,
                      found.configurations.size()) +

@@ -84,7 +84,7 @@ result<results_file> results_file::open(const std::string& path) {
   std::string line;
   const bool is_new = !std::getline(in, line);
   if (!is_new && line != first_line)
-    return failure{errc::bad_request, path + " holds something else than results of this version"};
+    return failure{errc::bad_request, path + " is not a results file of this version"};
   while (std::getline(in, line))
     if (auto read = read_line(line))
       made.all_.insert(std::move(*read));

@@ -50,7 +50,7 @@ int simulate_command(const std::vector<std::string>& args, const std::atomic<boo
     if (auto made = run_pool(*options, members, stop); !made.runs.done.empty())
       pools.push_back(std::move(made));
   if (pools.empty()) {
-    fmt::print(stderr, "stopped before a run was whole\n");
+    fmt::print(stderr, "interrupted before any run completed\n");
     return 1;
   }
   print_table(*options, pools);

@@ -8,6 +8,7 @@
 
 #include "bench/gossip_scale/detector_options.hpp"
 #include "bench/gossip_scale/named_settings.hpp"
+#include "bench/gossip_scale/paper_plan.hpp"
 #include "messages/go_compat/go_flags.hpp"
 
 namespace troupe::gossip_scale {
@@ -40,48 +41,53 @@ struct raw_options {
 
 void declare_pool(messages::go_flags& flags, raw_options& raw, simulate_options& made) {
   flags.heading("Pool")
-      .add("members", &raw.members,
-           "how many (128); several, as 128,1000,10000: each in turn, to compare")
+      .add("members", &raw.members, "pool size (128); a list such as 128,1000,10000 compares sizes")
       .add("settings", &raw.settings,
-           "swim, lha-probe, lha-suspicion, buddy, lifeguard: the paper's; lan, wan, local, "
-           "development: memberlist's of today (lan)")
+           "preset (lan): lan or agent, wan, local, development; the paper's swim, lha-probe, "
+           "lha-suspicion, buddy, lifeguard; or any other configuration that the paper command "
+           "reports")
       .add("as-agents", &raw.as_agents,
-           "members have an agent's tags and coordinates; what they send is weighed compressed")
-      .add("bootstrap", &made.what.bootstrap, "all join through one at the start")
-      .add("join-time", &made.what.join_time, "from the first of these joins to the last (0s)");
+           "give members an agent's tags and coordinates, and report compressed bytes")
+      .add("bootstrap", &made.what.bootstrap,
+           "start with empty views; all members join through one")
+      .add("join-time", &made.what.join_time,
+           "time from the first of these joins to the last (0s)");
   flags.heading("Network")
-      .add("loss", &raw.loss, "part of the datagrams that is lost, 0 to 1 (0)")
-      .add("latency", &made.what.network.latency_min, "least, one way (100us)")
-      .add("latency-tail", &made.what.network.latency_tail, "mean of what is added (100us)");
+      .add("loss", &raw.loss, "fraction of UDP packets lost, 0 to 1 (0)")
+      .add("latency", &made.what.network.latency_min, "minimum one-way latency (100us)")
+      .add("latency-tail", &made.what.network.latency_tail,
+           "mean of the random extra latency (100us)");
 }
 
 void declare_runs(messages::go_flags& flags, raw_options& raw, simulate_options& made) {
-  flags.heading("What happens")
+  flags.heading("Faults")
       .add("crashes", &raw.crashes, "members that crash, all at once")
       .add("leaves", &raw.leaves, "members that leave, all at once")
-      .add("anomalies", &raw.anomalies, "members that block (the paper's C)")
-      .add("anomaly-length", &raw.anomaly_length, "how long (D, 16s)")
-      .add("anomaly-interval", &raw.anomaly_interval, "pause until the next; 0s: one only (I)")
-      .add("stopped", &raw.stopped, "anomalies stop the whole process instead of its messages")
-      .add("lossy", &raw.lossy, "members that lose much of what they receive")
-      .add("lossy-inbound", &raw.lossy_inbound, "how much (0.8)")
-      .add("flip-flop", &raw.flip_flop, "members that hear nothing every other period")
-      .add("flip-flop-period", &made.what.flip_flop_period, "how long each is (20s)")
-      .add("one-way-links", &raw.one_way, "ways from one member to another that are cut")
-      .add("handling", &made.what.handling_time, "what each member needs for a packet (0s)")
-      .add("slow", &raw.slow, "members that are slow to handle each packet")
-      .add("slow-handling", &made.what.slow_handling_time, "how long it takes them")
+      .add("anomalies", &raw.anomalies, "members whose network I/O blocks (the paper's C)")
+      .add("anomaly-length", &raw.anomaly_length, "duration of an anomaly (the paper's D; 16s)")
+      .add("anomaly-interval", &raw.anomaly_interval,
+           "time between anomalies (the paper's I); 0s: a single anomaly")
+      .add("stopped", &raw.stopped, "anomalies pause the whole process, timers included")
+      .add("lossy", &raw.lossy, "members with inbound packet loss")
+      .add("lossy-inbound", &raw.lossy_inbound, "their inbound loss, 0 to 1 (0.8)")
+      .add("flip-flop", &raw.flip_flop, "members that receive nothing in every other period")
+      .add("flip-flop-period", &made.what.flip_flop_period, "length of that period (20s)")
+      .add("one-way-links", &raw.one_way,
+           "random member pairs that are partitioned in one direction")
+      .add("handling", &made.what.handling_time, "processing time per packet, for all members (0s)")
+      .add("slow", &raw.slow, "members that process packets slowly")
+      .add("slow-handling", &made.what.slow_handling_time, "their processing time per packet")
       .add("churn", &made.what.churn_interval,
-           "each time a member crashes; it is back three times later; 0s: none")
-      .add("quiesce", &made.what.quiesce, "time before anything happens (15s)")
-      .add("duration", &made.what.duration, "and from then on (2m)");
+           "interval at which a member crashes, to restart three intervals later; 0s: no churn")
+      .add("quiesce", &made.what.quiesce, "time before the first fault (15s)")
+      .add("duration", &made.what.duration, "time simulated after that (2m)");
   flags.heading("Runs")
-      .add("seed", &made.seed, "of the first run; each further run's is one more (1)")
-      .add("runs", &made.runs, "how many (1)")
-      .add("cores", &made.cores, "runs at a time (all)")
-      .add("csv", &made.csv_file, "write a line a run to this file")
-      .add("plot", &made.plot_folder, "write plots (SVG) into this folder")
-      .add("json", &made.json_file, "write an object a run to this file");
+      .add("seed", &made.seed, "seed of the first run; each further run adds 1 (1)")
+      .add("runs", &made.runs, "number of runs (1)")
+      .add("cores", &made.cores, "parallel runs (all cores)")
+      .add("csv", &made.csv_file, "write one CSV row per run to this file")
+      .add("plot", &made.plot_folder, "write plots (SVG) into this directory")
+      .add("json", &made.json_file, "write one JSON object per run to this file");
 }
 
 result<double> number_of(const char* flag, const std::string& text, double min, double max) {
@@ -96,8 +102,11 @@ result<double> number_of(const char* flag, const std::string& text, double min, 
 
 result<swim_settings> settings_of(const std::string& name, const detector_options& detector) {
   auto found = settings_named(name);
+  for (const auto& each : paper_configurations())
+    if (each.name == name)
+      found = each.settings;
   if (!found)
-    return failure{errc::bad_request, "-settings " + name + " is not known; see -help"};
+    return failure{errc::bad_request, "-settings " + name + " is unknown; see -help"};
   if (auto applied = detector.apply(*found); !applied)
     return applied.error();
   return *found;
@@ -113,8 +122,9 @@ result<std::vector<std::uint32_t>> sizes_of(std::string_view text) {
     const auto [end, error] = std::from_chars(at, last, members);
     if (error != std::errc{} || (end != last && *end != ',') || members < 2 ||
         members > members_max || made.size() == sizes_max)
-      return failure{errc::bad_request,
-                     "-members must be from 2 to 1000000, or up to 64 such numbers with commas"};
+      return failure{
+          errc::bad_request,
+          "-members must be from 2 to 1000000, or a comma-separated list of up to 64 such numbers"};
     made.push_back(members);
     if (at = end; at == last)
       return made;
@@ -132,12 +142,13 @@ result<void> fill_scenario(const raw_options& raw, simulate_options& made) {
   for (const auto part :
        {raw.crashes, raw.leaves, raw.anomalies, raw.lossy, raw.flip_flop, raw.slow}) {
     if (part >= fewest || (struck += part) >= fewest)
-      return failure{errc::bad_request, "something happens to more members than there are"};
+      return failure{errc::bad_request,
+                     "the faults must leave at least one healthy member; raise -members"};
   }
   if (raw.one_way > fewest * 64)
-    return failure{errc::bad_request, "-one-way-links must be at most 64 a member"};
+    return failure{errc::bad_request, "-one-way-links must be at most 64 per member"};
   if (raw.slow > 0 && what.slow_handling_time <= nanoseconds{0})
-    return failure{errc::bad_request, "-slow needs -slow-handling"};
+    return failure{errc::bad_request, "-slow requires -slow-handling"};
   if (raw.flip_flop > 0 && what.flip_flop_period < std::chrono::milliseconds{1})
     return failure{errc::bad_request, "-flip-flop-period must be at least 1ms"};
   if (what.churn_interval > nanoseconds{0} && what.churn_interval < std::chrono::milliseconds{1})
@@ -148,9 +159,9 @@ result<void> fill_scenario(const raw_options& raw, simulate_options& made) {
         raw.anomaly_interval, raw.anomaly_length, what.flip_flop_period, what.join_time,
         what.slow_handling_time, what.handling_time, what.churn_interval})
     if (time < nanoseconds{0} || time > time_max)
-      return failure{errc::bad_request, "a time must be from 0s to a year"};
+      return failure{errc::bad_request, "durations must be from 0s to one year"};
   if (raw.anomalies > 0 && raw.anomaly_length + raw.anomaly_interval <= nanoseconds{0})
-    return failure{errc::bad_request, "-anomaly-length must be over 0s"};
+    return failure{errc::bad_request, "-anomaly-length must be greater than 0s"};
   const auto loss = number_of("loss", raw.loss, 0, 1);
   if (!loss)
     return loss.error();
@@ -189,7 +200,8 @@ result<simulate_options> parse_simulate_options(const std::vector<std::string>& 
   if (const auto parsed = flags.parse(args); !parsed)
     return flags.help_requested() ? failure{errc::bad_request, flags.usage()} : parsed.error();
   if (!flags.rest().empty())
-    return failure{errc::bad_request, "what is \"" + flags.rest().front() + "\"? see -help"};
+    return failure{errc::bad_request,
+                   "unexpected argument \"" + flags.rest().front() + "\"; see -help"};
   constexpr std::uint64_t runs_max = 1'000'000;
   if (made.runs < 1 || made.runs > runs_max || made.cores < 1 || made.cores > 1024)
     return failure{errc::bad_request, "-runs must be from 1 to 1000000, -cores from 1 to 1024"};

@@ -22,7 +22,7 @@ namespace {
 std::string percentiles(const std::vector<double>& values) {
   if (values.empty())
     return "-";
-  return fmt::format("{:.2f} / {:.2f} / {:.2f} s of {}", percentile(values, 50),
+  return fmt::format("{:.2f} / {:.2f} / {:.2f} s (n = {})", percentile(values, 50),
                      percentile(values, 99), percentile(values, 99.9), values.size());
 }
 
@@ -51,45 +51,46 @@ void print_one(const simulate_options& options, const pool_report& of) {
   fmt::print("{} members, {}, {} runs{}\n", of.members, title_of(options), of.runs.done.size(),
              of.runs.is_complete ? "" : " (stopped early)");
   const auto row = [](const char* name, const std::string& value) {
-    fmt::print("  {:<42}{}\n", name, value);
+    fmt::print("  {:<44} {}\n", name, value);
   };
-  row("first suspicion, median / 99 / 99.9 %", percentiles(sum.first_suspicion_s));
-  row("first detection, median / 99 / 99.9 %", percentiles(sum.first_detection_s));
-  row("known to all healthy, median / 99 / 99.9 %", percentiles(sum.full_dissemination_s));
-  row("not noticed by all", fmt::format("{}", sum.undetected));
-  row("false positives; those at healthy members",
+  row("first suspicion, p50 / p99 / p99.9", percentiles(sum.first_suspicion_s));
+  row("first detection, p50 / p99 / p99.9", percentiles(sum.first_detection_s));
+  row("full dissemination, p50 / p99 / p99.9", percentiles(sum.full_dissemination_s));
+  row("undetected by some healthy member", fmt::format("{}", sum.undetected));
+  row("false positives, at all; at healthy members",
       fmt::format("{}; {}", sum.false_positives, sum.false_positives_at_healthy));
-  row("suspicions", fmt::format("{}", sum.suspicions));
+  row("suspicions, summed over observers and runs", fmt::format("{}", sum.suspicions));
   row("wrong beliefs at the end", fmt::format("{}", sum.wrong_beliefs));
   if (!sum.faulty_out.empty())
-    row("faulty members out, mean of each quarter",
+    row("faulty members excluded, mean per quarter",
         fmt::format("{:.2f} / {:.2f} / {:.2f} / {:.2f} %", sum.faulty_out_in_quarter(0),
                     sum.faulty_out_in_quarter(1), sum.faulty_out_in_quarter(2),
                     sum.faulty_out_in_quarter(3)));
   if (what.bootstrap)
-    row("all views whole; sizes seen each second",
+    row("convergence; distinct view sizes",
         sum.whole_views_s < 0
             ? "never"
             : fmt::format("{:.2f} s; {}", sum.whole_views_s, sum.distinct_view_sizes));
-  row("packets a member-second",
+  row("packets per member-second",
       fmt::format("{:.3f}", static_cast<double>(sum.total.packets_sent) / member_seconds));
-  row("packet bytes a member-second",
+  row("packet bytes per member-second",
       fmt::format("{:.1f}", static_cast<double>(sum.total.packet_bytes_sent) / member_seconds));
-  row("push/pull bytes a member-second",
+  row("push/pull bytes per member-second",
       fmt::format("{:.1f}", static_cast<double>(sum.total.stream_bytes) / member_seconds));
   if (sum.total.wire_bytes > 0)
-    row("bytes on the wire a member-second",
-        fmt::format("{:.1f} compressed (of a sample)",
+    row("wire bytes per member-second",
+        fmt::format("{:.1f} compressed (estimated from a sample)",
                     static_cast<double>(sum.total.wire_bytes) / member_seconds));
-  row("virtual time", fmt::format("{:.0f} s in {:.2f} s", sum.virtual_s, of.runs.wall_s));
+  row("virtual time",
+      fmt::format("{:.0f} s, simulated in {:.2f} s", sum.virtual_s, of.runs.wall_s));
   const auto speed = [&](std::uint64_t count) {
     return fmt::format("{:.2f} million", millions_a_core_second(of, count));
   };
-  row("delivered packets a core-second", speed(sum.total.packets_delivered));
-  row("messages in them a core-second", speed(sum.total.messages_delivered));
+  row("delivered packets per core-second", speed(sum.total.packets_delivered));
+  row("delivered messages per core-second", speed(sum.total.messages_delivered));
   if (sum.total.merged_records > 0)
-    row("merged records a core-second", speed(sum.total.merged_records));
-  row("memory", fmt::format("{:.0f} MB at most, {:.1f} kB a member", peak_memory_bytes() / 1e6,
+    row("merged records per core-second", speed(sum.total.merged_records));
+  row("memory", fmt::format("{:.0f} MB peak, {:.1f} kB per member", peak_memory_bytes() / 1e6,
                             peak_memory_bytes() / 1e3 / of.members));
 }
 
@@ -97,24 +98,25 @@ void print_one(const simulate_options& options, const pool_report& of) {
 void print_sizes(const simulate_options& options, const std::vector<pool_report>& pools) {
   const bool is_whole =
       std::ranges::all_of(pools, [](const auto& each) { return each.runs.is_complete; });
-  fmt::print("{} runs a size, {}{}\n", options.runs, title_of(options),
+  fmt::print("{} runs per size, {}{}\n", options.runs, title_of(options),
              is_whole ? "" : " (stopped early)");
-  fmt::print("{:>9} {:>12} {:>12} {:>12} {:>9} {:>10} {:>12} {:>14}\n", "members", "suspected",
-             "failed", "all know", "false", "packets/s", "bytes/s", "messages/core");
+  fmt::print("{:>7} {:>16} {:>16} {:>19} {:>16} {:>10} {:>8} {:>16}\n", "members",
+             "first suspicion", "first detection", "full dissemination", "false positives",
+             "packets/s", "bytes/s", "messages/core-s");
   const auto median = [](const std::vector<double>& values) {
     return values.empty() ? std::string{"-"} : fmt::format("{:.2f} s", percentile(values, 50));
   };
   for (const auto& each : pools) {
     const auto& sum = each.sum;
     const double member_seconds = sum.virtual_s * each.members;
-    fmt::print("{:>9} {:>12} {:>12} {:>12} {:>9} {:>10.2f} {:>12.0f} {:>12.2f} M\n", each.members,
+    fmt::print("{:>7} {:>16} {:>16} {:>19} {:>16} {:>10.2f} {:>8.0f} {:>14.2f} M\n", each.members,
                median(sum.first_suspicion_s), median(sum.first_detection_s),
                median(sum.full_dissemination_s), sum.false_positives,
                static_cast<double>(sum.total.packets_sent) / member_seconds,
                static_cast<double>(sum.total.packet_bytes_sent) / member_seconds,
                millions_a_core_second(each, sum.total.messages_delivered));
   }
-  fmt::print("medians; packets and bytes are a member's; memory {:.0f} MB at most\n",
+  fmt::print("times are medians; packets and bytes are per member; peak memory {:.0f} MB\n",
              peak_memory_bytes() / 1e6);
 }
 
@@ -219,18 +221,18 @@ bool plot_one(const std::string& folder, const pool_report& pool) {
         {fmt::format("seed {}", each.seed), static_cast<double>(each.false_positives)});
   return write_file(folder, "latency.svg",
                     line_plot("Detection", "seconds", "% of detections",
-                              {distribution_of("suspected", sum.first_suspicion_s),
-                               distribution_of("first", sum.first_detection_s),
-                               distribution_of("all healthy", sum.full_dissemination_s)})) &&
+                              {distribution_of("first suspicion", sum.first_suspicion_s),
+                               distribution_of("first detection", sum.first_detection_s),
+                               distribution_of("full dissemination", sum.full_dissemination_s)})) &&
          write_file(folder, "load.svg",
-                    line_plot("Load", "seconds", "packets a member-second",
+                    line_plot("Load", "seconds", "packets per member-second",
                               over_time(report, &figures::packets_a_second))) &&
          (sum.distinct_view_sizes == 0 ||
           write_file(folder, "views.svg",
-                     line_plot("Members whose view is whole", "seconds", "% of members",
+                     line_plot("Members with a complete view", "seconds", "% of members",
                                over_time(report, &figures::whole_views)))) &&
          write_file(folder, "false_positives.svg",
-                    bar_plot("False positives, a bar a run", false_positives));
+                    bar_plot("False positives per run", false_positives));
 }
 
 // Medians of a figure by the number of members.
@@ -248,15 +250,16 @@ bool plot_sizes(const std::string& folder, const std::vector<pool_report>& pools
   for (const auto& each : pools)
     load.points.emplace_back(each.members, static_cast<double>(each.sum.total.packets_sent) /
                                                each.sum.virtual_s / each.members);
-  return write_file(folder, "latency_by_members.svg",
-                    line_plot("Detection by the number of members", "members", "seconds, median",
-                              {by_size("suspected", pools, &figures::first_suspicion_s),
-                               by_size("failed", pools, &figures::first_detection_s),
-                               by_size("all healthy", pools, &figures::full_dissemination_s)},
-                              axis::logarithmic)) &&
+  return write_file(
+             folder, "latency_by_members.svg",
+             line_plot("Detection by the number of members", "members", "seconds, median",
+                       {by_size("first suspicion", pools, &figures::first_suspicion_s),
+                        by_size("first detection", pools, &figures::first_detection_s),
+                        by_size("full dissemination", pools, &figures::full_dissemination_s)},
+                       axis::logarithmic)) &&
          write_file(folder, "load_by_members.svg",
-                    line_plot("Load by the number of members", "members", "packets a member-second",
-                              {load}, axis::logarithmic));
+                    line_plot("Load by the number of members", "members",
+                              "packets per member-second", {load}, axis::logarithmic));
 }
 
 }  // namespace

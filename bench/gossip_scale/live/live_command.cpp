@@ -159,7 +159,8 @@ messages::result<void> live_run::start() {
   if (!ours)
     return ours.error();
   ours_ = std::move(*ours);
-  wait("members start", options_.patience, [&] { return ours_->that_know(1) == options_.members; });
+  wait("starting members", options_.patience,
+       [&] { return ours_->that_know(1) == options_.members; });
   made_.start_s = seconds_between(begun, clock::now());
   if (options_.serf_members == 0)
     return {};
@@ -167,13 +168,13 @@ messages::result<void> live_run::start() {
   if (!serf)
     return serf.error();
   serf_ = std::move(*serf);
-  if (!wait("serf agents start", serf_start_time,
+  if (!wait("starting serf agents", serf_start_time,
             [&] { return serf_->that_know(1) == options_.serf_members; }) &&
       !stop_)
     return messages::failure{
         messages::errc::io,
-        fmt::format("only {} of {} serf agents started: is \"{}\" one?", serf_->that_know(1),
-                    options_.serf_members, options_.serf_program)};
+        fmt::format("only {} of {} serf agents started; is \"{}\" a serf binary?",
+                    serf_->that_know(1), options_.serf_members, options_.serf_program)};
   return {};
 }
 
@@ -181,11 +182,11 @@ void live_run::join() {
   const auto begun = clock::now();
   const auto cpu_before = own_cpu_s();
   ours_->join();
-  if (!pass("members join", options_.join_time))
+  if (!pass("joining", options_.join_time))
     return;
   const auto last_join = begun + options_.join_time;
   const auto all = options_.all_members();
-  const bool is_whole = wait("views become whole", options_.patience, [&] {
+  const bool is_whole = wait("waiting for convergence", options_.patience, [&] {
     return ours_->that_know(all) == options_.members &&
            (!serf_ || serf_->that_know(all) == options_.serf_members);
   });
@@ -206,7 +207,7 @@ void live_run::settle() {
   auto looked = begun;
   const auto probes_s = std::chrono::duration<double>(options_.settings.probe_interval).count();
   const bool is_quiet = wait(
-      "the news is told", options_.settle_max,
+      "draining broadcast queues", options_.settle_max,
       [&] {
         const auto now = clock::now();
         if (now < looked + settle_look)
@@ -243,8 +244,8 @@ void live_run::stay_quiet() {
   const double agents = options_.serf_members;
   made_.serf_resident_bytes_a_member = serf.resident_bytes / agents;
   serf_->ask_for_traffic(unix_begun, std::chrono::system_clock::now());
-  wait("serf's figures", serf_start_time, [&] { return serf_->has_answered(); });
-  pass("serf's figures", 1s);  // what is still in the pipes
+  wait("reading serf's metrics", serf_start_time, [&] { return serf_->has_answered(); });
+  pass("reading serf's metrics", 1s);  // what is still in the pipes
   const auto traffic = serf_->traffic();
   made_.serf = side_cost{(serf.cpu_s - serf_before.cpu_s) * 1e6 / made_.quiet_s / agents,
                          traffic.packets_per_s / agents, traffic.bytes_per_s / agents};
@@ -262,7 +263,7 @@ bool live_run::all_told(bool of_pauses) const {
 
 void live_run::harm() {
   ours_->listen(log_);
-  wait("members are listened to", options_.patience,
+  wait("subscribing to member events", options_.patience,
        [&] { return ours_->listening() == options_.members; });
   if (!stop_ && options_.kills + options_.serf_kills > 0)
     kill_some();
@@ -279,7 +280,7 @@ void live_run::kill_some() {
     kill(first_killed(options_) + i, *ours_);
   for (std::uint32_t i = 0; i < options_.serf_kills; ++i)
     kill(options_.all_members() - options_.serf_pauses - 1 - i, *serf_);
-  wait("failures are told", options_.patience, [&] { return all_told(false); });
+  wait("waiting for failure detection", options_.patience, [&] { return all_told(false); });
 }
 
 void live_run::pause_some() {
@@ -298,12 +299,12 @@ void live_run::pause_some() {
     serf_->stop(member);
     note(member);
   }
-  pass("members are paused", options_.pause_length);
+  pass("pausing members", options_.pause_length);
   for (const auto member : stopped)
     serf_->go_on(member);
   // Whoever was told of is back once all who told of it say so.
   wait(
-      "the paused are back", options_.patience,
+      "waiting for resumed members", options_.patience,
       [&] {
         const auto seen = judge(log_->all(), mishaps_, options_.members, options_.all_members());
         return std::all_of(seen.mishaps.begin(), seen.mishaps.end(), [](const noticed& each) {

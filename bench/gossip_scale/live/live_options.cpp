@@ -44,31 +44,31 @@ struct raw_options {
 
 void declare(messages::go_flags& flags, raw_options& raw, live_options& made) {
   flags.heading("Pool")
-      .add("members", &raw.members, "ours, in this process (1000)")
-      .add("serf", &raw.serf, "unmodified serf agents beside them, a process each (0)")
-      .add("serf-program", &made.serf_program, "what to start for those (serf)")
-      .add("settings", &made.settings_name, "lan, wan, local, and, without serf, development (lan)")
-      .add("tags", &made.has_tags, "with the tags of an agent (true)")
-      .add("encrypt", &made.is_encrypted, "with a key (false)");
+      .add("members", &raw.members, "troupe members, all in this process (1000)")
+      .add("serf", &raw.serf, "unmodified serf agents in the same pool, one process each (0)")
+      .add("serf-program", &made.serf_program, "the serf binary (serf)")
+      .add("settings", &made.settings_name,
+           "preset: lan, wan, local or, without -serf, development (lan)")
+      .add("tags", &made.has_tags, "give members an agent's tags (true)")
+      .add("encrypt", &made.is_encrypted, "encrypt gossip (false)");
   flags.heading("Network")
       .add("first-address", &raw.address,
-           "of the first member; each next one has the next (127.77.0.1). In a namespace of its "
-           "own, any that it has")
-      .add("port", &raw.port, "of all of them, for UDP and TCP (17946)")
-      .add("threads", &raw.threads, "that our members share (2)");
-  flags.heading("What happens")
-      .add("join-time", &made.join_time, "from the first join to the last (30s)")
-      .add("seeds", &raw.seeds, "first members that the joiners ask in turn (1)")
+           "address of the first member; the others follow consecutively (127.77.0.1)")
+      .add("port", &raw.port, "UDP and TCP port of every member (17946)")
+      .add("threads", &raw.threads, "threads shared by the troupe members (2)");
+  flags.heading("Phases and faults")
+      .add("join-time", &made.join_time, "time from the first join to the last (30s)")
+      .add("seeds", &raw.seeds, "number of members that the others join through, in turn (1)")
       .add("settle", &made.settle_max,
-           "longest wait until the news of the joins is told to all (10m)")
-      .add("quiet", &made.quiet, "time in which costs are measured and nothing happens (30s)")
-      .add("kills", &raw.kills, "of ours that end without a word, all at once (0)")
-      .add("pauses", &raw.pauses, "of ours that stand still, all at once, after that (0)")
-      .add("serf-kills", &raw.serf_kills, "the same of serf's: kill -9 (0)")
-      .add("serf-pauses", &raw.serf_pauses, "the same of serf's: stopped (0)")
-      .add("pause-length", &made.pause_length, "how long they stand still (16s)")
-      .add("patience", &made.patience, "longest wait for whole views, and for failures (2m)");
-  flags.heading("Report").add("json", &made.json_file, "write the figures to this file, too");
+           "timeout for the broadcast queues to drain after the joins (10m)")
+      .add("quiet", &made.quiet, "length of the idle phase, in which costs are measured (30s)")
+      .add("kills", &raw.kills, "troupe members to kill, all at once (0)")
+      .add("pauses", &raw.pauses, "troupe members to pause after the kills, all at once (0)")
+      .add("serf-kills", &raw.serf_kills, "serf agents to kill with SIGKILL (0)")
+      .add("serf-pauses", &raw.serf_pauses, "serf agents to pause with SIGSTOP (0)")
+      .add("pause-length", &made.pause_length, "duration of the pause (16s)")
+      .add("patience", &made.patience, "timeout for convergence and for failure detection (2m)");
+  flags.heading("Report").add("json", &made.json_file, "also write the results to this JSON file");
 }
 
 failure bad(std::string why) {
@@ -82,7 +82,8 @@ result<swim_settings> settings_of(const raw_options& raw, const live_options& ma
       name == "lan" || name == "wan" || name == "local" || (name == "development" && raw.serf == 0);
   auto found = is_agents ? settings_named(name) : std::nullopt;
   if (!found)
-    return bad("-settings " + name + " is none of lan, wan, local and, without serf, development");
+    return bad("-settings " + name +
+               " is invalid: use lan, wan, local or, without -serf, development");
   if (auto applied = detector.apply(*found); !applied)
     return applied.error();
   return *found;
@@ -91,8 +92,9 @@ result<swim_settings> settings_of(const raw_options& raw, const live_options& ma
 // `things` happen to some members: the first one, which others join, stays.
 result<void> check_share(const char* kind, std::uint64_t members, std::uint64_t things) {
   if (things > 0 && things >= members)
-    return bad(fmt::format("of {} members{} {} cannot be killed or paused: the first stays",
-                           members, kind, things));
+    return bad(
+        fmt::format("of {} members{} {} cannot be killed or paused: the first must keep running",
+                    members, kind, things));
   return {};
 }
 
@@ -114,8 +116,8 @@ result<void> check_counts(const raw_options& raw) {
     return checked;
   const auto staying = raw.members - raw.kills - raw.pauses;
   if (raw.seeds < 1 || raw.seeds > staying)
-    return bad(fmt::format("-seeds must be from 1 to {}, those that are neither killed nor paused",
-                           staying));
+    return bad(fmt::format(
+        "-seeds must be from 1 to {}, the members that are neither killed nor paused", staying));
   return {};
 }
 
@@ -126,7 +128,7 @@ result<void> check_times(const live_options& made) {
       return bad("-join-time, -settle and -quiet must be from 0s to 24h");
   for (const auto time : {made.pause_length, made.patience})
     if (time <= std::chrono::nanoseconds{0} || time > time_max)
-      return bad("-pause-length and -patience must be over 0s and at most 24h");
+      return bad("-pause-length and -patience must be greater than 0s and at most 24h");
   return {};
 }
 
@@ -177,7 +179,7 @@ result<live_options> parse_live_options(const std::vector<std::string>& args) {
   if (const auto parsed = flags.parse(args); !parsed)
     return flags.help_requested() ? bad(flags.usage()) : parsed.error();
   if (!flags.rest().empty())
-    return bad("what is \"" + flags.rest().front() + "\"? see -help");
+    return bad("unexpected argument \"" + flags.rest().front() + "\"; see -help");
   if (auto checked = check_counts(raw); !checked)
     return checked.error();
   if (auto checked = check_times(made); !checked)
@@ -188,7 +190,7 @@ result<live_options> parse_live_options(const std::vector<std::string>& args) {
   made.settings = *settings;
   const auto address = ip_address::parse(raw.address);
   if (!address || !address->is_v4())
-    return bad("-first-address " + raw.address + " is no IPv4 address");
+    return bad("-first-address " + raw.address + " is not an IPv4 address");
   made.first = {*address, static_cast<std::uint16_t>(raw.port)};
   for (const auto& [to, from] : {std::pair{&made.members, raw.members},
                                  {&made.kills, raw.kills},
@@ -201,7 +203,7 @@ result<live_options> parse_live_options(const std::vector<std::string>& args) {
     *to = static_cast<std::uint32_t>(from);
   const auto last = endpoint_of(made, made.all_members() - 1);
   if (last.address < made.first.address)
-    return bad("-first-address " + raw.address + " leaves no addresses for so many members");
+    return bad("-first-address " + raw.address + " leaves too few addresses for the members");
   return made;
 }
 

@@ -20,7 +20,7 @@ class page {
  public:
   template <class... Values>
   void row(std::string_view name, fmt::format_string<Values...> text, Values&&... values) {
-    fmt::format_to(std::back_inserter(text_), "  {:<46}", name);
+    fmt::format_to(std::back_inserter(text_), "  {:<49} ", name);
     line(text, std::forward<Values>(values)...);
   }
   template <class... Values>
@@ -35,23 +35,23 @@ class page {
 };
 
 void put_joining(const live_options& options, const live_report& report, page& into) {
-  into.row("all views whole after the last join", "{}",
-           report.whole_views_s < 0 ? fmt::format("not within the patience: {} of {} are",
+  into.row("convergence after the last join", "{}",
+           report.whole_views_s < 0 ? fmt::format("timed out: {} of {} views are complete",
                                                   report.whole_views, options.members)
                                     : fmt::format("{:.2f} s", report.whole_views_s));
   if (options.serf_members > 0)
-    into.row("serf's views whole by then", "{} of {}", report.whole_serf_views,
+    into.row("complete serf views by then", "{} of {}", report.whole_serf_views,
              options.serf_members);
-  into.row("joins tried again", "{}", report.join_retries);
-  into.row("healthy members announced failed", "{:.0f}", report.wrong_failures_before);
-  into.row("CPU while they joined", "{:.0f} us a member-second", report.joining_cpu_us);
-  into.row("then the news is told to all in", "{}",
-           report.settle_s < 0 ? std::string("not within the time given")
-                               : fmt::format("{:.0f} s", report.settle_s));
+  into.row("join retries", "{}", report.join_retries);
+  into.row("false positives while joining", "{:.0f}", report.wrong_failures_before);
+  into.row("CPU while joining", "{:.0f} us per member-second", report.joining_cpu_us);
+  into.row(
+      "broadcast queues drained after", "{}",
+      report.settle_s < 0 ? std::string("timed out") : fmt::format("{:.0f} s", report.settle_s));
 }
 
 void put_costs(const live_options& options, const live_report& report, page& into) {
-  into.line("quiet for {:.0f} s; a member of ours{}", report.quiet_s,
+  into.line("idle for {:.0f} s; cost per member of troupe{}", report.quiet_s,
             options.serf_members > 0 ? " and of serf" : "");
   const auto both = [&](const char* name, double ours, double serf, const char* unit) {
     if (options.serf_members > 0)
@@ -60,19 +60,19 @@ void put_costs(const live_options& options, const live_report& report, page& int
       into.row(name, "{:>10.1f}  {}", ours, unit);
   };
   const auto serf = report.serf.value_or(side_cost{});
-  both("CPU a second", report.ours.cpu_us_a_second, serf.cpu_us_a_second, "us");
-  both("packets sent a second", report.ours.packets_a_second, serf.packets_a_second, "");
-  both("packet bytes sent a second", report.ours.packet_bytes_a_second, serf.packet_bytes_a_second,
-       "");
-  both("memory resident", report.resident_bytes_a_member / 1e3,
+  both("CPU per second", report.ours.cpu_us_a_second, serf.cpu_us_a_second, "us");
+  both("packets sent per second", report.ours.packets_a_second, serf.packets_a_second, "");
+  both("packet bytes sent per second", report.ours.packet_bytes_a_second,
+       serf.packet_bytes_a_second, "");
+  both("resident memory", report.resident_bytes_a_member / 1e3,
        report.serf_resident_bytes_a_member / 1e3, "kB");
-  into.row("of ours on the heap and in use", "{:>10.1f}  kB", report.heap_bytes_a_member / 1e3);
+  into.row("heap in use (troupe)", "{:>10.1f}  kB", report.heap_bytes_a_member / 1e3);
 }
 
 void put_noticed(const live_options& options, const live_report& report, page& into) {
   if (report.after.mishaps.empty())
     return;
-  into.line("seconds until it was told, by whom first; by others: first / median / all");
+  into.line("first observer; seconds until detection by the first / median / last observer");
   for (const auto& each : report.after.mishaps) {
     const auto by = [](const noticed_by& who) {
       return fmt::format("{} / {} / {} ({} of {})", seconds_text(who.first_s),
@@ -81,13 +81,14 @@ void put_noticed(const live_options& options, const live_report& report, page& i
     };
     auto text =
         fmt::format("{}", each.first_observer < 0
-                              ? std::string("nobody")
+                              ? std::string("none")
                               : name_of(options, static_cast<std::uint32_t>(each.first_observer)));
-    text += "; ours " + by(each.ours);
+    text += "; troupe " + by(each.ours);
     if (options.serf_members > 0)
       text += "; serf " + by(each.serf);
     if (each.is_pause && each.back_told > 0)
-      text += fmt::format("; back at {} in {} s", each.back_told, seconds_text(each.back_all_s));
+      text += fmt::format("; alive again at {} members after {} s", each.back_told,
+                          seconds_text(each.back_all_s));
     into.row(
         fmt::format("{} {}", name_of(options, each.member), each.is_pause ? "paused" : "killed"),
         "{}", text);
@@ -121,9 +122,10 @@ void put_medians(const live_report& report, page& into) {
                         : std::max(each.ours.all_s, serf.all_s));
     }
     if (!first.empty())
-      into.row(is_pause ? "of the paused: median first / all" : "of the killed: median first / all",
-               "{} / {} s of {}", seconds_text(median_of(first)), seconds_text(median_of(all)),
-               first.size());
+      into.row(is_pause ? "paused: first detection / full dissemination"
+                        : "killed: first detection / full dissemination",
+               "{} / {} s (medians of {})", seconds_text(median_of(first)),
+               seconds_text(median_of(all)), first.size());
   }
 }
 
@@ -187,7 +189,7 @@ std::string to_text(const live_options& options, const live_report& report) {
   page made;
   made.line("{} members in this process on {} threads, {} serf agents; settings {}, alpha {}, {}{}",
             options.members, options.threads, options.serf_members, options.settings_name,
-            options.settings.suspicion_multiplier, options.has_tags ? "an agent's tags" : "no tags",
+            options.settings.suspicion_multiplier, options.has_tags ? "agent tags" : "no tags",
             options.is_encrypted ? ", encrypted" : "");
   put_joining(options, report, made);
   put_costs(options, report, made);
@@ -195,7 +197,7 @@ std::string to_text(const live_options& options, const live_report& report) {
   put_medians(report, made);
   made.row("false positives at healthy and at paused members", "{}, {}",
            report.after.false_positives_at_healthy, report.after.false_positives_at_paused);
-  made.row("load of the machine at the end", "{:.1f}", report.machine_load);
+  made.row("load average at the end", "{:.1f}", report.machine_load);
   if (!report.is_complete)
     made.line("stopped early");
   return made.take();

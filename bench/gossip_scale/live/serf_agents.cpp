@@ -133,7 +133,7 @@ struct serf_agents::parts {
 result<void> serf_agents::parts::start(std::uint32_t member) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0)
-    return failure{errc::io, std::string("no pipe: ") + std::strerror(errno)};
+    return failure{errc::io, std::string("failed to create a pipe: ") + std::strerror(errno)};
   auto made = std::make_unique<process>();
   made->member = member;
   made->output = ends[0];
@@ -144,7 +144,7 @@ result<void> serf_agents::parts::start(std::uint32_t member) {
   close(ends[1]);
   if (made->id < 0) {
     close(ends[0]);
-    return failure{errc::io, std::string("no process: ") + std::strerror(errno)};
+    return failure{errc::io, std::string("failed to start a process: ") + std::strerror(errno)};
   }
   fcntl(made->output, F_SETFL, O_NONBLOCK);
   processes.push_back(std::move(made));

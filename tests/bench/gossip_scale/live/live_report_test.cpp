@@ -37,9 +37,9 @@ TEST(live_report, shows_both_sides_and_who_noticed_first) {
   EXPECT_THAT(text, HasSubstr("3.25 s"));
   EXPECT_THAT(text, HasSubstr("71.5      1800.0  us"));
   EXPECT_THAT(text, HasSubstr("live-3 killed"));
-  EXPECT_THAT(text, HasSubstr("serf-4; ours 10.50 / 11.00 / 12.00 (3 of 3); "
+  EXPECT_THAT(text, HasSubstr("serf-4; troupe 10.50 / 11.00 / 12.00 (3 of 3); "
                               "serf 10.00 / 10.00 / - (1 of 2)"));
-  EXPECT_THAT(text, HasSubstr("10.00 / - s of 1"));
+  EXPECT_THAT(text, HasSubstr("10.00 / - s (medians of 1)"));
 }
 
 TEST(live_report, says_nothing_of_serf_where_there_is_none) {
@@ -60,7 +60,7 @@ TEST(live_report, says_that_views_did_not_become_whole_and_that_it_was_stopped) 
   report.whole_views_s = -1;
   report.is_complete = false;
   const auto text = to_text(some_options(), report);
-  EXPECT_THAT(text, HasSubstr("2 of 4 are"));
+  EXPECT_THAT(text, HasSubstr("2 of 4 views are complete"));
   EXPECT_THAT(text, HasSubstr("stopped early"));
 }
 

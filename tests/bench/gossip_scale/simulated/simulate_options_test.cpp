@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "bench/gossip_scale/paper_plan.hpp"
+
 namespace troupe::gossip_scale {
 namespace {
 
@@ -49,6 +51,16 @@ TEST(simulate_options, take_several_sizes) {
   ASSERT_TRUE(parsed);
   EXPECT_EQ(parsed->sizes, (std::vector<std::uint32_t>{128, 1'000, 100'000}));
   EXPECT_EQ(parsed->what.members, 128U);
+}
+
+TEST(simulate_options, accept_every_configuration_of_the_results) {
+  for (const auto& each : paper_configurations()) {
+    const auto parsed = parse_simulate_options({"-settings", each.name});
+    ASSERT_TRUE(parsed) << each.name;
+    const auto& made = parsed->what.settings;
+    EXPECT_EQ(made.suspicion_multiplier, each.settings.suspicion_multiplier) << each.name;
+    EXPECT_EQ(made.lifeguard.listens_first, each.settings.lifeguard.listens_first) << each.name;
+  }
 }
 
 TEST(simulate_options, change_any_single_setting) {
