@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Compares deploy/docs/limits.md with the source: the values, the metric's labels, and that no bound is missing or unused."""
+
+import pathlib
+import re
+import sys
+
+from report import report
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PAGE = "deploy/docs/limits.md"
+SHARED = "messages/limits.hpp"
+UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": 0.001, "s": 1, "min": 60, "h": 3600}
+
+# Labels that are not the name of their constant.
+CONSTANT_OF = {
+    "acl_agent_tokens_max": ("actors/acl/token_resolver.hpp", "tokens_max"),
+    "acl_noted_refusals_max": ("actors/runtime/noted_refusals.hpp", "kinds_max"),
+    "events_waiting_max": ("actors/gossip_member/events/event_actor.cpp", "unjudged_max"),
+    "exec_jobs_max": ("actors/agent/remote_exec/remote_executor.hpp", "jobs_max"),
+    "exec_output_bytes_max": ("actors/agent/remote_exec/job_report.hpp", "output_bytes_max"),
+    "intentions_bytes_max": ("messages/mesh/intention_limits.hpp", "entry_bytes_max"),
+    "observed_sources_max": ("actors/mesh_proxy/audit_core.hpp", "sources_max"),
+}
+# Bounds of limits.hpp that the page leaves out: batch sizes, caches and backoffs, which refuse nothing, and sanity checks of
+# data that no agent sends.
+INTERNAL = """
+anti_entropy_retry_max apply_batch_entries_max cache_refresh_retry_max cache_unused_max cache_waiters_max dns_rows_age_max
+dns_rows_compared_age_max dns_rows_instances_max dns_rows_kept_max dns_tcp_pipelined_max dns_tcp_unsent_bytes_max
+encoded_answer_bytes_max gossip_datagram_bytes_max gossip_event_slots_max gossip_events_max gossip_held_answers_max
+gossip_label_bytes_max gossip_log_texts_max gossip_names_max gossip_stream_growth_max io_thread_bytes_max key_end_retry_max
+link_backoff_max link_greeting_bytes_max link_inbound_silence_max link_one_way_in_flight_bytes_max link_one_way_in_flight_max
+link_parcel_bytes_max link_pings_missed_max lmdb_key_bytes_max lmdb_readers_max pool_join_parallel_max pool_query_bytes_max
+query_filters_max query_regexp_bytes_max query_relay_factor_max query_timeout_max raft_appends_in_flight_max raft_bytes_per_message_max
+raft_cache_bytes_max raft_cache_entries_max raft_entries_per_message_max raft_snapshot_piece_bytes_max recent_changes_bytes_max
+recent_changes_max serf_warnings_max session_destroy_retry_max session_destroys_in_flight_max shared_answers_bytes_max
+shared_questions_max snapshot_file_bytes_max snapshot_piece_bytes_max snapshot_unused_max tags_max
+""".split()
+
+
+def sources():
+    files = (path for top in ("messages", "storage", "actors", "gateway", "deploy") for path in (ROOT / top).rglob("*.[ch]pp"))
+    return {str(path.relative_to(ROOT)): re.sub(r"//.*", "", path.read_text()) for path in files}
+
+
+def constants_in(text):
+    return dict(re.findall(r"constexpr [\w:]+ (\w+) =\s*([^;]+);", text))
+
+
+def evaluate(expression):
+    """Bytes, seconds or a count."""
+    plain = re.sub(r"std::\w+\{(\d+)\}", r"\1", " ".join(expression.replace("'", "").split()))
+    plain = re.sub(r"(\d)(ms|s|min|h)\b", lambda found: f"{found[1]} * {UNITS[found[2]]}", re.sub(r"(\d)U\b", r"\1", plain))
+    return eval(plain) if re.fullmatch(r"[\d.*< ]+", plain) else None
+
+
+def definitions(name, constants):
+    if name in constants[SHARED]:
+        return [constants[SHARED][name]]
+    file, constant = CONSTANT_OF.get(name, (None, name))
+    return [found[constant] for path, found in constants.items() if constant in found and file in (None, path)]
+
+
+def rows(page):
+    """The values of each row, and its names with whether they are labels."""
+    for line in page.splitlines():
+        cells = line.strip("| ").split(" | ")
+        if line.startswith("| ") and cells[-1] != "Label":
+            numbers = re.findall(r"(\d+(?:,\d{3})*)(?: (KiB|MiB|GiB|ms|s|min|h)\b)?", cells[1])
+            names = [(label or other, bool(label)) for label, other in re.findall(r"`(\w+)`|\((\w+)\)", cells[-1])]
+            yield [int(number.replace(",", "")) * UNITS.get(unit, 1) for number, unit in numbers], names
+
+
+def faults(page, texts):
+    constants = {path: constants_in(text) for path, text in texts.items()}
+    code = "\n".join(text for path, text in texts.items() if path != SHARED)
+    counted = set(re.findall(r'limit_reached<\s*"(\w+)">', code))
+    listed = set()
+    for values, names in rows(page):
+        listed |= {name for name, _ in names}
+        for name, is_label in names:
+            if is_label != (name in counted):
+                yield f"{PAGE}: {name} is {'not ' if is_label else ''}counted in the source"
+        # A limit that is off by default has neither a number nor a constant.
+        defined = [definitions(name, constants) for name, _ in names]
+        actual = [evaluate(each) for found in defined for each in found]
+        if values != actual:
+            yield f"{PAGE}: {' '.join(name for name, _ in names)}: the page has {values}, the source {actual}"
+    bounds = {name for name in constants[SHARED] if name.endswith("_max")}
+    for name in sorted((counted | bounds - set(INTERNAL)) - listed):
+        yield f"{PAGE}: {name} has no row"
+    for name in sorted(set(INTERNAL) - (bounds - listed)):
+        yield f"check_limits.py: {name} is not an internal bound"
+    used = set(re.findall(r"limits::(\w+)", code))
+    for name in sorted(set(constants[SHARED]) - used):
+        yield f"{SHARED}: {name} is not used"
+
+
+if __name__ == "__main__":
+    sys.exit(report(faults((ROOT / PAGE).read_text(), sources()), "the page of limits agrees with the source"))
