@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <bitset>
+#include <cstdint>
 #include <functional>
 #include <numeric>
 #include <span>
 #include <utility>
+
+#include "messages/limits.hpp"
 
 namespace troupe::gateway::dns {
 
@@ -13,7 +16,8 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::size_t nameservers_max = 3;  // Consul's
+constexpr std::size_t nameservers_max = 3;     // Consul's
+constexpr std::size_t plain_udp_glue_max = 5;  // of one SRV target, as in Consul
 constexpr auto nameserver_label = "\x02ns"sv;
 constexpr auto mailbox_label = "\x0ahostmaster"sv;
 
@@ -25,10 +29,20 @@ record_type type_of(const named_address& address) {
   return address.length == 4 ? record_type::a : record_type::aaaa;
 }
 
+// An instance may give its service's own name as its address. As in Consul, that name then leads to
+// the instance's node.
+bool is_alias(const instance& it, std::string_view name) {
+  return !it.host.empty() && (it.node_address.length == 0 || !same_label(it.host, name));
+}
+
+const named_address& plain_address(const instance& it) {
+  return it.host.empty() ? it.address : it.node_address;
+}
+
 // Which addresses stand in some records. These are looked through only where a hash says they may.
 class address_set {
  public:
-  bool is_new(const named_address& address, const std::vector<record>& among) {
+  bool is_new(const named_address& address, std::span<const record> among) {
     const std::string_view bytes(reinterpret_cast<const char*>(address.bytes.data()),
                                  address.length);
     auto seen = hashes_[std::hash<std::string_view>()(bytes) % hashes_.size()];
@@ -47,7 +61,12 @@ class builder {
  public:
   builder(const question& question, const asked_name& asked, const findings& found,
           const answer_needs& needs, reply& out)
-      : question_(question), asked_(asked), found_(found), needs_(needs), out_(out) {}
+      : question_(question),
+        asked_(asked),
+        found_(found),
+        needs_(needs),
+        out_(out),
+        first_draw_(needs.random) {}
 
   void build() {
     out_.clear();
@@ -173,6 +192,8 @@ class builder {
       out_.answers.push_back(name_record(record_type::cname, {{}, it.host}, node_ttl()));
     else if (type != record_type::txt && type != record_type::srv)
       return no_data();
+    if (out_.code != reply_code::ok)
+      return;
     if (asks_text)
       texts(it, own_name(), node_ttl(), out_.answers, 0);
     else if (!out_.answers.empty() && needs_.settings.node_meta_txt)
@@ -182,18 +203,19 @@ class builder {
   void node_address(const instance& it) {
     if (!it.host.empty())
       return alias(it, node_ttl());
-    if (const auto& fits = address_for(it); fits.length != 0)
+    if (const auto& fits = address_for(it, question_.name); fits.length != 0)
       out_.answers.push_back(address_record(own_name(), fits, node_ttl()));
   }
 
   // The address of the asked family; length 0: there is none.
-  named_address address_for(const instance& it) const {
+  named_address address_for(const instance& it, std::string_view name) const {
     if (question_.type == record_type::a && it.lan_v4.length != 0)
       return it.lan_v4;
     if (question_.type == record_type::aaaa && it.lan_v6.length != 0)
       return it.lan_v6;
-    const bool fits = !is_address_type(question_.type) || type_of(it.address) == question_.type;
-    return fits && it.host.empty() ? it.address : named_address{};
+    const auto& address = plain_address(it);
+    const bool fits = !is_address_type(question_.type) || type_of(address) == question_.type;
+    return fits && !is_alias(it, name) ? address : named_address{};
   }
 
   void service() {
@@ -218,24 +240,25 @@ class builder {
       default:
         break;
     }
-    if (out_.answers.empty())
+    if (out_.answers.empty() && out_.code == reply_code::ok)
       no_data();
   }
 
-  bool is_full() const {
+  bool is_full(std::size_t addresses) const {
     const auto limit = needs_.settings.a_record_limit;
-    return limit > 0 && out_.answers.size() >= static_cast<std::size_t>(limit);
+    return limit > 0 && addresses >= static_cast<std::size_t>(limit);
   }
 
   // One more than fits is made, so that write_reply() sees that there is more.
   bool has_room() const {
-    return out_.answers.size() <= needs_.room.answers_max && bytes_min_ <= needs_.room.bytes_max;
+    return out_.answers.size() <= answers_allowed(out_, needs_.room) &&
+           bytes_min_ <= needs_.room.bytes_max;
   }
 
   void service_addresses(std::uint32_t ttl_s) {
     address_set seen;
-    for (std::size_t n = 0; n < order_.size() && has_room() && !is_full(); ++n) {
-      const auto address = address_for(nth(n));
+    for (std::size_t n = 0; n < order_.size() && has_room() && !is_full(out_.answers.size()); ++n) {
+      const auto address = address_for(nth(n), question_.name);
       if (address.length == 0 || !seen.is_new(address, out_.answers))
         continue;
       out_.answers.push_back(address_record(own_name(), address, ttl_s));
@@ -249,7 +272,7 @@ class builder {
   void first_host(std::uint32_t ttl_s) {
     for (std::size_t n = 0; n < order_.size(); ++n) {
       const auto& it = nth(n);
-      if (it.host.empty())
+      if (!is_alias(it, question_.name))
         continue;
       alias(it, ttl_s);
       return;
@@ -261,8 +284,10 @@ class builder {
     out_.answers.push_back(name_record(record_type::cname, {{}, it.host}, ttl_s));
     if (question_.type == record_type::cname)
       return;
-    for (const auto& address : it.host_addresses)
-      out_.answers.push_back(address_record({{}, it.host}, address, ttl_s));
+    if (follow(it.host, ttl_s, out_.answers))
+      return;
+    out_.answers.clear();
+    out_.code = reply_code::server_failure;
   }
 
   void service_places(std::uint32_t ttl_s) {
@@ -270,23 +295,24 @@ class builder {
       const auto& it = nth(n);
       const auto additionals = out_.additionals.size();
       const auto number = static_cast<std::uint32_t>(out_.answers.size());
-      const wire_name target = it.host.empty() ? in_domain(it.target) : wire_name{{}, it.host};
+      const bool has_host = is_alias(it, question_.name);
+      const wire_name target = has_host ? wire_name{{}, it.host} : in_domain(it.target);
       auto made = name_record(record_type::srv, target, ttl_s);
       made.port = it.port;
       made.weight = it.weight;
       out_.answers.push_back(made);
-      const std::span<const named_address> addresses =
-          it.host.empty() ? std::span(&it.address, 1) : std::span(it.host_addresses);
-      for (const auto& address : addresses) {
-        auto where = address_record(target, address, ttl_s);
-        where.of_answer = number;
-        out_.additionals.push_back(where);
-      }
+      bytes_min_ += least_bytes_of(made);
+      if (!has_host)
+        add(address_record(target, plain_address(it), ttl_s), out_.additionals);
+      else if (number < needs_.room.answers_max)
+        glue(it.host, ttl_s);
+      const auto first_text = out_.additionals.size();
       if (needs_.settings.node_meta_txt && !it.node.empty())
         texts(it, in_domain(it.node), ttl_s, out_.additionals, number);
-      bytes_min_ += least_bytes_of(made);
-      for (const auto& each : std::span(out_.additionals).subspan(additionals))
+      for (const auto& each : std::span(out_.additionals).subspan(first_text))
         bytes_min_ += least_bytes_of(each);
+      for (auto& each : std::span(out_.additionals).subspan(additionals))
+        each.of_answer = number;
     }
   }
 
@@ -310,6 +336,77 @@ class builder {
       no_such_name();
   }
 
+  // -- CNAME and SRV targets -----------------------------------------------------------
+
+  void add(const record& made, std::vector<record>& to) {
+    to.push_back(made);
+    bytes_min_ += least_bytes_of(made);
+  }
+
+  // A chain that is too long costs this target its additional records, not the others their answer.
+  void glue(std::string_view host, std::uint32_t ttl_s) {
+    const auto records = out_.additionals.size();
+    const auto bytes = bytes_min_;
+    if (follow(host, ttl_s, out_.additionals))
+      return;
+    out_.additionals.resize(records);
+    bytes_min_ = bytes;
+  }
+
+  // Appends the addresses of `host`, after the CNAMEs that lead to them. A loop ends with each of
+  // its CNAMEs once, from which a resolver can tell it. False: the chain is too long.
+  bool follow(std::string_view host, std::uint32_t ttl_s, std::vector<record>& to) {
+    std::vector<std::string_view> owners;
+    if (&to == &out_.answers)
+      owners.push_back(question_.name);
+    while (std::ranges::none_of(owners, [&](auto each) { return same_label(each, host); })) {
+      const auto* target = needs_.targets != nullptr ? needs_.targets->find(host) : nullptr;
+      if (target == nullptr) {
+        out_.unresolved.push_back(host);
+        return true;
+      }
+      const auto next = add_addresses(host, *target, ttl_s, to);
+      if (next.empty())
+        return true;
+      if (owners.size() == messages::limits::dns_cname_chain_max) {
+        out_.has_endless_chain = true;
+        return false;
+      }
+      auto made = name_record(record_type::cname, {{}, next}, ttl_s);
+      made.owner = {{}, host};
+      add(made, to);
+      owners.push_back(std::exchange(host, next));
+    }
+    out_.has_endless_chain = true;
+    return true;
+  }
+
+  // Returns the host that `host` is an alias of, if it has no address of the asked family. Starting
+  // at a drawn instance spreads clients, and costs nothing for the instances that do not fit.
+  std::string_view add_addresses(std::string_view host, const findings& target, std::uint32_t ttl_s,
+                                 std::vector<record>& to) {
+    const auto count = target.instances.size();
+    const bool keeps_order = target.of_query || target.of_recursor || count == 0;
+    const auto start = keeps_order ? 0 : first_draw_.fork(host).below(count);
+    const bool is_capped = &to == &out_.additionals && needs_.room.answers_max != SIZE_MAX;
+    const auto first = to.size();
+    address_set seen;
+    std::string_view next;
+    for (std::size_t n = 0; n < count; ++n) {
+      const auto added = to.size() - first;
+      if ((added > 0 && !has_room()) || (is_capped && added == plain_udp_glue_max) ||
+          (!target.of_recursor && is_full(added)))
+        break;
+      const auto& it = target.instances[(start + n) % count];
+      const auto address = address_for(it, host);
+      if (address.length != 0 && seen.is_new(address, std::span(to).subspan(first)))
+        add(address_record({{}, host}, address, ttl_s), to);
+      if (next.empty() && is_alias(it, host))
+        next = it.host;
+    }
+    return to.size() == first ? next : std::string_view();
+  }
+
   // -- order -------------------------------------------------------------------------
 
   void set_order() {
@@ -331,6 +428,7 @@ class builder {
   const findings& found_;
   const answer_needs& needs_;
   reply& out_;
+  const shuffler first_draw_;  // before any instance was drawn
   std::vector<std::uint32_t> order_;
   std::size_t drawn_ = 0;                              // so many of it are settled
   std::size_t bytes_min_ = least_bytes_of(question_);  // of the reply so far
@@ -347,6 +445,10 @@ std::size_t shuffler::below(std::size_t bound) {
   return static_cast<std::size_t>((drawn * bound) >> 32);
 }
 
+shuffler shuffler::fork(std::string_view name) const {
+  return shuffler(state_ ^ std::hash<std::string_view>()(name));
+}
+
 wanted what_is_wanted(const question& question, const asked_name& asked) {
   if (asked.kind == asked_kind::elsewhere)
     return wanted::recursion;
@@ -356,7 +458,14 @@ wanted what_is_wanted(const question& question, const asked_name& asked) {
   }
   if (question.type == record_type::soa || question.type == record_type::ns)
     return wanted::nameservers;
-  switch (asked.kind) {
+  return what_is_wanted(asked.kind);
+}
+
+wanted what_is_wanted(asked_kind kind) {
+  switch (kind) {
+    case asked_kind::elsewhere:
+    case asked_kind::reverse:
+      return wanted::recursion;
     case asked_kind::node:
       return wanted::node;
     case asked_kind::service:

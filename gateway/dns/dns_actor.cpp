@@ -13,6 +13,7 @@
 #include "gateway/dns/wire_message.hpp"
 #include "messages/catalog/wan_addresses.hpp"
 #include "messages/ensure.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -69,6 +70,23 @@ bool is_unknown_place(const m::failure& why) {
   return why.code == m::errc::not_found || why.code == m::errc::no_path;
 }
 
+// The host's own stub resolver forwards for all of its programs, and nobody outside can forge this
+// address.
+bool is_localhost(const named_address& client) {
+  static const auto v4 = parse_address("127.0.0.1");
+  static const auto v6 = parse_address("::1");
+  return client == v4 || client == v6;
+}
+
+named_address client_of(const question& asked, const client_endpoint& from) {
+  const auto subnet = asked.edns.subnet_address();
+  return subnet.length != 0 ? subnet : from.ip();
+}
+
+bool is_truncated(const std::vector<std::uint8_t>& response) {
+  return !response.empty() && (response[2] & (flag_truncated >> 8)) != 0;
+}
+
 }  // namespace
 
 dns_lane::dns_lane(caf::actor_config& config, actors::io_thread& home, dns_settings settings,
@@ -105,6 +123,7 @@ dns_lane::behavior_type dns_lane::make_behavior() {
 void dns_lane::on_exit() {
   recursion_.reset();
   searches_.clear();
+  pending_.clear();
   waiting_ = 0;
   needs_.router = nullptr;
   needs_.cache = nullptr;
@@ -127,13 +146,15 @@ handled dns_lane::answer(packet_view packet, const asker& who, std::span<std::ui
   asked_ = read_asked_name(question_.labels(), domains_);
   const auto what = what_is_wanted(question_, asked_);
   if (what == wanted::nothing)
-    return reply_from({}, who, out, bytes);
+    return reply_from(nothing_, packet, who, out, bytes);
   if (what == wanted::recursion)
     return recurse(packet, who, out, bytes);
   return look_up(what, packet, who, out, bytes);
 }
 
 std::size_t dns_lane::write(const asker& who, std::span<std::uint8_t> out) {
+  if (reply_.has_endless_chain)
+    m::limit_reached<"dns_cname_chain_max">();
   const auto limits = limits_for(question_, who.over_tcp, settings_);
   return write_reply(question_, reply_, limits, settings_, out);
 }
@@ -145,23 +166,60 @@ std::size_t dns_lane::reply_code_only(reply_code code, const asker& who,
   return write(who, out);
 }
 
-handled dns_lane::reply_from(const findings& found, const asker& who, std::span<std::uint8_t> out,
-                             std::size_t& bytes) {
+void dns_lane::build(const findings& found, bool over_tcp, shuffler& random,
+                     const target_lookups* targets) {
   const answer_needs needs{.settings = settings_,
-                           .random = random_,
+                           .random = random,
                            .unix_time_s = unix_time_s_,
-                           .room = limits_for(question_, who.over_tcp, settings_)};
+                           .room = limits_for(question_, over_tcp, settings_),
+                           .targets = targets};
   build_answer(question_, asked_, found, needs, reply_);
-  bytes = write(who, out);
-  return bytes > 0 ? handled::replied : handled::ignored;
+}
+
+handled dns_lane::reply_from(const shared_findings& found, packet_view packet, const asker& who,
+                             std::span<std::uint8_t> out, std::size_t& bytes) {
+  const auto first_draw = random_;
+  build(*found, who.over_tcp, random_, nullptr);
+  if (reply_.unresolved.empty()) {
+    bytes = write(who, out);
+    return bytes > 0 ? handled::replied : handled::ignored;
+  }
+  if (!has_room_to_wait()) {
+    bytes = reply_code_only(reply_code::server_failure, who, out);
+    return handled::replied;
+  }
+  (void)random_.below(2);  // a node's answer draws nothing, and its targets are to vary too
+  pending_answer made{kept_question(packet, who), began_, found, first_draw, {}};
+  made.targets.add(reply_.unresolved);
+  ++waiting_;
+  pending_.emplace(++last_pending_, std::move(made));
+  advance(last_pending_);
+  return handled::later;
+}
+
+// Makes it the question at hand.
+void dns_lane::resume(const waiting_question& asked) {
+  m::ensure(read_question(asked.packet, question_) == verdict::answer);
+  asked_ = read_asked_name(question_.labels(), domains_);
+  client_ = client_of(question_, asked.from);
+}
+
+void dns_lane::send_server_failure(const waiting_question& asked) {
+  resume(asked);
+  const asker who{*asked.path, asked.from, asked.over_tcp};
+  asked.path->send(asked.from,
+                   {late_.data(), reply_code_only(reply_code::server_failure, who, late_)});
 }
 
 handled dns_lane::recurse(packet_view packet, const asker& who, std::span<std::uint8_t> out,
                           std::size_t& bytes) {
   const bool is_ours_after_all = asked_.kind == asked_kind::reverse && !recursion_;
   if (is_ours_after_all)
-    return reply_from({}, who, out, bytes);
-  const bool may = recursion_ && recursing_.take(who.from.ip(), now());
+    return reply_from(nothing_, packet, who, out, bytes);
+  const auto client = who.from.ip();
+  const bool may = recursion_ && (is_localhost(client) || recursing_.take(client, now()));
+  if (recursion_ && !may)
+    m::limit_reached<"dns_recursions_per_client_s">();
   const bool passed_on = may && recursion_->ask(packet, who.over_tcp,
                                                 [this, asked = kept_question(packet, who)](
                                                     const std::vector<std::uint8_t>& answer) {
@@ -199,32 +257,32 @@ void dns_lane::on_recursed(const waiting_question& asked, const std::vector<std:
 
 handled dns_lane::look_up(wanted what, packet_view packet, const asker& who,
                           std::span<std::uint8_t> out, std::size_t& bytes) {
-  const auto began = now();
-  client_ = question_.edns.subnet_address();
-  if (client_.length == 0)
-    client_ = who.from.ip();
+  began_ = now();
+  client_ = client_of(question_, who.from);
   write_key(key_, what, asked_, client_);
-  if (const auto* rows = kept_.find(key_, began)) {
-    const auto outcome = reply_from(*rows, who, out, bytes);
-    count(began);
+  if (const auto rows = kept_.find(key_, began_)) {
+    const auto outcome = reply_from(rows, packet, who, out, bytes);
+    if (outcome != handled::later)
+      count();
     return outcome;
   }
-  const bool is_too_much =
-      waiting_ >= limits::dns_questions_waiting_max ||
-      (what == wanted::pointers && pointer_searches_ >= limits::dns_pointer_searches_max &&
-       !searches_.contains(key_));
-  if (is_too_much) {
+  if (!has_room_to_wait()) {
     bytes = reply_code_only(reply_code::server_failure, who, out);
     return handled::replied;
   }
   ++waiting_;
-  auto& search = searches_[key_];
-  search.questions.push_back(kept_question(packet, who));
-  if (search.questions.size() == 1) {
-    search.began = began;
+  const auto [search, is_new] = searches_.try_emplace(key_, row_search{began_, {}, {}});
+  search->second.questions.push_back(kept_question(packet, who));
+  if (is_new)
     ask(what, key_);
-  }
   return handled::later;
+}
+
+bool dns_lane::has_room_to_wait() const {
+  if (waiting_ < limits::dns_questions_waiting_max)
+    return true;
+  m::limit_reached<"dns_questions_waiting_max">();
+  return false;
 }
 
 template <class Query>
@@ -270,7 +328,7 @@ void dns_lane::ask_for_rows(const Target& asked, Query query, const std::string&
             if (!rows)
               return not_found(key, rows.error());
             rows->digest = meta.encoded().digest();
-            resolve_hosts(key, *std::move(rows));
+            found(key, std::make_shared<const findings>(*std::move(rows)));
           },
           [this, key](const caf::error& why) { not_found(key, actors::from_caf(why)); });
 }
@@ -320,9 +378,7 @@ void dns_lane::ask(wanted what, const std::string& key) {
   if (what == wanted::pointers) {
     auto search = std::make_shared<pointer_search<dns_lane>>(
         *this, needs_.router, read_query<m::NodesQuery>(), asked_.address);
-    ++pointer_searches_;
     return search->run([this, key](m::result<findings> rows) {
-      --pointer_searches_;
       if (rows)
         found(key, std::make_shared<const findings>(*std::move(rows)));
       else
@@ -369,34 +425,7 @@ void dns_lane::ask_by_cache(Query query, const std::string& key, Digest digest) 
   ask_for_rows(needs_.cache, std::move(query), key, digest);
 }
 
-// A host's name is an address only to recursors, so they are asked before anything is answered.
-void dns_lane::resolve_hosts(const std::string& key, findings rows) {
-  const auto shared = std::make_shared<findings>(std::move(rows));
-  const auto left = std::make_shared<std::size_t>(1);
-  const auto finish = [this, key, shared, left] {
-    if (--*left == 0)
-      found(key, shared);
-  };
-  for (auto& each : shared->instances) {
-    if (!recursion_ || each.host.empty() || *left > limits::dns_hosts_resolved_max)
-      continue;
-    const auto question = make_question(each.host, record_type::a);
-    if (!question)
-      continue;
-    ++*left;
-    shared->digest.clear();  // what recursors say may change by itself
-    const bool asked = recursion_->ask(
-        *question, false, [shared, &each, finish](const std::vector<std::uint8_t>& answer) {
-          each.host_addresses = addresses_in(answer, record_type::a);
-          finish();
-        });
-    if (!asked)
-      finish();
-  }
-  finish();
-}
-
-void dns_lane::found(const std::string& key, std::shared_ptr<const findings> rows) {
+void dns_lane::found(const std::string& key, const shared_findings& rows) {
   auto ended = searches_.extract(key);
   if (ended.empty())
     return;
@@ -408,37 +437,138 @@ void dns_lane::found(const std::string& key, std::shared_ptr<const findings> row
     kept_.keep(key, rows, ended.mapped().began);
   for (const auto& each : questions) {
     const asker who{*each.path, each.from, each.over_tcp};
-    m::ensure(read_question(each.packet, question_) == verdict::answer);
-    asked_ = read_asked_name(question_.labels(), domains_);
+    resume(each);
+    began_ = ended.mapped().began;
     std::size_t bytes = 0;
     const bool is_others =
         asked_.kind == asked_kind::reverse && rows->pointers.empty() && recursion_;
-    const auto outcome =
-        is_others ? recurse(each.packet, who, late_, bytes) : reply_from(*rows, who, late_, bytes);
+    const auto outcome = is_others ? recurse(each.packet, who, late_, bytes)
+                                   : reply_from(rows, each.packet, who, late_, bytes);
     if (outcome != handled::later)
       each.path->send(each.from, {late_.data(), bytes});
-    count(ended.mapped().began);
+    if (outcome != handled::later || is_others)
+      count();
   }
+  for (const auto& each : ended.mapped().targets)
+    on_target(each, rows);
 }
 
 void dns_lane::not_found(const std::string& key, const m::failure& why) {
   if (is_unknown_place(why))
-    return found(key, std::make_shared<const findings>());
+    return found(key, nothing_);
   auto ended = searches_.extract(key);
   if (ended.empty())
     return;
   waiting_ -= ended.mapped().questions.size();
-  for (const auto& each : ended.mapped().questions) {
-    const asker who{*each.path, each.from, each.over_tcp};
-    m::ensure(read_question(each.packet, question_) == verdict::answer);
-    each.path->send(each.from,
-                    {late_.data(), reply_code_only(reply_code::server_failure, who, late_)});
-  }
+  for (const auto& each : ended.mapped().questions)
+    send_server_failure(each);
+  for (const auto& each : ended.mapped().targets)
+    on_target(each, why);
 }
 
-void dns_lane::count(time_point began) {
+void dns_lane::count() {
   auto& times = asked_.kind == asked_kind::reverse ? pointer_queries_ : domain_queries_;
-  times.add(now() - began);
+  times.add(now() - began_);
+}
+
+// -- CNAME and SRV targets ---------------------------------------------------------------
+
+// Starts the lookups that may start. Once all are done it builds the response again, which may name
+// the targets' own targets.
+void dns_lane::advance(std::uint64_t answer) {
+  auto& it = pending_.at(answer);
+  resume(it.question);
+  do {
+    while (const auto host = it.targets.start_next()) {
+      const auto rows = look_up_target({answer, *host});
+      if (!rows)
+        return fail_pending(answer);
+      if (*rows)
+        it.targets.finish(*host, *rows);
+    }
+    if (!it.targets.is_complete())
+      return;
+    resume(it.question);
+    auto random = it.random;
+    build(*it.rows, it.question.over_tcp, random, &it.targets);
+    it.targets.add(reply_.unresolved);
+  } while (!reply_.unresolved.empty());
+  const auto& asked = it.question;
+  const auto bytes = write({*asked.path, asked.from, asked.over_tcp}, late_);
+  asked.path->send(asked.from, {late_.data(), bytes});
+  began_ = it.began;
+  count();
+  --waiting_;
+  pending_.erase(answer);
+}
+
+// Names in troupe's domains are looked up like a client's, and never reach a recursor. Null:
+// on_target() follows. Overwrites asked_.
+m::result<dns_lane::shared_findings> dns_lane::look_up_target(const waiting_target& target) {
+  asked_ = read_asked_name(labels_of(target.host), domains_);
+  if (asked_.kind == asked_kind::address)
+    return std::make_shared<const findings>(found_by_recursor({&asked_.address, 1}));
+  const auto what = what_is_wanted(asked_.kind);
+  if (what == wanted::nothing || (what == wanted::recursion && !recursion_))
+    return nothing_;
+  const auto type = question_.type == record_type::aaaa ? record_type::aaaa : record_type::a;
+  if (what == wanted::recursion) {
+    key_ = {static_cast<char>(what), static_cast<char>(type)};
+    append_lower(key_, target.host);
+  } else {
+    write_key(key_, what, asked_, client_);
+  }
+  if (auto rows = kept_.find(key_, now()))
+    return rows;
+  if (!searches_.contains(key_)) {
+    if (what != wanted::recursion)
+      ask(what, key_);
+    else if (!ask_recursors(key_, target.host, type))
+      return m::failure{m::errc::overloaded, "too many recursive queries"};
+  }
+  searches_.try_emplace(key_, row_search{now(), {}, {}}).first->second.targets.push_back(target);
+  return shared_findings();
+}
+
+// False: too many are under way. If no recursor answers, the host has no addresses, as in Consul.
+bool dns_lane::ask_recursors(const std::string& key, std::string_view host, record_type type) {
+  auto packet = make_question(host, type);
+  if (!packet)
+    return false;
+  const auto finish = [this, key, type](const std::vector<std::uint8_t>& response) {
+    found(key, std::make_shared<const findings>(found_by_recursor(addresses_in(response, type))));
+  };
+  return recursion_->ask(
+      *packet, false, [this, key, packet, finish](const std::vector<std::uint8_t>& over_udp) {
+        if (!is_truncated(over_udp))
+          return finish(over_udp);
+        const auto retried = [finish, over_udp](const std::vector<std::uint8_t>& over_tcp) {
+          finish(over_tcp.empty() ? over_udp : over_tcp);
+        };
+        if (!recursion_->ask(*packet, true, retried))
+          not_found(key, {m::errc::overloaded, "too many recursive queries"});
+      });
+}
+
+void dns_lane::on_target(const waiting_target& target, const m::result<shared_findings>& rows) {
+  const auto waiting = pending_.find(target.answer);
+  if (waiting == pending_.end())
+    return;
+  if (!rows) {
+    // An SRV record is of use without its target's address, and a CNAME alone would say that there
+    // is none. Overload is reported in either case.
+    resume(waiting->second.question);
+    if (question_.type != record_type::srv || rows.error().code == m::errc::overloaded)
+      return fail_pending(target.answer);
+  }
+  waiting->second.targets.finish(target.host, rows ? *rows : nothing_);
+  advance(target.answer);
+}
+
+void dns_lane::fail_pending(std::uint64_t answer) {
+  const auto ended = pending_.extract(answer);
+  --waiting_;
+  send_server_failure(ended.mapped().question);
 }
 
 // -- time ------------------------------------------------------------------------------
@@ -454,12 +584,26 @@ void dns_lane::on_tick() {
   const auto at = now();
   unix_time_s_ = unix_time_s();
   kept_.sweep(at);
+  const auto is_late = [at](const auto& each) {
+    return at - each.began > limits::dns_answer_timeout;
+  };
+  std::vector<std::uint64_t> late_answers;
+  for (const auto& [answer, waiting] : pending_)
+    if (is_late(waiting))
+      late_answers.push_back(answer);
+  for (const auto answer : late_answers) {
+    m::limit_reached<"dns_answer_timeout">();
+    fail_pending(answer);
+  }
   std::vector<std::string> late;
   for (const auto& [key, search] : searches_)
-    if (at - search.began > limits::dns_answer_timeout)
+    if (is_late(search))
       late.push_back(key);
-  for (const auto& key : late)
-    not_found(key, {m::errc::timed_out, "the lookup timed out"});
+  for (const auto& key : late) {
+    for (auto left = searches_.at(key).questions.size(); left > 0; --left)
+      m::limit_reached<"dns_answer_timeout">();
+    not_found(key, {m::errc::timed_out, "nobody answered in time"});
+  }
   tick_later();
 }
 

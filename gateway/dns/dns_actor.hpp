@@ -28,6 +28,7 @@
 #include "gateway/dns/kept_findings.hpp"
 #include "gateway/dns/recursion.hpp"
 #include "gateway/dns/settings.hpp"
+#include "gateway/dns/targets.hpp"
 
 namespace troupe::gateway::dns {
 
@@ -59,16 +60,33 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
     std::shared_ptr<reply_path> path;
     bool over_tcp = false;
   };
+  using shared_findings = std::shared_ptr<const findings>;
+  // A question whose rows are here, and which waits for the addresses of their targets.
+  struct pending_answer {
+    waiting_question question;
+    time_point began;
+    shared_findings rows;
+    shuffler random;  // as it was when the instances were drawn
+    target_lookups targets;
+  };
+  struct waiting_target {
+    std::uint64_t answer = 0;
+    std::string_view host;  // valid while that answer is pending
+  };
   struct row_search {
     time_point began;
     std::vector<waiting_question> questions;
+    std::vector<waiting_target> targets;
   };
 
   // -- answering
   std::size_t write(const asker& who, std::span<std::uint8_t> out);
   std::size_t reply_code_only(reply_code code, const asker& who, std::span<std::uint8_t> out);
-  handled reply_from(const findings& found, const asker& who, std::span<std::uint8_t> out,
-                     std::size_t& bytes);
+  void build(const findings& found, bool over_tcp, shuffler& random, const target_lookups* targets);
+  handled reply_from(const shared_findings& found, packet_view packet, const asker& who,
+                     std::span<std::uint8_t> out, std::size_t& bytes);
+  void resume(const waiting_question& asked);
+  void send_server_failure(const waiting_question& asked);
   static waiting_question kept_question(packet_view packet, const asker& who);
   void on_recursed(const waiting_question& asked, const std::vector<std::uint8_t>& answer);
   handled recurse(packet_view packet, const asker& who, std::span<std::uint8_t> out,
@@ -77,6 +95,7 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   // -- asking
   handled look_up(wanted what, packet_view packet, const asker& who, std::span<std::uint8_t> out,
                   std::size_t& bytes);
+  bool has_room_to_wait() const;
   void ask(wanted what, const std::string& key);
   template <class Query>
   Query read_query() const;
@@ -85,13 +104,21 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   void ask_for_instances(const std::string& key);
   template <class Query, class Digest>
   void ask_by_cache(Query query, const std::string& key, Digest digest);
-  void resolve_hosts(const std::string& key, findings rows);
-  void found(const std::string& key, std::shared_ptr<const findings> rows);
+  void found(const std::string& key, const shared_findings& rows);
   void not_found(const std::string& key, const messages::failure& why);
+
+  // -- CNAME and SRV targets
+  void advance(std::uint64_t answer);
+  messages::result<shared_findings> look_up_target(const waiting_target& target);
+  bool ask_recursors(const std::string& key, std::string_view host, record_type type);
+  void on_target(const waiting_target& target, const messages::result<shared_findings>& rows);
+  void fail_pending(std::uint64_t answer);
+
+  // -- time
   void tick_later();
   void on_tick();
   static std::uint32_t unix_time_s();
-  void count(time_point began);
+  void count();
   time_point now() const { return system().clock().now(); }
 
   dns_settings settings_;
@@ -100,8 +127,10 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   shuffler random_;
   kept_findings kept_;
   std::unordered_map<std::string, row_search> searches_;
-  std::size_t waiting_ = 0;
-  std::size_t pointer_searches_ = 0;
+  std::unordered_map<std::uint64_t, pending_answer> pending_;
+  std::uint64_t last_pending_ = 0;
+  std::size_t waiting_ = 0;  // questions in both
+  const shared_findings nothing_ = std::make_shared<const findings>();
   std::unique_ptr<recursion> recursion_;  // null without recursors
   client_rate recursing_;
   // Each with the time that it took.
@@ -113,6 +142,7 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   // Of the question at hand.
   question question_;
   asked_name asked_;
+  time_point began_;
   named_address client_;  // by its subnet option, else where the question came from
   reply reply_;
   std::string key_;

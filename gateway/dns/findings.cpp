@@ -105,8 +105,12 @@ bool take_service(const CheckServiceNode& row, instance& to) {
   take_lan_addresses(service.tagged_addresses(), to);
   if (!take_address(service.address(), to))
     return false;
-  if (to.host.empty())
+  if (to.host.empty()) {
     to.target = name_of_address(to.address, node);
+  } else if (const auto of_node = parse_address(node.address())) {
+    to.node_address = *of_node;
+    to.target = to.node.empty() ? name_of_address(*of_node, node) : to.node;
+  }
   return true;
 }
 
@@ -178,6 +182,14 @@ findings found_node(const messages::NodeServices& answer) {
   take_lan_addresses(node.tagged_addresses(), made);
   if (take_address(node.address(), made))
     found.instances.push_back(std::move(made));
+  return found;
+}
+
+findings found_by_recursor(std::span<const named_address> addresses) {
+  findings found;
+  found.of_recursor = true;
+  for (const auto& address : addresses)
+    found.instances.emplace_back().address = address;
   return found;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,13 +18,13 @@ namespace troupe::gateway::dns {
 
 // A service's instance, or a node. Names in front of the domain are labels without an end.
 struct instance {
-  named_address address;  // length 0: `host` is all there is
-  named_address lan_v4;   // of A answers, if given
-  named_address lan_v6;   // of AAAA answers, if given
-  std::string host;       // a whole name in wire form; empty: there is an address
-  std::vector<named_address> host_addresses;  // IPv4 ones of `host`, if recursors know them
-  std::string target;  // HEX.addr.DC or NODE.node.DC: what an SRV record names
-  std::string node;    // NODE.node.DC; empty: the node's name is no DNS name
+  named_address address;       // length 0: `host` is all there is
+  named_address lan_v4;        // of A answers, if given
+  named_address lan_v6;        // of AAAA answers, if given
+  std::string host;            // a whole name in wire form; empty: there is an address
+  named_address node_address;  // stands in for a service's `host` that is the very name asked
+  std::string target;          // HEX.addr.DC or NODE.node.DC: what an SRV record names
+  std::string node;            // NODE.node.DC; empty: the node's name is no DNS name
   std::uint16_t port = 0;
   std::uint16_t weight = 1;
   std::vector<std::string> texts;  // of the node's meta, as TXT records have them
@@ -35,6 +36,7 @@ struct findings {
       pointers;  // what an address belongs to: NODE.node.DC, SERVICE.service.DC
   // Of a prepared query: its instances stand in the order that it gave them.
   bool of_query = false;
+  bool of_recursor = false;            // likewise
   std::string service;                 // whose instances they are
   std::optional<std::uint32_t> ttl_s;  // unset: that service's
   std::string digest;                  // of the encoded answer, if they follow from that alone
@@ -56,6 +58,9 @@ findings found_nameservers(const messages::ServiceHealth& answer);
 
 // One instance, or none if there is no such node.
 findings found_node(const messages::NodeServices& answer);
+
+// One instance for each address that a recursor gave for a host.
+findings found_by_recursor(std::span<const named_address> addresses);
 
 // The node that has this address.
 std::string pointer_to(const messages::Node& node);

@@ -16,11 +16,11 @@ bool is_worth_comparing(const findings& found) {
 
 }  // namespace
 
-const findings* kept_findings::find(std::string_view key, time_point now) const {
+std::shared_ptr<const findings> kept_findings::find(std::string_view key, time_point now) const {
   const auto kept = entries_.find(key);
   if (kept == entries_.end() || now - kept->second.asked_at > limits::dns_rows_age_max)
     return nullptr;
-  return kept->second.found.get();
+  return kept->second.found;
 }
 
 std::shared_ptr<const findings> kept_findings::to_compare(std::string_view key) const {

@@ -18,8 +18,8 @@ class kept_findings {
  public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  // Null: none, or too old. Valid until the next keep().
-  const findings* find(std::string_view key, time_point now) const;
+  // Null: none, or too old.
+  std::shared_ptr<const findings> find(std::string_view key, time_point now) const;
   // Of any age; null: none, or too few to be worth comparing.
   std::shared_ptr<const findings> to_compare(std::string_view key) const;
   void keep(const std::string& key, std::shared_ptr<const findings> found, time_point asked_at);

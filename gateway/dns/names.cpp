@@ -39,6 +39,15 @@ std::optional<std::string> whole_wire_name(std::string_view dotted) {
   return wire;
 }
 
+std::vector<std::string_view> labels_of(std::string_view wire) {
+  std::vector<std::string_view> labels;
+  while (wire.front() != '\0') {
+    labels.push_back(wire.substr(1, static_cast<std::uint8_t>(wire.front())));
+    wire.remove_prefix(1 + labels.back().size());
+  }
+  return labels;
+}
+
 std::optional<named_address> parse_address(std::string_view text) {
   const auto bytes = messages::ip_address_bytes(text);
   if (bytes.empty())

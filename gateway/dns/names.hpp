@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "gateway/dns/asked_name.hpp"
 
@@ -14,6 +15,9 @@ std::optional<std::string> wire_labels(std::string_view dotted);
 
 // "host.example.com" or "host.example.com." whole.
 std::optional<std::string> whole_wire_name(std::string_view dotted);
+
+// Views into a name that whole_wire_name() made.
+std::vector<std::string_view> labels_of(std::string_view wire);
 
 // None: it is no IP address, so it may be a host's name. An IPv4 address mapped into IPv6 is IPv4.
 std::optional<named_address> parse_address(std::string_view text);

@@ -1,7 +1,6 @@
 // Whose an address is: a node's, or else that of services. The catalog tells which nodes have it,
 // then which services, then their instances. A server of 0.9.1 has no index by address and names
-// all services: they are asked a few at a time, up to the first that has it or
-// dns_pointer_services_max.
+// all services: they are asked a few at a time, up to the first that has it.
 #pragma once
 
 #include <functional>
@@ -15,7 +14,6 @@
 #include "actors/runtime/errors.hpp"
 #include "gateway/dns/findings.hpp"
 #include "gateway/dns/names.hpp"
-#include "messages/limits.hpp"
 
 namespace troupe::gateway::dns {
 
@@ -90,8 +88,7 @@ class pointer_search : public std::enable_shared_from_this<pointer_search<Self>>
 
   void on_services(const messages::Services& rows) {
     for (const auto& [name, tags] : rows.services())
-      if (services_.size() < messages::limits::dns_pointer_services_max)
-        services_.push_back(name);
+      services_.push_back(name);
     for (std::size_t i = 0; i < asked_at_once; ++i)
       ask_next();
     end_if_nothing_is_left();

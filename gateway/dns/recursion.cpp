@@ -15,6 +15,7 @@
 #include <boost/asio/write.hpp>
 
 #include "gateway/dns/wire_message.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::gateway::dns {
@@ -204,10 +205,7 @@ struct recursion::parts : std::enable_shared_from_this<parts> {
         recursors(given.recursors),
         timeout(given.recursor_timeout),
         shuffles(given.random_recursors),
-        random(seed) {
-    if (recursors.size() > limits::dns_recursors_max)
-      recursors.resize(limits::dns_recursors_max);
-  }
+        random(seed) {}
 
   asio::io_context& io;
   std::vector<endpoint> recursors;
@@ -226,8 +224,10 @@ recursion::~recursion() {
 }
 
 bool recursion::ask(packet_view question, bool over_tcp, done tell) {
-  if (parts_->under_way.size() >= limits::dns_recursions_max)
+  if (parts_->under_way.size() >= limits::dns_recursions_max) {
+    messages::limit_reached<"dns_recursions_max">();
     return false;
+  }
   errand::plan how{parts_->recursors, parts_->timeout, over_tcp};
   if (parts_->shuffles)
     std::ranges::shuffle(how.recursors, parts_->random);

@@ -18,13 +18,6 @@ namespace boost::asio {
 class io_context;
 }
 
-namespace troupe::messages::limits {
-inline constexpr std::size_t dns_pointer_services_max = 4096;
-inline constexpr std::size_t dns_pointer_searches_max = 16;
-inline constexpr std::size_t dns_hosts_resolved_max = 8;
-inline constexpr std::size_t dns_recursors_max = 16;
-}  // namespace troupe::messages::limits
-
 namespace troupe::gateway::dns {
 
 class recursion {

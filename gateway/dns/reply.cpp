@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/dns/packet_writer.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::gateway::dns {
@@ -161,11 +162,25 @@ class attempt {
   packet_writer out_;
 };
 
+// The client would have taken more than troupe sends over UDP.
+bool offers_more_than_is_sent(const question& asked) {
+  return asked.edns.present && asked.edns.udp_bytes_max > limits::dns_udp_reply_bytes_max;
+}
+
+// A cut to the size that the client asked for is no limit of troupe's.
+void count_truncation(const question& asked, std::size_t bytes_max) {
+  if (bytes_max == limits::dns_message_bytes_max)
+    messages::limit_reached<"dns_message_bytes_max">();
+  else if (offers_more_than_is_sent(asked))
+    messages::limit_reached<"dns_udp_reply_bytes_max">();
+}
+
 }  // namespace
 
 reply_limits limits_for(const question& asked, bool over_tcp, const dns_settings& settings) {
   if (over_tcp)
-    return {.bytes_max = limits::dns_message_bytes_max};
+    return {.bytes_max = limits::dns_message_bytes_max,
+            .tells_truncation = settings.enable_truncate};
   reply_limits made;
   const bool plain = !asked.edns.present || asked.edns.udp_bytes_max <= plain_udp_bytes;
   made.bytes_max =
@@ -175,8 +190,15 @@ reply_limits limits_for(const question& asked, bool over_tcp, const dns_settings
   if (plain)
     made.answers_max = static_cast<std::size_t>(
         answers > 0 ? std::min(answers, plain_udp_answers_max) : plain_udp_answers_max);
-  made.tells_truncation = settings.enable_truncate;
+  made.tells_truncation = settings.enable_truncate || offers_more_than_is_sent(asked);
   return made;
+}
+
+std::size_t answers_allowed(const reply& what, const reply_limits& limits) {
+  std::size_t aliases = 0;
+  while (aliases < what.answers.size() && what.answers[aliases].type == record_type::cname)
+    ++aliases;
+  return std::max(limits.answers_max, aliases + 1);
 }
 
 std::size_t least_bytes_of(const record& what) {
@@ -196,13 +218,14 @@ std::size_t write_reply(const question& asked, const reply& what, const reply_li
   out = out.first(std::min(out.size(), limits.bytes_max));
   const auto all = what.answers.size();
   std::size_t fits = 0;
-  auto tried = std::min(all, limits.answers_max);
+  auto tried = std::min(all, answers_allowed(what, limits));
   attempt first(asked, what, settings, out);
   if (first.write(tried, true, true)) {
     if (tried < all && limits.tells_truncation)
       first.tell_truncation(flags_of(asked, what, settings));
     return first.size();
   }
+  count_truncation(asked, limits.bytes_max);
   // The most answers that fit, authorities being the first to go. Few were made in vain: it is
   // searched for from the top in growing steps, then by halving.
   auto below = what.authorities.empty() && tried > 0 ? tried - 1 : tried;

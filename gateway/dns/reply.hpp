@@ -35,6 +35,8 @@ struct reply {
   std::vector<record> answers;
   std::vector<record> authorities;
   std::vector<record> additionals;
+  std::vector<std::string_view> unresolved;  // targets whose addresses are still to be looked up
+  bool has_endless_chain = false;            // CNAMEs that loop, or too many in a row
 
   void clear() {
     code = reply_code::ok;
@@ -43,6 +45,8 @@ struct reply {
     answers.clear();
     authorities.clear();
     additionals.clear();
+    unresolved.clear();
+    has_endless_chain = false;
   }
 };
 
@@ -54,6 +58,9 @@ struct reply_limits {
 };
 
 reply_limits limits_for(const question& asked, bool over_tcp, const dns_settings& settings);
+
+// limits.answers_max, or as many as it takes to reach the first address behind CNAMEs.
+std::size_t answers_allowed(const reply& what, const reply_limits& limits);
 
 // What a record takes however well it is compressed; and a reply without any.
 std::size_t least_bytes_of(const record& what);

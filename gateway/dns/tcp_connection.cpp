@@ -7,6 +7,7 @@
 #include <boost/asio/write.hpp>
 
 #include "gateway/dns/names.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::gateway::dns {
 
@@ -90,6 +91,8 @@ void tcp_connection::on_bytes(std::size_t bytes) {
   std::size_t at = 0;
   while (!closed_ && in_.size() - at >= length_bytes) {
     const std::size_t length = static_cast<std::size_t>(in_[at]) << 8 | in_[at + 1];
+    if (length > limits::dns_question_bytes_max)
+      messages::limit_reached<"dns_question_bytes_max">();
     if (length < header_bytes || length > limits::dns_question_bytes_max)
       return close();
     if (in_.size() - at - length_bytes < length)

@@ -9,6 +9,7 @@
 
 #include "actors/net/listener.hpp"
 #include "gateway/dns/tcp_connection.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::gateway::dns {
 
@@ -78,10 +79,12 @@ result<std::shared_ptr<tcp_door>> tcp_door::open(const std::vector<tcp_lane>& la
           .connections_max = limits::dns_tcp_connections_max * lanes.size(),
           .connections_per_client_max = int{limits::dns_tcp_connections_per_client_max},
           .make_stream = std::move(make_stream),
-          .on_connected = [weak = std::weak_ptr(made)](auto client) {
-            if (const auto self = weak.lock())
-              self->deal(std::move(client));
-          }});
+          .on_connected =
+              [weak = std::weak_ptr(made)](auto client) {
+                if (const auto self = weak.lock())
+                  self->deal(std::move(client));
+              },
+          .on_crowd = [](auto&) { messages::limit_reached<"dns_tcp_connections_max">(); }});
   boost::system::error_code why;
   const auto ip = asio::ip::make_address(address, why);
   if (!why)

@@ -11,6 +11,7 @@
 #include <boost/asio/post.hpp>
 #include <sys/socket.h>
 
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::gateway::dns {
@@ -225,6 +226,8 @@ void udp_door::serve() {
       from.address_bytes = in.headers[i].msg_hdr.msg_namelen;
       if (wants_destination)
         read_destination(in.headers[i].msg_hdr, from);
+      if ((in.headers[i].msg_hdr.msg_flags & MSG_TRUNC) != 0)
+        messages::limit_reached<"dns_question_bytes_max">();
       std::size_t bytes = 0;
       const auto outcome = entry->answer({in.bytes[i].data(), in.headers[i].msg_len},
                                          {.path = *this, .from = from, .over_tcp = false},

@@ -440,6 +440,7 @@ def test_one_client_may_not_recurse_without_end(start, recursors):
     agent = start(recursors=[f"127.0.0.1:{recursors().port}"])
     refused = answered = 0
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
+        client.bind(("127.0.0.2", 0))  # 127.0.0.1 is exempt
         client.settimeout(0.5)
         for burst in range(60):
             for number in range(100):
