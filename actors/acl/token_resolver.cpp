@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/runtime/query_time.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::tokens {
@@ -221,6 +222,8 @@ bool token_resolver::make_room() {
   }
   if (tokens_.size() >= tokens_max && valid > tokens_max / 2)
     drop(oldest);
+  if (tokens_.size() >= tokens_max)
+    messages::limit_reached<"acl_agent_tokens_max">();
   return tokens_.size() < tokens_max;
 }
 

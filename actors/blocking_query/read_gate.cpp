@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "messages/ensure.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::reads {
 
@@ -26,8 +27,10 @@ read_decision decide(const messages::ReadOptions& options, const read_facts& fac
 }
 
 result<void> read_gate::wait(read_id id, bool always_confirm) {
-  if (size_ >= reads_max_)
+  if (size_ >= reads_max_) {
+    messages::limit_reached<"waiting_queries_max">();
     return failure{errc::unavailable, "too many reads are waiting for the leader"};
+  }
   gathering_.push_back(id);
   gathering_always_ = gathering_always_ || always_confirm;
   ++size_;

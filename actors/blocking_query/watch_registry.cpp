@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "messages/limit_reached.hpp"
+
 namespace troupe::actors::reads {
 
 using messages::errc;
@@ -21,8 +23,10 @@ std::size_t common_bytes(std::string_view a, std::string_view b) {
 
 result<watch_id> watch_registry::add(const watch_interest& interest, time_point deadline,
                                      query_ticket ticket) {
-  if (watches_.size() >= watches_max_)
+  if (watches_.size() >= watches_max_) {
+    messages::limit_reached<"waiting_queries_max">();
     return failure{errc::unavailable, "too many blocking queries are waiting"};
+  }
   const watch_id id{++last_id_};
   watch& added = watches_[id.value];
   added.id = id;

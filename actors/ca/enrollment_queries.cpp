@@ -11,6 +11,7 @@
 #include "messages/ca/leaf.hpp"
 #include "messages/ca/lifecycle.hpp"
 #include "messages/ca/parts.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/uuid.hpp"
@@ -55,10 +56,12 @@ m::result<void> limit_services(const m::JoinTokenRequest& request,
                         "each service must be an exact name, without wildcards or commas"};
     bytes += name.size() + 1;
   }
-  if (bytes > m::limits::join_token_services_bytes_max)
+  if (bytes > m::limits::join_token_services_bytes_max) {
+    messages::limit_reached<"join_token_services_bytes_max">();
     return m::failure{m::errc::bad_request,
                       "the service names exceed " +
                           std::to_string(m::limits::join_token_services_bytes_max) + " bytes"};
+  }
   token.services.emplace(request.services().begin(), request.services().end());
   return {};
 }

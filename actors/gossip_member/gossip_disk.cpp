@@ -9,6 +9,7 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include "actors/gossip_member/serf/snapshot_file.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
@@ -24,8 +25,10 @@ struct gossip_disk::parts {
   }
   // Runs on the disk's thread, unless it is too far behind.
   void order_snapshot(std::function<void()> work) {
-    if (where.snapshot.empty() || waiting >= messages::limits::snapshot_writes_waiting_max)
+    if (where.snapshot.empty())
       return;
+    if (waiting >= messages::limits::snapshot_writes_waiting_max)
+      return messages::limit_reached<"snapshot_writes_waiting_max">();
     ++waiting;
     boost::asio::post(at_work(), [this, work = std::move(work)] {
       work();

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "actors/gossip_member/endpoint.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip {
@@ -54,12 +55,14 @@ join_round::join_round(const messages::JoinPool& request, std::uint16_t default_
     : ignores_old_events_(!request.replay_old_events()) {
   for (const auto& text : request.addresses()) {
     auto address = parse_join_address(text, default_port);
-    if (!address)
+    if (!address) {
       result_.add_errors(address.error().detail);
-    else if (waiting_.size() >= limits::pool_join_addresses_max)
+    } else if (waiting_.size() >= limits::pool_join_addresses_max) {
+      messages::limit_reached<"pool_join_addresses_max">();
       result_.add_errors(fmt::format("Failed to join {}: too many addresses at once", text));
-    else
+    } else {
       waiting_.push_back(std::move(*address));
+    }
   }
 }
 

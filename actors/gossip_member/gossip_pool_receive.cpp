@@ -3,6 +3,7 @@
 
 #include "actors/gossip_member/gossip_pool.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip {
@@ -95,10 +96,12 @@ void gossip_pool::take_ack(const wire::ack& message, swim::time_point now) {
 // Names become numbers at once: they are good until the next take_output().
 void gossip_pool::hand_off(const wire::packet_message& message) {
   const auto keep = [this](auto& queue, auto&& what) {
-    if (queue.size() < limits::gossip_handoff_max)
+    if (queue.size() < limits::gossip_handoff_max) {
       queue.push_back(std::forward<decltype(what)>(what));
-    else
+    } else {
       ++counters_.handoffs_shed;
+      messages::limit_reached<"gossip_handoff_max">();
+    }
   };
   if (const auto* alive = std::get_if<wire::alive>(&message)) {
     if (const auto update = to_update(*alive))

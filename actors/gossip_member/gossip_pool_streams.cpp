@@ -5,6 +5,7 @@
 
 #include "actors/gossip_member/gossip_pool.hpp"
 #include "actors/gossip_member/packet_messages.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip {
@@ -50,6 +51,8 @@ std::string gossip_pool::framed(wire::stream_side side, std::string_view message
 std::optional<exchange_number> gossip_pool::ask(const endpoint& to, const exchange_kind& kind,
                                                 std::string_view message,
                                                 swim::time_point deadline) {
+  if (exchanges_.size() >= limits::gossip_exchanges_max)
+    messages::limit_reached<"gossip_exchanges_max">();
   if (exchanges_.size() >= limits::gossip_exchanges_max || to.address.is_none())
     return {};
   const exchange_number number{++last_exchange_};

@@ -18,6 +18,7 @@
 #include "actors/net/async_stream.hpp"
 #include "actors/net/listener.hpp"
 #include "actors/runtime/go_words.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip {
@@ -222,11 +223,15 @@ result<void> gossip_sockets::parts::open_at(const endpoint& where) {
     return failure{errc::io, fmt::format("Failed to start {} listener on \"{}\": {}", what,
                                          where.text(), why.message())};
   };
-  door.emplace(io, net::listener_settings{.connections_max = limits::gossip_inbound_streams_max,
-                                          .on_connected = [weak = weak_from_this()](auto accepted) {
-                                            if (const auto self = weak.lock())
-                                              self->answer(std::move(accepted));
-                                          }});
+  door.emplace(
+      io, net::listener_settings{
+              .connections_max = limits::gossip_inbound_streams_max,
+              .on_connected =
+                  [weak = weak_from_this()](auto accepted) {
+                    if (const auto self = weak.lock())
+                      self->answer(std::move(accepted));
+                  },
+              .on_crowd = [](auto&) { messages::limit_reached<"gossip_inbound_streams_max">(); }});
   error_code why = door->open(stream_at);
   if (why)
     return fail("TCP", why);
@@ -353,6 +358,8 @@ class gossip_sockets::parts::counted_stream {
   bool take(std::size_t bytes) {
     bytes_ += bytes;
     of_->inbound_bytes += bytes;
+    if (of_->inbound_bytes > limits::gossip_inbound_bytes_max)
+      messages::limit_reached<"gossip_inbound_bytes_max">();
     return !of_->is_closed && of_->inbound_bytes <= limits::gossip_inbound_bytes_max;
   }
   void give_back() { of_->inbound_bytes -= std::exchange(bytes_, 0); }

@@ -2,6 +2,7 @@
 #include "actors/intention/intention_queries.hpp"
 #include "actors/intention/requests.hpp"
 #include "actors/rpc/request_types.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors {
 
@@ -20,9 +21,11 @@ m::result<void> require_connect(const router::settling& here) {
 
 early_response<m::IntentionMatches> rule<m::IntentionMatchQuery>::settle(
     m::IntentionMatchQuery& request, const router::settling& here) {
-  if (request.names_size() > match_names_max)
+  if (request.names_size() > match_names_max) {
+    messages::limit_reached<"match_names_max">();
     return m::failure{m::errc::bad_request, "at most " + std::to_string(match_names_max) +
                                                 " names can be matched at once"};
+  }
   return settle_connect(here);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/rpc/router/router_actor.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors {
@@ -12,9 +13,11 @@ m::result<void> command_rule<m::KvWrite>::validate(m::KvWrite& command,
                                                    const router::settling& /*here*/) {
   if (command.entry().key().empty() && command.verb() != m::KvWrite::DELETE_TREE)
     return invalid_write("Must provide key");
-  if (command.entry().key().size() > messages::limits::kv_key_bytes_max)
+  if (command.entry().key().size() > messages::limits::kv_key_bytes_max) {
+    messages::limit_reached<"kv_key_bytes_max">();
     return invalid_write("invalid key name, longer than " +
                          std::to_string(messages::limits::kv_key_bytes_max) + " bytes");
+  }
   return {};
 }
 

@@ -1,5 +1,6 @@
 #include "actors/mesh_proxy/audit_core.hpp"
 
+#include "messages/limit_reached.hpp"
 #include "messages/mesh/intention_limits.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -11,8 +12,10 @@ bool audit_core::observe(const std::string& source, const std::string& datacente
   if (!messages::intentions::is_observable_name(source) ||
       !messages::intentions::is_observable_name(datacenter))
     return false;
-  if (entries_.size() >= sources_max && !entries_.contains(key))
+  if (entries_.size() >= sources_max && !entries_.contains(key)) {
+    messages::limit_reached<"observed_sources_max">();
     return false;
+  }
   const auto [at, is_new] = entries_.try_emplace(key);
   at->second.datacenter = datacenter;
   at->second.is_in_use = true;

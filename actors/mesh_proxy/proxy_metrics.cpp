@@ -2,6 +2,8 @@
 
 #include <set>
 
+#include "messages/limit_reached.hpp"
+
 namespace troupe::actors::mesh_proxy {
 
 namespace {
@@ -14,6 +16,7 @@ metric_name within_budget(metric_name name) {
   if (made.size() < mesh_series_max)
     made.emplace(name.path, name.labels);
   else if (!made.contains({name.path, name.labels})) {
+    messages::limit_reached<"mesh_series_max">();
     for (auto& [label, value] : name.labels) {
       if (label != "cause" && label != "resumed")
         value = "_other";

@@ -12,6 +12,7 @@
 #include "actors/mesh_proxy/upstream_connection.hpp"
 #include "actors/runtime/outside.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -257,6 +258,8 @@ bool sidecar::impl::has_room(direction way) {
   const auto is_full = [this] { return state_.loop->connections >= connections_max_; };
   const bool has_too_many =
       way == direction::inbound && state_.handshaking.size() >= pending_handshakes_max;
+  if (has_too_many)
+    messages::limit_reached<"pending_handshakes_max">();
   if ((has_too_many || is_full()) && !state_.handshaking.empty()) {
     const auto oldest = state_.handshaking.front();
     static_cast<inbound_connection&>(*oldest).give_up_handshake("handshake_evicted",

@@ -4,6 +4,7 @@
 
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/prepared_query/query_template.hpp"
 #include "messages/text/uuid.hpp"
@@ -29,28 +30,36 @@ std::string vet_owner(const m::PreparedQuery& query) {
   if (query.token() == hidden_token)
     return "Bad Token '" + query.token() +
            "', it looks like a query definition with a redacted token was submitted";
-  if (query.name().size() > m::limits::query_name_bytes_max)
+  if (query.name().size() > m::limits::query_name_bytes_max) {
+    messages::limit_reached<"query_name_bytes_max">();
     return "the name is longer than " + std::to_string(m::limits::query_name_bytes_max) + " bytes";
+  }
   return {};
 }
 
 std::string vet_node_meta(const m::QueryService& service) {
   const auto refused = [](const std::string& why) { return "Invalid NodeMeta filter: " + why; };
-  if (service.node_meta_size() > static_cast<int>(m::limits::meta_pairs_max))
+  if (service.node_meta_size() > static_cast<int>(m::limits::meta_pairs_max)) {
+    messages::limit_reached<"meta_pairs_max">();
     return refused("Node metadata cannot contain more than " +
                    std::to_string(m::limits::meta_pairs_max) + " key/value pairs");
+  }
   for (const auto& [key, value] : service.node_meta()) {
     if (key.empty())
       return refused("Couldn't load metadata pair ('" + key + "', '" + value +
                      "'): Key cannot be blank");
-    if (key.size() > m::limits::meta_key_bytes_max)
+    if (key.size() > m::limits::meta_key_bytes_max) {
+      messages::limit_reached<"meta_key_bytes_max">();
       return refused("Couldn't load metadata pair ('" + key + "', '" + value +
                      "'): Key is too long (limit: " +
                      std::to_string(m::limits::meta_key_bytes_max) + " characters)");
-    if (value.size() > m::limits::meta_value_bytes_max)
+    }
+    if (value.size() > m::limits::meta_value_bytes_max) {
+      messages::limit_reached<"meta_value_bytes_max">();
       return refused("Couldn't load metadata pair ('" + key + "', '" + value +
                      "'): Value is too long (limit: " +
                      std::to_string(m::limits::meta_value_bytes_max) + " characters)");
+    }
   }
   return {};
 }

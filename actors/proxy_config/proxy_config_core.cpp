@@ -6,6 +6,7 @@
 
 #include "actors/rpc/cache/request_key.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::proxy_config {
 
@@ -81,6 +82,7 @@ void proxy_config_core::ask(config_query query, time_point now) {
   auto known = by_key_.find(key);
   if (known == by_key_.end()) {
     if (proxies_.size() >= proxies_max) {
+      messages::limit_reached<"proxies_max">();
       responses_.emplace_back(
           query.id,
           m::failure{m::errc::too_many_requests,

@@ -8,6 +8,7 @@
 #include "actors/raft_peer/raft_core.hpp"
 #include "actors/raft_peer/seeded_fault.hpp"
 #include "messages/ensure.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::actors::raft {
@@ -27,8 +28,10 @@ result<log_index> raft_core::propose(std::string data, std::uint32_t format) {
     return not_leader();
   if (is_handing_over())
     return failure{errc::unavailable, "leadership transfer in progress"};
-  if (data.size() > messages::limits::log_entry_bytes_max)
+  if (data.size() > messages::limits::log_entry_bytes_max) {
+    messages::limit_reached<"log_entry_bytes_max">();
     return failure{errc::too_large, "the command exceeds the maximum Raft log entry size"};
+  }
   append_own(LogEntry::COMMAND, std::move(data), format);
   return log_.last().index;
 }
@@ -260,8 +263,10 @@ result<void> raft_core::read_index(read_ticket ticket, bool always_confirm, time
   auto* lead = std::get_if<leader>(&role_);
   if (!lead)
     return not_leader();
-  if (lead->reads.size() >= options_.reads_waiting_max)
+  if (lead->reads.size() >= options_.reads_waiting_max) {
+    messages::limit_reached<"raft_reads_waiting_max">();
     return failure{errc::unavailable, "too many reads are waiting for a quorum"};
+  }
   const auto index = std::max(commit_index_, lead->own_term_index);
   const auto lease = lease_until();
   if (now < lease && (!always_confirm || lease == time_point::max())) {

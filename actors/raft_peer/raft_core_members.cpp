@@ -6,6 +6,7 @@
 #include "actors/raft_peer/raft_core.hpp"
 #include "actors/raft_peer/seeded_fault.hpp"
 #include "messages/ensure.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::raft {
@@ -58,8 +59,10 @@ result<void> raft_core::bootstrap(RaftConfiguration servers, time_point now, boo
     return {};
   if (!is_free())
     return failure{errc::conflict, "this server is already part of a cluster"};
-  if (servers.servers_size() > static_cast<int>(messages::limits::raft_servers_max))
+  if (servers.servers_size() > static_cast<int>(messages::limits::raft_servers_max)) {
+    messages::limit_reached<"raft_servers_max">();
     return failure{errc::bad_request, "too many servers"};
+  }
   servers_ = configuration_history({0}, std::move(servers));
   is_bootstrapped_ = true;
   const auto due = is_only_voter() || stand_at_once ? now : draw_election_due(now);
@@ -92,8 +95,10 @@ result<void> raft_core::add_server(const RaftServer& server, time_point now) {
   auto servers = configuration();
   const auto* there = find_in(servers, server.id());
   const bool is_voter_now = there && !there->non_voter();
-  if (!there && servers.servers_size() >= static_cast<int>(messages::limits::raft_servers_max))
+  if (!there && servers.servers_size() >= static_cast<int>(messages::limits::raft_servers_max)) {
+    messages::limit_reached<"raft_servers_max">();
     return failure{errc::bad_request, "too many servers"};
+  }
   if (is_voter_now && server.non_voter() && servers_.voters().size() == 1)
     return failure{errc::bad_request, "the last voter cannot be demoted"};
   if (server.non_voter() || is_voter_now) {

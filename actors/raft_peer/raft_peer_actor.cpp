@@ -15,6 +15,7 @@
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/patience.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/version.hpp"
 #include "storage/data_dir/remedy.hpp"
 #include "storage/log_command.hpp"
@@ -114,8 +115,11 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
 // -- from this node's actors --------------------------------------------------------
 
 caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& request) {
-  if (proposals_.size() + held_proposals_.size() >= messages::limits::raft_proposals_in_flight_max)
+  if (proposals_.size() + held_proposals_.size() >=
+      messages::limits::raft_proposals_in_flight_max) {
+    messages::limit_reached<"raft_proposals_in_flight_max">();
     return to_caf(overloaded());
+  }
   auto data = storage::to_log(request.command());
   if (!data)
     return to_caf(data.error());
@@ -135,8 +139,10 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
 
 caf::result<m::ReadIndexReply> raft_peer_state::on_read_index(const m::ReadIndexQuery& query) {
   if (reads_.size() + held_reads_.size() + ready_reads_.size() >=
-      messages::limits::raft_reads_waiting_max)
+      messages::limits::raft_reads_waiting_max) {
+    messages::limit_reached<"raft_reads_waiting_max">();
     return to_caf(overloaded());
+  }
   auto promise = self_->make_response_promise<m::ReadIndexReply>();
   read wanted{query.always_confirm(), promise, now() + needs_->hold_timeout, query.forwarded()};
   if (query.local())

@@ -8,6 +8,7 @@
 #include "actors/raft_peer/raft_peer_actor.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/fatal.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::raft {
 
@@ -63,8 +64,10 @@ caf::result<m::RaftServersChanged> raft_peer_state::on_remove_server(
 
 caf::result<m::RaftServersChanged> raft_peer_state::await_change(server_change wanted) {
   flush_soon();
-  if (changes_.size() >= messages::limits::raft_server_changes_waiting_max)
+  if (changes_.size() >= messages::limits::raft_server_changes_waiting_max) {
+    messages::limit_reached<"raft_server_changes_waiting_max">();
     return to_caf({errc::unavailable, "too many pending Raft configuration changes"});
+  }
   auto promise = self_->make_response_promise<m::RaftServersChanged>();
   wanted.promise = promise;
   wanted.deadline = now() + messages::limits::raft_server_change_timeout;

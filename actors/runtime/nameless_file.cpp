@@ -9,6 +9,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors {
@@ -61,6 +62,7 @@ result<void> check_space(int descriptor) {
   const auto free = std::uint64_t{space.f_bavail} * space.f_frsize;
   if (free >= messages::limits::disk_free_bytes_min)
     return {};
+  messages::limit_reached<"disk_free_bytes_min">();
   return failure{errc::io, "no space left on the disk, apart from the agent's reserve"};
 }
 

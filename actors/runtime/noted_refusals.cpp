@@ -2,6 +2,7 @@
 
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors {
 
@@ -54,8 +55,10 @@ bool noted_refusals::count(const messages::AclRefusal& refusal) {
   const kind key{refusal.agent(), refusal.accessor_id(), refusal.resource(), refusal.access(),
                  refusal.name()};
   const std::lock_guard lock(guard_);
-  if (noted_.size() >= kinds_max && !noted_.contains(key))
+  if (noted_.size() >= kinds_max && !noted_.contains(key)) {
+    messages::limit_reached<"acl_noted_refusals_max">();
     return false;
+  }
   auto& seen = noted_.try_emplace(key, refusal).first->second;
   seen.set_last(refusal.last());
   seen.set_count(seen.count() + 1);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "messages/limit_reached.hpp"
+
 namespace troupe::actors {
 
 std::shared_ptr<const messages::AclTokens> primary_tokens::find(const std::string& secret) const {
@@ -23,6 +25,7 @@ primary_tokens::lease primary_tokens::add(const std::string& secret, messages::A
   const auto added = ++last_;
   secrets_.emplace(added, secret);
   if (secrets_.size() > capacity_) {
+    messages::limit_reached<"acl_primary_tokens_max">();
     by_secret_.erase(secrets_.extract(secrets_.begin()).mapped());
     lock.unlock();
     notify_changed();

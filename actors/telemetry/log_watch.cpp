@@ -5,6 +5,7 @@
 #include <cctype>
 #include <utility>
 
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -58,6 +59,7 @@ void log_watch::put(std::shared_ptr<const std::string> line) {
     // After the first that is dropped all are, until take(): what is left out is one piece.
     if (dropped_ > 0 || lines_.size() >= limits::log_watch_lines_max ||
         bytes_ + line->size() > limits::log_watch_bytes_max) {
+      messages::limit_reached<"log_watch_lines_max">();
       ++dropped_;
       return;
     }
@@ -90,9 +92,11 @@ messages::result<std::shared_ptr<log_watch>> log_watches::watch(log_watch_option
                                                                 std::function<void()> wake) {
   auto made = std::make_shared<log_watch>(options, std::move(wake));
   const std::lock_guard lock(mutex_);
-  if (all_.size() >= limits::log_watches_max)
+  if (all_.size() >= limits::log_watches_max) {
+    messages::limit_reached<"log_watches_max">();
     return messages::failure{messages::errc::too_many_requests,
                              "too many log monitors on this agent"};
+  }
   all_.push_back(made);
   tell_lowest();
   // What the caller holds is a handle of its own, whose end ends the watch.

@@ -4,6 +4,7 @@
 #include <bit>
 #include <cmath>
 
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors {
@@ -154,8 +155,10 @@ Metric& metrics_registry::make(kind<Metric>& of, metric_name&& name, std::string
   const auto text = text_of(name);
   if (const auto found = of.by_text.find(text); found != of.by_text.end())
     return *found->second;
-  if (of.all.size() >= messages::limits::metrics_max)
+  if (of.all.size() >= messages::limits::metrics_max) {
+    messages::limit_reached<"metrics_max">();
     return of.spare;
+  }
   auto& made = of.all.emplace_back();
   made.name = std::move(name);
   made.help = std::move(help);

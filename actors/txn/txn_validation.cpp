@@ -6,6 +6,7 @@
 #include "actors/catalog/write_validation.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/kv/kv_ttl.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/txn/txn_verbs.hpp"
 
@@ -22,9 +23,11 @@ std::string vet_kv(const m::TxnKvOp& op) {
     return "Must provide key";
   if (!m::is_kv_verb(op.verb()))
     return "unknown KV operation: " + op.verb();
-  if (op.key().size() > m::limits::kv_key_bytes_max)
+  if (op.key().size() > m::limits::kv_key_bytes_max) {
+    messages::limit_reached<"kv_key_bytes_max">();
     return "invalid key name, longer than " + std::to_string(m::limits::kv_key_bytes_max) +
            " bytes";
+  }
   if (op.ttl() != 0) {
     if (auto valid = m::check_kv_ttl(std::chrono::nanoseconds(op.ttl())); !valid)
       return "Invalid TTL: " + valid.error().detail;

@@ -13,6 +13,7 @@
 
 #include "messages/config_entry/kinds/service_splitter.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::messages::config_entries {
@@ -241,8 +242,10 @@ class chain_compiler {
     if (is_loop)
       return failure{errc::failed,
                      fmt::format("detected circular reference: [{}]", fmt::join(path_, " -> "))};
-    if (++splitter_depth_ > splitter_depth_max)
+    if (++splitter_depth_ > splitter_depth_max) {
+      limit_reached<"splitter_depth_max">();
       return refusal(fmt::format("nests more than {} splitters", splitter_depth_max));
+    }
     for (const auto& split : entries_.splitter(service)->splits()) {
       if (auto added = add_split(service, split, node); !added)
         return added.error();
@@ -278,10 +281,12 @@ class chain_compiler {
     for (const auto& inner : (*nested)->splits()) {
       auto& added = *node.add_splits() = flattened_split(outer, inner);
       flattened_bytes_ += added.ByteSizeLong();
-      if (++flattened_splits_ > flattened_splits_max || flattened_bytes_ > flattened_bytes_max)
+      if (++flattened_splits_ > flattened_splits_max || flattened_bytes_ > flattened_bytes_max) {
+        limit_reached<"flattened_splits_max">();
         return refusal(fmt::format(
             "is too large: its nested splitters expand to more than {} splits or {} MiB",
             flattened_splits_max, flattened_bytes_max >> 20));
+      }
     }
     return {};
   }

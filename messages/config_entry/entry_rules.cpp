@@ -7,6 +7,7 @@
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/kinds.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::messages::config_entries {
@@ -14,15 +15,21 @@ namespace troupe::messages::config_entries {
 namespace {
 
 std::string vet_meta(const google::protobuf::Map<std::string, std::string>& meta) {
-  if (meta.size() > limits::meta_pairs_max)
+  if (meta.size() > limits::meta_pairs_max) {
+    limit_reached<"meta_pairs_max">();
     return fmt::format("Meta exceeds maximum element count {}", limits::meta_pairs_max);
+  }
   for (const auto& [key, value] : meta) {
-    if (key.size() > limits::meta_key_bytes_max)
+    if (key.size() > limits::meta_key_bytes_max) {
+      limit_reached<"meta_key_bytes_max">();
       return fmt::format("Meta key {} exceeds maximum length {}", go_quote(key),
                          limits::meta_key_bytes_max);
-    if (value.size() > limits::meta_value_bytes_max)
+    }
+    if (value.size() > limits::meta_value_bytes_max) {
+      limit_reached<"meta_value_bytes_max">();
       return fmt::format("Meta value for key {} exceeds maximum length {}", go_quote(key),
                          limits::meta_value_bytes_max);
+    }
   }
   return {};
 }

@@ -12,6 +12,7 @@
 #include "messages/filter/go_text.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_options.pb.h"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::messages::filter {
@@ -241,9 +242,11 @@ class binder {
   }
 
   result<void> bind_pattern(const std::string& pattern, match& what) {
-    if (++patterns_ > limits::filter_regexps_max)
+    if (++patterns_ > limits::filter_regexps_max) {
+      limit_reached<"filter_regexps_max">();
       return refused("more than " + std::to_string(limits::filter_regexps_max) +
                      " regular expressions");
+    }
     auto compiled = compile_go_regexp(pattern);
     if (!compiled)
       return refused("Failed to compile regular expression " + go_quote(pattern) + ": " +

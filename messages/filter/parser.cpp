@@ -7,6 +7,7 @@
 #include "messages/filter/go_text.hpp"
 #include "messages/filter/scanner.hpp"
 #include "messages/filter/syntax.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/text/utf8.hpp"
 
@@ -42,9 +43,11 @@ class parser {
       if (!in_.end())
         root.reset();
     }
-    if (too_deep_)
+    if (too_deep_) {
+      limit_reached<"filter_depth_max">();
       return failure{errc::failed, "the expression is nested more than " +
                                        std::to_string(limits::filter_depth_max) + " levels deep"};
+    }
     if (!root || in_.blamed())
       return failure{errc::failed, in_.explanation()};
     return std::move(*root);
@@ -123,8 +126,10 @@ class parser {
       }
     }
     in_.back_to(start);
-    if (too_deep_)
+    if (too_deep_) {
+      limit_reached<"filter_depth_max">();
       return std::nullopt;
+    }
     auto plain = match();
     if (!plain && unmatched)
       in_.blame("grouping", "Unmatched parentheses", stopped);
@@ -417,9 +422,11 @@ std::string_view name_of(operation op) {
 }
 
 result<syntax> parse(std::string_view text) {
-  if (text.size() > limits::filter_bytes_max)
+  if (text.size() > limits::filter_bytes_max) {
+    limit_reached<"filter_bytes_max">();
     return failure{errc::failed, "the expression is longer than " +
                                      std::to_string(limits::filter_bytes_max) + " bytes"};
+  }
   if (const auto valid = utf8_valid_until(text); valid != text.size()) {
     scanner in(text);
     in.blame("", "invalid encoding", valid);

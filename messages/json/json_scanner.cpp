@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/text/utf8.hpp"
 
@@ -154,8 +155,10 @@ bool scanner::take_after_value() {
 }
 
 bool scanner::open(char bracket) {
-  if (depth_ == open_.size())
+  if (depth_ == open_.size()) {
+    limit_reached<"json_depth_max">();
     return refuse("exceeded max depth");
+  }
   open_[depth_++] = bracket;
   expected_ = bracket == '{' ? expected::key_or_end : expected::value_or_end;
   ++at_;

@@ -9,6 +9,7 @@
 
 #include "messages/config_entry/kinds/service_intentions.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/mesh/intention_limits.hpp"
 #include "messages/text/error_list.hpp"
@@ -147,9 +148,11 @@ result<ServiceIntentions> edited(ServiceIntentions entry, const IntentionWrite& 
   entry_traits::normalize(entry);
   if (auto why = entry_traits::validate(entry); !why.empty())
     return refused_edit(std::move(why));
-  if (entry.ByteSizeLong() > std::max(bytes_before, entry_bytes_max))
+  if (entry.ByteSizeLong() > std::max(bytes_before, entry_bytes_max)) {
+    limit_reached<"intentions_bytes_max">();
     return refused_edit(fmt::format("the intentions of {} would exceed {} bytes",
                                     go_quote(entry.name()), entry_bytes_max));
+  }
   return entry;
 }
 

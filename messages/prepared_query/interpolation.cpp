@@ -4,6 +4,9 @@
 #include <charconv>
 #include <utility>
 
+#include "messages/limit_reached.hpp"
+#include "messages/limits.hpp"
+
 namespace troupe::messages::query {
 
 namespace {
@@ -123,6 +126,12 @@ class reader {
     skip_blanks();
     if (!take(")"))
       return refusal("match: expected one number");
+    if (!negative && number >= limits::query_regexp_groups_max &&
+        values_.matched.size() == limits::query_regexp_groups_max) {
+      limit_reached<"query_regexp_groups_max">();
+      return refusal("match: only groups 0 to " +
+                     std::to_string(limits::query_regexp_groups_max - 1) + " can be used");
+    }
     if (negative || number >= values_.matched.size())
       return std::string();
     return values_.matched[number];

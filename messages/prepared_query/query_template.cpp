@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "messages/filter/go_regexp.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/prepared_query/interpolation.hpp"
 
@@ -29,11 +30,13 @@ class renderer {
       return;
     }
     bytes_ += rendered->size();
-    if (bytes_ > limits::query_rendered_bytes_max)
+    if (bytes_ > limits::query_rendered_bytes_max) {
+      limit_reached<"query_rendered_bytes_max">();
       failed_ = failure{errc::failed,
                         "the query is too large after rendering its template with this name"};
-    else
+    } else {
       text = std::move(*rendered);
+    }
   }
 
   void operator()(google::protobuf::RepeatedPtrField<std::string>& texts,

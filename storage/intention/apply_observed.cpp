@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/mesh/intention_limits.hpp"
 #include "storage/intention/commands.hpp"
 #include "storage/intention/tables.hpp"
@@ -24,11 +25,15 @@ class observed_capacity {
     namespace bounds = messages::intentions;
     auto& in_all = count({});
     auto& own = count(destination);
-    if (in_all >= bounds::observed_rows_max)
+    if (in_all >= bounds::observed_rows_max) {
+      messages::limit_reached<"observed_rows_max">();
       return fmt::format("this datacenter has reached its limit of {}", bounds::observed_rows_max);
-    if (own >= bounds::observed_rows_per_destination_max)
+    }
+    if (own >= bounds::observed_rows_per_destination_max) {
+      messages::limit_reached<"observed_rows_per_destination_max">();
       return fmt::format("{} has reached its limit of {}", messages::go_quote(destination),
                          bounds::observed_rows_per_destination_max);
+    }
     ++in_all;
     ++own;
     return {};

@@ -1,6 +1,7 @@
 #include "storage/txn/read_txn.hpp"
 
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/kv/tables.hpp"
 
@@ -17,6 +18,7 @@ namespace {
 constexpr std::size_t mebibyte = std::size_t{1} << 20;
 
 std::string too_large() {
+  messages::limit_reached<"txn_result_bytes_max">();
   return "the results of the transaction are larger than " +
          std::to_string(messages::limits::txn_result_bytes_max / mebibyte) +
          " MiB: read fewer keys at once";

@@ -15,6 +15,7 @@
 #include "actors/telemetry/log.hpp"
 #include "messages/filter/expression.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors {
 
@@ -245,6 +246,7 @@ caf::result<m::LocalService> local_registry_state::on_service(const m::LocalServ
   auto promise = waiter.promise;
   if (!answer_if_due(waiter)) {
     if (waiters_.size() >= limits::waiting_queries_max) {
+      messages::limit_reached<"waiting_queries_max">();
       promise.deliver(to_caf({errc::too_many_requests, "too many blocking queries on this agent"}));
       return promise;
     }

@@ -12,6 +12,7 @@
 #include "actors/agent/registry/sidecar.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/mesh/central_config.hpp"
 #include "messages/readable.hpp"
@@ -65,8 +66,10 @@ std::string meta_key_problem(const std::string& key) {
   });
   if (!legal)
     return "Key contains invalid characters";
-  if (key.size() > limits::meta_key_bytes_max)
+  if (key.size() > limits::meta_key_bytes_max) {
+    messages::limit_reached<"meta_key_bytes_max">();
     return "Key is too long (limit: " + std::to_string(limits::meta_key_bytes_max) + " characters)";
+  }
   if (key.starts_with("consul-"))
     return "Key prefix 'consul-' is reserved for internal use";
   return {};
@@ -74,9 +77,11 @@ std::string meta_key_problem(const std::string& key) {
 
 std::string meta_problem(const std::string& key, const std::string& value) {
   auto why = meta_key_problem(key);
-  if (why.empty() && value.size() > limits::meta_value_bytes_max)
+  if (why.empty() && value.size() > limits::meta_value_bytes_max) {
+    messages::limit_reached<"meta_value_bytes_max">();
     why = "Value is too long (limit: " + std::to_string(limits::meta_value_bytes_max) +
           " characters)";
+  }
   return why;
 }
 
@@ -309,9 +314,11 @@ std::string sidecar_id_of(std::string_view service_id) {
 }
 
 result<void> validate_service_meta(const google::protobuf::Map<std::string, std::string>& meta) {
-  if (meta.size() > limits::meta_pairs_max)
+  if (meta.size() > limits::meta_pairs_max) {
+    messages::limit_reached<"meta_pairs_max">();
     return refused("Node metadata cannot contain more than " +
                    std::to_string(limits::meta_pairs_max) + " key/value pairs");
+  }
   // Sorted, so that the same body is always refused for the same pair.
   std::vector<std::pair<std::string, std::string>> pairs(meta.begin(), meta.end());
   std::sort(pairs.begin(), pairs.end());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "messages/agent/remote_exec.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::remote_exec {
 
@@ -26,8 +27,10 @@ void job_report::add_output(std::string_view text, time_point now) {
     output_since_ = now;
   output_ += text.substr(0, output_bytes_max - output_bytes_);
   output_bytes_ += text.size();
-  if (output_bytes_ > output_bytes_max)
+  if (output_bytes_ > output_bytes_max) {
+    messages::limit_reached<"exec_output_bytes_max">();
     output_ += left_out;
+  }
 }
 
 std::optional<job_report::entry> job_report::next(time_point now) {

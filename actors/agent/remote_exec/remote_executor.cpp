@@ -6,6 +6,7 @@
 
 #include "actors/telemetry/log.hpp"
 #include "messages/json/json_codec.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/text/uuid.hpp"
 
 namespace troupe::actors::remote_exec {
@@ -22,9 +23,11 @@ struct remote_executor::parts : std::enable_shared_from_this<parts> {
     if (!read || !messages::is_uuid(event.session()))
       return log::error("agent: remote exec: failed to decode event: {}",
                         read ? "the session is not a UUID" : read.error().detail);
-    if (jobs.size() >= jobs_max)
+    if (jobs.size() >= jobs_max) {
+      messages::limit_reached<"exec_jobs_max">();
       return log::warn("agent: remote exec: job rejected, {} jobs are already running: session={}",
                        jobs.size(), event.session());
+    }
     const auto number = ++last_job;
     // Later: a job calls it while it is at work.
     const auto over = [weak = weak_from_this(), thread = home, number] {

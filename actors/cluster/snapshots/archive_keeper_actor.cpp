@@ -14,6 +14,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/nameless_file.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "storage/archive/archive.hpp"
 
@@ -80,8 +81,10 @@ class archive_keeper_state {
       auto piece = read_piece(request.archive(), request.offset());
       return piece ? caf::result<m::ArchivePiece>(*std::move(piece)) : to_caf(piece.error());
     }
-    if (archives_.size() >= limits::snapshots_under_way_max)
+    if (archives_.size() >= limits::snapshots_under_way_max) {
+      messages::limit_reached<"snapshots_under_way_max">();
       return to_caf({errc::unavailable, "too many snapshot saves in progress: try again"});
+    }
     auto file = nameless_file::make(needs_.folder);
     if (!file)
       return to_caf(file.error());

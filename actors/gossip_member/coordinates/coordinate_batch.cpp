@@ -1,5 +1,7 @@
 #include "actors/gossip_member/coordinates/coordinate_batch.hpp"
 
+#include "messages/limit_reached.hpp"
+
 namespace troupe::actors::coordinates {
 
 namespace limits = messages::limits;
@@ -7,8 +9,10 @@ namespace limits = messages::limits;
 bool coordinate_batch::add(messages::CoordinateEntry entry) {
   constexpr auto most = limits::coordinate_batch_updates_max * limits::coordinate_batch_entries_max;
   const std::pair key{entry.node(), entry.segment()};
-  if (by_node_.size() >= most && !by_node_.contains(key))
+  if (by_node_.size() >= most && !by_node_.contains(key)) {
+    messages::limit_reached<"coordinate_batch_updates_max">();
     return false;
+  }
   by_node_[key] = std::move(entry);
   return true;
 }

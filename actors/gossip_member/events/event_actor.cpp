@@ -26,6 +26,7 @@
 #include "actors/runtime/query_time.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/agent/remote_exec.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::events {
@@ -124,6 +125,7 @@ class event_state {
   // holds up those behind it.
   void judge_in_turn(m::AgentEvent event) {
     if (unjudged_.size() >= unjudged_max) {
+      messages::limit_reached<"events_waiting_max">();
       log::warn("events: the queue is full; dropped user event {}", event.id());
       return;
     }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "messages/limit_reached.hpp"
+
 namespace troupe::actors::events {
 
 using messages::errc;
@@ -78,8 +80,10 @@ messages::AgentEvents kept_events::list(const std::string& name) const {
 }
 
 messages::result<wait_id> kept_events::wait(waiting who) {
-  if (waiting_.size() >= limits::waiting_event_lists_max)
+  if (waiting_.size() >= limits::waiting_event_lists_max) {
+    messages::limit_reached<"waiting_event_lists_max">();
     return failure{errc::too_many_requests, "too many blocking queries are waiting for events"};
+  }
   waiting_.emplace(++last_wait_, std::move(who));
   return wait_id{last_wait_};
 }

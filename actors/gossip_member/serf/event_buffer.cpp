@@ -3,14 +3,18 @@
 #include <algorithm>
 #include <numeric>
 
+#include "messages/limit_reached.hpp"
+
 namespace troupe::actors::gossip::serf {
 
 namespace limits = messages::limits;
 
 namespace {
 
+// With a share for each event, a full buffer still fits into the state that members exchange.
 std::size_t bytes_of(const user_event& event) {
-  return event.name.size() + event.payload.size();
+  return limits::event_buffer_bytes_max / limits::gossip_events_max + event.name.size() +
+         event.payload.size();
 }
 
 bool is_same(const user_event& a, const user_event& b) {
@@ -37,8 +41,10 @@ event_buffer::verdict event_buffer::take(const user_event& event) {
   if (std::any_of(into.events.begin(), into.events.end(),
                   [&](const user_event& known) { return is_same(known, event); }))
     return verdict::known;
-  if (!has_room(into, event))
+  if (!has_room(into, event)) {
+    messages::limit_reached<"events_per_slot_max">();
     return verdict::full;
+  }
   bytes_ += bytes_of(event);
   into.events.push_back(event);
   return verdict::fresh;

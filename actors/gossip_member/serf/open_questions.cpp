@@ -2,13 +2,16 @@
 
 #include <utility>
 
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::serf {
 
 question_ticket open_questions::add(query_origin origin) {
-  if (open_.size() >= messages::limits::open_questions_max)
+  if (open_.size() >= messages::limits::open_questions_max) {
+    messages::limit_reached<"open_questions_max">();
     close(by_end_.begin()->second);
+  }
   const question_ticket ticket{++last_ticket_};
   by_end_.emplace(origin.until, ticket);
   open_.emplace(ticket, std::move(origin));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::serf {
@@ -14,8 +15,10 @@ constexpr int parts_of_the_time = 4;
 }  // namespace
 
 bool own_queries::add(lamport_time ltime, own_query query, std::string message, time_point now) {
-  if (open_.size() >= messages::limits::own_queries_max)
+  if (open_.size() >= messages::limits::own_queries_max) {
+    messages::limit_reached<"own_queries_max">();
     return false;
+  }
   const nanoseconds part = (query.until - now) / parts_of_the_time;
   return open_.emplace(ltime, waiting{query, {}, {}, std::move(message), part, now + part}).second;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/gossip_member/serf/event_buffer.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::serf {
@@ -18,8 +19,10 @@ query_buffer::verdict query_buffer::take(lamport_time ltime, query_id id) {
     into = {ltime, {}};
   if (std::find(into.ids.begin(), into.ids.end(), id) != into.ids.end())
     return verdict::known;
-  if (into.ids.size() >= limits::events_per_slot_max)
+  if (into.ids.size() >= limits::events_per_slot_max) {
+    messages::limit_reached<"events_per_slot_max">();
     return verdict::full;
+  }
   into.ids.push_back(id);
   return verdict::fresh;
 }

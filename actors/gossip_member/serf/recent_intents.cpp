@@ -1,5 +1,6 @@
 #include "actors/gossip_member/serf/recent_intents.hpp"
 
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::serf {
@@ -7,8 +8,10 @@ namespace troupe::actors::gossip::serf {
 bool recent_intents::keep(std::string_view name, const intent& seen) {
   const auto known = intents_.find(name);
   if (known == intents_.end()) {
-    if (intents_.size() >= messages::limits::buffered_intents_max)
+    if (intents_.size() >= messages::limits::buffered_intents_max) {
+      messages::limit_reached<"buffered_intents_max">();
       return false;
+    }
     intents_.emplace(std::string{name}, seen);
     return true;
   }

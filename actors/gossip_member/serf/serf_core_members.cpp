@@ -6,6 +6,7 @@
 #include "actors/gossip_member/serf/serf_core.hpp"
 #include "actors/gossip_member/serf/serf_core_state.hpp"
 #include "actors/gossip_member/wire/tags.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::serf {
@@ -192,9 +193,11 @@ void serf_core::state::merge_members(const wire::push_pull_state& theirs, time_p
 
 result<void> serf_core::set_tags(tag_map tags) {
   std::string meta = wire::encode_tags(tags);
-  if (meta.size() > limits::pool_tags_bytes_max)
+  if (meta.size() > limits::pool_tags_bytes_max) {
+    messages::limit_reached<"pool_tags_bytes_max">();
     return failure{errc::too_large, fmt::format("Encoded length of tags exceeds limit of {} bytes",
                                                 limits::pool_tags_bytes_max)};
+  }
   state_->own_tags = std::move(tags);
   state_->self.meta = meta;
   state_->output.update_meta = std::move(meta);

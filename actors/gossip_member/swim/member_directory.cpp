@@ -2,6 +2,7 @@
 
 #include "actors/gossip_member/swim/encoded_size.hpp"
 #include "messages/ensure.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::swim {
@@ -13,10 +14,14 @@ using messages::failure;
 messages::result<member_number> member_directory::intern(std::string_view name) {
   if (const auto known = find(name); known != no_member)
     return known;
-  if (name.size() > messages::limits::gossip_name_bytes_max)
+  if (name.size() > messages::limits::gossip_name_bytes_max) {
+    messages::limit_reached<"gossip_name_bytes_max">();
     return failure{errc::too_large, "the member name is too long"};
-  if (by_name_.size() >= messages::limits::gossip_names_max)
+  }
+  if (by_name_.size() >= messages::limits::gossip_names_max) {
+    messages::limit_reached<"pool_members_max">();
     return failure{errc::too_large, "too many members"};
+  }
   if (free_names_.empty()) {
     free_names_.push_back({numbers_end()});
     names_.emplace_back().is_free = true;

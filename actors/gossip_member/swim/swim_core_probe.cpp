@@ -3,6 +3,7 @@
 
 #include "actors/gossip_member/swim/encoded_size.hpp"
 #include "actors/gossip_member/swim/swim_core.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::swim {
@@ -266,6 +267,7 @@ void swim_core::on_indirect_ping(const indirect_ping& message, time_point now) {
   std::erase_if(forwards_,
                 [now](const forward& each) { return !each.nack_due && each.expires <= now; });
   if (forwards_.size() >= messages::limits::gossip_forwards_max) {
+    messages::limit_reached<"gossip_forwards_max">();
     ++counters_.forwards_shed;
     return;
   }

@@ -3,6 +3,7 @@
 #include <limits>
 
 #include "actors/gossip_member/swim/swim_core.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::swim {
@@ -37,6 +38,7 @@ void swim_core::on_alive(const update& message, time_point now) {
   if (!is_acceptable(message))
     return;
   if (!held.is_known() && table_.counts().known() >= messages::limits::pool_members_max) {
+    messages::limit_reached<"pool_members_max">();
     ++counters_.refused;
     return;
   }

@@ -7,6 +7,7 @@
 #include <openssl/rand.h>
 
 #include "actors/gossip_member/wire/aes_gcm.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/text/base64.hpp"
 
@@ -98,8 +99,10 @@ messages::result<void> keyring::install(std::string_view key) {
     return {};
   if (!is_key_size(key.size()))
     return bad_size();
-  if (state_->keys.size() == messages::limits::keyring_keys_max)
+  if (state_->keys.size() == messages::limits::keyring_keys_max) {
+    messages::limit_reached<"keyring_keys_max">();
     return failure{errc::too_large, "the keyring is full"};
+  }
   auto cipher = aes_gcm::make(key);
   if (!cipher)
     return failure{errc::failed, "OpenSSL rejected the key"};

@@ -7,6 +7,7 @@
 #include "actors/gossip_member/wire/big_endian.hpp"
 #include "actors/gossip_member/wire/compressed.hpp"
 #include "actors/gossip_member/wire/label.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::wire {
@@ -71,6 +72,8 @@ frame_error packet_reader::open_layers(std::string_view datagram, std::string_vi
 }
 
 void packet_reader::drop(frame_error why) {
+  if (why == frame_error::too_large || why == frame_error::too_deep)
+    messages::limit_reached<"gossip_packet_unpacked_bytes_max">();
   if (dropped_++ == 0)
     first_drop_ = why;
 }

@@ -7,6 +7,7 @@
 #include "actors/gossip_member/wire/label.hpp"
 #include "actors/gossip_member/wire/lzw.hpp"
 #include "messages/ensure.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::wire {
@@ -90,6 +91,8 @@ bool stream_reader::has_keys() const {
 }
 
 stream_reader::progress stream_reader::fail(frame_error why) {
+  if (why == frame_error::too_large)
+    messages::limit_reached<"gossip_stream_bytes_max">();
   why_ = why;
   stage_ = stage::done;
   return progress::failed;

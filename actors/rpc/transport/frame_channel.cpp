@@ -10,6 +10,7 @@
 #include <boost/asio/post.hpp>
 
 #include "actors/net/async_stream.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::link {
 
@@ -57,6 +58,10 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
     if (!stream_.is_open())
       return;
     const auto bytes = frame.ByteSizeLong();
+    if (bytes > limits_.frame_bytes_max)
+      messages::limit_reached<"link_frame_bytes_max">();
+    else if (unsent() + bytes > limits_.unsent_bytes_max)
+      messages::limit_reached<"link_unsent_bytes_max">();
     if (bytes > limits_.frame_bytes_max || unsent() + bytes > limits_.unsent_bytes_max)
       return end(bytes > limits_.frame_bytes_max ? "RPC frame is too large"
                                                  : "the peer is not reading: send buffer is full");
@@ -135,8 +140,10 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
     wanted_ = 0;
     while (stream_.is_open() && filled_ - next >= frame_header_bytes) {
       const auto length = length_of(incoming_.data() + next);
-      if (length > limits_.frame_bytes_max)
+      if (length > limits_.frame_bytes_max) {
+        messages::limit_reached<"link_frame_bytes_max">();
         return end("RPC frame is too large");
+      }
       if (filled_ - next - frame_header_bytes < length) {
         wanted_ = frame_header_bytes + length;
         break;

@@ -15,6 +15,7 @@
 #include "actors/net/listener.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/runtime/go_words.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/network/host_port.hpp"
 
 namespace troupe::actors::link {
@@ -225,6 +226,7 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
       return !held || held->is_over();
     });
     if (pending.size() >= needs.pending_max) {
+      messages::limit_reached<"link_greetings_pending_max">();
       if (const auto oldest = pending.front().lock())
         oldest->fail("too many connections are waiting for an RPC handshake");
       pending.pop_front();

@@ -10,6 +10,7 @@
 
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::link {
@@ -133,8 +134,10 @@ void link_porter::on_frame(inbound_number number, const m::LinkFrame& frame) {
     return end(number);
   from.heard = now();
   for (const auto& request : frame.requests()) {
-    if (from.under_way >= messages::limits::link_served_requests_max)
+    if (from.under_way >= messages::limits::link_served_requests_max) {
+      messages::limit_reached<"link_served_requests_max">();
       return end(number);
+    }
     unpack(number, request);
   }
   if (frame.ping()) {
@@ -202,6 +205,16 @@ bool link_porter::on_answer(caf::mailbox_element& message) {
   auto bytes = request.kind->answer_to_bytes(content);
   if (!bytes) {
     refuse(request.by, request.ticket, {errc::failed, "unexpected RPC response type"});
+    return true;
+  }
+  // Sending it would close the connection, and fail every other request on it.
+  constexpr std::size_t framing_bytes = 64;
+  if (const auto most = needs_.options.frames.frame_bytes_max;
+      bytes->size() + framing_bytes > most) {
+    messages::limit_reached<"link_frame_bytes_max">();
+    refuse(request.by, request.ticket,
+           {errc::too_large, "the response exceeds the RPC limit of " + std::to_string(most) +
+                                 " bytes; request less, or send the request to a server"});
     return true;
   }
   m::LinkAnswer answer;

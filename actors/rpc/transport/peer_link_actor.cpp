@@ -14,6 +14,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::link {
 
@@ -142,16 +143,21 @@ void peer_link::take_one_way(held_message held, std::size_t bytes) {
       forgotten->promise.deliver(to_caf(cancelled()));
   }
   const bool fits = bytes < needs_.options.frames.frame_bytes_max;
-  if (fits && core_.want(now()))
-    counted_.one_way_dropped += one_way_.push(std::move(held), bytes);
-  else
+  if (fits && core_.want(now())) {
+    const auto dropped = one_way_.push(std::move(held), bytes);
+    counted_.one_way_dropped += dropped;
+    if (dropped > 0)
+      messages::limit_reached<"link_one_way_queue_max">();
+  } else {
     ++counted_.one_way_dropped;
+  }
   pump();
   carry_out();
 }
 
 void peer_link::take_request(held_request held, const request_shape& shape) {
   if (shape.bytes >= needs_.options.frames.frame_bytes_max) {
+    messages::limit_reached<"link_frame_bytes_max">();
     ++counted_.failed;
     return held.promise.deliver(to_caf(request_too_large()));
   }
@@ -164,6 +170,10 @@ void peer_link::take_request(held_request held, const request_shape& shape) {
       queries_[query] = *ticket;
   } else {
     ++counted_.shed;
+    if (shape.blocking)
+      messages::limit_reached<"link_blocking_queries_max">();
+    else
+      messages::limit_reached<"link_queue_requests_max">();
     held.promise.deliver(to_caf(shed()));
   }
   pump();

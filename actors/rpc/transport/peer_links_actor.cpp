@@ -11,6 +11,7 @@
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::link {
 
@@ -142,6 +143,8 @@ void peer_links::update_links() {
       if (server.id() != needs_.own.node_id() &&
           wanted.size() < messages::limits::link_known_servers_max)
         wanted.try_emplace({server.id()}, server);
+  if (wanted.size() == messages::limits::link_known_servers_max)
+    messages::limit_reached<"link_known_servers_max">();
   std::erase_if(links_, [&](const auto& one) {
     if (wanted.contains(one.first))
       return false;
@@ -223,11 +226,15 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
     if (false_servers_told_.may_tell())
       log::warn("rpc: rejected connection from {} claiming to be server {}: {}", peer.text(),
                 m::go_quote(greeting.node()), verdict.reason());
-  } else if (inbound_.size() >= needs_.options.inbound_max ||
-             from_there >= needs_.options.inbound_per_address_max)
+  } else if (inbound_.size() >= needs_.options.inbound_max) {
+    messages::limit_reached<"link_inbound_max">();
     verdict.set_reason("too many connections");
-  else
+  } else if (from_there >= needs_.options.inbound_per_address_max) {
+    messages::limit_reached<"link_inbound_per_address_max">();
+    verdict.set_reason("too many connections");
+  } else {
     verdict.set_accepted(true);
+  }
   return verdict;
 }
 

@@ -3,6 +3,7 @@
 
 #include "actors/runtime/name_lookup.hpp"
 #include "actors/runtime/target_url.hpp"
+#include "actors/telemetry/limit_metrics.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/statsd_lines.hpp"
 #include "deploy/agent/config/agent_tls_expiry.hpp"
@@ -42,6 +43,7 @@ result<sink_ptr> open_sink(const char* key, const std::string& address, bool wan
 }  // namespace
 
 result<void> node::parts::give_telemetry(actors::agent_self_needs& needs) {
+  actors::export_limit_metrics();
   const auto& options = config.telemetry;
   naming->store(
       std::make_shared<actors::metrics_naming>(metrics_naming(options, options.prefix_filter)));

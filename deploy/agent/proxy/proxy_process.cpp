@@ -10,6 +10,7 @@
 #include "actors/mesh_proxy/sidecar.hpp"
 #include "actors/mesh_proxy/status_server.hpp"
 #include "actors/runtime/joined_thread.hpp"
+#include "actors/telemetry/limit_metrics.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/proxy/config_watch.hpp"
 
@@ -69,6 +70,8 @@ class proxy_process {
 };
 
 messages::result<void> proxy_process::run() {
+  actors::export_limit_metrics(
+      {"mesh_series_max", "observed_sources_max", "pending_handshakes_max"});
   signal_events_.assign(signals_.descriptor());
   await_signal();
   serve_status(plan_.metrics_address);

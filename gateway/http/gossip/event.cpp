@@ -1,5 +1,6 @@
 #include "gateway/http/gossip/event.hpp"
 
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::gateway {
@@ -13,12 +14,14 @@ result<m::FireEvent> event_fire::parse(api_request& http) {
   if (!name)
     return name.error();
   constexpr auto most = m::limits::event_payload_bytes_max;
-  if (http.body.size() > most)
+  if (http.body.size() > most) {
+    messages::limit_reached<"event_payload_bytes_max">();
     return failure{errc::too_large,
                    "Event payload too large, received " + std::to_string(http.body.size()) +
                        " bytes, max size: " + std::to_string(most) +
                        " bytes. User events should be kept small for efficient gossip "
                        "propagation."};
+  }
   m::FireEvent fire;
   *fire.mutable_context() = context_of(http);
   auto& event = *fire.mutable_event();

@@ -4,6 +4,7 @@
 
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_scanner.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/txn/txn_verbs.hpp"
 
@@ -57,10 +58,12 @@ result<m::TxnOps> parse_ops(const api_request& http) {
   if (!ops)
     return ops;
   if (const auto count = static_cast<std::size_t>(ops->ops_size());
-      count > m::limits::txn_operations_max)
+      count > m::limits::txn_operations_max) {
+    messages::limit_reached<"txn_operations_max">();
     return failure{errc::too_large, "Transaction contains too many operations (" +
                                         std::to_string(count) + " > " +
                                         std::to_string(m::limits::txn_operations_max) + ")"};
+  }
   auto& all = *ops->mutable_ops();
   all.erase(
       std::remove_if(all.begin(), all.end(),

@@ -349,11 +349,24 @@ TEST(peer_link, refuses_a_request_that_fits_into_no_frame) {
   EXPECT_EQ(refused.error().code, m::errc::too_large);
 }
 
-TEST(peer_link, is_cut_by_a_frame_that_is_larger_than_allowed_and_comes_back) {
+TEST(peer_link, refuses_a_response_that_fits_into_no_frame_and_stays_connected) {
   auto options = quick_options();
   options.frames.frame_bytes_max = 100'000;
   test_node a({.id = "a", .links = options});
   test_node b({.id = "b", .links = options});
+  a.knows({b.as_known()});
+  const auto refused = a.get("b", "size:200000");
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, m::errc::too_large);
+  EXPECT_TRUE(a.get("b", "x").has_value());
+  EXPECT_EQ(a.status_to("b").losses(), 0U);
+}
+
+TEST(peer_link, is_cut_by_a_frame_that_is_larger_than_allowed_and_comes_back) {
+  auto options = quick_options();
+  options.frames.frame_bytes_max = 100'000;
+  test_node a({.id = "a", .links = options});
+  test_node b({.id = "b", .links = quick_options()});
   a.knows({b.as_known()});
   const auto lost = a.get("b", "size:200000");
   ASSERT_FALSE(lost);

@@ -1,0 +1,110 @@
+"""Limits are reached for real: up to the limit it works, and beyond it come a refusal that names the cause and a count."""
+
+import contextlib
+import http.client
+import os
+import pathlib
+import socket
+import urllib.parse
+
+import pytest
+
+from support.limits import counting, observed_agent, reached
+
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "deploy/docs/limits.md"
+
+
+@pytest.fixture(scope="module")
+def server():
+    with observed_agent(limits={"kv_max_value_size": 8 << 20}) as made:
+        yield made
+
+
+def filtered(agent, expression):
+    return agent.get("/v1/catalog/nodes?filter=" + urllib.parse.quote(expression))
+
+
+def with_meta(agent, meta):
+    return agent.put("/v1/agent/service/register", {"Name": "web", "Meta": meta})
+
+
+def nested(depth):
+    return '{"Name": "s", "Ignored": ' + "[" * (depth - 1) + "]" * (depth - 1) + "}"
+
+
+def matching_group(agent, group):
+    name = f"g{group}-"
+    template = {"Type": "name_prefix_match", "Regexp": name + "(x)" * 70}
+    made = agent.request("POST", "/v1/query", {"Name": name, "Template": template, "Service": {"Service": f"s${{match({group})}}"}})
+    assert made.status == 200, made.text
+    return agent.get(f"/v1/query/{name}{'x' * 70}/execute")
+
+
+# The label, the limit, a request of a given size, and the refusal.
+CASES = [
+    ("kv_key_bytes_max", 16384, lambda a, n: a.put("/v1/kv/" + "k" * n, "v"), 500, "16384 bytes"),
+    ("txn_operations_max", 128, lambda a, n: a.put("/v1/txn", [{"KV": {"Verb": "set", "Key": "t"}}] * n), 413, "too many operations"),
+    ("filter_bytes_max", 16384, lambda a, n: filtered(a, 'Node == "' + "x" * (n - 10) + '"'), 500, "16384 bytes"),
+    ("filter_regexps_max", 64, lambda a, n: filtered(a, " or ".join(['Node matches "x"'] * n)), 500, "64 regular expressions"),
+    ("meta_pairs_max", 64, lambda a, n: with_meta(a, {f"k{i}": "" for i in range(n)}), 400, "64 key/value pairs"),
+    ("meta_key_bytes_max", 128, lambda a, n: with_meta(a, {"k" * n: ""}), 400, "limit: 128"),
+    ("meta_value_bytes_max", 512, lambda a, n: with_meta(a, {"k": "v" * n}), 400, "limit: 512"),
+    ("event_payload_bytes_max", 300, lambda a, n: a.put("/v1/event/fire/e", "p" * n), 413, "too large"),
+    ("json_depth_max", 128, lambda a, n: a.put("/v1/session/create", nested(n)), 400, "max depth"),
+    ("query_regexp_groups_max", 63, matching_group, 500, "groups 0 to 63"),
+]
+
+
+@pytest.mark.parametrize("label, limit, send, status, text", CASES, ids=[each[0] for each in CASES])
+def test_one_more_than_the_limit_is_refused_and_counted(server, label, limit, send, status, text):
+    with counting(server) as limits:
+        allowed = send(server, limit)
+    assert (allowed.status, limits) == (200, {}), allowed.text
+    with counting(server) as limits:
+        refused = send(server, limit + 1)
+    assert refused.status == status and text in refused.text, refused.text
+    assert limits == {label: 1}
+
+
+def test_a_write_larger_than_a_log_entry_is_refused(server):
+    with counting(server) as limits:
+        assert server.put("/v1/kv/huge", bytes(4 << 20)).status == 413
+    assert limits == {"log_entry_bytes_max": 1}
+    assert server.get("/v1/kv/huge").status == 404
+
+
+def test_too_many_log_monitors_are_refused(server):
+    def monitor():
+        connection = open_ones.enter_context(contextlib.closing(http.client.HTTPConnection("127.0.0.1", server.port, timeout=30)))
+        connection.request("GET", "/v1/agent/monitor?loglevel=error")
+        return open_ones.enter_context(connection.getresponse()).status
+
+    with contextlib.ExitStack() as open_ones, counting(server) as limits:
+        assert [monitor() for _ in range(129)] == [200] * 128 + [429]
+    assert limits == {"log_watches_max": 1}
+
+
+def test_too_many_dns_connections_are_closed(server):
+    with contextlib.ExitStack() as open_ones, counting(server) as limits:
+        streams = [open_ones.enter_context(socket.create_connection(("127.0.0.1", server.ports["dns"]), timeout=30)) for _ in range(101)]
+        assert streams[-1].recv(1) == b""
+    assert limits == {"dns_tcp_connections_max": 1}
+
+
+def test_a_response_too_large_for_rpc_is_refused_by_name(server):
+    for n in range(22):
+        assert server.put(f"/v1/kv/large/{n}", os.urandom(3 << 20)).text == "true"
+    with observed_agent("-node=c1", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False) as client:
+        with counting(server) as limits:
+            refused = client.get("/v1/kv/large/?recurse", timeout=120)
+        assert refused.status == 413 and "exceeds the RPC limit" in refused.text, refused.text[:200]
+        assert limits == {"link_frame_bytes_max": 1}
+        assert len(client.get("/v1/kv/large/?keys").json()) == 22
+
+
+def test_every_series_starts_at_zero_and_is_in_the_manual():
+    with observed_agent() as fresh:
+        counts = reached(fresh)
+    assert len(counts) > 50 and not any(counts.values())
+    page = PAGE.read_text()
+    assert [name for name in counts if f"`{name}`" not in page] == []
