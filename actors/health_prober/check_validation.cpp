@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "actors/health_prober/http_expectations.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -109,6 +111,12 @@ result<void> validate_check(const CheckDefinition& d) {
     return invalid("MaxOutputMaxSize must be positive");
   if (d.failures_before_warning() > d.failures_before_critical())
     return invalid("FailuresBeforeWarning can't be higher than FailuresBeforeCritical");
+  if (d.expected_status().empty() && d.expected_body_pattern().empty())
+    return {};
+  if (kind_of(d) != check_kind::http)
+    return invalid("ExpectedStatus and ExpectedBodyPattern can only be set for HTTP checks");
+  if (const auto expected = http_expectations::parse(d); !expected)
+    return invalid(expected.error().detail.c_str());
   return {};
 }
 

@@ -188,8 +188,11 @@ asio::awaitable<check_result> look_in_container(std::shared_ptr<probe_run> run,
     const auto ended = co_await ask(run, std::move(wanted), nullptr);
     if (ended.code != 200 && !run->timed_out())
       co_return refused("inspect exec", ended);
-    const auto state = parsed(ended.body);
-    if (ended.code == 200 && !state.running())
+    messages::DockerExec state;
+    const auto decoded = messages::from_json(ended.body, state, {.ignore_unknown = true});
+    if (!decoded && !run->timed_out())
+      co_return critical("inspect exec failed: invalid response: " + decoded.error().detail);
+    if (ended.code == 200 && decoded && !state.running())
       co_return judge(state.exit_code(), text_of(output.text()));
     pause.expires_after(exit_pause);
     co_await pause.async_wait(as_result);

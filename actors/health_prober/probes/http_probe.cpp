@@ -7,6 +7,7 @@
 
 #include <fmt/core.h>
 
+#include "actors/health_prober/http_expectations.hpp"
 #include "actors/health_prober/probes/carry.hpp"
 #include "actors/health_prober/probes/http1_call.hpp"
 #include "actors/health_prober/probes/http2_call.hpp"
@@ -37,7 +38,9 @@ struct answer {
   std::string status;  // "200 OK"
   std::string location;
   std::string body;
-  std::string error;  // not empty: there was no answer
+  std::string body_start;  // only for a body pattern
+  std::string body_error;  // why the body ended early
+  std::string error;       // not empty: there was no answer
 };
 
 // Framing is ours to decide; Go's client ignores these too.
@@ -128,6 +131,8 @@ asio::awaitable<answer> exchange(std::shared_ptr<probe_run> run,
   got.status = response.status;
   got.location = response.header("location");
   got.body = body.text();
+  got.body_start = body.start();
+  got.body_error = body.is_corrupt() ? "invalid gzip data" : response.error;
   if (response.code == 0)
     got.error = response.error;
   co_return got;
@@ -156,7 +161,9 @@ asio::awaitable<answer> ask(std::shared_ptr<probe_run> run,
   if (*proxy && forwards_requests(**proxy, next.url))
     address_to_proxy(**proxy, asked);
   const bool may_be_packed = ask_for_gzip(asked);
-  response_body body(static_cast<std::size_t>(definition->output_max_size()));
+  response_body body(
+      static_cast<std::size_t>(definition->output_max_size()),
+      definition->expected_body_pattern().empty() ? 0 : http_expectations::body_bytes_max);
   if (connection.is_http2) {
     http2_call call(asked);
     co_return co_await exchange(run, connection.stream, call, std::move(body), may_be_packed);
@@ -169,31 +176,37 @@ bool is_redirect(int code) {
   return code == 301 || code == 302 || code == 303 || code == 307 || code == 308;
 }
 
-// Changes `next` to where the answer leads; false: it leads nowhere we go.
-bool follow(const CheckDefinition& definition, const answer& got, hop& next) {
-  if (definition.disable_redirects() || !is_redirect(got.code) || got.location.empty())
-    return false;
+// Changes `next` to where the redirect leads, or returns why it is not followed. The rest of the
+// location is not shown: it may hold a secret, or differ with every run.
+std::string follow(const answer& got, int redirects, hop& next) {
+  if (got.location.empty())
+    return "it has no Location header";
+  if (redirects >= limits::http_check_redirects_max)
+    return fmt::format("stopped after {} redirects", redirects);
   auto to = resolve_location(next.url, got.location);
-  if (!to || !may_follow(next.url, *to))
-    return false;
+  if (!to)
+    return "its Location is not a valid HTTP URL";
+  if (!may_follow(next.url, *to))
+    return to->host == next.url.host ? std::string("it leads from HTTPS to HTTP")
+                                     : "it leads to another host, " + to->host;
   next.own_host = next.own_host && got.location.find("://") == std::string::npos;
   next.url = std::move(*to);
   if (got.code < 307 && next.method != "GET" && next.method != "HEAD") {
     next.method = "GET";
     next.with_body = false;
   }
-  return true;
+  return {};
 }
 
-check_status judge_code(int code) {
-  if (code >= 200 && code <= 299)
-    return check_status::passing;
-  return code == 429 ? check_status::warning : check_status::critical;
-}
-
-check_result judge(const std::string& method, const std::string& url, const answer& got) {
-  return {judge_code(got.code),
-          fmt::format("HTTP {} {}: {} Output: {}", method, url, got.status, got.body)};
+check_result judge(const std::string& method, const std::string& url, const answer& got,
+                   const http_expectations& expected, const std::string& not_followed) {
+  const auto verdict = expected.evaluate(got.code, got.body_start, got.body_error);
+  std::string status = got.status;
+  if (!verdict.reason.empty())
+    status += " (" + verdict.reason + ")";
+  if (!not_followed.empty())
+    status += " (redirect not followed: " + not_followed + ")";
+  return {verdict.status, fmt::format("HTTP {} {}: {} Output: {}", method, url, status, got.body)};
 }
 
 // Go's url.Error: `Get "http://x/": why`.
@@ -215,15 +228,24 @@ asio::awaitable<check_result> look_by_http(std::shared_ptr<probe_run> run,
     co_return failed(method, shown, url.error().detail);
   if (auto why = refused_header(*definition); !why.empty())
     co_return failed(method, shown, why);
+  const auto expected = http_expectations::parse(*definition);
+  if (!expected)
+    co_return critical(expected.error().detail);
 
   hop next{*url, method};
   for (int redirects = 0;; ++redirects) {
-    const answer got = co_await ask(run, definition, next);
-    if (got.error.empty() && redirects < limits::http_check_redirects_max &&
-        follow(*definition, got, next))
-      continue;
+    answer got = co_await ask(run, definition, next);
+    std::string not_followed;
+    if (is_redirect(got.code) && !definition->disable_redirects() &&
+        !expected->lists_status(got.code)) {
+      not_followed = follow(got, redirects, next);
+      if (not_followed.empty())
+        continue;
+    }
+    if (!got.body_error.empty() && run->timed_out())
+      got.body_error = "timeout";
     if (got.error.empty())
-      co_return judge(method, shown, got);
+      co_return judge(method, shown, got, *expected, not_followed);
     if (run->timed_out())
       co_return failed(
           method, shown,

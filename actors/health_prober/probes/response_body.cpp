@@ -25,10 +25,15 @@ void response_body::unpack() {
   unpacker_ = std::make_shared<unpacker>();
 }
 
+void response_body::keep(std::string_view piece) {
+  output_.append(piece);
+  start_.append(piece.substr(0, start_max_ - start_.size()));
+}
+
 bool response_body::append(std::string_view piece) {
   constexpr auto bytes_max = messages::limits::check_body_bytes_max;
   if (!unpacker_) {
-    output_.append(piece);
+    keep(piece);
     return output_.total() < bytes_max;
   }
   auto& stream = unpacker_->stream;
@@ -40,7 +45,8 @@ bool response_body::append(std::string_view piece) {
     stream.next_out = reinterpret_cast<Bytef*>(unpacked.data());
     stream.avail_out = static_cast<uInt>(unpacked.size());
     const int outcome = inflate(&stream, Z_NO_FLUSH);
-    output_.append({unpacked.data(), unpacked.size() - stream.avail_out});
+    keep({unpacked.data(), unpacked.size() - stream.avail_out});
+    is_corrupt_ = outcome != Z_OK && outcome != Z_STREAM_END;
     if (outcome != Z_OK)
       return false;
   }

@@ -13,7 +13,9 @@ namespace troupe::actors {
 
 class response_body {
  public:
-  explicit response_body(std::size_t kept_max) : output_(kept_max) {}
+  // `start_max`: how much of the start is kept as well.
+  explicit response_body(std::size_t kept_max, std::size_t start_max = 0)
+      : output_(kept_max), start_max_(start_max) {}
 
   // From here on the body is packed by gzip.
   void unpack();
@@ -22,11 +24,18 @@ class response_body {
   bool append(std::string_view piece);
 
   const std::string& text() { return output_.text(); }
+  const std::string& start() const { return start_; }
+  bool is_corrupt() const { return is_corrupt_; }
 
  private:
   struct unpacker;
 
+  void keep(std::string_view piece);
+
   bounded_output output_;
+  std::size_t start_max_;
+  std::string start_;
+  bool is_corrupt_ = false;
   std::shared_ptr<unpacker> unpacker_;  // null: not packed
 };
 

@@ -89,6 +89,15 @@ TEST_F(docker_probe_test, the_exit_code_decides_as_a_scripts_does) {
   EXPECT_EQ(look().status, check_status::critical);
 }
 
+TEST_F(docker_probe_test, an_unreadable_exit_code_is_critical) {
+  for (const char* body : {"", "<html>", R"({"Running":false,"Exit)", R"({"ExitCode":"2"})"}) {
+    answers_["GET /exec/e1/json"] = answer("200 OK", body);
+    const auto result = look();
+    EXPECT_EQ(result.status, check_status::critical) << body;
+    EXPECT_TRUE(result.output.starts_with("inspect exec failed: invalid response: ")) << body;
+  }
+}
+
 TEST_F(docker_probe_test, keeps_the_end_of_a_long_output) {
   answers_["POST /exec/e1/start"] =
       "HTTP/1.1 200 OK\r\n\r\n" + framed(1, std::string(90, 'a')) + framed(2, "the end");

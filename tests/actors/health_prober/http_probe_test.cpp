@@ -150,7 +150,10 @@ TEST_F(http_probe_test, follows_redirects_to_the_same_host_only) {
   });
   const auto base = "http://" + server.address();
   EXPECT_EQ(run(to(base + "/same")).output, "HTTP GET " + base + "/same: 200 OK Output: there");
-  EXPECT_EQ(run(to(base + "/away")).output, "HTTP GET " + base + "/away: 302 Found Output: ");
+  EXPECT_EQ(
+      run(to(base + "/away")).output,
+      "HTTP GET " + base +
+          "/away: 302 Found (redirect not followed: it leads to another host, localhost) Output: ");
   EXPECT_TRUE(other.heads().empty());
   EXPECT_EQ(run(to(base + "/loop")).status, check_status::critical);
   EXPECT_EQ(server.heads().size(), 2U + 1U + 11U);
