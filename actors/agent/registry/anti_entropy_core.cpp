@@ -34,6 +34,12 @@ void anti_entropy_core::on_local_change() {
     changes_due_ = time_point::min();
 }
 
+void anti_entropy_core::compare_before_sending() {
+  // A read in progress will do. Otherwise steady changes would keep anything from being sent.
+  if (phase_ != phase::reading)
+    compares_first_ = true;
+}
+
 void anti_entropy_core::on_catalog(bool read, std::size_t nodes, time_point now) {
   phase_ = phase::idle;
   if (!read) {
@@ -129,6 +135,8 @@ anti_entropy_duties anti_entropy_core::take_output(time_point now) {
     full_due_ = denied_due_ = now;
     denials_ = 0;
   }
+  if (std::exchange(compares_first_, false))
+    full_due_ = now;
   if (full_due_ <= now) {
     phase_ = phase::reading;
     duties.read_catalog = true;

@@ -61,6 +61,8 @@ class anti_entropy_core {
   // A service or check changed: it is sent with the next turn; while something is under way, after
   // that, all changes together.
   void on_local_change();
+  // A local change depends on what the catalog has, so it is read first.
+  void compare_before_sending();
   // The catalog was read and compared, or could not be.
   void on_catalog(bool read, std::size_t nodes, time_point now);
   void on_sent(send_outcome outcome, time_point now);
@@ -101,6 +103,7 @@ class anti_entropy_core {
   time_point denied_due_ = time_point::max();
   time_point last_retry_ = time_point::min();  // of what was denied
   bool tokens_changed_ = false;
+  bool compares_first_ = false;
   // The last comparison that followed news would have been due then, had there been one an
   // interval.
   time_point last_news_due_;

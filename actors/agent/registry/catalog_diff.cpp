@@ -186,7 +186,9 @@ void add_removals(const local_state& state, const Node& node, std::vector<sync_s
 }
 
 void add_check(const local_state::check_entry& check, sync_step& step) {
-  *step.command.mutable_register_()->add_checks() = check.shown;
+  auto& sent = *step.command.mutable_register_()->add_checks();
+  sent = check.shown;
+  sent.clear_service_tags();  // the catalog fills them in
   step.marks.push_back({sync_item::check, check.shown.check_id(), check.sync.version});
 }
 
@@ -199,6 +201,33 @@ bool goes_with_service(const local_state& state, const local_state::check_entry&
   return !state.acls_enabled() || check.credential == state.credential_of(check.shown.service_id());
 }
 
+struct accompanying_checks {
+  std::vector<const local_state::check_entry*> checks;
+  bool are_all = true;  // else the others follow in a second round
+};
+
+// The checks that are sent in their service's command: as many as a log entry holds.
+accompanying_checks checks_sent_with(const local_state& state, const std::string& service_id) {
+  constexpr std::size_t framing_bytes = 8;
+  accompanying_checks found;
+  auto bytes = state.services().at(service_id).service.ByteSizeLong();
+  for (const auto& id : state.checks_of(service_id)) {
+    const auto& check = state.checks().at(id);
+    if (check.sync.in_sync)
+      continue;
+    auto sent = check.shown;
+    sent.clear_service_tags();
+    const auto with_it = bytes + sent.ByteSizeLong() + framing_bytes;
+    if (goes_with_service(state, check) && with_it <= registration_bytes_max) {
+      found.checks.push_back(&check);
+      bytes = with_it;
+    } else {
+      found.are_all = false;
+    }
+  }
+  return found;
+}
+
 void add_registrations(const local_state& state, const Node& node, std::vector<sync_step>& steps) {
   for (const auto& id : state.services_to_sync()) {
     if (!sends_service(state, id))
@@ -208,11 +237,9 @@ void add_registrations(const local_state& state, const Node& node, std::vector<s
     *request.mutable_service() = entry.service;
     steps.push_back(registration_step(state, std::move(request), entry.credential,
                                       {{sync_item::service, id, entry.sync.version}}));
-    for (const auto& check_id : state.checks_of(id)) {
-      const auto& check = state.checks().at(check_id);
-      if (!check.sync.in_sync && goes_with_service(state, check))
-        add_check(check, steps.back());
-    }
+    const auto accompanying = checks_sent_with(state, id);
+    for (const auto* check : accompanying.checks)
+      add_check(*check, steps.back());
   }
   for (const auto& id : state.checks_to_sync()) {
     const auto& check = state.checks().at(id);
@@ -269,10 +296,10 @@ std::vector<sync_step> pending_steps(const local_state& state, const Node& node)
 }
 
 bool needs_second_round(const local_state& state) {
-  return !state.node_in_sync() || std::ranges::any_of(state.checks_to_sync(), [&](const auto& id) {
-    const auto& check = state.checks().at(id);
-    return sends_service(state, check.shown.service_id()) && !goes_with_service(state, check);
-  });
+  return !state.node_in_sync() ||
+         std::ranges::any_of(state.services_to_sync(), [&](const auto& id) {
+           return sends_service(state, id) && !checks_sent_with(state, id).are_all;
+         });
 }
 
 void mark_done(local_state& state, const sync_step& step) {

@@ -95,6 +95,12 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
 // -- requests ----------------------------------------------------------------
 
 caf::result<m::Done> local_registry_state::on_register_service(const m::RegisterService& request) {
+  if (request.has_update()) {
+    const auto& id = request.service().id();
+    if (state_->find_service(id) == nullptr)
+      return to_caf(unknown_service(id));
+    return on_update_service(request.context(), id, request.update());
+  }
   auto definition = request.service();
   if (auto allowed = authorize(needs_.access, request.context(), resource::service,
                                definition.name(), access::write);

@@ -263,7 +263,8 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
     was_denied_ = true;
     return steps_ended();
   }
-  const bool is_for_itself = failed.code == errc::forbidden || failed.code == errc::bad_request;
+  const bool is_for_itself = failed.code == errc::forbidden || failed.code == errc::bad_request ||
+                             failed.code == errc::too_large;
   // One of them is meant, or a server of an older version does not know them together.
   if (group.size() > 1 && (is_for_itself || failed.code == errc::unknown_request)) {
     for (const auto step : group)
@@ -274,8 +275,10 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
     on_denied(sending_.steps[group.front()], failed.detail.substr(0, failed.detail.find('\n')));
     return steps_ended();
   }
-  log::warn("agent: failed to sync an update to the catalog: {}{}", text_of(why),
-            items_of(sending_.steps[group.front()]));
+  std::string items;
+  for (const auto step : group)
+    items += items_of(sending_.steps[step]);
+  log::warn("agent: failed to sync an update to the catalog: {}{}", text_of(why), items);
   // What is refused for itself would only be refused again, and hold up other changes; the next
   // comparison finds the item.
   if (is_for_itself)

@@ -2,7 +2,7 @@
 // local_registry_actor.cpp and carried out in local_registry_actor_duties.cpp, with the probers;
 // _files has what outlives the process, _catalog anti-entropy, _configured what the configuration
 // names, _orders what nodes tell each other to do, _acl permissions and tokens, _proxies central
-// configuration.
+// configuration, _updates changes of tags and metadata.
 #pragma once
 
 #include <atomic>
@@ -141,6 +141,16 @@ class local_registry_state {
   // Of a service, or of the node (null). What is so already is no change.
   m::result<void> set_maintenance(const m::NodeService* service, bool enable,
                                   const std::string& reason, const sync_credential& credential);
+
+  // -- updates of tags and metadata ----------------------------------------------
+
+  using services_by_id = std::map<std::string, m::NodeService>;
+  // The service must exist.
+  caf::result<m::Done> on_update_service(const m::RequestContext& context, const std::string& id,
+                                         const m::ServiceUpdate& update);
+  m::result<m::NodeService> plan_update(const caller& who, const std::string& id,
+                                        const m::ServiceUpdate& update) const;
+  m::result<void> keep_updated(const std::string& id, const services_by_id& updated);
 
   // -- orders from node to node --------------------------------------------------
 

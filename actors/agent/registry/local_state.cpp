@@ -6,6 +6,7 @@
 
 #include <google/protobuf/util/message_differencer.h>
 
+#include "actors/agent/registry/service_update.hpp"
 #include "actors/agent/registry/sidecar.hpp"
 #include "messages/catalog/check_ids.hpp"
 #include "messages/mesh/central_config.hpp"
@@ -142,10 +143,31 @@ void local_state::put_service(const planned_service& planned, definition_origin 
   entry.credential = std::move(credential);
   entry.origin = origin;
   entry.managed_sidecar = managed_sidecar;
+  entry.unsynced_tags.reset();
   // Registering again retries what ACLs denied.
   if (!is_same || is_denied(sync_item::service, id, entry.sync.version))
     change(id, entry);
   removed_services_.erase(id);
+  show_service(id);
+}
+
+void local_state::update_service(const messages::NodeService& updated,
+                                 const messages::ServiceUpdate& update) {
+  const auto& id = updated.id();
+  auto& entry = services_.at(id);
+  const auto before = entry.service;
+  *entry.service.mutable_tags() = updated.tags();
+  *entry.service.mutable_meta() = updated.meta();
+  if (updated.enable_tag_override()) {
+    if (!entry.unsynced_tags)
+      entry.unsynced_tags.emplace();
+    append_tag_changes(*entry.unsynced_tags, update);
+  } else if (MessageDifferencer::Equals(before, entry.service)) {
+    return;
+  }
+  if (proxies_.contains(id))
+    changed_proxies_.insert(id);
+  change(id, entry);
   show_service(id);
 }
 
@@ -298,6 +320,8 @@ messages::NodeService local_state::registered_service(const std::string& id) con
 
 void local_state::mark_service(const std::string& id, bool in_sync) {
   mark(services_, services_to_sync_, id, in_sync);
+  if (const auto found = services_.find(id); in_sync && found != services_.end())
+    found->second.unsynced_tags.reset();
 }
 
 void local_state::mark_check(const std::string& id, bool in_sync) {
@@ -310,6 +334,8 @@ void local_state::adopt_tags(const std::string& id,
   if (found == services_.end())
     return;
   *found->second.service.mutable_tags() = tags;
+  if (const auto& unsynced = found->second.unsynced_tags)
+    update_tags(*unsynced, *found->second.service.mutable_tags());
   if (proxies_.contains(id))
     changed_proxies_.insert(id);
   show_service(id);
@@ -378,6 +404,14 @@ const messages::NodeService* local_state::find_service(const std::string& id) co
 const local_state::service_entry* local_state::find_sidecar(const std::string& service_id) const {
   const auto found = services_.find(sidecar_id_of(service_id));
   return found == services_.end() || !found->second.managed_sidecar ? nullptr : &found->second;
+}
+
+const local_state::service_entry& local_state::persisted_with(const std::string& id) const {
+  const auto& entry = services_.at(id);
+  if (!entry.managed_sidecar)
+    return entry;
+  const auto parent = services_.find(id.substr(0, id.size() - sidecar_id_of({}).size()));
+  return parent == services_.end() ? entry : parent->second;
 }
 
 const local_state::check_entry* local_state::find_check(const std::string& id) const {

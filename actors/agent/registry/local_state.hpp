@@ -48,6 +48,8 @@ class local_state {
     definition_origin origin = definition_origin::api;
     bool managed_sidecar = false;  // goes with the service it stands before
     sync_flag sync;
+    // With enable_tag_override: tag changes that the catalog lacks, to apply on top of its tags.
+    std::optional<messages::ServiceUpdate> unsynced_tags;
   };
   struct proxy_entry {
     messages::ServiceProxy registered;
@@ -82,6 +84,8 @@ class local_state {
   // What it was already is no change.
   void put_service(const planned_service& planned, definition_origin origin, bool managed_sidecar,
                    token_fallback fallback = token_fallback::default_token);
+  // Takes the tags and metadata of `updated`, the result of `update`. The service must exist.
+  void update_service(const messages::NodeService& updated, const messages::ServiceUpdate& update);
   // A check that keeps its id keeps its status and output.
   void put_check(const planned_check& planned, std::string token, definition_origin origin,
                  token_fallback fallback = token_fallback::default_token);
@@ -162,6 +166,8 @@ class local_state {
   const messages::NodeService* find_service(const std::string& id) const;
   // The one that goes with this service.
   const service_entry* find_sidecar(const std::string& service_id) const;
+  // The service whose file holds this one: itself, or a sidecar's parent. The service must exist.
+  const service_entry& persisted_with(const std::string& id) const;
   const check_entry* find_check(const std::string& id) const;
   // The local IDs that share a catalog row with `id`: the catalog ignores case.
   std::vector<std::string> services_like(const std::string& id) const;

@@ -30,8 +30,8 @@ using messages::result;
 using storage::owned_descriptor;
 
 constexpr std::string_view unfinished_suffix = ".tmp";
-// A definition travels in a log entry too: what does not fit there cannot have been written by us.
-constexpr std::size_t file_bytes_max = messages::limits::log_entry_bytes_max;
+// More than a log entry: JSON escapes, and the catalog does not get a check's request body.
+constexpr std::size_t file_bytes_max = messages::limits::request_body_bytes_max;
 
 failure io_failure(const char* what, const fs::path& path) {
   return {errc::io, std::string(what) + " " + path.string() + ": " + std::strerror(errno)};
@@ -94,6 +94,10 @@ class replacement {
     const auto made = google::protobuf::util::MessageToJsonString(message, &text);
     if (!made.ok())
       return failure{errc::failed, "cannot write " + path.string() + " as JSON"};
+    if (text.size() > file_bytes_max)
+      return failure{errc::too_large,
+                     "The definition is too large to persist: " + std::to_string(text.size()) +
+                         " bytes as JSON (limit: " + std::to_string(file_bytes_max) + ")"};
     // What stands there twice is as it was written last.
     if (known_.insert(path).second)
       written_.push_back(path);

@@ -12,10 +12,12 @@
 #include "actors/agent/registry/sidecar.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/mesh/central_config.hpp"
 #include "messages/readable.hpp"
+#include "messages/text/utf8.hpp"
 
 namespace troupe::actors {
 
@@ -264,6 +266,10 @@ result<planned_check> plan_named_check(const CheckDefinition& d, const NodeServi
     return permitted.error();
   planned_check planned{shown_check(d, service, context), std::move(permitted->definition), d};
   planned.shown.set_type(permitted->type);
+  auto sent = planned.shown;
+  sent.clear_service_tags();  // the catalog fills them in
+  if (auto fits = validate_catalog_size("Check", d.id(), sent.ByteSizeLong()); !fits)
+    return fits.error();
   return planned;
 }
 
@@ -283,6 +289,9 @@ result<planned_service> plan_one(const ServiceDefinition& d, const service_plan_
     return refused("Invalid Service Meta: " + valid.error().detail);
   if (auto valid = validate_nesting(planned.service); !valid)
     return valid.error();
+  const auto bytes = planned.service.ByteSizeLong();
+  if (auto fits = validate_catalog_size("Service", planned.service.id(), bytes); !fits)
+    return fits.error();
   const auto checks = checks_of(d);
   if (auto valid = validate_service_checks(checks, context.rules); !valid)
     return valid.error();
@@ -311,6 +320,18 @@ result<planned_service> plan_one(const ServiceDefinition& d, const service_plan_
 
 std::string sidecar_id_of(std::string_view service_id) {
   return std::string(service_id) + "-sidecar-proxy";
+}
+
+result<void> validate_catalog_size(std::string_view kind, std::string_view id, std::size_t bytes) {
+  constexpr std::size_t shown_id_bytes_max = 200;
+  if (bytes <= registration_bytes_max)
+    return {};
+  messages::limit_reached<"log_entry_bytes_max">();
+  return failure{errc::too_large,
+                 std::string(kind) + " " +
+                     messages::go_quote(messages::utf8_front(id, shown_id_bytes_max)) +
+                     " is too large for the catalog: " + std::to_string(bytes) +
+                     " bytes (limit: " + std::to_string(registration_bytes_max) + ")"};
 }
 
 result<void> validate_service_meta(const google::protobuf::Map<std::string, std::string>& meta) {

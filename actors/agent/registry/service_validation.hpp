@@ -3,6 +3,7 @@
 // knows nothing of other services but the ports that sidecars take.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "actors/agent/registry/sidecar.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/catalog/catalog.pb.h"
+#include "messages/limits.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors {
@@ -46,7 +48,8 @@ struct service_plan_context {
   bool hosted_sidecars = true;
 };
 
-// Fails with errc::bad_request, or errc::failed for scripts that this agent must not run.
+// Fails with errc::bad_request or too_large, or errc::failed for scripts that this agent must not
+// run.
 messages::result<service_plan> plan_service(const messages::ServiceDefinition& definition,
                                             const service_plan_context& context);
 
@@ -59,6 +62,15 @@ messages::result<planned_check> plan_lone_check(const messages::CheckDefinition&
 // What PUT /v1/agent/check/register refuses before it looks for the service.
 messages::result<void> validate_lone_check(const messages::CheckDefinition& definition,
                                            const check_rules& rules);
+
+// What services and checks may take of one Raft log entry. The rest is for the node and its
+// metadata, and a check's output.
+inline constexpr std::size_t registration_bytes_max =
+    messages::limits::log_entry_bytes_max - (std::size_t{64} << 10);
+
+// Fails with errc::too_large for a service or check that could never reach the catalog.
+messages::result<void> validate_catalog_size(std::string_view kind, std::string_view id,
+                                             std::size_t bytes);
 
 std::string sidecar_id_of(std::string_view service_id);
 

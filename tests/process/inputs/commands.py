@@ -101,6 +101,7 @@ COMMANDS = {
     "services deregister": file_of(lambda f: {"service": bodies.agent_service(f)}),
     "services export": texts, "services exported-services": texts,
     "services register": file_of(lambda f: {"service": bodies.agent_service(f)}),
+    "services update": lambda f, _: [b"-id=" + f.text(), b"-add-tag=" + f.text()],
     "session create": texts, "session destroy": texts, "session list": texts, "session read": texts, "session renew": texts,
     "snapshot agent": None,  # goes on until it is ended: see test_snapshots.py
     "snapshot decode": file_of(configuration), "snapshot inspect": file_of(configuration), "snapshot restore": file_of(configuration),

@@ -1,0 +1,86 @@
+// Changes the tags and metadata of a service in place. Its checks are not touched.
+#include <utility>
+
+#include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "actors/agent/registry/service_update.hpp"
+#include "actors/agent/registry/sidecar.hpp"
+#include "actors/runtime/authorize_writes.hpp"
+#include "actors/runtime/errors.hpp"
+#include "messages/go_compat/go_quote.hpp"
+
+namespace troupe::actors {
+
+caf::result<m::Done> local_registry_state::on_update_service(const m::RequestContext& context,
+                                                             const std::string& id,
+                                                             const m::ServiceUpdate& update) {
+  const auto who = find_caller(context);
+  if (!who)
+    return to_caf(who.error());
+  if (auto valid = validate_update(update); !valid)
+    return to_caf(valid.error());
+  std::map<std::string, m::ServiceUpdate> updates{{id, update}};
+  const auto* sidecar = state_->find_sidecar(id);
+  if (sidecar != nullptr && sidecar->origin == definition_origin::api) {
+    auto inherited = inherited_update(update, *state_->find_service(id), sidecar->service);
+    if (inherited.ByteSizeLong() != 0)
+      updates.emplace(sidecar->service.id(), std::move(inherited));
+  }
+  services_by_id results;
+  for (const auto& [each, change] : updates) {
+    auto result = plan_update(**who, each, change);
+    if (!result)
+      return to_caf(result.error());
+    results.emplace(each, *std::move(result));
+  }
+  if (auto kept = keep_updated(id, results); !kept)
+    return to_caf(kept.error());
+  std::set<std::string> ids;
+  for (const auto& [each, service] : results) {
+    state_->update_service(service, updates.at(each));
+    // Otherwise tags that this agent has not adopted yet would be overwritten.
+    if (service.enable_tag_override())
+      core_->compare_before_sending();
+    ids.insert(each);
+  }
+  answer_waiters();
+  return changed_by_request(std::move(ids));
+}
+
+m::result<m::NodeService> local_registry_state::plan_update(const caller& who,
+                                                            const std::string& id,
+                                                            const m::ServiceUpdate& update) const {
+  const auto& entry = state_->services().at(id);
+  if (auto allowed = authorize_service_write(who, entry.service); !allowed)
+    return allowed.error();
+  // The next reload or restart would silently undo the change.
+  if (entry.origin == definition_origin::configuration ||
+      state_->persisted_with(id).origin == definition_origin::configuration)
+    return m::failure{m::errc::conflict,
+                      "Service " + m::go_quote(id) +
+                          " is defined in a configuration file: edit the file and reload the "
+                          "agent, or register the service through the API"};
+  return updated_service(state_->registered_service(id), update);
+}
+
+// A service and its sidecar share a file, so both change or neither does.
+m::result<void> local_registry_state::keep_updated(const std::string& id,
+                                                   const services_by_id& updated) {
+  if (!store_)
+    return {};
+  const auto definition_of = [&](const std::string& each, const std::string& token) {
+    const auto found = updated.find(each);
+    return whole_sidecar(found == updated.end() ? state_->registered_service(each) : found->second,
+                         token);
+  };
+  const auto& owner = state_->persisted_with(id);
+  m::KeptService kept;
+  kept.set_token(owner.credential.token);
+  kept.set_token_is_recorded(owner.credential.fallback == token_fallback::default_token);
+  *kept.mutable_service() = definition_of(owner.service.id(), {});
+  if (const auto* sidecar = state_->find_sidecar(owner.service.id()))
+    *kept.mutable_service()->mutable_connect()->mutable_sidecar_service() =
+        definition_of(sidecar->service.id(), sidecar->credential.token);
+  return store_->save(kept);
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,85 @@
+// services update.
+#include <map>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "messages/agent/agent.pb.h"
+#include "messages/json/json_codec.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+struct service_update_flags {
+  std::vector<std::string> tags;
+  bool clear_tags = false;
+  std::vector<std::string> add_tags;
+  std::vector<std::string> remove_tags;
+  std::map<std::string, std::string> meta;
+  std::vector<std::string> remove_meta;
+
+  messages::ServiceUpdate update() const {
+    messages::ServiceUpdate out;
+    if (clear_tags || !tags.empty())
+      out.mutable_replace_tags()->mutable_tags()->Add(tags.begin(), tags.end());
+    out.mutable_add_tags()->Add(add_tags.begin(), add_tags.end());
+    out.mutable_remove_tags()->Add(remove_tags.begin(), remove_tags.end());
+    out.mutable_set_meta()->insert(meta.begin(), meta.end());
+    out.mutable_remove_meta()->Add(remove_meta.begin(), remove_meta.end());
+    return out;
+  }
+};
+
+int run_services_update(const command& self, const std::vector<std::string>& args,
+                        const terminal& with) {
+  std::string id;
+  service_update_flags given;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("id", &id, "ID of the service instance. Required.")
+      .add("add-tag", &given.add_tags, "Tag to add. May be repeated.")
+      .add("remove-tag", &given.remove_tags, "Tag to remove. May be repeated.")
+      .add("replace-tags", &given.tags,
+           "Tag that replaces all current tags. Repeat it to set several.")
+      .add("clear-tags", &given.clear_tags, "Remove all current tags.")
+      .add("meta", &given.meta, "Metadata to set, as key=value. May be repeated.")
+      .add("remove-meta", &given.remove_meta, "Metadata key to remove. May be repeated.");
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (id.empty() || !flags.rest().empty())
+    return wrong_words(self, flags, "Name the service with -id, and pass no arguments.", with);
+  const auto update = given.update();
+  if (update.ByteSizeLong() == 0)
+    return wrong_words(self, flags, "Nothing to update: pass a tag or metadata option.", with);
+  if (update.has_replace_tags() && (!given.add_tags.empty() || !given.remove_tags.empty()))
+    return wrong_words(
+        self, flags,
+        "-replace-tags and -clear-tags cannot be combined with -add-tag or -remove-tag.", with);
+  const auto response = client.expect("PUT", "/v1/agent/service/update/" + escape(id, false), {},
+                                      messages::to_json(update));
+  if (!response)
+    return failed_request(with, fmt::format("Error updating service \"{}\"", id), response.error());
+  with.out(fmt::format("Updated service: {}\n", id));
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> services_update_commands() {
+  return {
+      {"services update", "Changes the tags and metadata of a service", "[options] -id=ID",
+       "Changes the tags and metadata of a service on the local agent without "
+       "registering it again. All changes apply together, and its checks keep their "
+       "state. Requires service:write. For a service from a configuration file, edit "
+       "the file and reload instead.",
+       "$0 services update -id=db-1 -add-tag=primary -remove-tag=replica\n"
+       "$0 services update -id=web -meta=version=2 -remove-meta=canary",
+       run_services_update},
+  };
+}
+
+}  // namespace troupe::gateway::cli
