@@ -2,9 +2,16 @@ set(page ${CMAKE_CURRENT_BINARY_DIR}/page.cpp)
 file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/files/*)
 add_custom_command(
   OUTPUT ${page}
-  COMMAND ${CMAKE_COMMAND} -DDIRECTORY=${CMAKE_CURRENT_SOURCE_DIR}/files -DOUT=${page}
+  COMMAND ${CMAKE_COMMAND} -DDIRECTORY=${CMAKE_CURRENT_SOURCE_DIR}/files -DFUNCTION=find_file -DOUT=${page}
           -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${files} embed.cmake)
-add_library(troupe_ui STATIC ${page})
+set(reference ${CMAKE_CURRENT_BINARY_DIR}/reference.cpp)
+set(reference_folder ${CMAKE_SOURCE_DIR}/deploy/docs/reference)
+add_custom_command(
+  OUTPUT ${reference}
+  COMMAND ${CMAKE_COMMAND} -DDIRECTORY=${reference_folder} -DSUFFIX=.json -DFUNCTION=find_reference
+          -DOUT=${reference} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
+  DEPENDS ${reference_folder}/openapi.json embed.cmake)
+add_library(troupe_ui STATIC ${page} ${reference})
 target_include_directories(troupe_ui PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(troupe_ui PRIVATE troupe_warnings)

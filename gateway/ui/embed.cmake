@@ -1,6 +1,6 @@
-# cmake -DDIRECTORY=files -DOUT=page.cpp -P embed.cmake: the files of a directory as C++ arrays. Bytes,
-# for a literal may not be longer than 64 KiB.
-file(GLOB names RELATIVE ${DIRECTORY} ${DIRECTORY}/*)
+# cmake -DDIRECTORY=files [-DSUFFIX=.json] -DFUNCTION=find_file -DOUT=page.cpp -P embed.cmake: the files of a
+# directory as C++ arrays. Bytes, for a literal may not be longer than 64 KiB.
+file(GLOB names RELATIVE ${DIRECTORY} ${DIRECTORY}/*${SUFFIX})
 set(arrays)
 set(table)
 set(number 0)
@@ -25,7 +25,7 @@ ${table}};
 
 }  // namespace
 
-std::optional<std::string_view> find_file(std::string_view name) {
+std::optional<std::string_view> ${FUNCTION}(std::string_view name) {
   for (const auto& [known, text] : files)
     if (known == name)
       return text;

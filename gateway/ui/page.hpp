@@ -10,4 +10,7 @@ namespace troupe::gateway::ui {
 // "index.html", "app.js" ...
 std::optional<std::string_view> find_file(std::string_view name);
 
+// The JSON files of deploy/docs/reference, built in the same way.
+std::optional<std::string_view> find_reference(std::string_view name);
+
 }  // namespace troupe::gateway::ui

@@ -143,6 +143,7 @@ REGISTRATIONS = [
     local("service/register web with the ID of db's check", {**WEB, "ID": "web5", "Check": {"CheckID": "check-db", "TTL": "1h"}}),
     *(local(f"service/deregister/{service}1") for service in SERVICES),
     *(local(f"service/maintenance/{service}1?enable=true") for service in SERVICES),
+    *(Case(f"PUT /v1/agent/service/update/{name}1", {"AddTags": ["a"]}, seed.register_local, in_consul=False) for name in SERVICES),
     # Consul ignores ?node, so the remote call is compared with its local one.
     local("service/deregister/web1?node=$node"),
     local("service/maintenance/web1?enable=false&node=$node"),
@@ -186,7 +187,7 @@ MESH = [
     Case("POST /v1/peering/token", {"PeerName": "other"}),
     Case("POST /v1/peering/establish", {"PeerName": "other", "PeeringToken": "invalid"}),
     Case("DELETE /v1/peering/other"),
-    Case("PUT /v1/internal/service-virtual-ip", {"ServiceName": "api", "ManualVIPs": []}, in_consul=False),
+    Case("PUT /v1/internal/service-virtual-ip", {"Service": "api", "ManualVIPs": []}, in_consul=False),
 ]
 OPERATOR = [
     *(Case(f"PUT /v1/event/fire/{name}", compare_names=False) for name in ("event-web", "event-db", "deploy:event-web")),

@@ -43,6 +43,7 @@ struct agent_reload {
 };
 
 api_response agent_version(const api_request& http, const gateway_options& options);
+api_response openapi_description(const api_request& http, const gateway_options& options);
 
 // -- what is registered here ---------------------------------------------------
 
@@ -102,6 +103,9 @@ struct agent_change {
 };
 
 struct agent_service_register : agent_change<m::RegisterService> {
+  static m::result<message> parse(api_request& http);
+};
+struct agent_service_update : agent_change<m::RegisterService> {
   static m::result<message> parse(api_request& http);
 };
 struct agent_service_deregister : agent_change<m::DeregisterService> {

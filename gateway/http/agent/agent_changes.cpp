@@ -66,6 +66,24 @@ result<m::RegisterService> agent_service_register::parse(api_request& http) {
   return request;
 }
 
+result<m::RegisterService> agent_service_update::parse(api_request& http) {
+  if (auto refused = refuse_enterprise(http); !refused)
+    return refused.error();
+  // Other endpoints reach another agent this way; ignoring it would change the wrong instance.
+  if (http.has("node"))
+    return failure{errc::bad_request,
+                   "The node parameter is not supported: send the update to the service's agent"};
+  auto id = required_tail(http, "Missing service ID");
+  if (!id)
+    return id.error();
+  m::RegisterService request;
+  if (auto bad = decode_body(http, *request.mutable_update(), as_sent_to_agents); !bad)
+    return bad.error();
+  *request.mutable_context() = caller_of(http);
+  request.mutable_service()->set_id(*std::move(id));
+  return request;
+}
+
 result<m::DeregisterService> agent_service_deregister::parse(api_request& http) {
   if (auto refused = refuse_enterprise(http); !refused)
     return refused.error();

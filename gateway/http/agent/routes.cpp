@@ -9,6 +9,12 @@ namespace {
 
 constexpr method_handler get_version{http_method::get, &answer<agent_version>};
 
+// A service whose ID starts with "update/" stays readable.
+void read_service_below_update(gateway& self, exchange& what) {
+  what.request.tail_at = std::string_view("/v1/agent/service/").size();
+  serve<agent_service>(self, what);
+}
+
 // clang-format off
 constexpr route routes[] = {
     {"/v1/agent/self", {{get<agent_self>}}},
@@ -20,6 +26,7 @@ constexpr route routes[] = {
     {"/v1/agent/health/service/id/", {{get<agent_health_by_id>}}},
     {"/v1/agent/health/service/name/", {{get<agent_health_by_name>}}},
     {"/v1/agent/service/register", {{put<agent_service_register>}}},
+    {"/v1/agent/service/update/", {{{GET, &read_service_below_update}, put<agent_service_update>}}},
     {"/v1/agent/service/deregister/", {{put<agent_service_deregister>}}},
     {"/v1/agent/service/maintenance/", {{put<agent_service_maintenance>}}},
     {"/v1/agent/maintenance", {{put<agent_maintenance>}}},
@@ -35,6 +42,7 @@ constexpr route routes[] = {
     {"/v1/agent/metrics", {{get<agent_metrics>}}},
     {"/v1/agent/metrics/stream", {{{GET, &serve_metrics_stream}}}},
     {"/v1/agent/monitor", {{{GET, &serve_monitor}}}},
+    {"/v1/openapi.json", {{{GET, &answer<openapi_description>}}}},
     {"/debug/pprof/", {{{GET, &serve_profile}}}},
 };
 // clang-format on

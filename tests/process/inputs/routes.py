@@ -136,6 +136,7 @@ ROUTES = {
 
     "/v1/agent/self": route(None, "pretty"),
     "/v1/agent/version": route(None, "pretty"),
+    "/v1/openapi.json": route(),
     "/v1/agent/members": route(None, "wan segment filter"),
     "/v1/agent/services": route(None, "filter"),
     "/v1/agent/service/": route(name, "hash wait"),
@@ -143,6 +144,8 @@ ROUTES = {
     "/v1/agent/health/service/id/": route(name, "format"),
     "/v1/agent/health/service/name/": route(name, "format"),
     "/v1/agent/service/register": route(None, "replace-existing-checks", PUT=bodies.agent_service),
+    "/v1/agent/service/update/": route(name, PUT=lambda f: f.each_of({
+        "AddTags": lambda: f.several(f.word), "RemoveTags": lambda: f.several(f.word), "SetMeta": f.pairs, "RemoveMeta": lambda: f.several(f.word)})),
     "/v1/agent/service/deregister/": route(name),
     "/v1/agent/service/maintenance/": route(name, "enable reason"),
     "/v1/agent/maintenance": route(None, "enable reason"),
