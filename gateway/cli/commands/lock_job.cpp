@@ -50,6 +50,8 @@ bool lock_job::poll() {
   const bool has_children = reap();
   if (group_ != 0 && ::kill(-group_, 0) != 0 && errno == ESRCH)
     group_ = 0;
+  if (needs_terminal_ && group_ != 0)
+    lend_terminal();
   if (!status_ || group_ != 0)
     return false;
   // The scan is not atomic: it can miss a process that replaces itself by forking. Such a process
@@ -77,19 +79,24 @@ bool lock_job::reap() {
   }
 }
 
-// A job in its own group is stopped when it uses the terminal, as for a password prompt. It gets
-// the terminal only then, because other commands of our pipeline may need it.
 void lock_job::on_stopped(int signal) {
   if (signal == SIGTSTP)
-    return send({SIGCONT});
-  if ((signal != SIGTTIN && signal != SIGTTOU) || group_ == 0)
-    return;
+    send({SIGCONT});
+  else if (signal == SIGTTIN || signal == SIGTTOU)
+    needs_terminal_ = true;
+}
+
+// A job in its own group is stopped when it uses the terminal, as for a password prompt. It gets
+// the terminal only then, because other commands of our pipeline may need it, and only once we are
+// in the foreground.
+void lock_job::lend_terminal() {
   if (lent_terminal_ < 0)
     lent_terminal_ = ::open("/dev/tty", O_RDWR | O_CLOEXEC);
   if (::tcgetpgrp(lent_terminal_) != ::getpgrp() || ::tcsetpgrp(lent_terminal_, group_) != 0)
     return;
   // We are in the background now, where `stty tostop` would stop us for printing a message.
   std::signal(SIGTTOU, SIG_IGN);
+  needs_terminal_ = false;
   send({SIGCONT});
 }
 

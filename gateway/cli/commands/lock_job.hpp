@@ -46,6 +46,7 @@ class lock_job {
  private:
   bool reap();
   void on_stopped(int signal);
+  void lend_terminal();
   bool has_background_process();
   std::vector<process_row> adopted_or_started(const std::vector<process_row>& table) const;
 
@@ -56,6 +57,7 @@ class lock_job {
   pid_t group_ = 0;                   // 0: shared or empty; the ID of an empty group can be reused
   std::set<pid_t> earlier_children_;  // inherited across exec(), and not part of the job
   pid_t known_member_ = 0;            // a child of ours that spares scanning /proc
+  bool needs_terminal_ = false;
   int lent_terminal_ = -1;
   std::optional<int> status_;
   std::optional<attention::clock::time_point> kill_time_;
