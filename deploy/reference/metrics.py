@@ -93,7 +93,7 @@ def calls_in(file: str, source: str) -> Iterator[tuple[str, str, str]]:
 
 
 def metrics_in_source() -> dict[str, Metric]:
-    found = {}
+    found: dict[str, Metric] = {}
     for path in sorted(path for folder in FOLDERS for path in (ROOT / folder).rglob("*.[ch]pp")):
         source = re.sub(r"(?m)^\s*//.*", "", path.read_text())
         for kind, argument, help_argument in calls_in(path.name, source):
