@@ -15,6 +15,7 @@
 #include "actors/session/commands.hpp"
 #include "actors/txn/commands.hpp"
 #include "messages/command_visitor.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/readable.hpp"
 
 namespace troupe::actors {
@@ -71,10 +72,24 @@ void rule<m::Propose>::redirect(m::Propose& request, const router::router_state&
   });
 }
 
+namespace {
+
+// Raft would refuse it too, but only after it had been forwarded and validated.
+m::result<void> check_fits_log_entry(const m::Command& command) {
+  if (command.ByteSizeLong() <= m::limits::log_entry_bytes_max)
+    return {};
+  m::limit_reached<"log_entry_bytes_max">();
+  return m::failure{m::errc::too_large, "the command exceeds the maximum Raft log entry size"};
+}
+
+}  // namespace
+
 // Another node could only say that it is malformed.
 messages::result<void> rule<m::Propose>::check_encodable(const m::Propose& request) {
   if (request.command().has_kv())  // keys and values are bytes
     return {};
+  if (auto fits = check_fits_log_entry(request.command()); !fits)
+    return fits;
   if (const auto bytes = messages::to_readable_bytes(request.command()); !bytes)
     return bytes.error();
   return {};
@@ -82,6 +97,8 @@ messages::result<void> rule<m::Propose>::check_encodable(const m::Propose& reque
 
 early_response<m::CommandResult> rule<m::Propose>::settle(m::Propose& request,
                                                           const router::settling& here) {
+  if (auto fits = check_fits_log_entry(request.command()); !fits)
+    return fits.error();
   if (auto valid = validate_write(*request.mutable_command(), here); !valid)
     return valid.error();
   if (auto encodable = check_encodable(request); !encodable)

@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/limit_reached.hpp"
+#include "messages/limits.hpp"
+
 namespace troupe::actors::leaves {
 
 using messages::errc;
 using messages::failure;
 using messages::LeafCertificate;
+namespace limits = messages::limits;
 
 namespace {
 
@@ -20,18 +24,28 @@ bool is_for(const question& asked, const order& which) {
 
 }  // namespace
 
+messages::result<void> check_service_name(std::string_view service) {
+  if (service.size() <= limits::leaf_service_bytes_max)
+    return {};
+  messages::limit_reached<"leaf_service_bytes_max">();
+  return failure{errc::bad_request, "a certificate's service name can have at most " +
+                                        std::to_string(limits::leaf_service_bytes_max) + " bytes"};
+}
+
 leaf_core::leaf_core(std::uint64_t random_seed)
     : random_(static_cast<std::minstd_rand::result_type>(random_seed)) {}
 
 void leaf_core::ask(question asked, time_point now) {
   const order which{asked.service, asked.token};
-  if (!kept_.contains(which) && kept_.size() >= services_max) {
-    answers_.push_back(
-        {asked.id, failure{errc::too_many_requests,
-                           "this agent has reached its limit of cached leaf certificates"}});
-    return;
+  // The node's own certificate, which has no service, is never refused.
+  if (!kept_.contains(which) && !which.service.empty()) {
+    if (auto room = make_room(which); !room) {
+      answers_.push_back({asked.id, room.error()});
+      return;
+    }
   }
   auto& one = kept_[which];
+  one.asked_at = now;
   one.is_asked_for = true;
   const bool is_good = one.ends > now;
   if (is_good && (asked.min_index == 0 || asked.min_index != one.leaf.modify_index())) {
@@ -39,9 +53,52 @@ void leaf_core::ask(question asked, time_point now) {
     return;
   }
   if (!is_good)
-    order_now(which, one);
+    order_now(which, one, true);
   const auto id = asked.id;
   waiting_.emplace(id, std::move(asked));
+}
+
+// With its certificate and key, whether they are there yet or not.
+std::size_t leaf_core::bytes_of(const order& which) {
+  constexpr std::size_t usual_bytes = 2048;
+  constexpr std::size_t copies_of_name = 8;  // percent-encoded in the URI, and again in the PEM
+  return usual_bytes + copies_of_name * which.service.size() + which.token.size();
+}
+
+// Evicts the least recently requested certificates that nobody waits for.
+messages::result<void> leaf_core::make_room(const order& which) {
+  if (urgent_.size() >= limits::leaf_requests_queued_max) {
+    messages::limit_reached<"leaf_requests_queued_max">();
+    return failure{errc::too_many_requests,
+                   "too many certificates are waiting to be signed, try again later"};
+  }
+  auto bytes = bytes_of(which);
+  for (const auto& each : kept_)
+    bytes += bytes_of(each.first);
+  const auto is_full = [&] {
+    return kept_.size() >= services_max || bytes > limits::leaf_cache_bytes_max;
+  };
+  if (!is_full())
+    return {};
+  std::set<std::pair<std::string_view, std::string_view>> watched;
+  for (const auto& [id, asked] : waiting_)
+    watched.emplace(asked.service, asked.token);
+  while (is_full()) {
+    auto oldest = kept_.end();
+    for (auto each = kept_.begin(); each != kept_.end(); ++each) {
+      const auto& [its, one] = *each;
+      if ((oldest == kept_.end() || one.asked_at < oldest->second.asked_at) && !one.is_ordered &&
+          !watched.contains({its.service, its.token}))
+        oldest = each;
+    }
+    if (oldest == kept_.end()) {
+      messages::limit_reached<"leaf_cache_bytes_max">();
+      return failure{errc::too_many_requests, "too many services have certificates of this agent"};
+    }
+    bytes -= bytes_of(oldest->first);
+    kept_.erase(oldest);
+  }
+  return {};
 }
 
 std::optional<std::uint64_t> leaf_core::cancel(std::uint64_t ticket) {
@@ -57,6 +114,7 @@ std::optional<std::uint64_t> leaf_core::cancel(std::uint64_t ticket) {
 
 void leaf_core::on_signed(const order& which, LeafCertificate leaf, std::string root_id,
                           nanoseconds valid, time_point now) {
+  in_flight_.erase(which);
   if (valid <= nanoseconds{0})
     return on_refused(
         which, {errc::failed, "the new certificate has already expired by this agent's clock"},
@@ -84,6 +142,7 @@ void leaf_core::on_signed(const order& which, LeafCertificate leaf, std::string 
 }
 
 void leaf_core::on_refused(const order& which, const failure& why, time_point now) {
+  in_flight_.erase(which);
   const auto found = kept_.find(which);
   if (found == kept_.end())
     return;
@@ -141,7 +200,7 @@ void leaf_core::on_time(time_point now) {
       continue;
     }
     if (is_due)
-      order_now(which, one);
+      order_now(which, one, which.service.empty());
     ++each;
   }
 }
@@ -158,17 +217,27 @@ time_point leaf_core::next_deadline() const {
 }
 
 std::vector<order> leaf_core::take_orders() {
-  return std::exchange(orders_, {});
+  std::vector<order> taken;
+  for (auto* queue : {&urgent_, &renewals_}) {
+    while (!queue->empty() && in_flight_.size() < limits::leaf_requests_in_flight_max) {
+      auto next = std::move(queue->front());
+      queue->pop_front();
+      const auto found = kept_.find(next);  // it may have been dropped or signed meanwhile
+      if (found != kept_.end() && found->second.is_ordered && in_flight_.insert(next).second)
+        taken.push_back(std::move(next));
+    }
+  }
+  return taken;
 }
 
 std::vector<answer> leaf_core::take_answers() {
   return std::exchange(answers_, {});
 }
 
-void leaf_core::order_now(const order& which, kept& one) {
+void leaf_core::order_now(const order& which, kept& one, bool is_urgent) {
   if (std::exchange(one.is_ordered, true))
     return;
-  orders_.push_back(which);
+  (is_urgent ? urgent_ : renewals_).push_back(which);
 }
 
 void leaf_core::answer_all(const order& which, const messages::result<LeafCertificate>& outcome) {

@@ -5,12 +5,14 @@
 #include <chrono>
 #include <compare>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <random>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "messages/ca/connect.pb.h"
@@ -44,6 +46,8 @@ struct order {
   auto operator<=>(const order&) const = default;
 };
 
+messages::result<void> check_service_name(std::string_view service);
+
 class leaf_core {
  public:
   static constexpr std::size_t services_max = 10'000;
@@ -65,6 +69,8 @@ class leaf_core {
   void on_time(time_point now);
   time_point next_deadline() const;
 
+  // As many as may be in flight; the others wait, renewals last. Each needs an on_signed() or an
+  // on_refused().
   std::vector<order> take_orders();
   std::vector<answer> take_answers();
   bool is_empty() const { return kept_.empty(); }
@@ -75,19 +81,24 @@ class leaf_core {
     std::string root_id;
     time_point renewed_at = time_point::max();
     time_point ends = time_point::min();
+    time_point asked_at;
     nanoseconds pause{0};  // after the last failure
     bool is_ordered = false;
     bool is_asked_for = false;  // since it was made
   };
 
-  void order_now(const order& which, kept& one);
+  messages::result<void> make_room(const order& which);
+  static std::size_t bytes_of(const order& which);
+  void order_now(const order& which, kept& one, bool is_urgent);
   void answer_all(const order& which, const messages::result<messages::LeafCertificate>& outcome);
   bool somebody_waits(const order& which) const;
 
   std::map<order, kept> kept_;
   std::map<std::uint64_t, question> waiting_;  // by id
   std::set<std::string> former_roots_;         // ids
-  std::vector<order> orders_;
+  std::deque<order> urgent_;                   // there is no valid certificate
+  std::deque<order> renewals_;
+  std::set<order> in_flight_;
   std::vector<answer> answers_;
   std::minstd_rand random_;
 };

@@ -75,6 +75,8 @@ class leaf_keeper_state {
   using promise = caf::typed_response_promise<m::LeafCertificate>;
 
   caf::result<m::LeafCertificate> on_query(const m::LeafQuery& query) {
+    if (auto valid = check_service_name(query.service()); !valid)
+      return to_caf(valid.error());
     const auto& context = query.context();
     if (auto may =
             authorize(needs_.access, context, resource::service, query.service(), access::write);

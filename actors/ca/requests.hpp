@@ -38,6 +38,7 @@ struct rule<m::CaSign> : answered<m::CaSigned, answerer::state_reader> {
     return authorize_name_write(who.by, resource::service, request.service());
   }
   static early_response<answer> settle(m::CaSign& request, const router::settling& here);
+  static bool route(m::CaSign& request, router::router_state& router);
   static agent_scope scope(const m::CaSign& /*request*/, const m::OtherNode& /*agent*/) {
     return agent_scope::token;
   }

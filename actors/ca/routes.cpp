@@ -7,6 +7,7 @@
 #include "actors/ca/authority_queries.hpp"
 #include "actors/ca/enrollment_flow.hpp"
 #include "actors/ca/enrollment_queries.hpp"
+#include "actors/ca/leaf_core.hpp"
 #include "actors/ca/requests.hpp"
 #include "actors/rpc/request_types.hpp"
 #include "messages/failure_text.hpp"
@@ -65,6 +66,8 @@ early_response<m::CaConfigured> rule<m::CaConfigure>::settle(m::CaConfigure& req
 
 early_response<m::CaSigned> rule<m::CaSign>::settle(m::CaSign& request,
                                                     const router::settling& here) {
+  if (auto valid = leaves::check_service_name(request.service()); !valid)
+    return valid.error();
   request.set_now_ns(here.unix_now_ns ? here.unix_now_ns() : 0);
   request.set_datacenter(here.datacenter);
   return no_authority<answer>(here);

@@ -44,6 +44,7 @@ std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& tx
                                              const ConfigEntriesQuery& request,
                                              const messages::filter::expression&, acl_view& view,
                                              messages::ConfigEntries& out) {
+  const auto rows_left = txn.rows_left();
   const auto index = request.has_page()
                          ? storage::read_config_entries(txn, request.page(), out)
                          : storage::read_config_entries(txn, request.kind(), request.name(), out);
@@ -53,8 +54,9 @@ std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& tx
     out.set_incomplete(true);
     out.clear_last();  // it may name a hidden entry
   }
-  if (const auto filter =
-          config_entries::entry_filter::compile(request.kind(), request.options().filter()))
+  const auto filter =
+      config_entries::entry_filter::compile(request.kind(), request.options().filter());
+  if (filter && txn.spend((rows_left - txn.rows_left()) * (filter->cost() - 1)))
     keep_if(*out.mutable_entries(), [&](const auto& entry) { return filter->matches(entry); });
   return index;
 }

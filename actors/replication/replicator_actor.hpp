@@ -68,6 +68,7 @@ class replicator {
     Request request;
     request.mutable_context()->set_datacenter(datacenter);
     request.mutable_context()->set_token(needs_.token());
+    request.mutable_context()->set_rate_exempt(true);
     return request;
   }
   // Unrestricted in this datacenter; another one authorizes it as an agent's request.

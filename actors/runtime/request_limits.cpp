@@ -2,6 +2,7 @@
 
 #include "actors/rpc/request_type.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors {
 
@@ -37,6 +38,10 @@ messages::result<void> request_limits::admit(std::string_view message, rate_limi
         message, writes_something ? "write" : "read", enforces);
   if (!enforces)
     return {};
+  if (writes_something)
+    messages::limit_reached<"write_rate">();
+  else
+    messages::limit_reached<"read_rate">();
   if (writes_something && leads_ != nullptr && leads_->leads())
     return messages::failure{messages::errc::unavailable,
                              "rate limit exceeded for operation that can only be performed by the "

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "gateway/http/url.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::gateway {
@@ -230,6 +231,7 @@ admission admit(api_request& request, const gateway_options& options) {
 }
 
 api_response body_too_large(const api_request& request, std::size_t bytes, std::size_t bytes_max) {
+  messages::limit_reached<"request_body_bytes_max">();
   std::string text = "Request body(" + std::to_string(bytes) +
                      " bytes) too large, max size: " + std::to_string(bytes_max) + " bytes.";
   std::string_view setting;

@@ -10,6 +10,7 @@
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/catalog/overview.hpp"
 #include "gateway/http/front_door.hpp"
+#include "gateway/http/request_body.hpp"
 #include "gateway/http/request_log.hpp"
 #include "gateway/http/server/gzip.hpp"
 #include "gateway/http/ui_files.hpp"
@@ -22,6 +23,8 @@ using namespace std::chrono_literals;
 using std::chrono::nanoseconds;
 
 constexpr auto tick_interval = 1s;
+// Of a reply. Its JSON is some times as long, and takes milliseconds to write and compress.
+constexpr std::size_t rendered_here_bytes_max = 2 * messages::limits::io_thread_bytes_max;
 
 // A ticket is lane, generation and place: unique in the process for longer than anything waits.
 constexpr int place_bits = 24;
@@ -47,6 +50,24 @@ std::string sidecar_token_of(const google::protobuf::Message& message) {
 bool is_acl_route(std::string_view path) {
   return path.starts_with("/v1/acl/") || path.starts_with("/v1/agent/token/") ||
          path == "/v1/agent/acl-refusals";
+}
+
+// On a worker: a file of ui_config.dir waits for the disk, and any may be compressed.
+void serve_ui_file(gateway& self, exchange& what) {
+  const auto response = std::make_shared<api_response>();
+  api_request request;
+  request.path = what.request.path;
+  request.takes_gzip = what.request.takes_gzip;
+  const auto ticket = self.wait(what, messages::limits::large_answer_timeout);
+  self.thread().run_beside(
+      [response, request = std::move(request), &options = self.options()] {
+        *response = ui_file(request.path, options);
+        pack(*response, request);
+      },
+      [&self, alive = self.entry(), ticket, response] {
+        if (auto* waiting = self.take(ticket))
+          waiting->respond(std::move(*response));
+      });
 }
 
 }  // namespace
@@ -112,18 +133,13 @@ api_response gateway::too_large(const exchange& what, std::size_t bytes) const {
 }
 
 std::size_t gateway::body_bytes_max(const api_request& request) const {
-  if (request.path.starts_with("/v1/kv/"))
-    return options_.kv_value_bytes_max;
-  if (request.path == "/v1/snapshot")  // it goes to the disk
-    return messages::limits::snapshot_bytes_max;
-  // Whoever allows for larger values means those of transactions, too.
-  return request.path == "/v1/txn" ? std::max(options_.txn_bytes_max, options_.kv_value_bytes_max)
-                                   : options_.body_bytes_max;
+  return body_limit_of(request, options_);
 }
 
 void gateway::handle(exchange& what) {
   what.ticket = 0;
   what.may_block = false;
+  what.parse_elsewhere = is_slow_to_parse(what.request) ? &parse_on_worker : nullptr;
   if (what.run != nullptr) {
     what.began = system().clock().now();
     if (options_.acl_enabled || !is_acl_route(what.request.path) || knows({}))
@@ -136,7 +152,7 @@ void gateway::handle(exchange& what) {
     });
   }
   log_finished(what.request, 0s);
-  what.respond(ui_file(what.request.path, options_));
+  serve_ui_file(*this, what);
 }
 
 void gateway::abandon(exchange& what) {
@@ -178,6 +194,7 @@ void gateway::when_known(const messages::RequestContext& asked, std::function<vo
     return then();
   messages::AclRightsQuery query;
   query.mutable_context()->set_token(asked.token());
+  query.mutable_context()->set_rate_exempt(true);  // no rate limit may delay a revocation
   // A server catches up with the leader or the primary datacenter on the way to the response.
   const bool is_client = needs_.access->wants_to_be_told();
   if (is_client)
@@ -214,11 +231,6 @@ void gateway::when_allowed(exchange& what, actors::resource of, const std::strin
     else
       respond(*waiting, render_failure(allowed.error()));
   });
-}
-
-messages::result<void> gateway::admit_one(std::string_view message) const {
-  return needs_.limits ? needs_.limits->admit(message, system().clock().now())
-                       : messages::result<void>();
 }
 
 std::uint64_t gateway::wait(exchange& what, std::chrono::nanoseconds limit) {
@@ -322,6 +334,7 @@ void gateway::on_answer(std::uint64_t ticket, google::protobuf::Message& reply, 
   const auto& request = waits->what->request;
   if (waits->what->audit)
     waits->what->audit->note_reply(reply);
+  is_large = is_large || reply.ByteSizeLong() > rendered_here_bytes_max;
   auto response = is_large ? api_response() : how.answer(reply, request);
   if (how.shared == sharing::when_worth_it &&
       (is_large || response.body.size() >= messages::limits::gzip_bytes_min))
@@ -367,6 +380,8 @@ void gateway::render_beside(std::uint64_t ticket, google::protobuf::Message& rep
 }
 
 void gateway::note_finished(const exchange& what) {
+  if (what.run == nullptr)  // a file of the UI that timed out
+    return;
   const auto latency = system().clock().now() - what.began;
   times_.add(*what.found, what.request.method, latency);
   log_finished(what.request, latency);
@@ -428,16 +443,10 @@ void respond(gateway& self, exchange& what, api_response response) {
   self.respond(what, std::move(response));
 }
 
-std::uint64_t wait_for_answer(gateway& self, exchange& what, target whom,
+std::uint64_t wait_for_answer(gateway& self, exchange& what, target /*whom*/,
                               const google::protobuf::Message& message, nanoseconds limit) {
   if (what.audit)
     what.audit->note_request(message);
-  if (whom == target::router) {
-    if (auto admitted = self.admit_one(message.GetDescriptor()->name()); !admitted) {
-      self.respond(what, render_failure(admitted.error()));
-      return 0;
-    }
-  }
   return self.wait(what, limit);
 }
 

@@ -29,7 +29,8 @@ class own_request final : public exchange {
 
   void respond(api_response response) override {
     is_waiting_ = false;
-    if (response.shared_body)
+    // Streams share what they derive from a body, so they take it as it is.
+    if (response.shared_body && !response.memo)
       response.body = *std::exchange(response.shared_body, nullptr);
     done_(std::move(response));
   }

@@ -6,6 +6,7 @@
 
 #include "gateway/http/server/gzip.hpp"
 #include "gateway/http/streams/list_changes.hpp"
+#include "gateway/http/streams/stream_memo.hpp"
 
 namespace troupe::gateway {
 
@@ -42,6 +43,8 @@ api_request common_part_of(const api_request& request) {
   common.tail_at = request.tail_at;
   common.query = request.query;
   std::erase_if(common.query, is_of_one_asker);
+  if (has_position(request))
+    common.own_asker = stream_asker;
   common.takes_gzip = request.takes_gzip;
   common.pretty = request.pretty;
   common.datacenter = request.datacenter;
@@ -57,6 +60,8 @@ shared_response::shared_response(api_response rendered, const api_request& reque
   common_.of_the_api = true;
   pack(common_, request);
   common_.shared_body = std::make_shared<const std::string>(std::exchange(common_.body, {}));
+  if (request.own_asker == stream_asker && common_.status == 200)
+    common_.memo = std::make_shared<stream_memo>();
 }
 
 api_response shared_response::for_one(const messages::QueryMeta& meta) const {

@@ -1,6 +1,7 @@
 // ?filter= over the entries of one kind.
 #pragma once
 
+#include <cstddef>
 #include <string_view>
 
 #include "messages/config_entry/config_entry.pb.h"
@@ -15,6 +16,7 @@ class entry_filter {
   static result<entry_filter> compile(std::string_view kind, std::string_view text);
 
   bool matches(const ConfigEntry& entry) const;
+  std::size_t cost() const { return by_.cost(); }
 
  private:
   explicit entry_filter(filter::expression by) : by_(std::move(by)) {}

@@ -252,11 +252,17 @@ class binder {
       return refused("Failed to compile regular expression " + go_quote(pattern) + ": " +
                      compiled.error().detail);
     what.pattern = *std::move(compiled);
+    patterns_size_ += program_size(*what.pattern);
+    if (patterns_size_ > limits::filter_regexps_size_max) {
+      limit_reached<"filter_regexps_size_max">();
+      return refused("the regular expressions are too large together");
+    }
     return {};
   }
 
   const Descriptor& root_;
   std::size_t patterns_ = 0;
+  std::size_t patterns_size_ = 0;
 };
 
 }  // namespace

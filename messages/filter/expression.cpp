@@ -182,6 +182,21 @@ bool holds(const node& what, const Message& message) {
   return false;
 }
 
+// In comparisons, of which about 16 take as long as reading a row.
+std::size_t work_of(const node& tree) {
+  // Beyond it a single long value may take milliseconds.
+  constexpr std::size_t cheap_pattern_max = 256;
+  constexpr std::size_t unbounded = std::size_t{1} << 20;
+  std::size_t work = 1;
+  for (const auto& child : tree.children)
+    work += work_of(child);
+  if (tree.what.pattern) {
+    const auto size = program_size(*tree.what.pattern);
+    work += size > cheap_pattern_max ? unbounded : size;
+  }
+  return work;
+}
+
 failure explained(const failure& why) {
   return {errc::failed, "Failed to create boolean expression evaluator: " + why.detail};
 }
@@ -200,6 +215,8 @@ result<expression> expression::compile(std::string_view text,
   if (!bound)
     return explained(bound.error());
   out.root_ = std::make_shared<const node>(*std::move(bound));
+  constexpr std::size_t comparisons_a_row = 16;
+  out.cost_ = 1 + work_of(*out.root_) / comparisons_a_row;
   return out;
 }
 

@@ -92,6 +92,10 @@ result<std::shared_ptr<const re2::RE2>> compile_go_regexp(std::string_view patte
                      part + "`"};
 }
 
+std::size_t program_size(const re2::RE2& pattern) {
+  return static_cast<std::size_t>(pattern.ProgramSize());
+}
+
 bool matches_anywhere(const re2::RE2& pattern, std::string_view text) {
   return RE2::PartialMatch(re2::StringPiece(text.data(), text.size()), pattern);
 }

@@ -24,6 +24,9 @@ enum class regexp_groups : std::uint8_t { ignored, kept };
 result<std::shared_ptr<const re2::RE2>> compile_go_regexp(
     std::string_view pattern, regexp_groups groups = regexp_groups::ignored);
 
+// In instructions. Compiling, and at worst matching one byte, takes time in proportion.
+std::size_t program_size(const re2::RE2& pattern);
+
 // Whether the pattern matches anywhere in `text`.
 bool matches_anywhere(const re2::RE2& pattern, std::string_view text);
 

@@ -124,6 +124,8 @@ class reader {
     at_ += value.size();
     return value;
   }
+  // Without its quotes, if it is a number in quotes and the field takes that.
+  std::string_view take_number(const target& to);
   void skip() { take(); }
   void skip_marks() {
     while (is_blank(next()) || next() == ',' || next() == ':')
@@ -443,13 +445,22 @@ bool store(std::string_view value, const target& to, setter<Number> set, setter<
   return true;
 }
 
+std::string_view reader::take_number(const target& to) {
+  const auto value = take();
+  if (!starts_text(value) || !to.plan.field->options().GetExtension(quotable))
+    return value;
+  const auto inner = value.substr(1, value.size() - 2);
+  const auto number = parse_number<double>(inner);
+  return number && std::isfinite(*number) && starts_number(inner) ? inner : value;
+}
+
 void reader::integer(const target& to) {
   using google::protobuf::Reflection;
   if (to.plan.notation == DURATION || to.plan.notation == DURATION_NUMBER)
     return duration(to);
   if (to.plan.notation == TIME)
     return time(to);
-  const auto value = take();
+  const auto value = take_number(to);
   if (!starts_number(value) && !is_null(value))
     return wrong_kind(kind_name(value), to.plan.go_element_type);
   bool stored = false;
@@ -471,7 +482,7 @@ void reader::integer(const target& to) {
 }
 
 void reader::floating(const target& to) {
-  const auto value = take();
+  const auto value = take_number(to);
   if (!starts_number(value) && !is_null(value))
     return wrong_kind(kind_name(value), to.plan.go_element_type);
   const auto number = is_null(value) ? 0.0 : parse_double(value);

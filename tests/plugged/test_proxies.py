@@ -1,9 +1,11 @@
-"""Proxies that ask the agent's DNS for their servers."""
+"""Proxies that ask the agent's DNS for their servers, and one in front of its event streams."""
 
 import http.client
+import types
 
 from plugged.program import SECONDS
 from support.agent import wait_for
+from support.events import events
 from support.ports import free_port
 
 # As HAProxy's documentation has it for Consul; what it logs and how long it waits aside.
@@ -43,8 +45,7 @@ http {{
   server {{
     listen 127.0.0.1:{port};
     location / {{
-      set $upstream web.service.consul;
-      proxy_pass http://$upstream:{web};
+      {location}
     }}
   }}
 }}
@@ -87,6 +88,22 @@ def test_nginx_asks_again_for_the_addresses(agent, programs, instances):
     first = instances("web", "web1", address="127.0.0.2", port=web)
     second = instances("web", "web2", address="127.0.0.3", port=web)
     proxy = programs("nginx")
-    file = proxy.write("nginx.conf", NGINX.format(home=proxy.home, port=port, dns=agent.ports["dns"], web=web))
+    location = f"set $upstream web.service.consul; proxy_pass http://$upstream:{web};"
+    file = proxy.write("nginx.conf", NGINX.format(home=proxy.home, port=port, dns=agent.ports["dns"], location=location))
     proxy.start("-c", file, "-e", "stderr", "-g", "daemon off;")
     follows_the_checks(port, first, second)
+
+
+def test_events_and_keep_alives_pass_a_default_nginx(agents, programs):
+    server, port = agents(), free_port()
+    proxy = programs("nginx")
+    location = f"proxy_pass http://127.0.0.1:{server.port};"
+    file = proxy.write("nginx.conf", NGINX.format(home=proxy.home, port=port, dns=free_port(), location=location))
+    proxy.start("-c", file, "-e", "stderr", "-g", "daemon off;")
+    stream = wait_for(lambda: events(types.SimpleNamespace(port=port), "/v1/kv/a?raw&stream&wait=200ms"), SECONDS, what="nginx")
+    assert stream.next().data is None
+    for value in ("small", "large" * 50_000):
+        server.put("/v1/kv/a", f'"{value}"')
+        assert stream.next().data == value
+    assert [stream.line() for _ in range(4)] == [":", "", ":", ""]
+    stream.close()

@@ -134,10 +134,12 @@ class state_restorer_state {
             [this](const caf::error& why) { on_failed(from_caf(why)); });
   }
 
-  // Without a leader from the beginning nothing is lost if it is told.
+  // Without a leader, or over a rate limit, from the beginning nothing is lost if it is told.
   void on_failed(const m::failure& why) {
     const bool is_late = self_->clock().now() - now_->since >= limits::snapshot_restore_patience;
-    if (!may_pass(why.code) || is_late || (!now_->has_begun && why.code == errc::no_leader))
+    const bool is_refused = why.code == errc::no_leader || why.code == errc::too_many_requests ||
+                            why.detail.starts_with("rate limit exceeded");
+    if (!may_pass(why.code) || is_late || (!now_->has_begun && is_refused))
       return end(why);
     now_->has_begun = now_->has_begun || why.code != errc::no_leader;
     now_->may_be_done = now_->step.has_finish();

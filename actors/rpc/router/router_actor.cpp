@@ -6,12 +6,38 @@
 #include <caf/actor_system.hpp>
 #include <caf/result.hpp>
 
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/runtime/request_limits.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::router {
 
 using messages::errc;
 using messages::failure;
+
+namespace {
+
+// Validation comes before authorization, and a small config entry may hold many regular
+// expressions. Keys and the rows of a restore are bytes, which nothing looks into.
+bool is_slow_to_settle(const request_type::message& request) {
+  if (request.GetDescriptor() != m::Propose::descriptor())
+    return false;
+  const auto& proposal = static_cast<const m::Propose&>(request);
+  const auto& command = proposal.command();
+  if (proposal.context().this_node() || command.has_kv() || command.has_restore())
+    return false;
+  return command.has_config_entry_set() || command.ByteSizeLong() > m::limits::io_thread_bytes_max;
+}
+
+failure rpc_rate_exceeded(router_metrics& metrics) {
+  metrics.exceeded.add();
+  m::limit_reached<"rpc_rate">();
+  return {errc::too_many_requests, "RPC rate limit exceeded"};
+}
+
+}  // namespace
 
 router_state::router_state(caf::actor_config& config, io_thread& home, router_needs needs)
     : io_actor(config, home),
@@ -46,7 +72,12 @@ router_actor::behavior_type router_state::make_behavior() {
 // -- the way of every request ----------------------------------------------------------
 
 void router_state::handle(const request_type& type, caf::message content) {
+  const auto& envelope = *current_mailbox_element();
+  if (auto settled = settled_.extract({envelope.sender.get(), envelope.mid.integer_value()}))
+    return dispatch(type, std::move(content), std::move(settled.mapped()));
   auto& request = m::mutable_protobuf_in(content);
+  if (auto admitted = admit(type, request); !admitted)
+    return fail(admitted.error());
   type.redirect(request, *this);
   if (is_for_another(type, request))
     return forward(type, std::move(content));
@@ -57,7 +88,57 @@ void router_state::handle(const request_type& type, caf::message content) {
     if (const auto secret = type.unresolved_token(request, *this); !secret.empty())
       return resolve_first(secret, std::move(content));
   }
+  if (envelope.mid.is_request() && is_slow_to_settle(request))
+    return settle_on_worker(type, std::move(content), is_certain);
   auto outcome = type.settle(request, settling_);
+  dispatch(type, std::move(content), {std::move(outcome), is_certain});
+}
+
+// What a server's own HTTP and DNS clients ask, directly or through its caches, counts here, once.
+// Other nodes' requests were counted by the link that they came on.
+messages::result<void> router_state::admit(const request_type& type,
+                                           request_type::message& request) {
+  if (!needs_.limits)
+    return {};
+  auto& context = type.mutable_context(request);
+  const bool is_exempt = context.rate_exempt() || context.this_node() ||
+                         current_sender().get() == ctrl() || !type.is_rate_limited(request);
+  context.set_rate_exempt(true);
+  if (is_exempt)
+    return {};
+  const auto at = now();
+  if (needs_.calls && !needs_.calls->take(at))
+    return rpc_rate_exceeded(metrics_);
+  return needs_.limits->admit(type.name(), at);
+}
+
+// The rest needs the request to be the current message, so it goes through the mailbox again.
+void router_state::settle_on_worker(const request_type& type, caf::message content,
+                                    bool is_certain) {
+  struct job {
+    caf::message content;
+    settling here;
+    request_type::outcome outcome = {};
+  };
+  const auto work = std::make_shared<job>(job{std::move(content), settling_});
+  work->here.random_number = random_seed;
+  home().run_beside(
+      [work, &type] {
+        work->outcome = type.settle(m::mutable_protobuf_in(work->content), work->here);
+      },
+      [this, alive = keep_alive(), work, is_certain, response = make_response_promise()]() mutable {
+        if (has_exited_)
+          return;
+        settled_[{response.source().get(), response.id().integer_value()}] = {
+            std::move(work->outcome), is_certain};
+        handle_again(response, std::move(work->content));
+      });
+}
+
+void router_state::dispatch(const request_type& type, caf::message content,
+                            settled_request settled) {
+  auto& request = m::mutable_protobuf_in(content);
+  auto& [outcome, is_certain] = settled;
   // A malformed request is refused as such, unless the reason is not for every caller to learn.
   if (!outcome || type.is.authorizes_first) {
     auto denial = refuse_forbidden(type, request);
@@ -182,10 +263,8 @@ std::vector<std::string> router_state::other_datacenters() const {
 
 void router_state::forward(const request_type& type, caf::message content) {
   const auto& request = m::protobuf_in(content);
-  if (is_client() && needs_.calls && type.is_rate_limited(request) && !needs_.calls->take(now())) {
-    metrics_.exceeded.add();
-    return fail({errc::too_many_requests, "RPC rate limit exceeded"});
-  }
+  if (is_client() && needs_.calls && type.is_rate_limited(request) && !needs_.calls->take(now()))
+    return fail(rpc_rate_exceeded(metrics_));
   if (auto encodable = type.check_encodable(request); !encodable)
     return fail(encodable.error());
   forward(travelling_request(type, std::move(content)));

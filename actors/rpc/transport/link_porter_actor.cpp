@@ -8,6 +8,7 @@
 #include <caf/error.hpp>
 #include <caf/sec.hpp>
 
+#include "actors/rpc/request_type.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/limit_reached.hpp"
@@ -25,6 +26,18 @@ constexpr nanoseconds sweep_interval = std::chrono::milliseconds{100};
 // pong; but before the other side has to wait for it.
 constexpr std::size_t confirmations_max = messages::limits::link_one_way_in_flight_max / 4;
 constexpr std::size_t confirmed_bytes_max = messages::limits::link_one_way_in_flight_bytes_max / 4;
+
+// Counts the request, and tells the router that it has been counted.
+messages::result<void> admit_from_link(request_limits& limits, const message_kind& kind,
+                                       caf::message& content, rate_limit::time_point now) {
+  if (const auto* type = find_request_type(std::string_view(kind.name))) {
+    auto& request = m::mutable_protobuf_in(content);
+    type->mutable_context(request).set_rate_exempt(true);
+    if (!type->is_rate_limited(request))
+      return {};
+  }
+  return limits.admit(kind.name, now);
+}
 
 }  // namespace
 
@@ -163,13 +176,13 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request) {
   if (request.for_raft_peer() && !from.may_reach_raft)
     return refuse(number, request.ticket(),
                   {errc::forbidden, "only servers may make this request"});
-  if (needs_.limits && !request.for_raft_peer() && !kind->one_way) {
-    if (auto admitted = needs_.limits->admit(kind->name, now()); !admitted)
-      return refuse(number, request.ticket(), admitted.error());
-  }
   auto content = kind->from_bytes(request.content(), from.peer);
   if (content.empty())
     return refuse(number, request.ticket(), {errc::bad_request, "malformed RPC request"});
+  if (needs_.limits && !request.for_raft_peer() && !kind->one_way) {
+    if (auto admitted = admit_from_link(*needs_.limits, *kind, content, now()); !admitted)
+      return refuse(number, request.ticket(), admitted.error());
+  }
   const auto to = request.for_raft_peer() ? caf::actor_cast<caf::strong_actor_ptr>(needs_.raft_peer)
                                           : caf::actor_cast<caf::strong_actor_ptr>(needs_.router);
   if (!to)

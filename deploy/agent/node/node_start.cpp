@@ -9,6 +9,7 @@
 #include "actors/agent/registry/local_registry_actor.hpp"
 #include "actors/agent/self/agent_self_actor.hpp"
 #include "actors/ca/leaf_keeper_actor.hpp"
+#include "actors/ca/signing_limit.hpp"
 #include "actors/catalog/catalog_actor.hpp"
 #include "actors/catalog/kept_overviews.hpp"
 #include "actors/cluster/autopilot/autopilot_actor.hpp"
@@ -248,6 +249,7 @@ actors::router::other_servers node::parts::other_servers() const {
 }
 
 void node::parts::start_routers() {
+  const auto signing = std::make_shared<actors::signing_limit>();
   for (std::size_t i = 0; i < threads.size(); ++i) {
     actors::router::router_needs needs;
     needs.datacenter = config.datacenter;
@@ -266,6 +268,8 @@ void node::parts::start_routers() {
       needs.coordinates = caf::actor_cast<caf::actor>(coordinates);
       needs.pools = caf::actor_cast<caf::actor>(pools);
       needs.leads = &leads;
+      needs.limits = limits;
+      needs.signing = signing;
       needs.autopilot = caf::actor_cast<caf::actor>(autopilot);
       needs.archives = caf::actor_cast<caf::actor>(archives);
       if (config.enrollment.gives_certificates())

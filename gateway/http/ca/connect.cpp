@@ -69,6 +69,10 @@ api_response connect_ca_configuration::render(m::CaConfigurations& answer,
   response.content_type = json_type;
   m::json_writer out(response.body, http.pretty);
   out.begin_object().key("Provider").text(shown.provider()).key("Config").begin_object();
+  if (settings.has_csr_max_concurrent())
+    out.key("CSRMaxConcurrent").number(std::int64_t{settings.csr_max_concurrent()});
+  if (settings.has_csr_max_per_second())
+    out.key("CSRMaxPerSecond").number(settings.csr_max_per_second());
   out.key("IntermediateCertTTL").text(time_text(settings.intermediate_cert_ttl()));
   out.key("LeafCertTTL").text(time_text(settings.leaf_cert_ttl()));
   if (settings.private_key_bits() != 0)

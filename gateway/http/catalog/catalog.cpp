@@ -1,6 +1,8 @@
 #include "gateway/http/catalog/catalog.hpp"
 
 #include <map>
+#include <set>
+#include <string_view>
 
 #include "gateway/http/streams/list_changes.hpp"
 
@@ -48,8 +50,9 @@ result<m::ServiceSelection> parse_service_selection(const api_request& http,
   selection.set_service(std::move(*service));
   selection.set_by(by);
   selection.set_peer(std::string(http.value("peer")));
+  std::set<std::string_view> seen;  // each instance is checked for each, so none is repeated
   for (const auto& each : http.query)
-    if (each.name == "tag")
+    if (each.name == "tag" && seen.insert(each.value).second)
       selection.add_tags(each.value);
   return selection;
 }

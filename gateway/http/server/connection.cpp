@@ -10,6 +10,7 @@
 
 #include "actors/runtime/prefetch.hpp"
 #include "gateway/http/server/lane.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::gateway {
 
@@ -163,6 +164,10 @@ bool connection::parse_some() {
   const bool had_begun = parser_->has_begun();
   const auto used = parser_->read(buffer_.data(), failed);
   buffer_.consume(used);
+  // Beast waits without limit for the end of a chunk's size line, or of a trailer.
+  if (failed == http::error::need_more && phase_ == phase::body &&
+      buffer_.size() > home_->options().header_bytes_max)
+    failed = http::error::buffer_overflow;
   if (failed == http::error::need_more) {
     if (!had_begun && parser_->has_begun())
       due_in(home_->options().header_timeout);
@@ -262,6 +267,8 @@ void connection::refuse_malformed(const boost::system::error_code& why) {
   phase_ = phase::answering;
   body_is_left_ = true;
   auto response = text_response(400, "400 Bad Request");
+  if (why == http::error::header_limit || why == http::error::buffer_overflow)
+    messages::limit_reached<"request_header_bytes_max">();
   if (why == http::error::header_limit)
     response = text_response(431, "431 Request Header Fields Too Large");
   else if (parser_->has_unknown_coding())
@@ -318,8 +325,10 @@ void connection::respond(api_response response) {
   const auto size = [&] {
     return response.shared_body ? response.shared_body->size() : response.body.size();
   };
-  if (size() > joined_body_bytes_max && home_->unfetched().are_too_many())
+  if (size() > joined_body_bytes_max && home_->unfetched().are_too_many()) {
+    messages::limit_reached<"unfetched_answers_bytes_max">();
     response = text_response(503, std::string(crowded));
+  }
   if (audit)
     home_->audit()->finish(*this, &response);
   home_->entry().finish(response, request);
@@ -372,11 +381,36 @@ void connection::respond_with(api_response head, std::unique_ptr<body_stream> bo
 void connection::stream_more() {
   if (phase_ != phase::streaming || writing_)
     return;
-  auto piece = stream_->take();
-  auto now = stream_->now();
   due_tick_ = UINT64_MAX;
   held_ = {};
   give_back(body_);
+  body_.clear();
+  shared_body_.reset();
+  written_ = 0;
+  out_.assign(std::exchange(owed_, {}));
+  if (!out_.empty())
+    return write_more();
+  if (!home_->unfetched().are_too_many()) {
+    if (auto shared = stream_->take_shared())
+      return stream_shared(std::move(shared));
+  }
+  stream_piece(stream_->take());
+}
+
+// Without a copy; the chunk's end follows by itself.
+void connection::stream_shared(std::shared_ptr<const std::string> piece) {
+  shared_body_ = std::move(piece);
+  held_ = {home_->unfetched(),
+           shared_body_->size() / static_cast<std::size_t>(shared_body_.use_count())};
+  if (!parser_->is_http_1_0()) {
+    begin_chunk(shared_body_->size());
+    owed_ = "\r\n";
+  }
+  write_more();
+}
+
+void connection::stream_piece(std::string piece) {
+  auto now = stream_->now();
   if (piece.empty() && now == body_stream::state::goes_on)
     return;
   // Who speaks HTTP/1.0 sees no end but the connection's.
@@ -387,16 +421,15 @@ void connection::stream_more() {
     return close();
   }
   if (piece.size() > joined_body_bytes_max && home_->unfetched().are_too_many()) {
+    messages::limit_reached<"unfetched_answers_bytes_max">();
     piece = stream_->last_word(crowded);
     now = body_stream::state::ended;
     close_after_ = true;
   }
   held_ = {home_->unfetched(), piece.capacity()};
-  out_.clear();
   if (!parser_->is_http_1_0())
     make_chunk(piece, now == body_stream::state::ended);
   body_ = std::move(piece);
-  written_ = 0;
   if (now == body_stream::state::ended) {
     close_after_ = close_after_ || parser_->is_http_1_0();
     phase_ = phase::writing;
@@ -404,11 +437,15 @@ void connection::stream_more() {
   write_more();
 }
 
+void connection::begin_chunk(std::size_t bytes) {
+  std::array<char, 2 * sizeof(std::size_t)> digits{};
+  const auto end = std::to_chars(digits.begin(), digits.end(), bytes, 16).ptr;
+  out_.assign(digits.data(), end).append("\r\n");
+}
+
 void connection::make_chunk(std::string& piece, bool is_last) {
   if (!piece.empty()) {
-    std::array<char, 2 * sizeof(std::size_t)> digits{};
-    const auto end = std::to_chars(digits.begin(), digits.end(), piece.size(), 16).ptr;
-    out_.assign(digits.data(), end).append("\r\n");
+    begin_chunk(piece.size());
     piece.append("\r\n");
   }
   if (is_last)

@@ -65,6 +65,9 @@ class connection final : public exchange {
   void put_head(const api_response& response);
   const std::string& body() const { return shared_body_ ? *shared_body_ : body_; }
   void stream_more();
+  void stream_piece(std::string piece);
+  void stream_shared(std::shared_ptr<const std::string> piece);
+  void begin_chunk(std::size_t bytes);
   void make_chunk(std::string& piece, bool is_last);
   void write_more();
   void on_written(const boost::system::error_code& failed, std::size_t bytes);
@@ -80,9 +83,9 @@ class connection final : public exchange {
   std::optional<request_parser> parser_;
   std::optional<api_response> early_;
   std::unique_ptr<body_stream> stream_;
-  std::string_view owed_;                           // of a "100 Continue": goes before the answer
-  std::string out_;                                 // head, and body if it is small
-  std::string body_;                                // a large one
+  std::string_view owed_;  // to go next: of a "100 Continue", or a chunk's end
+  std::string out_;        // head, and body if it is small
+  std::string body_;       // a large one
   std::shared_ptr<const std::string> shared_body_;  // or this
   unfetched_answers::share held_;                   // of either
   std::size_t written_ = 0;

@@ -9,6 +9,7 @@
 
 #include "actors/net/listener.hpp"
 #include "gateway/http/server/lane.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::gateway {
 
@@ -21,6 +22,7 @@ using messages::result;
 namespace {
 
 void refuse_crowd(net::byte_stream& client) {
+  messages::limit_reached<"connections_per_client_max">();
   constexpr std::string_view text =
       "Your IP is issuing too many concurrent connections, please rate limit your calls\n";
   const std::string head =

@@ -49,7 +49,7 @@ bool has_only_changes(const api_response& response) {
 
 std::vector<list_change> changes_in(const api_response& response) {
   std::vector<list_change> changes;
-  for (std::string_view rest = response.body; !rest.empty();) {
+  for (std::string_view rest = *response.shared_body; !rest.empty();) {
     auto line = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(std::min(rest.size(), line.size() + 1));
     const auto index = take_number(line);

@@ -34,7 +34,7 @@ struct list_change {
 api_response changes_response(const messages::QueryMeta& meta);
 void add_change(api_response& response, const list_change& change);
 bool has_only_changes(const api_response& response);
-// Views of its body.
+// Views of its shared_body.
 std::vector<list_change> changes_in(const api_response& response);
 
 }  // namespace troupe::gateway

@@ -1,8 +1,8 @@
 #include "gateway/http/streams/row_changes.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <functional>
-#include <iterator>
 #include <utility>
 
 #include "messages/json/json_scanner.hpp"
@@ -79,54 +79,98 @@ std::string name_of(const json_part& row, row_names names) {
   return name + "}";
 }
 
-std::string text_of(const json_part& row) {
-  if (row.name.empty())
-    return std::string(row.value);
-  return "{" + std::string(row.name) + ":" + std::string(row.value) + "}";
+// Of a member, with its name.
+std::string_view span_of(const json_part& row) {
+  return row.name.empty() ? row.value : std::string_view(row.name.begin(), row.value.end());
 }
+
+std::string text_of(std::string_view span, std::string_view whole) {
+  return whole.starts_with('{') ? "{" + std::string(span) + "}" : std::string(span);
+}
+
+known_row known_row_of(const json_part& row, row_names names) {
+  return {name_of(row, names), std::hash<std::string_view>()(row.value)};
+}
+
+// A node, and what is on it, stays the same row of the catalog when it is spelled in another case.
+std::string key_of(const known_row& row, row_names names) {
+  return !names.empty() && names.front().shown == "Node" ? messages::folded(row.name) : row.name;
+}
+
+std::atomic<std::uint64_t> last_table_serial{0};
 
 }  // namespace
 
-// A node, and what is on it, stays the same row of the catalog when it is spelled in another case.
-std::string row_changes::key_of(const std::string& name) const {
-  return !names_.empty() && names_.front().shown == "Node" ? messages::folded(name) : name;
+row_table::row_table(std::string_view body, row_names names) : serial_(++last_table_serial) {
+  for (json_parts parts(body); parts.next();) {
+    auto row = known_row_of(parts.part(), names);
+    auto key = key_of(row, names);
+    const auto span = span_of(parts.part());
+    rows_.emplace_hint(
+        rows_.end(), std::move(key),
+        entry{std::move(row), static_cast<std::size_t>(span.data() - body.data()), span.size()});
+  }
+}
+
+const known_row* row_changes::find(std::string_view key) const {
+  if (const auto changed = since_.find(key); changed != since_.end())
+    return changed->second ? &*changed->second : nullptr;
+  if (!table_)
+    return nullptr;
+  const auto found = table_->rows().find(key);
+  return found == table_->rows().end() ? nullptr : &found->second.row;
+}
+
+void row_changes::reset_to(std::shared_ptr<const row_table> now) {
+  table_ = std::move(now);
+  since_.clear();
 }
 
 void row_changes::take_one(std::string_view alone, bool is_gone, std::vector<change>& news) {
-  json_parts rows(alone);
-  if (!rows.next())
+  json_parts parts(alone);
+  if (!parts.next())
     return;
-  known_row row{name_of(rows.part(), names_), std::hash<std::string_view>()(rows.part().value)};
-  auto key = key_of(row.name);
-  const auto before = known_.extract(key);
-  if (before && (is_gone || before.mapped().name != row.name))
-    news.push_back({.is_removal = true, .data = before.mapped().name});
-  if (is_gone)
-    return;
-  if (!before || before.mapped() != row)
-    news.push_back({.is_removal = false, .data = text_of(rows.part())});
-  known_.emplace(std::move(key), std::move(row));
+  auto row = known_row_of(parts.part(), names_);
+  auto key = key_of(row, names_);
+  const auto* before = find(key);
+  if (before != nullptr && (is_gone || before->name != row.name))
+    news.push_back({.is_removal = true, .data = before->name});
+  if (!is_gone && (before == nullptr || *before != row))
+    news.push_back({.is_removal = false, .data = text_of(span_of(parts.part()), alone)});
+  if (!is_gone)
+    since_[std::move(key)] = std::move(row);
+  else if (table_ && table_->rows().contains(key))
+    since_[std::move(key)] = std::nullopt;
+  else
+    since_.erase(key);
 }
 
-std::vector<row_changes::change> row_changes::take_in(std::string_view answer) {
-  std::vector<change> written;
-  decltype(known_) now;
-  for (json_parts rows(answer); rows.next();) {
-    known_row row{name_of(rows.part(), names_), std::hash<std::string_view>()(rows.part().value)};
-    auto key = key_of(row.name);
-    const auto before = known_.find(key);
-    if (before == known_.end() || before->second != row)
-      written.push_back({.is_removal = false, .data = text_of(rows.part())});
-    now.emplace(std::move(key), std::move(row));
-  }
+std::vector<row_changes::change> row_changes::changes_to(const row_table& now,
+                                                         std::string_view body) const {
   std::vector<change> changes;
-  for (const auto& [key, row] : std::exchange(known_, std::move(now))) {
-    const auto still = known_.find(key);
-    if (still == known_.end() || still->second.name != row.name)
+  const auto remove_unless_kept = [&](const std::string& key, const known_row& row) {
+    const auto still = now.rows().find(key);
+    if (still == now.rows().end() || still->second.row.name != row.name)
       changes.push_back({.is_removal = true, .data = row.name});
+  };
+  if (table_) {
+    for (const auto& [key, each] : table_->rows()) {
+      if (!since_.contains(key))
+        remove_unless_kept(key, each.row);
+    }
   }
-  changes.insert(changes.end(), std::make_move_iterator(written.begin()),
-                 std::make_move_iterator(written.end()));
+  for (const auto& [key, row] : since_) {
+    if (row)
+      remove_unless_kept(key, *row);
+  }
+  std::vector<std::pair<std::size_t, std::size_t>> written;
+  for (const auto& [key, each] : now.rows()) {
+    if (const auto* before = find(key); before == nullptr || *before != each.row)
+      written.emplace_back(each.offset, each.bytes);
+  }
+  std::ranges::sort(written);
+  for (const auto& [offset, bytes] : written)
+    changes.push_back({.is_removal = false, .data = text_of(body.substr(offset, bytes), body)});
   return changes;
 }
 

@@ -2,8 +2,11 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +15,35 @@
 
 namespace troupe::gateway {
 
+struct known_row {
+  std::string name;  // as it was told
+  std::size_t fingerprint = 0;
+  bool operator==(const known_row&) const = default;
+};
+
+// The rows of one response. It never changes, so all streams that got that response share it.
+class row_table {
+ public:
+  struct entry {
+    known_row row;
+    std::size_t offset = 0;  // in the response
+    std::size_t bytes = 0;
+  };
+  using by_key = std::map<std::string, entry, std::less<>>;
+
+  // `body`: a list or an object as the API writes it, compact.
+  row_table(std::string_view body, row_names names);
+
+  const by_key& rows() const { return rows_; }
+  // No other table of this process has it; never 0.
+  std::uint64_t serial() const { return serial_; }
+
+ private:
+  by_key rows_;
+  std::uint64_t serial_;
+};
+
+// What one stream's client has: a table, and the single changes since.
 class row_changes {
  public:
   struct change {
@@ -21,21 +53,22 @@ class row_changes {
 
   explicit row_changes(row_names names) : names_(names) {}
 
-  // `answer`: a list or an object as the API writes it, compact. Removals come first.
-  std::vector<change> take_in(std::string_view answer);
-  // `alone`: such an answer with one row, which is so now, or gone. Adds what is news of it.
+  // From what the client has to `now`, the table of `body`. Removals come first.
+  std::vector<change> changes_to(const row_table& now, std::string_view body) const;
+  void reset_to(std::shared_ptr<const row_table> now);
+  // `alone`: a response with one row, which is so now, or gone. Adds what is news of it.
   void take_one(std::string_view alone, bool is_gone, std::vector<change>& news);
 
+  row_names names() const { return names_; }
+  // Of the table, if the client has exactly that; else 0.
+  std::uint64_t serial() const { return table_ && since_.empty() ? table_->serial() : 0; }
+
  private:
-  struct known_row {
-    std::string name;  // as it was told
-    std::size_t fingerprint = 0;
-    bool operator==(const known_row&) const = default;
-  };
-  std::string key_of(const std::string& name) const;
+  const known_row* find(std::string_view key) const;
 
   row_names names_;
-  std::map<std::string, known_row, std::less<>> known_;
+  std::shared_ptr<const row_table> table_;                              // null: no rows
+  std::map<std::string, std::optional<known_row>, std::less<>> since_;  // unset: removed
 };
 
 }  // namespace troupe::gateway

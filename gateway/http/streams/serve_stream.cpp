@@ -1,14 +1,15 @@
 // ?stream: asks the agent's own API one question again and again, and sends what event_maker makes
 // of the answers. Each is asked for once the client has taken the last, so a slow one misses
 // nothing that is current and nothing is kept for it.
-#include <algorithm>
-#include <array>
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "actors/runtime/outside.hpp"
+#include "actors/telemetry/metrics.hpp"
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/own_request.hpp"
@@ -28,11 +29,20 @@ constexpr std::string_view event_stream_type = "text/event-stream";
 constexpr std::string_view stream_filtered_header = "X-Consul-Results-Filtered-By-Acls";
 constexpr auto pause_after_failure = 1s;
 
-// What the stream says itself.
-bool is_of_one_answer(const query_parameter& each) {
-  constexpr std::array<std::string_view, 6> those = {"stream", "index",  "wait",
-                                                     "token",  "pretty", position_parameter};
-  return std::find(those.begin(), those.end(), each.name) != those.end();
+// Smaller events cost less to copy than to send apart from their chunk's end.
+constexpr std::size_t copied_event_bytes_max = std::size_t{8} * 1024;
+
+actors::counter_metric& stream_bodies_read() {
+  static auto& counter = actors::process_metrics().counter(
+      {"streams.bodies_read"}, "Responses that were read to make events for one or more streams.");
+  return counter;
+}
+
+std::string stream_target(const api_request& asked, std::uint64_t index, bool asks_for_changes) {
+  auto query = stream_query(asked, index);
+  if (asks_for_changes)
+    query.push_back({"stream", "changes"});
+  return asked.target.substr(0, asked.target.find('?')) + "?" + encode_query(query);
 }
 
 // 0: there is none.
@@ -54,15 +64,11 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
       : entry_(std::move(entry)),
         home_(home),
         token_(std::move(token)),
-        events_(std::move(events)) {
-    auto query = asked.query;
-    std::erase_if(query, is_of_one_answer);
-    if (events_->asks_for_changes())
-      query.push_back({"stream", "changes"});
-    target_ = asked.target.substr(0, asked.target.find('?')) + "?" + encode_query(query);
-    const auto seen = asked.last_event_id.empty() ? asked.value("index") : asked.last_event_id;
-    index_ = number_in(seen);
-  }
+        events_(std::move(events)),
+        index_(number_in(asked.last_event_id.empty() ? asked.value("index") : asked.last_event_id)),
+        first_target_(stream_target(asked, index_, events_->asks_for_changes())),
+        target_(stream_target(asked, 1, events_->asks_for_changes())),
+        keep_alive_(keep_alive_interval(asked)) {}
 
   // `done` gets the first answer if that is a refusal. Nobody waits for it: whoever comes back
   // wants to hear at once that they are heard.
@@ -71,8 +77,7 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
       if (!is_state(answer))
         return done(std::move(answer));
       began_filtered_ = answer.header_value(stream_filtered_header).has_value();
-      take_in(answer);
-      done(std::nullopt);
+      take_in(std::make_shared<api_response>(std::move(answer)), [done] { done(std::nullopt); });
     });
   }
 
@@ -80,15 +85,21 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
 
   void start(std::function<void()> more) override {
     more_ = std::move(more);
+    keep_alive_later(keep_alive_);
     more_();
   }
+  std::shared_ptr<const std::string> take_shared() override {
+    return ready_ && ready_->size() > copied_event_bytes_max && !is_over_ ? take_ready() : nullptr;
+  }
   std::string take() override {
-    if (ready_.empty() && !asked_ && !is_over_)
+    if (ready_)
+      return *take_ready();
+    if (!asked_ && !is_over_)
       go_on();
-    return std::exchange(ready_, {});
+    return {};
   }
   state now() const override { return is_over_ ? state::ended : state::goes_on; }
-  std::string last_word(std::string_view why) override { return ": " + std::string(why) + "\n\n"; }
+  std::string last_word(std::string_view why) override { return comment_event(why); }
 
  private:
   // Of keys that are not there, too.
@@ -96,12 +107,32 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
     return answer.status == 200 || (answer.status == 404 && answer.header_value("X-Consul-Index"));
   }
 
+  event_text take_ready() {
+    sent_at_ = actors::steady_now();
+    return std::exchange(ready_, nullptr);
+  }
+
+  // By a timer and not by a query: it costs the servers nothing, and goes on while they are away.
+  void keep_alive_later(std::chrono::nanoseconds delay) {
+    home_.post_after(delay, [self = weak_from_this()] {
+      if (const auto alive = self.lock())
+        alive->keep_alive();
+    });
+  }
+  void keep_alive() {
+    const auto left = sent_at_ + keep_alive_ - actors::steady_now();
+    keep_alive_later(left > 0s ? left : keep_alive_);
+    if (left > 0s || ready_ || is_over_)
+      return;
+    ready_ = std::make_shared<const std::string>(keep_alive_event);
+    more_();
+  }
+
   void go_on() {
     const auto then = [this](api_response& answer) {
       if (is_state(answer))
-        take_in(answer);
-      else
-        take_refusal(answer);
+        return take_in(std::make_shared<api_response>(std::move(answer)), [this] { more_(); });
+      take_refusal(answer);
       more_();
     };
     if (!std::exchange(pauses_, false))
@@ -115,8 +146,9 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
 
   // An answer may come before the call returns: it is looked at in another turn of the thread.
   void ask(const std::string& wait, std::function<void(api_response&)> then) {
-    const auto target =
-        target_ + "&wait=" + wait + "&index=" + std::to_string(index_) + events_->parameters();
+    const auto target = (first_target_.empty() ? target_ : std::exchange(first_target_, {})) +
+                        "&wait=" + wait + "&index=" + std::to_string(index_) +
+                        events_->parameters();
     asked_ = ask_own_api(entry_, target, token_, std::string(stream_asker),
                          [this, then = std::move(then)](api_response answer) {
                            home_.post([self = weak_from_this(), then,
@@ -130,29 +162,69 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
                          });
   }
 
-  void take_in(api_response& answer) {
-    const auto index = number_in(answer.header_value("X-Consul-Index").value_or(""));
-    const auto before = std::exchange(index_, index);
-    ready_ = events_->events_of(answer, {.before = before, .now = index});
+  // A large body is read by a worker, once: the other streams that got it wait for that.
+  void take_in(const std::shared_ptr<api_response>& answer, const std::function<void()>& then) {
+    share_body(*answer);
+    auto& memo = *answer->memo;
+    if (memo.is_busy) {
+      asked_ = answer;
+      memo.waiters.emplace_back([self = weak_from_this(), answer, then] {
+        if (const auto alive = self.lock())
+          alive->take_in(answer, then);
+      });
+      return;
+    }
+    const answer_indexes indexes{
+        .before = index_, .now = number_in(answer->header_value("X-Consul-Index").value_or(""))};
+    index_ = indexes.now;
+    const bool reads_body = events_->reads_body(*answer, indexes);
+    if (reads_body)
+      stream_bodies_read().add();
+    if (reads_body && answer->shared_body->size() > m::limits::io_thread_bytes_max)
+      return read_on_worker(answer, indexes, then);
+    asked_ = nullptr;
+    ready_ = events_->events_of(*answer, indexes);
+    then();
+  }
+
+  void read_on_worker(const std::shared_ptr<api_response>& answer, answer_indexes indexes,
+                      const std::function<void()>& then) {
+    asked_ = answer;
+    answer->memo->is_busy = true;
+    const auto made = std::make_shared<event_text>();
+    home_.run_beside(
+        [events = events_, answer, indexes, made] { *made = events->events_of(*answer, indexes); },
+        [self = weak_from_this(), &home = home_, answer, made, then] {
+          answer->memo->is_busy = false;
+          for (auto& waiter : std::exchange(answer->memo->waiters, {}))
+            home.post(std::move(waiter));
+          if (const auto alive = self.lock()) {
+            alive->asked_ = nullptr;
+            alive->ready_ = *made;
+            then();
+          }
+        });
   }
 
   void take_refusal(const api_response& answer) {
-    ready_ = events_->last_event(answer);
-    is_over_ = !ready_.empty();
-    if (is_over_)
-      return;
-    ready_ = ": " + answer.body.substr(0, answer.body.find('\n')) + "\n\n";
-    pauses_ = true;
+    auto event = events_->last_event(answer);
+    is_over_ = !event.empty();
+    pauses_ = !is_over_;
+    ready_ = std::make_shared<const std::string>(is_over_ ? std::move(event)
+                                                          : comment_event(answer.body));
   }
 
   std::shared_ptr<http_gateway> entry_;
   actors::io_thread& home_;
-  std::string target_;
   std::string token_;
-  std::unique_ptr<event_maker> events_;
-  std::uint64_t index_ = 0;
-  std::string ready_;
-  std::shared_ptr<void> asked_;  // null: nobody is being asked
+  std::shared_ptr<event_maker> events_;  // a worker may outlive the stream
+  std::uint64_t index_;
+  std::string first_target_;  // empty once it has been asked
+  std::string target_;
+  std::chrono::nanoseconds keep_alive_;
+  std::chrono::steady_clock::time_point sent_at_;
+  event_text ready_;             // null: nothing to send
+  std::shared_ptr<void> asked_;  // null: no answer is being waited for or read
   bool pauses_ = false;
   bool is_over_ = false;
   bool began_filtered_ = false;
@@ -165,6 +237,7 @@ class held_stream final : public body_stream {
   explicit held_stream(std::shared_ptr<answer_stream> stream) : stream_(std::move(stream)) {}
   void start(std::function<void()> more) override { stream_->start(std::move(more)); }
   std::string take() override { return stream_->take(); }
+  std::shared_ptr<const std::string> take_shared() override { return stream_->take_shared(); }
   state now() const override { return stream_->now(); }
   std::string last_word(std::string_view why) override { return stream_->last_word(why); }
 
@@ -190,6 +263,7 @@ void serve_stream(gateway& self, exchange& what, row_names names) {
     api_response head;
     head.content_type = event_stream_type;
     head.header("Cache-Control", "no-cache");
+    head.header("X-Accel-Buffering", "no");  // or nginx holds events back until its buffer is full
     if (stream->began_filtered())
       head.header(stream_filtered_header, "true");
     self.respond_with(*waiting, std::move(head), std::make_unique<held_stream>(stream));

@@ -1,5 +1,6 @@
 #include "gateway/http/streams/stream_events.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -8,18 +9,38 @@
 #include "gateway/http/kv/kv.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 #include "gateway/http/streams/row_changes.hpp"
+#include "messages/go_compat/go_duration.hpp"
 #include "messages/json/json_writer.hpp"
 
 namespace troupe::gateway {
 
 namespace {
 
-constexpr std::string_view no_news = ":\n\n";
+using memo_kind = stream_memo::kind;
+
+event_text as_events(std::string text) {
+  return std::make_shared<const std::string>(std::move(text));
+}
 
 // Moves on where its client begins again, and tells nothing.
-std::string progress(answer_indexes indexes) {
-  return indexes.now == indexes.before ? std::string(no_news)
-                                       : "id: " + std::to_string(indexes.now) + "\n\n";
+event_text progress(answer_indexes indexes) {
+  return as_events(indexes.now == indexes.before ? std::string(keep_alive_event)
+                                                 : "id: " + std::to_string(indexes.now) + "\n\n");
+}
+
+// One event with the whole body, made once for all streams.
+event_text whole_event(const api_response& answer, memo_kind what, std::uint64_t index,
+                       std::string_view data) {
+  const stream_memo::key key{.what = what, .index = index};
+  if (auto known = answer.memo->find(key))
+    return known;
+  std::string event;
+  add_event(event, what == memo_kind::snapshot ? "snapshot" : "", index, data);
+  return answer.memo->keep(key, std::move(event), data.size());
+}
+
+bool is_timeline(const api_request& asked) {
+  return asked.path == "/v1/timeline";
 }
 
 // The position also names the permissions of the last response, so that a server notices a change
@@ -41,21 +62,32 @@ class state_events final : public event_maker {
   std::string parameters() const override {
     return position_query("0." + std::to_string(rights_) + std::string(whole_only_mark));
   }
-  std::string events_of(api_response& answer, answer_indexes indexes) override {
+  event_text events_of(const api_response& answer, answer_indexes indexes) override {
     rights_ = parse_position(position_in(answer)).rights();
-    const bool is_same_index = indexes.now == indexes.before;
-    if (is_same_index && is_incremental_)
-      return std::string(no_news);
-    // An index may grow by what changes beside a list, and permissions change a list without it.
-    const auto now = std::hash<std::string>()(answer.body);
-    const auto before = std::exchange(told_, now);
-    if (before ? *before == now : is_same_index)
+    if (indexes.now == indexes.before && is_incremental_)
       return progress(indexes);
-    return "id: " + std::to_string(indexes.now) +
-           "\ndata: " + (answer.status == 404 ? "null" : answer.body) + "\n\n";
+    auto& hash = answer.memo->hash;
+    if (!hash)  // a missing key is another state than an empty ?raw value
+      hash = std::hash<std::string>()(*answer.shared_body) + answer.status;
+    const bool differs = is_news(*hash, indexes);
+    told_ = hash;
+    if (!differs)
+      return progress(indexes);
+    return whole_event(answer, memo_kind::state, indexes.now,
+                       answer.status == 404 ? "null" : std::string_view(*answer.shared_body));
+  }
+  bool reads_body(const api_response& answer, answer_indexes indexes) const override {
+    const auto& memo = *answer.memo;
+    return !memo.hash || (is_news(*memo.hash, indexes) &&
+                          !memo.find({.what = memo_kind::state, .index = indexes.now}));
   }
 
  private:
+  // An index may grow by what changes beside a list, and permissions change a list without it.
+  bool is_news(std::size_t hash, answer_indexes indexes) const {
+    return told_ ? *told_ != hash : indexes.now != indexes.before;
+  }
+
   bool is_incremental_;  // a response holds only what is new since the index
   std::uint64_t rights_ = 0;
   std::optional<std::size_t> told_;  // hash of the state that was told last
@@ -77,13 +109,23 @@ class change_events : public event_maker {
 // they do not follow, changes are found by comparing an answer with the one before.
 class row_events final : public change_events {
  public:
-  explicit row_events(row_names names) : rows_(names) {}
+  row_events(row_names names, bool only_adds) : rows_(names), only_adds_(only_adds) {}
 
   std::string parameters() const override { return position_query(position_); }
-  std::string events_of(api_response& answer, answer_indexes indexes) override {
-    const auto events = has_only_changes(answer) ? of_changes(answer) : of_whole(answer, indexes);
+  event_text events_of(const api_response& answer, answer_indexes indexes) override {
+    const auto events =
+        has_only_changes(answer) ? as_events(of_changes(answer)) : of_whole(answer, indexes);
     position_ = position_in(answer);
-    return events.empty() ? progress(indexes) : events;
+    return events->empty() ? progress(indexes) : events;
+  }
+  bool reads_body(const api_response& answer, answer_indexes indexes) const override {
+    const auto& memo = *answer.memo;
+    if (has_only_changes(answer) || !memo.rows)
+      return true;
+    if (has_begun_)
+      return !is_unchanged(memo) && !memo.find(changes_key(indexes));
+    return indexes.now != indexes.before &&
+           !memo.find({.what = memo_kind::snapshot, .index = indexes.now});
   }
 
  private:
@@ -96,19 +138,45 @@ class row_events final : public change_events {
                 &each == &all.back() ? indexes.now : indexes.before, each.data);
   }
 
-  std::string of_whole(const api_response& answer, answer_indexes indexes) {
-    const std::string_view all = answer.status == 404 ? "[]" : std::string_view(answer.body);
-    const auto found = rows_.take_in(all);
-    std::string events;
-    if (std::exchange(has_begun_, true)) {
-      if (parse_position(position_).reached() != 0 && !found.empty())
-        events = compacted_word;
-      add_together(events, found, indexes);
+  bool is_unchanged(const stream_memo& memo) const { return rows_.serial() == memo.rows->serial(); }
+
+  stream_memo::key changes_key(answer_indexes indexes) const {
+    const bool has_gap = parse_position(position_).reached() != 0;
+    return {.what = has_gap ? memo_kind::changes_after_gap : memo_kind::changes,
+            .index = indexes.now,
+            .index_before = indexes.before,
+            .rows_before = rows_.serial()};
+  }
+
+  event_text of_whole(const api_response& answer, answer_indexes indexes) {
+    const auto all = answer.status == 404 ? "[]" : std::string_view(*answer.shared_body);
+    auto& memo = *answer.memo;
+    if (!memo.rows)
+      memo.rows = std::make_shared<const row_table>(all, rows_.names());
+    auto events = as_events({});
+    if (std::exchange(has_begun_, true) || (only_adds_ && indexes.before != 0)) {
+      if (!is_unchanged(memo))
+        events = of_difference(memo, all, indexes);
     } else if (indexes.now != indexes.before) {
       // Whoever comes back and has seen this state needs it for comparison alone.
-      add_event(events, "snapshot", indexes.now, all);
+      events = whole_event(answer, memo_kind::snapshot, indexes.now, all);
     }
+    rows_.reset_to(only_adds_ ? nullptr : memo.rows);
     return events;
+  }
+
+  event_text of_difference(stream_memo& memo, std::string_view all, answer_indexes indexes) const {
+    const auto key = changes_key(indexes);
+    if (auto known = memo.find(key))
+      return known;
+    const auto found = rows_.changes_to(*memo.rows, all);
+    std::string events;
+    if (key.what == memo_kind::changes_after_gap && !found.empty())
+      events = compacted_word;
+    add_together(events, found, indexes);
+    // Without a serial, what the client has is its own, and so is the difference.
+    return key.rows_before == 0 ? as_events(std::move(events))
+                                : memo.keep(key, std::move(events), all.size());
   }
 
   std::string of_changes(const api_response& answer) {
@@ -122,6 +190,7 @@ class row_events final : public change_events {
   }
 
   row_changes rows_;
+  bool only_adds_;  // a response holds only the rows that are new since the index
   bool has_begun_ = false;
   std::string position_;  // empty: the servers told none
 };
@@ -131,9 +200,9 @@ class key_events final : public change_events {
  public:
   bool asks_for_changes() const override { return true; }
   std::string parameters() const override { return position_query(position_); }
-  std::string events_of(api_response& answer, answer_indexes indexes) override {
+  event_text events_of(const api_response& answer, answer_indexes indexes) override {
     position_ = position_in(answer);
-    return answer.body.empty() ? progress(indexes) : std::move(answer.body);
+    return answer.shared_body->empty() ? progress(indexes) : answer.shared_body;
   }
 
  private:
@@ -142,17 +211,45 @@ class key_events final : public change_events {
 
 }  // namespace
 
-void add_event(std::string& out, std::string_view type, std::uint64_t id, std::string_view data) {
-  out.append("event: ").append(type).append("\nid: ").append(std::to_string(id));
-  out.append("\ndata: ").append(data).append("\n\n");
-}
-
 std::unique_ptr<event_maker> make_events(const api_request& asked, row_names names) {
   if (asked.value("stream") != "changes")
     return std::make_unique<state_events>(asked.has("new") || asked.has("changed"));
   if (has_kv_news(asked))
     return std::make_unique<key_events>();
-  return std::make_unique<row_events>(names);
+  return std::make_unique<row_events>(names, is_timeline(asked));
+}
+
+void share_body(api_response& answer) {
+  if (!answer.shared_body)
+    answer.shared_body = as_events(std::exchange(answer.body, {}));
+  if (!answer.memo)
+    answer.memo = std::make_shared<stream_memo>();
+}
+
+std::vector<query_parameter> stream_query(const api_request& asked, std::uint64_t index) {
+  // What the stream says itself.
+  std::vector<std::string_view> dropped = {"stream", "index",  "wait",
+                                           "token",  "pretty", position_parameter};
+  // Rows can only be compared in a whole list in JSON.
+  if (asked.value("stream") == "changes")
+    dropped.insert(dropped.end(), {"raw", "changed"});
+  // A page selects the history that a new client begins with. Nothing after it is left out.
+  if (is_timeline(asked) && index != 0)
+    dropped.insert(dropped.end(), {"limit", "after"});
+  auto query = asked.query;
+  std::erase_if(query, [&](const query_parameter& each) {
+    return std::ranges::find(dropped, each.name) != dropped.end();
+  });
+  return query;
+}
+
+std::chrono::nanoseconds keep_alive_interval(const api_request& asked) {
+  using std::chrono::nanoseconds;
+  constexpr std::chrono::milliseconds shortest{100};
+  const auto wait = m::parse_go_duration(asked.value("wait"));
+  if (!wait || wait->count() <= 0)
+    return m::limits::stream_keep_alive;
+  return std::clamp<nanoseconds>(*wait, shortest, m::limits::stream_keep_alive);
 }
 
 }  // namespace troupe::gateway

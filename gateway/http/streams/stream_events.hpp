@@ -2,19 +2,20 @@
 // Events. Pure.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "gateway/http/api_request.hpp"
 #include "gateway/http/api_response.hpp"
+#include "gateway/http/streams/event_framing.hpp"
 #include "gateway/http/streams/row_names.hpp"
+#include "gateway/http/streams/stream_memo.hpp"
 
 namespace troupe::gateway {
-
-// Appends one event. `id` is what its client names to go on behind it.
-void add_event(std::string& out, std::string_view type, std::uint64_t id, std::string_view data);
 
 // Before changes of which some may be missing. A comment, which no client mistakes for a change.
 inline constexpr std::string_view compacted_word =
@@ -34,8 +35,13 @@ class event_maker {
   virtual bool asks_for_changes() const { return false; }
   // What the next question says beside its index, each with & before it.
   virtual std::string parameters() const { return {}; }
-  // Never empty: somebody between may want to see that the connection lives.
-  virtual std::string events_of(api_response& answer, answer_indexes indexes) = 0;
+  // Never empty: somebody between may want to see that the connection lives. The answer has been
+  // through share_body().
+  virtual event_text events_of(const api_response& answer, answer_indexes indexes) = 0;
+  // Whether events_of() has to go through the whole body; false if another stream has done so.
+  virtual bool reads_body(const api_response& /*answer*/, answer_indexes /*indexes*/) const {
+    return false;
+  }
   // A refusal ends the stream with this; empty: it is asked again after a while.
   virtual std::string last_event(const api_response& /*refusal*/) const { return {}; }
 };
@@ -43,5 +49,14 @@ class event_maker {
 // By what ?stream asks for: each state as a whole, or ?stream=changes. `names` of the answer's
 // rows.
 std::unique_ptr<event_maker> make_events(const api_request& asked, row_names names);
+
+// Makes sure that the body is in shared_body, and has a memo.
+void share_body(api_response& answer);
+
+// The parameters of the queries that a stream makes. `index`: what the client has seen; 0: nothing.
+std::vector<query_parameter> stream_query(const api_request& asked, std::uint64_t index);
+
+// The longest silence on the stream; ?wait shortens it.
+std::chrono::nanoseconds keep_alive_interval(const api_request& asked);
 
 }  // namespace troupe::gateway

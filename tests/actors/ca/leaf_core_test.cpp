@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/ca/signing_limit.hpp"
+#include "messages/limits.hpp"
+
 namespace troupe::actors::leaves {
 namespace {
 
@@ -173,12 +176,73 @@ TEST_F(leaf_core_test, a_wait_ends_with_what_there_is) {
   EXPECT_EQ(told(), texts{"2: web 1"});
 }
 
-TEST_F(leaf_core_test, more_services_than_an_agent_may_have_are_refused) {
-  for (std::size_t i = 0; i < leaf_core::services_max; ++i)
-    ask("s" + std::to_string(i));
+TEST_F(leaf_core_test, a_full_cache_evicts_what_nobody_waits_for_or_refuses) {
+  token.assign(m::limits::leaf_cache_bytes_max / 4, 't');  // three fit
+  for (const auto* service : {"watched", "old", "recent", "new"}) {
+    pass(1s);
+    ask(service);
+    sign(service);
+    if (service == std::string("watched"))
+      ask(service, 7);
+  }
+  told();
+  ask("recent", 7);
+  ask("new", 7);
   EXPECT_EQ(told(), texts{});
-  ask("one more");
-  EXPECT_EQ(told().size(), 1U);
+  ask("old");
+  EXPECT_EQ(told(), texts{"8: too many services have certificates of this agent"});
+}
+
+TEST_F(leaf_core_test, holds_a_limited_number_of_certificates) {
+  for (std::size_t i = 0; i <= leaf_core::services_max; ++i) {
+    now += 1ms;
+    ask("s" + std::to_string(i));
+    ASSERT_EQ(ordered().size(), 1U);
+    sign("s" + std::to_string(i));
+  }
+  ask("s1");
+  ask("s0");
+  EXPECT_EQ(ordered(), texts{"s0"});
+}
+
+TEST_F(leaf_core_test, a_burst_is_queued_ahead_of_renewals_and_a_flood_is_refused) {
+  constexpr auto in_flight = m::limits::leaf_requests_in_flight_max;
+  ask("renewed");
+  ordered();
+  sign("renewed");
+  ask("renewed", 7, 3h);
+  pass(valid - 1s);
+  told();
+  for (std::size_t i = 0; i < in_flight; ++i)
+    ask("s" + std::to_string(i));
+  EXPECT_EQ(ordered().size(), in_flight);
+  for (std::size_t i = 0; i < 2 * m::limits::leaf_requests_queued_max; ++i)
+    ask("t" + std::to_string(i));
+  EXPECT_EQ(ordered(), texts{});
+  EXPECT_EQ(told().size(), m::limits::leaf_requests_queued_max);
+  sign("s1");
+  EXPECT_EQ(ordered(), texts{"t0"});
+}
+
+TEST(signing_limit, spaces_requests_and_refuses_those_that_would_wait_too_long) {
+  signing_limit limit;
+  const time_point now{1h};
+  for (const auto delay : {0ms, 250ms, 500ms})
+    EXPECT_EQ(limit.reserve(4, now), delay);
+  EXPECT_FALSE(limit.reserve(4, now));
+  EXPECT_EQ(limit.reserve(4, now + 1s), 0s);
+  EXPECT_EQ(limit.reserve(0, now + 1s), 0s);
+  EXPECT_EQ(limit.reserve(1e-300, now + 1s), 0s) << "a new rate starts afresh";
+  EXPECT_FALSE(limit.reserve(1e-300, now + 24h));
+}
+
+TEST(signing_limit, bounds_what_is_signed_at_once) {
+  signing_limit limit;
+  EXPECT_TRUE(limit.enter(1));
+  EXPECT_FALSE(limit.enter(1));
+  limit.leave();
+  EXPECT_TRUE(limit.enter(1));
+  EXPECT_TRUE(limit.enter(0));
 }
 
 TEST_F(leaf_core_test, a_certificate_at_its_end_causes_no_loop_of_renewals) {

@@ -18,6 +18,13 @@ std::string shown(const std::vector<row_changes::change>& changes) {
   return text;
 }
 
+std::vector<row_changes::change> take_in(row_changes& rows, std::string_view body) {
+  const auto table = std::make_shared<const row_table>(body, rows.names());
+  auto changes = rows.changes_to(*table, body);
+  rows.reset_to(table);
+  return changes;
+}
+
 struct rows_case {
   const char* what;
   row_names names;
@@ -49,9 +56,9 @@ TEST(row_changes, names_what_came_changed_and_went) {
   };
   for (const auto& each : cases) {
     row_changes rows(each.names);
-    rows.take_in(each.before);
-    EXPECT_EQ(shown(rows.take_in(each.now)), each.changes) << each.what;
-    EXPECT_EQ(shown(rows.take_in(each.now)), "") << each.what;
+    take_in(rows, each.before);
+    EXPECT_EQ(shown(take_in(rows, each.now)), each.changes) << each.what;
+    EXPECT_EQ(shown(take_in(rows, each.now)), "") << each.what;
   }
 }
 
@@ -67,7 +74,59 @@ std::string told(event_maker& events, const std::string& body, answer_indexes in
   api_response answer;
   answer.status = status;
   answer.body = body;
-  return events.events_of(answer, indexes);
+  share_body(answer);
+  return *events.events_of(answer, indexes);
+}
+
+TEST(stream_events, frame_any_data) {
+  using namespace std::string_literals;
+  const std::pair<std::string, std::string> cases[] = {
+      {"", "id: 1\ndata: \n\n"},
+      {" a\0"s, "id: 1\ndata:  a\0\n\n"s},
+      {"a\n\nid: 9\n", "id: 1\ndata: a\ndata: \ndata: id: 9\ndata: \n\n"},
+      {"a\r\n", "event: base64\nid: 1\ndata: YQ0K\n\n"},
+      {"\xff", "event: base64\nid: 1\ndata: /w==\n\n"},
+  };
+  for (const auto& [data, framed] : cases) {
+    std::string event;
+    add_event(event, "", 1, data);
+    EXPECT_EQ(event, framed);
+  }
+  EXPECT_EQ(comment_event("a\rdata: b"), ": a\n\n");
+}
+
+TEST(stream_events, a_keep_alive_comes_well_within_a_minute) {
+  using namespace std::chrono_literals;
+  EXPECT_EQ(keep_alive_interval(asked("/v1/kv/a?stream")), 15s);
+  EXPECT_EQ(keep_alive_interval(asked("/v1/kv/a?stream&wait=10m")), 15s);
+  EXPECT_EQ(keep_alive_interval(asked("/v1/kv/a?stream&wait=2s")), 2s);
+  EXPECT_EQ(keep_alive_interval(asked("/v1/kv/a?stream&wait=1ns")), 100ms);
+}
+
+TEST(stream_events, are_shared_only_by_streams_that_had_the_same_rows) {
+  const auto response = [](const char* body) {
+    api_response made;
+    made.body = body;
+    share_body(made);
+    return made;
+  };
+  const auto before = response(R"([{"Node":"a"}])");
+  const auto wider = response(R"([{"Node":"a"},{"Node":"secret"}])");
+  const auto now = response(R"([{"Node":"a"},{"Node":"b"}])");
+  const auto stream_at = [](const api_response& first) {
+    auto events = make_events(asked("/v1/catalog/nodes?stream=changes"), node_row);
+    events->events_of(first, {0, 5});
+    return events;
+  };
+  const auto other = stream_at(wider);
+  EXPECT_NE(other->events_of(now, {5, 6})->find("secret"), std::string::npos);
+  const auto first = stream_at(before);
+  const auto second = stream_at(before);
+  EXPECT_TRUE(first->reads_body(now, {5, 6}));
+  const auto events = first->events_of(now, {5, 6});
+  EXPECT_EQ(*events, "event: put\nid: 6\ndata: {\"Node\":\"b\"}\n\n");
+  EXPECT_FALSE(second->reads_body(now, {5, 6}));
+  EXPECT_EQ(second->events_of(now, {5, 6}), events);
 }
 
 TEST(stream_events, of_states_are_what_they_were) {
@@ -114,7 +173,8 @@ TEST(stream_events, tell_each_change_that_the_servers_know_and_say_when_some_may
   add_change(changes, {7, true, R"([{"Node":"never told"}])"});
   add_change(changes, {9, false, R"([{"Node":"A"}])"});
   add_change(changes, {10, true, R"([{"Node":"a"}])"});
-  EXPECT_EQ(events->events_of(changes, {5, 10}),
+  share_body(changes);
+  EXPECT_EQ(*events->events_of(changes, {5, 10}),
             "event: delete\nid: 8\ndata: {\"Node\":\"a\"}\n\n"
             "event: put\nid: 9\ndata: {\"Node\":\"A\"}\n\n"
             "event: delete\nid: 10\ndata: {\"Node\":\"A\"}\n\n");

@@ -1,0 +1,125 @@
+"""Each route's body limit, and requests that are too much work for an I/O thread."""
+
+import concurrent.futures
+import gzip
+import http.client
+import json
+import socket
+import urllib.parse
+
+import pytest
+
+from support.agent import agent as start_agent
+
+MIB = 1 << 20
+LIMITS = [
+    ("PUT", "/v1/kv/a", MIB // 2),
+    ("PUT", "/v1/txn", MIB // 2),
+    ("PUT", "/v1/config", 16 * MIB),
+    ("PUT", "/v1/acl/policy", 16 * MIB),
+    ("PUT", "/v1/catalog/register", 16 * MIB),
+    ("PUT", "/v1/agent/service/register", 16 * MIB),
+    ("PUT", "/v1/agent/check/register", 16 * MIB),
+    ("PUT", "/v1/agent/check/update/a", 64 * MIB),
+    ("POST", "/v1/acl/login", MIB),
+    ("POST", "/v1/discovery-chain/a", MIB),
+    ("POST", "/v1/agent/connect/authorize", MIB),
+    ("GET", "/v1/config/a", MIB),
+]
+
+
+@pytest.fixture(scope="module")
+def server():
+    running = start_agent()
+    yield running
+    running.close()
+
+
+def connect(server, head):
+    client = socket.create_connection(("127.0.0.1", server.port), timeout=60)
+    client.sendall(f"{head}\r\nHost: a\r\n\r\n".encode())
+    return client
+
+
+def response_of(client):
+    response = http.client.HTTPResponse(client)
+    response.begin()
+    return response.status, response.read().decode()
+
+
+@pytest.mark.parametrize(("method", "path", "limit"), LIMITS)
+def test_a_declared_length_is_refused_before_the_body_is_sent(server, method, path, limit):
+    with connect(server, f"{method} {path} HTTP/1.1\r\nContent-Length: {limit}\r\nExpect: 100-continue") as client:
+        assert client.recv(12) == b"HTTP/1.1 100"
+    with connect(server, f"{method} {path} HTTP/1.1\r\nContent-Length: {limit + 1}") as client:
+        status, text = response_of(client)
+    assert status == 413
+    assert text.startswith(f"Request body({limit + 1} bytes) too large, max size: {limit} bytes.")
+
+
+@pytest.mark.parametrize(("method", "path", "limit"), [LIMITS[0], LIMITS[2], LIMITS[8]])
+def test_a_chunked_body_is_refused_before_its_end(server, method, path, limit):
+    with connect(server, f"{method} {path} HTTP/1.1\r\nTransfer-Encoding: chunked") as client:
+        client.sendall(b"%x\r\n%s\r\n1\r\n \r\n" % (limit, b" " * limit))
+        assert response_of(client)[0] == 413
+
+
+@pytest.mark.parametrize("start", [b"1;", b"0\r\nTrailer: "])
+def test_chunk_extensions_and_trailers_are_bounded(server, start):
+    with connect(server, "PUT /v1/kv/a HTTP/1.1\r\nTransfer-Encoding: chunked") as client:
+        client.sendall(start + b"x" * 2 * MIB)
+        assert response_of(client)[0] == 400
+
+
+def test_too_many_values_are_refused_unparsed_and_commas_in_strings_are_none(server):
+    refused = server.put("/v1/config", '{"Kind":"service-resolver","Name":"\\"","Failover":{"*":{"Datacenters":[' + '"a",' * MIB)
+    assert (refused.status, refused.text) == (413, "Request body too large: it has more than 1048576 JSON values.")
+    check = {"Name": "c", "Notes": '",' * (MIB + 1)}
+    assert server.put("/v1/catalog/register", {"Node": "commas", "Address": "10.0.0.1", "Check": check}).status == 200
+
+
+def test_what_fits_a_log_entry_is_stored_and_more_is_refused(server):
+    def register(notes):
+        return server.put("/v1/catalog/register", {"Node": "large", "Address": "10.0.0.1", "Check": {"Name": "c", "Notes": notes}})
+
+    notes = "é" * (2 * MIB - 1000)  # three times as long in JSON
+    assert register(notes).status == 200
+    read = server.get("/v1/health/node/large", headers={"Accept-Encoding": "gzip"})
+    assert json.loads(gzip.decompress(read.body))[0]["Notes"] == notes
+    refused = register("x" * 4 * MIB)
+    assert (refused.status, refused.text) == (413, "the command exceeds the maximum Raft log entry size")
+
+
+def test_long_check_output_is_still_truncated(server):
+    assert server.put("/v1/agent/check/register", {"Name": "ttl", "TTL": "1h"}).status == 200
+    assert server.put("/v1/agent/check/update/ttl", {"Status": "passing", "Output": "x" * 17 * MIB}).status == 200
+    assert f"of {17 * MIB} bytes" in server.get("/v1/agent/checks").json()["ttl"]["Output"]
+
+
+def test_a_client_may_hang_up_while_its_body_is_parsed(server):
+    body = json.dumps({"Kind": "service-resolver", "Name": "gone", "Failover": {"*": {"Datacenters": ["dc"] * 50_000}}})
+    for _ in range(3):
+        with connect(server, f"PUT /v1/config HTTP/1.1\r\nContent-Length: {len(body)}") as client:
+            client.sendall(body.encode())
+            client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\1\0\0\0\0\0\0\0")
+    assert server.put("/v1/config", body).status == 200
+
+
+def filtered(path, expression):
+    return f"{path}?filter={urllib.parse.quote(expression)}"
+
+
+def test_regular_expressions_are_bounded_together(server):
+    large = "Node matches `" + "[a-y]{1000}" * 20 + "`"
+    assert server.get(filtered("/v1/catalog/nodes", large)).json() == []
+    refused = server.get(filtered("/v1/catalog/nodes", " or ".join([large] * 64)))
+    assert refused.text.endswith("the regular expressions are too large together")
+
+
+def test_a_costly_filter_blocks_and_wakes_like_any_other(server):
+    path = filtered("/v1/catalog/nodes", "Node matches `^costly[a-z]{0,900}$`")
+    index = server.get(path).headers["x-consul-index"]
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        woken = pool.submit(server.get, f"{path}&index={index}")
+        server.put("/v1/catalog/register", {"Node": "costly", "Address": "10.0.0.1"})
+        assert [row["Node"] for row in woken.result().json()] == ["costly"]
