@@ -602,7 +602,7 @@ void dns_lane::on_tick() {
   for (const auto& key : late) {
     for (auto left = searches_.at(key).questions.size(); left > 0; --left)
       m::limit_reached<"dns_answer_timeout">();
-    not_found(key, {m::errc::timed_out, "nobody answered in time"});
+    not_found(key, {m::errc::timed_out, "the lookup timed out"});
   }
   tick_later();
 }
