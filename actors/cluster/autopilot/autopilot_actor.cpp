@@ -41,17 +41,18 @@ class autopilot_state {
     needs_ = std::move(needs);
     rules_ = needs_.first;
     healthy_ = &needs_.metrics->gauge(
-        {"autopilot.healthy"},
-        "1 if all servers are healthy, else 0; NaN on a server that is not the leader.");
+        {"autopilot.healthy"}, "1 if all servers are healthy, else 0. Every server reports it.");
     failure_tolerance_ = &needs_.metrics->gauge(
         {"autopilot.failure_tolerance"},
-        "Servers that can fail without loss of quorum; NaN on a server that is not the leader.");
+        "Servers that can fail without loss of quorum. Every server reports it.");
     comparisons_ = &needs_.metrics->counter({"raft.state_check.compared"},
                                             "State hash comparisons run by this leader.");
     divergences_ = &needs_.metrics->counter({"raft.state_check.diverged"},
                                             "Servers whose state hash differed in a comparison.");
-    show_state();
+    healthy_->set_unknown();
+    failure_tolerance_->set_unknown();
     self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
+    end_round();
     return {
         // From the router.
         [this](const m::AutopilotStateQuery&) { return on_state_query(); },
@@ -82,16 +83,14 @@ class autopilot_state {
     core_.forget();
     checks_.emplace(needs_.state_check_interval, needs_.new_cluster_id, self_->clock().now());
     state_.reset();
-    show_state();
     round_.reset();
     fail_waiting();
-    if (leads_)
-      begin_round();
+    begin_round();
   }
 
   void on_tick() {
     ticking_ = false;
-    if (leads_ && !round_)
+    if (!round_)
       begin_round();
   }
 
@@ -112,13 +111,18 @@ class autopilot_state {
             });
   }
 
+  // A follower runs rounds too, but only for the metrics.
   void begin_round() {
     round_ = std::make_shared<round>();
-    ask<m::AutopilotConfigurations>(needs_.reader, as_this_node<m::AutopilotConfigurationQuery>(),
+    auto query = as_this_node<m::AutopilotConfigurationQuery>();
+    if (!leads_)
+      query.mutable_options()->set_consistency(m::STALE);
+    ask<m::AutopilotConfigurations>(needs_.reader, std::move(query),
                                     [this](m::AutopilotConfigurations& all) {
-                                      if (all.configurations().empty())
+                                      if (!all.configurations().empty())
+                                        rules_ = all.configurations(0);
+                                      else if (leads_)
                                         return write_first_rules();
-                                      rules_ = all.configurations(0);
                                       look_at_raft();
                                     });
   }
@@ -181,9 +185,13 @@ class autopilot_state {
   void server_answered(const std::shared_ptr<round>& all) {
     if (--all->missing > 0 || all != round_)
       return;
+    if (!leads_) {
+      show_state(core_.judge(rules_, as_seen_by_leader(all->facts), needs_.unix_now_ns()));
+      return end_round();
+    }
     check_states(all->facts);
     state_ = core_.judge(rules_, all->facts, needs_.unix_now_ns());
-    show_state();
+    show_state(*state_);
     clean_up(core_.cleanup(rules_, all->facts, self_->clock().now()));
     for (auto& promise : std::exchange(waiting_, {}))
       promise.deliver(*state_);
@@ -212,20 +220,25 @@ class autopilot_state {
             [](const caf::error&) {});  // a later round proposes it again
   }
 
-  void show_state() const {
-    if (state_) {
-      healthy_->set(state_->healthy() ? 1 : 0);
-      failure_tolerance_->set(state_->failure_tolerance());
-    } else {
-      healthy_->set_unknown();
-      failure_tolerance_->set_unknown();
+  // A leader that did not respond counts as none.
+  static judged_facts as_seen_by_leader(judged_facts facts) {
+    const auto leader = std::exchange(facts.leader, {}).leader_id();
+    for (const auto& one : facts.servers) {
+      if (one.server.id() == leader && one.raft)
+        facts.leader = *one.raft;
     }
+    return facts;
+  }
+
+  void show_state(const m::AutopilotState& state) const {
+    healthy_->set(state.healthy() ? 1 : 0);
+    failure_tolerance_->set(state.failure_tolerance());
   }
 
   void end_round() {
     round_.reset();
     fail_waiting();
-    if (leads_ && !std::exchange(ticking_, true))
+    if (!std::exchange(ticking_, true))
       self_->delayed_send(self_, needs_.interval, m::AutopilotTick{});
   }
 

@@ -1,5 +1,6 @@
 // Shows autopilot_core the servers and carries out what it finds, while this server leads; answers
-// operators' questions about the Raft servers and carries out what they ask.
+// operators' questions about the Raft servers and carries out what they ask. On a follower it only
+// reports the servers' health as metrics.
 #pragma once
 
 #include <chrono>
