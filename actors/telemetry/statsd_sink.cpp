@@ -16,7 +16,11 @@ statsd_sink::statsd_sink(io_thread& home, std::string host, std::uint16_t port)
       host_(std::move(host)),
       port_(port),
       names_(home.context()),
-      socket_(home.context()) {}
+      socket_(home.context()),
+      local_socket_(home.context()) {}
+
+statsd_sink::statsd_sink(io_thread& home, std::string socket_path)
+    : statsd_sink(home, std::move(socket_path), 0) {}
 
 void statsd_sink::send(std::vector<std::string> packets) {
   home_.post([self = shared_from_this(), all = std::make_shared<const std::vector<std::string>>(
@@ -24,6 +28,8 @@ void statsd_sink::send(std::vector<std::string> packets) {
 }
 
 void statsd_sink::find_server(const packets_ptr& packets) {
+  if (port_ == 0)
+    return send_to_socket_file(packets);
   boost::system::error_code is_name;
   const auto address = boost::asio::ip::make_address(host_, is_name);
   if (!is_name)
@@ -51,6 +57,23 @@ void statsd_sink::send_to(const udp::endpoint& server, const packets_ptr& packet
     socket_.send_to(boost::asio::buffer(packet), server, 0, failed);
   }
   note(failed == boost::asio::error::would_block ? boost::system::error_code() : failed);
+}
+
+// Not connected, so that it reaches a receiver that was restarted.
+void statsd_sink::send_to_socket_file(const packets_ptr& packets) {
+  const boost::asio::local::datagram_protocol::endpoint server(host_);
+  boost::system::error_code failed;
+  if (!local_socket_.is_open()) {
+    local_socket_.open(server.protocol(), failed);
+    if (!failed)
+      local_socket_.non_blocking(true, failed);
+  }
+  for (const auto& packet : *packets) {
+    if (failed)
+      break;
+    local_socket_.send_to(boost::asio::buffer(packet), server, 0, failed);
+  }
+  note(failed);
 }
 
 // Once for each reason, however long it lasts.

@@ -2,7 +2,6 @@
 
 import concurrent.futures
 import json
-import math
 import pathlib
 import re
 import socket
@@ -98,7 +97,7 @@ def test_the_values_are_right_and_change_when_a_server_dies(three):
         what="a whole datacenter",
     )
     follower = next(each for each in three.servers if each is not leader)
-    assert math.isnan(value(follower, "consul_autopilot_healthy")) and value(follower, "consul_server_isLeader") == 0
+    wait_for(lambda: shows(follower, consul_autopilot_healthy=1, consul_autopilot_failure_tolerance=1, consul_server_isLeader=0), 30)
     wait_for(lambda: value(leader, 'consul_raft_leader_lastContact{quantile="0.5"}') < 1000, what="an interval with heartbeats")
     assert value(follower, "consul_raft_leader_lastContact_count") == 0 or value(follower, "consul_raft_state_leader") > 0
 
@@ -110,6 +109,7 @@ def test_the_values_are_right_and_change_when_a_server_dies(three):
         what="news of the dead server",
     )
     wait_for(lambda: shows(follower, consul_members_servers=2, consul_members_clients=1), what="the same at a follower")
+    wait_for(lambda: shows(follower, consul_autopilot_healthy=0, consul_autopilot_failure_tolerance=0), 30)
     wait_for(lambda: value(leader, 'consul_raft_leader_lastContact{quantile="0.99"}') > 1000, 30, what="its silence")
 
 
@@ -206,6 +206,16 @@ def test_datadogs_server_gets_tags(agents, statistics):
     assert all("|#team:a" in line for line in found), found
     assert any(line.startswith("consul.host.uptime:") for line in found)
     assert any(re.fullmatch(r"consul\.members\.servers:[01]\.000000\|g\|#team:a,datacenter:dc1", line) for line in found), found
+
+
+def test_a_unix_socket_and_a_port_without_a_host(agents, statistics, tmp_path):
+    agents(config={"telemetry": {"dogstatsd_addr": f"unix://{tmp_path}/dsd", "statsd_address": f":{statistics.getsockname()[1]}"}})
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as server:
+        server.bind(str(tmp_path / "dsd"))
+        server.settimeout(3 * INTERVAL)
+        while b"consul.members.servers:" not in server.recv(65536):
+            pass
+    assert lines(statistics, "members.servers")
 
 
 def test_an_address_of_no_server_is_named(agents):

@@ -1,5 +1,8 @@
 // What a node's metrics are made of beside what its actors count, and whom they are sent to.
+#include <string_view>
 #include <utility>
+
+#include <sys/un.h>
 
 #include "actors/runtime/name_lookup.hpp"
 #include "actors/runtime/target_url.hpp"
@@ -18,13 +21,25 @@ namespace {
 
 // Passes every usual network whole.
 constexpr std::size_t packet_bytes_max = 1400;
+// Datadog's size for Unix sockets, whose queue may hold as few as ten packets.
+constexpr std::size_t unix_packet_bytes_max = 8192;
+constexpr std::string_view unix_scheme = "unix://";
 
 using sink_ptr = std::shared_ptr<actors::statsd_sink>;
 
 // Null: the address is none, and nothing is sent there.
 result<sink_ptr> open_sink(const char* key, const std::string& address, bool wants_to_find_it,
                            actors::io_thread& home) {
-  const auto server = actors::split_host_port(address);
+  if (address.starts_with(unix_scheme)) {
+    const auto path = address.substr(unix_scheme.size());
+    if (!path.empty() && path.size() < sizeof(sockaddr_un::sun_path))
+      return std::make_shared<actors::statsd_sink>(home, path);
+    actors::log::warn("agent: telemetry.{}: cannot send metrics: the path is empty or too long",
+                      key);
+    return sink_ptr();
+  }
+  const auto server =
+      actors::split_host_port(address.starts_with(':') ? "127.0.0.1" + address : address);
   const auto port = server ? actors::port_number(server->port) : std::uint16_t{0};
   if (port == 0) {
     actors::log::warn("agent: telemetry.{}: cannot send metrics: {}", key,
@@ -66,9 +81,12 @@ result<void> node::parts::give_telemetry(actors::agent_self_needs& needs) {
     if (!*sink)
       return result<void>();
     statistics.push_back(*sink);
-    needs.sinks.emplace_back([names = naming, to = *sink, to_lines](const auto& interval) {
-      to->send(actors::to_packets(to_lines(interval, *names->load()), packet_bytes_max));
-    });
+    const auto bytes_max =
+        address.starts_with(unix_scheme) ? unix_packet_bytes_max : packet_bytes_max;
+    needs.sinks.emplace_back(
+        [names = naming, to = *sink, to_lines, bytes_max](const auto& interval) {
+          to->send(actors::to_packets(to_lines(interval, *names->load()), bytes_max));
+        });
     return result<void>();
   };
   if (auto added = add("statsd_address", options.statsd_address, actors::to_statsd); !added)
