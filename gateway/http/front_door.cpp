@@ -217,6 +217,7 @@ admission admit(api_request& request, const gateway_options& options) {
   request.uses_wan_addresses = options.uses_wan_addresses;
   request.acl_default_policy = options.acl_default_policy;
   request.dns_domain = options.dns_domain;
+  request.discovery_max_stale = options.discovery_max_stale;
   request.acl_down_policy = options.acl_down_policy;
   if (const auto* found = find_route(request.path)) {
     request.tail_at = std::min(found->pattern.size(), request.path.size());

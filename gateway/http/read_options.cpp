@@ -26,6 +26,14 @@ std::int64_t to_ms(std::chrono::nanoseconds duration) {
   return std::chrono::ceil<std::chrono::milliseconds>(duration).count();
 }
 
+// discovery_max_stale applies to catalog and health reads that choose no consistency mode.
+bool is_stale_by_default(const api_request& http) {
+  return http.discovery_max_stale.count() > 0 &&
+         (http.path.starts_with("/v1/catalog/") || http.path.starts_with("/v1/health/")) &&
+         !http.has("stale") && !http.has("consistent") && !http.has("leader") &&
+         !http.has("cached") && http.value("max_stale").empty();
+}
+
 result<void> parse_consistency(const api_request& http, m::ReadOptions& options) {
   const bool consistent = http.has("consistent");
   bool stale = http.has("stale");
@@ -179,6 +187,10 @@ result<m::ReadOptions> parse_read_options(const api_request& http) {
   m::ReadOptions options;
   if (auto refused = refuse_enterprise(http); !refused)
     return refused.error();
+  if (is_stale_by_default(http)) {
+    options.set_consistency(m::STALE);
+    options.set_max_stale_ms(to_ms(http.discovery_max_stale));
+  }
   if (http.query.empty())
     return options;
   if (auto refused = parse_consistency(http, options); !refused)

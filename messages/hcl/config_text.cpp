@@ -7,13 +7,16 @@
 
 namespace troupe::messages::hcl {
 
-result<Config> parse_config_text(const std::string& name, std::string_view text, bool json) {
+result<Config> parse_config_text(const std::string& name, std::string_view text, bool json,
+                                 const secret_reader& read) {
   const auto failed = [&](const failure& why) {
     return failure{errc::bad_request, "failed to parse " + name + ": " + why.detail};
   };
-  const auto tree = json ? parse_json(text) : parse_hcl(text);
+  auto tree = json ? parse_json(text) : parse_hcl(text);
   if (!tree)
     return failed(tree.error());
+  if (const auto resolved = read ? resolve_secrets(*tree, read) : result<void>(); !resolved)
+    return failed(resolved.error());
   Config out;
   if (const auto filled = fill(*tree, out); !filled)
     return failed(filled.error());

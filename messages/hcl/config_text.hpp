@@ -5,12 +5,15 @@
 #include <string_view>
 
 #include "messages/agent/config.pb.h"
+#include "messages/hcl/secrets.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::messages::hcl {
 
 // `service` and `check` stand among `services` and `checks`. `name` stands in the error: "failed to
-// parse NAME: why". JSON is taken either way; `json` takes nothing else.
-result<Config> parse_config_text(const std::string& name, std::string_view text, bool json);
+// parse NAME: why". JSON is taken either way; `json` takes nothing else. Without `read`, references
+// to secrets are refused: text from another host must not name local files.
+result<Config> parse_config_text(const std::string& name, std::string_view text, bool json,
+                                 const secret_reader& read = {});
 
 }  // namespace troupe::messages::hcl

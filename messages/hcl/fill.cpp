@@ -18,6 +18,7 @@
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/go_compat/go_time.hpp"
+#include "messages/hcl/field_names.hpp"
 #include "messages/json/json_options.pb.h"
 #include "messages/text/error_list.hpp"
 #include "messages/text/utf8.hpp"
@@ -26,7 +27,6 @@ namespace troupe::messages::hcl {
 
 namespace {
 
-using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 using google::protobuf::Struct;
@@ -68,32 +68,6 @@ std::string_view go_kind(const FieldDescriptor& field) {
     default:
       return "string";
   }
-}
-
-// service_id, ServiceID and serviceId are one name.
-std::string plain(std::string_view name) {
-  std::string out;
-  for (const char c : name) {
-    if (c >= 'A' && c <= 'Z')
-      out += static_cast<char>(c - 'A' + 'a');
-    else if (c != '_')
-      out += c;
-  }
-  return out;
-}
-
-const FieldDescriptor* field_for(const Descriptor& type, std::string_view key) {
-  const auto wanted = plain(key);
-  for (int i = 0; i < type.field_count(); ++i) {
-    const auto* field = type.field(i);
-    if (plain(field->name()) == wanted)
-      return field;
-    for (const auto& other : field->options().GetRepeatedExtension(also)) {
-      if (plain(other) == wanted)
-        return field;
-    }
-  }
-  return nullptr;
 }
 
 void to_struct(const value& from, google::protobuf::Value& into) {

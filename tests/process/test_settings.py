@@ -189,13 +189,13 @@ def test_syslog_gets_the_lines(agents, tmp_path):
     syslog.bind(str(tmp_path / "log"))
     syslog.settimeout(10)
     agents("-log-level=warn", under=["unshare", "-m", "sh", "-c", OWN_DEVICES, "sh", str(tmp_path)],
-           config={"enable_syslog": True, "syslog_facility": "LOCAL3", "enable_debug": True})
+           config={"enable_syslog": True, "syslog_facility": "LOCAL3", "license_path": "a"})
     line = ""
-    while "enable_debug" not in line:
+    while "license_path" not in line:
         line = syslog.recv(65536).decode()
     local3, warning = 19, 4
     assert line.startswith(f"<{local3 * 8 + warning}>"), line
-    assert re.search(r" consul\[\d+\]: \[WARN\]  agent: enable_debug: has no effect in this version$", line)
+    assert re.search(r" consul\[\d+\]: \[WARN\]  agent: license_path: has no effect in this version$", line)
 
 
 # -- requests -----------------------------------------------------------------------------------

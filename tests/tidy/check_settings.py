@@ -11,11 +11,12 @@ from report import report
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 AGENT = ROOT / "deploy/agent"
 # These only carry settings on, check them, or show them.
-CARRIERS = ("agent_config", "agent_validate", "agent_flags", "agent_effects", "agent_changes", "agent_files")
+CARRIERS = ("agent_config", "agent_validate", "agent_flags", "agent_effects", "agent_changes", "agent_files",
+            "effective_settings", "agent_warnings")
 # Read within agent_config to make other settings, or how these came about.
-MAKES_OTHERS = {"client", "config_paths", "config_format"}
+MAKES_OTHERS = {"client", "config_paths", "config_format", "any_extension"}
 # Of what this version lacks: judged or shown, and named as without effect.
-NOT_THERE = {"https", "grpc", "grpc_tls", "enable_debug"}
+NOT_THERE = {"https", "grpc", "grpc_tls"}
 
 
 def keys_in_use():

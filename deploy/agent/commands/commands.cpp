@@ -8,20 +8,18 @@
 #include <google/protobuf/stubs/logging.h>
 #include <spdlog/spdlog.h>
 
-#include "actors/agent/registry/service_validation.hpp"
 #include "actors/runtime/open_files.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "deploy/agent/config/agent_flags.hpp"
-#include "deploy/agent/config/agent_tls_contexts.hpp"
+#include "deploy/agent/config/settings_report.hpp"
 #include "deploy/agent/enrollment/enrolled_start.hpp"
 #include "deploy/agent/logging/log_lines.hpp"
 #include "deploy/agent/node/node.hpp"
-#include "deploy/agent/node/prober_factory.hpp"
+#include "deploy/agent/node/preflight.hpp"
 #include "deploy/agent/node/service_manager.hpp"
 #include "deploy/agent/node/signals.hpp"
 #include "gateway/cli/help.hpp"
-#include "messages/go_compat/go_quote.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::agent {
@@ -178,61 +176,32 @@ int run_agent(const command& self, const std::vector<std::string>& args, const t
   return code;
 }
 
-// What the registry would refuse once the agent runs.
-messages::result<void> validate_definitions(const agent_config& config) {
-  const auto rules = check_rules_of(config);
-  const actors::service_plan_context context{.node = config.node_name,
-                                             .rules = rules,
-                                             .origin = actors::definition_origin::configuration,
-                                             .sidecar_port = [](const std::string&) { return 1; },
-                                             .hosted_sidecars = config.hosted_sidecars};
-  const auto refused = [](std::string_view kind, const std::string& name, const std::string& why) {
-    return messages::failure{messages::errc::bad_request,
-                             fmt::format("{} {}: {}", kind, messages::go_quote(name), why)};
-  };
-  for (const auto& each : config.services) {
-    if (const auto plan = plan_service(each, context); !plan)
-      return refused("service", each.name(), plan.error().detail);
-  }
-  for (const auto& each : config.check_definitions) {
-    if (const auto plan = plan_lone_check(each, nullptr, context); !plan)
-      return refused("check", each.name(), plan.error().detail);
-  }
-  return {};
-}
-
 int validate(const command& self, const std::vector<std::string>& args, const terminal& with) {
   bool quiet = false;
+  bool show_settings = false;
   std::string format;
   messages::go_flags flags;
   flags.add("quiet", &quiet, "Print nothing if the configuration is valid.")
       .add("config-format", &format,
            "Format of the configuration files: hcl or json. Default: by file extension.");
+  flags.add("show-settings", &show_settings,
+            "Print every setting with its effective value, as JSON. Secrets are hidden.");
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
   if (flags.rest().empty()) {
     with.err("Must specify at least one config file or directory\n");
     return 1;
   }
-  std::vector<std::string> skipped;
-  auto given = load_config_paths(flags.rest(), format, skipped);
-  auto config = given ? make_agent_config(std::move(*given), false)
-                      : messages::result<agent_config>(given.error());
-  auto valid = config ? config->validate() : messages::result<void>(config.error());
-  if (valid)
-    valid = validate_definitions(*config);
-  if (valid)
-    valid = validate_tls_files(*config, skipped);
-  if (!valid) {
-    with.err("Config validation failed: " + valid.error().detail + "\n");
+  const auto config = preflight(flags.rest(), format);
+  if (!config) {
+    with.err("Config validation failed: " + config.error().detail + "\n");
     return 1;
   }
   if (quiet)
     return 0;
-  skipped.insert(skipped.end(), config->warnings.begin(), config->warnings.end());
-  for (const auto& warning : skipped)
+  for (const auto& warning : config->warnings)
     with.err(warning + "\n");
-  with.out("Configuration is valid!\n");
+  with.out(show_settings ? settings_report(*config) : "Configuration is valid!\n");
   return 0;
 }
 

@@ -96,7 +96,8 @@ result<void> replace_join_token(secure_node node, const std::string& token,
   auto text = actors::read_text_file(file);
   if (!text)
     return text.error();
-  const auto before = messages::hcl::parse_config_text(file.string(), *text, false);
+  const auto before =
+      messages::hcl::parse_config_text(file.string(), *text, false, messages::hcl::skip_secret);
   if (!before)
     return before.error();
   if (messages::folded(before->datacenter()) != datacenter || before->server() != node.server)

@@ -8,6 +8,7 @@
 
 #include "deploy/agent/config/address_template/address_template.hpp"
 #include "deploy/agent/config/address_template/set_apart.hpp"
+#include "deploy/agent/config/address_template/simple_templates.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::agent {
@@ -53,7 +54,8 @@ bool is_any_ip(const std::string& text) {
 
 result<std::vector<std::string>> expand_addresses(std::string_view key, std::string_view text,
                                                   const address_source& from) {
-  const auto expanded = expand(key, text, from);
+  const auto simple = address_template::expand_simple(text, from.network);
+  const auto expanded = simple ? result<std::string>(*simple) : expand(key, text, from);
   if (!expanded)
     return expanded.error();
   auto words = words_of(*expanded);
@@ -67,6 +69,8 @@ result<std::vector<std::string>> expand_addresses(std::string_view key, std::str
     // As everybody writes it, so that two texts of one address do not look like two addresses.
     word = address_template::address_text(*address_template::parse_ip_network(word));
   }
+  for (auto word = words.begin(); word != words.end();)
+    word = std::find(words.begin(), word, *word) == word ? word + 1 : words.erase(word);
   if (words.empty() && !text.empty())
     from.warnings->push_back(std::string(key) + ": " + go_quote(text) +
                              " matches no address of this host");

@@ -8,6 +8,8 @@
 #include <google/protobuf/message.h>
 #include <google/protobuf/util/message_differencer.h>
 
+#include "deploy/agent/config/agent_effects.hpp"
+
 namespace troupe::agent {
 
 namespace {
@@ -21,7 +23,6 @@ constexpr std::array<std::string_view, 24> reloadable{"log_level",
                                                       "acl.tokens.default",
                                                       "acl.tokens.agent",
                                                       "acl.tokens.agent_recovery",
-
                                                       "acl.tokens.replication",
                                                       "acl.tokens.dns",
                                                       "acl.tokens.config_file_service_registration",
@@ -48,21 +49,18 @@ bool is_block(const FieldDescriptor& field) {
          field.message_type()->file() == messages::Config::descriptor()->file();
 }
 
-bool has_no_effect(const FieldDescriptor& field) {
-  return field.options().GetExtension(messages::effect) == messages::NO_EFFECT;
+bool is_reloadable_tls(const std::string& key) {
+  const auto name = key.starts_with("tls.") ? key.substr(key.rfind('.') + 1) : key;
+  return name == "cert_file" || name == "key_file" || name == "ca_file" || name == "ca_path" ||
+         name == "tls_min_version" || name == "tls_cipher_suites" ||
+         key == "tls.https.verify_incoming" || key == "tls.dns.verify_incoming" ||
+         key == "verify_incoming_https";
 }
 
 // A reload replaces what TLS already uses. It cannot turn TLS on.
-bool is_reloadable_tls(const Message& running, const FieldDescriptor& field,
-                       const std::string& key) {
-  const auto& name = field.name();
-  if (key != name && !key.starts_with("tls."))
-    return false;
-  if (name == "cert_file" || name == "key_file")
-    return running.GetReflection()->HasField(running, &field);
-  return name == "ca_file" || name == "ca_path" || name == "tls_min_version" ||
-         name == "tls_cipher_suites" || key == "tls.https.verify_incoming" ||
-         key == "tls.dns.verify_incoming" || key == "verify_incoming_https";
+bool adds_certificate(const Message& running, const FieldDescriptor& field) {
+  return (field.name() == "cert_file" || field.name() == "key_file") &&
+         !running.GetReflection()->HasField(running, &field);
 }
 
 bool is_same(const Message& running, const Message& wanted, const FieldDescriptor& field) {
@@ -75,11 +73,10 @@ void collect(const Message& running, const Message& wanted, const std::string& p
   const auto& kind = *running.GetDescriptor();
   for (int i = 0; i < kind.field_count(); ++i) {
     const auto& field = *kind.field(i);
-    if (has_no_effect(field) || is_same(running, wanted, field))
-      continue;
     const auto key = path + field.name();
-    if (std::find(reloadable.begin(), reloadable.end(), key) != reloadable.end() ||
-        is_reloadable_tls(running, field, key))
+    if (effect_of(field, key, messages::USED) == messages::NO_EFFECT ||
+        is_same(running, wanted, field) ||
+        (is_reloadable(key) && !adds_certificate(running, field)))
       continue;
     if (is_block(field))
       collect(running.GetReflection()->GetMessage(running, &field),
@@ -90,6 +87,13 @@ void collect(const Message& running, const Message& wanted, const std::string& p
 }
 
 }  // namespace
+
+bool is_reloadable(const std::string& key) {
+  return is_reloadable_tls(key) || std::ranges::any_of(reloadable, [&](std::string_view each) {
+           return key.starts_with(each) &&
+                  (key.size() == each.size() || key[each.size()] == '.' || key[each.size()] == '[');
+         });
+}
 
 std::vector<std::string> changes_for_a_restart(const messages::Config& running,
                                                const messages::Config& wanted) {

@@ -8,6 +8,9 @@
 
 namespace troupe::agent {
 
+// Whether a reload applies this key. A certificate only replaces one that is in use.
+bool is_reloadable(const std::string& key);
+
 // The keys ("ports.http") whose values differ and take effect at the next start only, in the order
 // of config.proto. Keys without any effect are left out.
 std::vector<std::string> changes_for_a_restart(const messages::Config& running,

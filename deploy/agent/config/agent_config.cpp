@@ -10,11 +10,15 @@
 
 #include <unistd.h>
 
+#include "actors/runtime/read_secret.hpp"
 #include "deploy/agent/config/agent_config_addresses.hpp"
 #include "deploy/agent/config/agent_config_mesh.hpp"
 #include "deploy/agent/config/agent_config_take.hpp"
 #include "deploy/agent/config/agent_effects.hpp"
+#include "deploy/agent/config/agent_files.hpp"
 #include "deploy/agent/config/agent_flags.hpp"
+#include "deploy/agent/config/agent_warnings.hpp"
+#include "deploy/agent/config/unset_values.hpp"
 #include "messages/ensure.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/hcl/config_text.hpp"
@@ -95,8 +99,8 @@ void take_node(const Config& from, agent_config& to) {
   take(from.has_datacenter(), messages::folded(from.datacenter()), to.datacenter);
   to.primary_datacenter = from.has_primary_datacenter()
                               ? messages::folded(from.primary_datacenter())
-                          : from.has_acl_datacenter() ? messages::folded(from.acl_datacenter())
-                                                      : to.datacenter;
+                          : !from.acl_datacenter().empty() ? messages::folded(from.acl_datacenter())
+                                                           : to.datacenter;
   for (const auto& [key, value] : from.node_meta())
     to.node_meta[key] = told(value, "node_meta", to);
   take(from.has_data_dir(), from.data_dir(), to.data_dir);
@@ -200,6 +204,8 @@ void take_the_rest(const Config& from, agent_config& to) {
   take(from.has_disable_http_unprintable_char_filter(), from.disable_http_unprintable_char_filter(),
        to.disable_http_unprintable_char_filter);
   take(from.has_disable_remote_exec(), from.disable_remote_exec(), to.disable_remote_exec);
+  take_time(from.discovery_max_stale() > 0, from.discovery_max_stale(), to.discovery_max_stale);
+  to.auto_reload_config = from.auto_reload_config();
   take(from.has_enable_debug(), from.enable_debug(), to.enable_debug);
 }
 
@@ -230,6 +236,7 @@ result<agent_config> make_agent_config(Config given, bool dev) {
   if (!idle)
     return idle.error();
   out.warnings = *std::move(idle);
+  clear_unset_values(given, out.warnings);
   Config all;
   if (dev) {
     auto layer = parse_config_text("dev", dev_layer, false);
@@ -243,6 +250,7 @@ result<agent_config> make_agent_config(Config given, bool dev) {
   take_encryption(all, out);
   take_gossip(all.gossip_lan(), out.gossip_lan);
   take_gossip(all.gossip_wan(), out.gossip_wan);
+  limit_probe_timeouts(out);
   take_http(all, out);
   take_log(all, out.log);
   take_the_rest(all, out);
@@ -270,23 +278,36 @@ result<agent_config> make_agent_config(Config given, bool dev) {
   if (const auto done = take_addresses(all, out); !done)
     return done.error();
   out.source = std::move(given);
+  for (auto& warning : conflict_warnings(out))
+    out.warnings.push_back(std::move(warning));
   return out;
 }
 
 result<agent_config> parse_agent_command_line(const std::vector<std::string>& args) {
+  watched_files inputs;
+  return load_agent_config(args, inputs);
+}
+
+result<agent_config> load_agent_config(const std::vector<std::string>& args,
+                                       watched_files& inputs) {
   auto flags = read_agent_flags(args);
   if (!flags)
     return flags.error();
   const auto& format = flags->config_format;
-  if (!format.empty() && format != "hcl" && format != "json")
-    return failure{errc::bad_request, "-config-format must be either 'hcl' or 'json'"};
+  for (const auto& path : flags->config_paths)
+    watch_file(inputs, path, !format.empty());
+  const auto read = [&inputs](const messages::hcl::secret_source& source) {
+    if (source.is_file)
+      watch_file(inputs, source.name);
+    return actors::read_secret(source);
+  };
   std::vector<std::string> skipped;
-  auto given = load_config_paths(flags->config_paths, format, skipped);
+  auto given = load_config_files(flags->config_paths, format, skipped, read);
   if (!given)
     return given.error();
   for (std::size_t i = 0; i < flags->hcl.size(); ++i) {
     const auto piece =
-        parse_config_text("flags-" + std::to_string(i) + ".hcl", flags->hcl[i], false);
+        parse_config_text("flags-" + std::to_string(i) + ".hcl", flags->hcl[i], false, read);
     if (!piece)
       return piece.error();
     given->MergeFrom(*piece);
@@ -298,6 +319,8 @@ result<agent_config> parse_agent_command_line(const std::vector<std::string>& ar
   auto config = make_agent_config(*std::move(given), flags->dev);
   if (!config)
     return config;
+  watch_tls_files(inputs, config->tls);
+  config->inputs = inputs;
   config->arguments = args;
   config->config_paths = std::move(flags->config_paths);
   config->config_format = std::move(flags->config_format);

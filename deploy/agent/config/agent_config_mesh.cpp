@@ -54,20 +54,30 @@ messages::result<messages::ConfigEntry> read_bootstrap_entry(
   return entry;
 }
 
+actors::port_range given_sidecar_ports(const messages::Config& given) {
+  actors::port_range range;
+  take(given.ports().has_sidecar_min_port(), given.ports().sidecar_min_port(), range.min);
+  take(given.ports().has_sidecar_max_port(), given.ports().sidecar_max_port(), range.max);
+  return range;
+}
+
+bool is_port_range(const actors::port_range& range) {
+  constexpr int port_max = 65535;
+  return range.min <= port_max && range.max <= port_max &&
+         (range.max <= 0 || range.min <= range.max);
+}
+
 }  // namespace
 
 messages::result<void> take_mesh(const messages::Config& from, agent_config& to) {
   take(from.connect().has_hosted_sidecars(), from.connect().hosted_sidecars(), to.hosted_sidecars);
   take(from.has_enable_central_service_config(), from.enable_central_service_config(),
        to.central_service_config);
-  constexpr int port_max = 65535;
-  const auto [min, max] = sidecar_ports_of(from);
-  if (min > port_max || max > port_max || (max > 0 && min > max))
-    return messages::failure{
-        messages::errc::bad_request,
+  if (const auto given = given_sidecar_ports(from); !is_port_range(given))
+    to.warnings.push_back(
         fmt::format("ports.sidecar_min_port ({}) and ports.sidecar_max_port ({}) are not a range "
-                    "of ports. Set both to 0 to assign none",
-                    min, max)};
+                    "of ports; using the default. Set both to 0 to assign none",
+                    given.min, given.max));
   return {};
 }
 
@@ -96,10 +106,8 @@ messages::result<void> take_bootstrap_entries(const messages::Config& from, agen
 }
 
 actors::port_range sidecar_ports_of(const messages::Config& given) {
-  actors::port_range range;
-  take(given.ports().has_sidecar_min_port(), given.ports().sidecar_min_port(), range.min);
-  take(given.ports().has_sidecar_max_port(), given.ports().sidecar_max_port(), range.max);
-  return range;
+  const auto range = given_sidecar_ports(given);
+  return is_port_range(range) ? range : actors::port_range{};
 }
 
 }  // namespace troupe::agent

@@ -46,7 +46,7 @@ result<void> take_service_ttls(const messages::DnsConfig& from, dns_options& to)
     if (!ttl)
       return failure{errc::bad_request, "dns_config.service_ttl: invalid duration for \"" + name +
                                             "\": " + ttl.error().detail};
-    to.service_ttl[name] = *ttl;
+    to.service_ttl[name] = std::max<duration>(*ttl, 0s);
   }
   return {};
 }
@@ -66,6 +66,13 @@ void take_ports(const Config& config, agent_config& out) {
   take(from.has_server(), from.server(), to.server);
   take(from.has_serf_lan(), from.serf_lan(), to.serf_lan);
   take(from.has_serf_wan(), from.serf_wan(), to.serf_wan);
+  // Port 0 disables a listener. A Unix socket needs no port.
+  const bool has_unix_socket =
+      (config.addresses().http() + config.client_addr()).find("unix://") != std::string::npos;
+  if (to.dns == 0)
+    to.dns = -1;
+  if (to.http == 0 && !has_unix_socket)
+    to.http = -1;
 }
 
 void take_joining(const Config& from, agent_config& to) {
@@ -110,6 +117,17 @@ void take_gossip(const messages::GossipConfig& from, gossip_options& to) {
   take(from.has_suspicion_mult(), from.suspicion_mult(), to.suspicion_multiplier);
 }
 
+void limit_probe_timeouts(agent_config& config) {
+  for (const auto& [name, gossip] :
+       {std::pair("gossip_lan", &config.gossip_lan), std::pair("gossip_wan", &config.gossip_wan)}) {
+    if (gossip->probe_timeout <= gossip->probe_interval)
+      continue;
+    gossip->probe_timeout = gossip->probe_interval;
+    config.warnings.push_back(std::string(name) +
+                              ".probe_timeout: exceeds probe_interval; using probe_interval");
+  }
+}
+
 void take_http(const Config& config, agent_config& out) {
   const auto& from = config.http_config();
   auto& to = out.http;
@@ -130,11 +148,7 @@ result<void> take_limits(const Config& config, agent_config& out) {
   const auto& from = config.limits();
   auto& to = out.limits;
   const std::pair<const char*, std::int64_t> counts[] = {
-      {"http_max_conns_per_client", from.http_max_conns_per_client()},
-      {"rpc_max_conns_per_client", from.rpc_max_conns_per_client()},
-      {"rpc_max_burst", from.rpc_max_burst()},
-      {"kv_max_value_size", from.kv_max_value_size()},
-      {"txn_max_req_len", from.txn_max_req_len()}};
+      {"kv_max_value_size", from.kv_max_value_size()}, {"txn_max_req_len", from.txn_max_req_len()}};
   for (const auto& [name, count] : counts) {
     if (count < 0)
       return failure{errc::bad_request, "limits." + std::string(name) + " cannot be " +
@@ -154,7 +168,7 @@ result<void> take_limits(const Config& config, agent_config& out) {
   take_time(from.rpc_client_timeout() > 0, from.rpc_client_timeout(), to.request_timeout);
   take(from.has_rpc_max_conns_per_client(), from.rpc_max_conns_per_client(),
        to.connections_per_node_max);
-  take(from.has_rpc_rate(), from.rpc_rate(), to.calls_rate);
+  take(from.rpc_rate() > 0, from.rpc_rate(), to.calls_rate);
   take(from.has_rpc_max_burst(), from.rpc_max_burst(), to.calls_burst);
   return take_request_limits(from.request_limits(), to);
 }

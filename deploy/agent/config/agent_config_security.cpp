@@ -22,20 +22,12 @@ using messages::result;
 namespace {
 
 // A token is cached together with its policies and roles, so the shortest TTL applies to all.
-result<void> take_token_ttl(const Config& config, acl_options& to) {
+void take_token_ttl(const Config& config, acl_options& to) {
   const auto& from = config.acl();
-  for (const auto& [key, ttl] :
-       {std::pair("acl_ttl", config.acl_ttl()), std::pair("acl.token_ttl", from.token_ttl()),
-        std::pair("acl.policy_ttl", from.policy_ttl()),
-        std::pair("acl.role_ttl", from.role_ttl())}) {
-    if (ttl < 0)
-      return failure{errc::bad_request, std::string(key) + " cannot be negative"};
-  }
   take_time(config.has_acl_ttl(), config.acl_ttl(), to.token_ttl);
   take_time(from.has_token_ttl(), from.token_ttl(), to.token_ttl);
   for (const auto ttl : {from.policy_ttl(), from.role_ttl()})
     take_time(ttl > 0 && duration(ttl) < to.token_ttl, ttl, to.token_ttl);
-  return {};
 }
 
 result<unsigned> audit_file_mode(const std::string& text) {
@@ -129,7 +121,8 @@ result<void> take_acl(const Config& config, agent_config& out) {
     return failure{errc::bad_request,
                    "acl.down_policy: \"" + to.down_policy +
                        "\" is not one of allow, deny, extend-cache, async-cache"};
-  return take_token_ttl(config, to);
+  take_token_ttl(config, to);
+  return {};
 }
 
 result<void> take_audit(const Config& config, agent_config& out) {

@@ -76,9 +76,10 @@ result<void> take_raft(const Config& from, agent_config& to) {
                                           ". Must be between 1 and 10"};
   // Consul's seconds allow for a disk and a network far slower than today's; servers here notice
   // within a second at the default multiplier that their leader is gone.
-  const raft_timing base = to.dev ? raft_timing{35ms, 52ms} : raft_timing{100ms, 100ms};
+  const raft_timing base =
+      to.dev ? raft_timing{35ms, 52ms} : raft_timing{raft_base_timeout, raft_base_timeout};
   to.raft.timing = {base.heartbeat_timeout * multiplier, base.election_timeout * multiplier};
-  take(from.has_raft_snapshot_threshold(), from.raft_snapshot_threshold(),
+  take(from.raft_snapshot_threshold() != 0, from.raft_snapshot_threshold(),
        to.raft.snapshots.threshold_entries);
   take_time(from.has_raft_snapshot_interval(), from.raft_snapshot_interval(),
             to.raft.snapshots.interval_min);

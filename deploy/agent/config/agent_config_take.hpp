@@ -22,6 +22,7 @@ void take_ports(const messages::Config& config, agent_config& out);
 void take_joining(const messages::Config& from, agent_config& to);
 void take_encryption(const messages::Config& from, agent_config& to);
 void take_gossip(const messages::GossipConfig& from, gossip_options& to);
+void limit_probe_timeouts(agent_config& config);
 void take_http(const messages::Config& config, agent_config& out);
 messages::result<void> take_limits(const messages::Config& config, agent_config& out);
 messages::result<void> take_dns(const messages::Config& config, agent_config& out);
@@ -32,6 +33,7 @@ messages::result<void> take_audit(const messages::Config& config, agent_config& 
 messages::result<void> take_allowed_networks(const messages::Config& config, agent_config& out);
 
 // -- agent_config_servers.cpp
+inline constexpr duration raft_base_timeout = 100ms;  // times performance.raft_multiplier
 messages::result<void> take_bootstrap(const messages::Config& from, agent_config& to);
 messages::result<void> take_autopilot(const messages::Config& config, agent_config& out);
 messages::result<void> take_raft(const messages::Config& from, agent_config& to);

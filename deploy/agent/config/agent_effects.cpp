@@ -42,11 +42,8 @@ class walk {
     std::vector<const FieldDescriptor*> given;
     message.GetReflection()->ListFields(message, &given);
     for (const auto* field : given) {
-      const auto& options = field->options();
-      const auto effect = options.HasExtension(messages::effect)
-                              ? options.GetExtension(messages::effect)
-                              : inherited;
       const auto key = path.empty() ? field->name() : path + "." + field->name();
+      const auto effect = effect_of(*field, key, inherited);
       if (is_block(*field))
         through(message.GetReflection()->GetMessage(message, field), key, effect);
       else
@@ -113,6 +110,16 @@ messages::result<void> refuse_protective_entries(const messages::ConfigEntriesCo
 }
 
 }  // namespace
+
+Effect effect_of(const FieldDescriptor& field, const std::string& key, Effect inherited) {
+  // These blocks share their fields with tls.internal_rpc, but only accept connections.
+  if ((key.starts_with("tls.https.") || key.starts_with("tls.dns.")) &&
+      (field.name() == "verify_outgoing" || field.name() == "verify_server_hostname"))
+    return field.name() == "verify_outgoing" ? messages::IGNORED : messages::NO_EFFECT;
+  const auto& options = field.options();
+  return options.HasExtension(messages::effect) ? options.GetExtension(messages::effect)
+                                                : inherited;
+}
 
 messages::result<std::vector<std::string>> effects_of(const messages::Config& given) {
   if (const auto safe = refuse_protective_entries(given.config_entries()); !safe)

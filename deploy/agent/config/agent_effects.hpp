@@ -10,6 +10,10 @@
 
 namespace troupe::agent {
 
+// `inherited` is that of the enclosing block.
+messages::Effect effect_of(const google::protobuf::FieldDescriptor& field, const std::string& key,
+                           messages::Effect inherited);
+
 // One line a key that has no effect in this version. Fails with errc::bad_request for the first key
 // that protects something which this version cannot protect.
 messages::result<std::vector<std::string>> effects_of(const messages::Config& given);

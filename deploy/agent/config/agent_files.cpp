@@ -1,3 +1,5 @@
+#include "deploy/agent/config/agent_files.hpp"
+
 #include <algorithm>
 #include <filesystem>
 #include <string>
@@ -5,8 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
+#include <sys/stat.h>
+
 #include "actors/runtime/text_file.hpp"
-#include "deploy/agent/config/agent_config.hpp"
 #include "messages/hcl/config_text.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -33,7 +37,8 @@ failure cannot_open(const std::string& path, const std::string& why) {
   return {errc::bad_request, "config: Open failed on " + path + ". " + why};
 }
 
-result<Config> load_file(const std::string& path, const std::string& format) {
+result<Config> load_file(const std::string& path, const std::string& format,
+                         const messages::hcl::secret_reader& read) {
   const auto text =
       actors::read_text_file(path, {.bytes_max = messages::limits::config_file_bytes_max});
   if (!text && text.error().code == errc::io)
@@ -41,7 +46,7 @@ result<Config> load_file(const std::string& path, const std::string& format) {
   if (!text)
     return text.error();
   const bool json = format.empty() ? ending_of(path) == ".json" : format == "json";
-  return messages::hcl::parse_config_text(path, *text, json);
+  return messages::hcl::parse_config_text(path, *text, json, read);
 }
 
 // The files of a directory that are configuration, by name. Subdirectories are not looked into.
@@ -64,10 +69,68 @@ result<std::vector<std::string>> files_of(const fs::path& directory, const std::
   return files;
 }
 
+// Follows symlinks. The change time catches a copy that preserves the modification time.
+std::string file_stamp(const std::string& path) {
+  struct stat found {};
+  if (::stat(path.c_str(), &found) != 0 || !S_ISREG(found.st_mode))
+    return {};
+  return fmt::format("{} {} {}.{} {}.{}", found.st_ino, found.st_size, found.st_mtim.tv_sec,
+                     found.st_mtim.tv_nsec, found.st_ctim.tv_sec, found.st_ctim.tv_nsec);
+}
+
+std::string path_stamp(const std::string& path, bool any_extension) {
+  std::error_code ignored;
+  if (!fs::is_directory(path, ignored))
+    return file_stamp(path);
+  const auto files = files_of(path, any_extension ? "any" : "");
+  if (!files)
+    return files.error().detail;
+  std::string stamp = "directory";
+  for (const auto& file : *files)
+    stamp += "\n" + file + " " + file_stamp(file);
+  return stamp;
+}
+
 }  // namespace
+
+void watch_file(watched_files& inputs, const std::string& path, bool any_extension) {
+  if (path.empty())
+    return;
+  // A configuration directory may also be the ca_path.
+  const auto known = inputs.find(path);
+  if (known == inputs.end() || (any_extension && !known->second.any_extension))
+    inputs[path] = {any_extension, path_stamp(path, any_extension)};
+}
+
+void watch_tls_files(watched_files& inputs, const tls_options& tls) {
+  for (const auto* each : {&tls.internal, &tls.https, &tls.dns}) {
+    for (const auto* path : {&each->ca_file, &each->ca_path, &each->cert_file, &each->key_file})
+      watch_file(inputs, *path);
+  }
+}
+
+watched_files restamped(watched_files inputs) {
+  for (auto& [path, file] : inputs)
+    file.stamp = path_stamp(path, file.any_extension);
+  return inputs;
+}
+
+bool have_same_stamps(const watched_files& a, const watched_files& b) {
+  return std::ranges::equal(a, b, [](const auto& one, const auto& other) {
+    return one.first == other.first && one.second.stamp == other.second.stamp;
+  });
+}
 
 result<Config> load_config_paths(const std::vector<std::string>& paths, const std::string& format,
                                  std::vector<std::string>& skipped) {
+  return load_config_files(paths, format, skipped, messages::hcl::skip_secret);
+}
+
+result<Config> load_config_files(const std::vector<std::string>& paths, const std::string& format,
+                                 std::vector<std::string>& skipped,
+                                 const messages::hcl::secret_reader& read) {
+  if (!format.empty() && format != "hcl" && format != "json")
+    return failure{errc::bad_request, "-config-format must be either 'hcl' or 'json'"};
   std::vector<std::string> files;
   for (const auto& path : paths) {
     std::error_code why;
@@ -87,7 +150,7 @@ result<Config> load_config_paths(const std::vector<std::string>& paths, const st
   }
   Config merged;
   for (const auto& file : files) {
-    const auto parsed = load_file(file, format);
+    const auto parsed = load_file(file, format, read);
     if (!parsed)
       return parsed.error();
     merged.MergeFrom(*parsed);

@@ -1,10 +1,12 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "actors/gossip_member/wire/keyring.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
 #include "deploy/agent/config/agent_config.hpp"
+#include "deploy/agent/config/agent_listeners.hpp"
 #include "deploy/agent/config/agent_syslog.hpp"
 #include "deploy/agent/config/agent_tls_contexts.hpp"
 #include "messages/text/uuid.hpp"
@@ -42,12 +44,13 @@ result<void> check_names(const agent_config& config) {
   if (!config.connect_cluster_id.empty() && !messages::is_uuid(config.connect_cluster_id))
     return invalid_setting("connect.ca_config.cluster_id: " + config.connect_cluster_id +
                            " is not a UUID");
-  for (const auto* name : {&config.datacenter, &config.primary_datacenter}) {
+  for (const auto& [key, name] : {std::pair("datacenter", &config.datacenter),
+                                  std::pair("primary_datacenter", &config.primary_datacenter)}) {
     if (name->empty())
-      return invalid_setting("datacenter cannot be empty");
+      return invalid_setting(std::string(key) + " cannot be empty");
     if (!all(*name, [](char c) { return is_lower_or_digit(c) || c == '-' || c == '_'; }))
-      return invalid_setting(
-          "datacenter can only contain lowercase alphanumeric, - or _ characters.");
+      return invalid_setting(std::string(key) +
+                             " can only contain lowercase alphanumeric, - or _ characters.");
   }
   if (config.data_dir.empty() && !config.dev)
     return invalid_setting("data_dir cannot be empty");
@@ -115,36 +118,17 @@ result<void> check_values(const agent_config& config) {
   if (std::find(std::begin(levels), std::end(levels), config.log.level) == std::end(levels))
     return invalid_setting("Invalid log level: " + config.log.level +
                            ". Valid log levels are: [TRACE DEBUG INFO WARN ERROR]");
-  if (!syslog_facility(config.log.syslog_facility))
+  if (config.log.syslog && !syslog_facility(config.log.syslog_facility))
     return invalid_setting("invalid syslog facility: " + config.log.syslog_facility);
   if (!all(config.ui.content_path,
            [](char c) { return is_letter_or_digit(c) || c == '-' || c == '_' || c == '/'; }))
     return invalid_setting(
         "ui-content-path can only contain alphanumeric, -, _, or /. received: '" +
         config.ui.content_path + "'");
-  if (config.reconnect_timeout < 8h)
-    return invalid_setting("reconnect_timeout must be at least 8h");
-  if (config.default_query_time < 0s || config.max_query_time <= 0s)
-    return invalid_setting("default_query_time and max_query_time cannot be negative");
   return {};
 }
 
-result<void> check_gossip(const agent_config& config) {
-  if (config.reconnect_timeout_wan < 8h)
-    return invalid_setting("reconnect_timeout_wan must be at least 8h");
-  const std::pair<const char*, const gossip_options&> both[] = {{"gossip_lan", config.gossip_lan},
-                                                                {"gossip_wan", config.gossip_wan}};
-  for (const auto& [name, gossip] : both) {
-    const bool fine = gossip.gossip_nodes > 0 && gossip.gossip_interval > 0s &&
-                      gossip.probe_interval > 0s && gossip.probe_timeout > 0s &&
-                      gossip.retransmit_multiplier > 0 && gossip.suspicion_multiplier > 0;
-    if (!fine)
-      return invalid_setting(std::string(name) + ": every value must be greater than zero");
-  }
-  for (const auto* join : {&config.retry_join, &config.retry_join_wan}) {
-    if (join->interval <= 0s || join->attempts_max < 0)
-      return invalid_setting("retry_interval must be greater than zero and retry_max not negative");
-  }
+result<void> check_gossip_key(const agent_config& config) {
   if (const auto& key = config.encryption.key; !key.empty()) {
     const auto raw = actors::gossip::parse_key(key);
     const auto ring =
@@ -158,8 +142,8 @@ result<void> check_gossip(const agent_config& config) {
 }  // namespace
 
 result<void> agent_config::validate() const {
-  for (const auto check :
-       {check_names, check_meta, check_network, check_values, check_gossip, check_tls_settings}) {
+  for (const auto check : {check_names, check_meta, check_network, check_values, check_gossip_key,
+                           check_listeners, check_tls_settings}) {
     if (auto done = check(*this); !done)
       return done;
   }

@@ -79,11 +79,13 @@ std::string without_secrets(std::string_view address) {
 }
 
 void show_node(const agent_config& config, shown_object& to) {
+  to.set("AutoReloadConfig", config.auto_reload_config);
   to.set("Bootstrap", config.bootstrap);
   to.set("BootstrapExpect", config.bootstrap_expect);
   to.set("DataDir", config.data_dir);
   to.set("Datacenter", config.datacenter);
   to.set("DevMode", config.dev);
+  to.set("DiscoveryMaxStale", config.discovery_max_stale);
   to.set("EnableDebug", config.enable_debug);
   to.set("LeaveDrainTime", config.leave_drain_time);
   to.set("LeaveOnTerm", config.leave_on_terminate);

@@ -51,7 +51,9 @@ result<dns::dns_settings> settings_of(const agent_config& config) {
       continue;
     auto domain = dns::make_domain(*text);
     if (!domain)
-      return domain.error();
+      return messages::failure{
+          domain.error().code,
+          (text == &config.domain ? "domain: " : "alt_domain: ") + domain.error().detail};
     settings.domains.push_back(*std::move(domain));
   }
   for (const auto& text : config.recursors) {
@@ -111,6 +113,14 @@ result<std::unique_ptr<dns_front>> dns_front::open(caf::actor_system& system,
       return listening.error();
   }
   return front;
+}
+
+result<void> dns_front::check(const agent_config& config) {
+  const bool has_certificate = !config.tls.dns.cert_file.empty() || config.enrollment.wanted;
+  if (config.ports.dns < 0 && (config.ports.dns_tls <= 0 || !has_certificate))
+    return {};
+  const auto settings = settings_of(config);
+  return settings ? result<void>() : settings.error();
 }
 
 void dns_front::close() {

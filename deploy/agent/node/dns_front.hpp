@@ -26,6 +26,9 @@ struct dns_front_needs {
 
 class dns_front {
  public:
+  // The faults in the settings that open() would fail with.
+  static messages::result<void> check(const agent_config& config);
+
   // Listens on every address of the configuration; on none with a negative port. Fails with a line
   // that names the address or the setting.
   static messages::result<std::unique_ptr<dns_front>> open(caf::actor_system& system,

@@ -203,6 +203,23 @@ result<std::unique_ptr<gossip_pools>> gossip_pools::start(caf::actor_system& sys
   return made;
 }
 
+result<void> gossip_pools::check(const agent_config& config) {
+  auto without_files = config;
+  without_files.encryption.keeps_keyring = false;
+  std::vector<pool_plan> plans{lan_plan(config, config.node_id)};
+  if (config.server && config.ports.serf_wan > 0)
+    plans.push_back(wan_plan(config, config.node_id));
+  for (const auto& plan : plans) {
+    const auto settings = settings_of(without_files, plan, config.node_id, {});
+    if (!settings)
+      return settings.error();
+    if (const auto valid = gossip::validate(settings->pool); !valid)
+      return failure{errc::bad_request,
+                     "gossip_" + std::string(settings->network) + ": " + valid.error().detail};
+  }
+  return {};
+}
+
 std::string gossip_pools::present_key(const agent_config& config, const fs::path& data_dir) {
   const auto keys = find_keys(config, data_dir / "serf" / "local.keyring");
   std::string text;

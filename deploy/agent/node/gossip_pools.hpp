@@ -19,6 +19,9 @@ namespace troupe::agent {
 
 class gossip_pools {
  public:
+  // The faults in the settings that start() would fail with. Touches no file.
+  static messages::result<void> check(const agent_config& config);
+
   // Listens. Fails with a line for the operator.
   static messages::result<std::unique_ptr<gossip_pools>> start(
       caf::actor_system& system, actors::io_thread& home, const agent_config& config,

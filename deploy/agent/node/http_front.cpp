@@ -49,6 +49,7 @@ gateway::gateway_options gateway_options_of(const agent_config& config) {
   options.txn_bytes_max = config.limits.txn_request_bytes_max;
   options.default_query_time = config.default_query_time;
   options.max_query_time = config.max_query_time;
+  options.discovery_max_stale = config.discovery_max_stale;
   options.rpc_hold_timeout = config.rpc_hold_timeout;
   return options;
 }

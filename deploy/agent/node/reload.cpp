@@ -13,8 +13,10 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_changes.hpp"
+#include "deploy/agent/config/agent_files.hpp"
 #include "deploy/agent/config/agent_tls_contexts.hpp"
 #include "deploy/agent/logging/log_lines.hpp"
+#include "deploy/agent/node/config_watcher.hpp"
 #include "deploy/agent/node/service_manager.hpp"
 #include "messages/limits.hpp"
 
@@ -34,6 +36,9 @@ class node_keeper {
 
   actors::node_actor::behavior_type start(node_keeper_needs needs) {
     needs_ = std::move(needs);
+    last_read_->store(std::make_shared<watched_files>(needs_.config.inputs));
+    if (needs_.config.auto_reload_config)
+      spawn_config_watcher(self_->system(), caf::actor_cast<actors::node_actor>(self_), last_read_);
     return {
         // From the gateway.
         [this](const m::LeaveRequest& request) { return on_leave(request); },
@@ -63,7 +68,7 @@ class node_keeper {
       return to_caf(allowed.error());
     actors::log::info("agent: Reloading configuration...");
     tell_reloading();
-    auto wanted = parse_agent_command_line(needs_.config.arguments);
+    auto wanted = read_again();
     if (!wanted)
       return refused(wanted.error().detail);
     // A trial, before the registry changes anything.
@@ -91,6 +96,17 @@ class node_keeper {
     return promise;
   }
 
+  // After a failure the files that were not reached stay watched, too.
+  m::result<agent_config> read_again() {
+    auto earlier = restamped(*last_read_->load());
+    watched_files inputs;
+    auto wanted = load_agent_config(needs_.config.arguments, inputs);
+    if (!wanted)
+      inputs.merge(earlier);
+    last_read_->store(std::make_shared<watched_files>(std::move(inputs)));
+    return wanted;
+  }
+
   static caf::error refused(const std::string& why) {
     actors::log::error("agent: failed to reload the configuration: {}", why);
     tell_reloaded();
@@ -115,6 +131,8 @@ class node_keeper {
 
   pointer self_;
   node_keeper_needs needs_;
+  std::shared_ptr<actors::latest<watched_files>> last_read_ =
+      std::make_shared<actors::latest<watched_files>>();
   std::unique_ptr<const agent_config> latest_;  // null: as the agent was started
 };
 

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/runtime/read_secret.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
@@ -36,13 +37,14 @@ registration registration_of(const messages::ServiceDefinition& service) {
 }
 
 // Read as the agent reads its configuration. A file without a service was meant to have one.
-messages::result<void> add_services_of(const std::string& path, registrations& found) {
+messages::result<void> add_services_of(const std::string& path, registrations& found,
+                                       const messages::hcl::secret_reader& read) {
   const auto text =
       actors::read_text_file(path, {.bytes_max = messages::limits::config_file_bytes_max});
   if (!text)
     return text.error();
   const bool is_json = messages::folded(path).ends_with(".json");
-  const auto config = messages::hcl::parse_config_text(path, *text, is_json);
+  const auto config = messages::hcl::parse_config_text(path, *text, is_json, read);
   if (!config)
     return config.error();
   if (config->services().empty())
@@ -52,10 +54,11 @@ messages::result<void> add_services_of(const std::string& path, registrations& f
   return {};
 }
 
-messages::result<registrations> services_of_files(const std::vector<std::string>& paths) {
+messages::result<registrations> services_of_files(const std::vector<std::string>& paths,
+                                                  const messages::hcl::secret_reader& read) {
   registrations found;
   for (const auto& path : paths) {
-    if (const auto added = add_services_of(path, found); !added)
+    if (const auto added = add_services_of(path, found, read); !added)
       return added.error();
   }
   return found;
@@ -131,7 +134,7 @@ int register_services(const command& self, const std::vector<std::string>& args,
     with.err("Service registration requires at least one argument or flags.\n");
     return 1;
   }
-  auto services = from_files ? services_of_files(flags.rest())
+  auto services = from_files ? services_of_files(flags.rest(), actors::read_secret)
                              : messages::result<registrations>({given.definition()});
   if (!services)
     return failed_request(with, "Error", services.error());
@@ -162,7 +165,7 @@ int deregister_services(const command& self, const std::vector<std::string>& arg
   }
   std::vector<std::string> ids{id};
   if (id.empty()) {
-    const auto services = services_of_files(flags.rest());
+    const auto services = services_of_files(flags.rest(), messages::hcl::skip_secret);
     if (!services)
       return failed_request(with, "Error", services.error());
     ids.clear();

@@ -60,6 +60,8 @@ local_network read_local_network() {
     const int family = each->ifa_addr == nullptr ? AF_UNSPEC : each->ifa_addr->sa_family;
     if (family != AF_INET && family != AF_INET6)
       continue;
+    if (whole != one.interface_name)
+      one.label = whole;
     one.ip = family == AF_INET ? ipv4_of(*each) : ipv6_of(*each);
     found.addresses.push_back(std::move(one));
   }

@@ -12,7 +12,8 @@ namespace troupe::agent::address_template {
 struct interface_address {
   std::string interface_name;
   ip_network ip;
-  unsigned flags = 0;  // IFF_UP and its like
+  unsigned flags = 0;   // IFF_UP and its like
+  std::string label{};  // of an address that has a name of its own, such as eth0:1
 };
 
 using interface_list = std::vector<interface_address>;

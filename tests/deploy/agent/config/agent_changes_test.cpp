@@ -42,7 +42,7 @@ TEST(agent_changes, name_the_key_within_its_block_in_both_directions) {
 
 TEST(agent_changes, keys_without_any_effect_are_left_out) {
   messages::Config wanted;
-  wanted.set_enable_debug(true);
+  wanted.set_use_streaming_backend(true);
   EXPECT_EQ(changes_for_a_restart({}, wanted), keys{});
 }
 

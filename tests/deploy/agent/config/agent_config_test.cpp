@@ -109,8 +109,8 @@ TEST_F(agent_config_test, warns_only_of_what_would_have_had_an_effect) {
                           "disable_remote_exec = true enable_debug = false "
                           "ports { https = -1 grpc = 0 } telemetry { statsd_address = \"\" }"});
   EXPECT_THAT(idle.warnings, IsEmpty());
-  const auto asked = good({"-hcl", "enable_debug = true ports { grpc = 8502 }"});
-  EXPECT_THAT(asked.warnings, UnorderedElementsAre("enable_debug: has no effect in this version",
+  const auto asked = good({"-hcl", "enable_debug = true segment = \"a\" ports { grpc = 8502 }"});
+  EXPECT_THAT(asked.warnings, UnorderedElementsAre("segment: has no effect in this version",
                                                    "ports.grpc: has no effect in this version"));
 }
 
@@ -182,7 +182,7 @@ TEST_F(agent_config_test, reads_acl_settings_in_both_spellings_without_acl_enabl
   EXPECT_EQ(acl("enable_acl_replication = true acl { enable_token_replication = false }")
                 .token_replication,
             false);
-  EXPECT_EQ(error({"-hcl", R"(acl { token_ttl = "-1s" })"}), "acl.token_ttl cannot be negative");
+  EXPECT_EQ(acl(R"(acl { token_ttl = "-1s" })").token_ttl, 0s);
 }
 
 TEST_F(agent_config_test, allows_only_addresses_in_the_given_cidrs) {
@@ -348,6 +348,28 @@ TEST_F(addresses_test, are_texts_or_templates) {
       "client_addr", "{{ GetAllInterfaces | join \"address\" \" \" }} unix:///run/x", local_);
   ASSERT_TRUE(several.has_value());
   EXPECT_THAT(*several, ElementsAre("127.0.0.1", "10.1.2.3", "unix:///run/x"));
+}
+
+TEST(simple_templates, match_what_they_matched_before_go_sockaddr) {
+  using address_template::parse_ip_network;
+  std::vector<std::string> warnings;
+  const address_source local{{{{"lo", *parse_ip_network("127.0.0.1/8"), IFF_UP},
+                               {"dummy0", *parse_ip_network("169.254.1.1/32"), IFF_UP},
+                               {"eth0", *parse_ip_network("203.0.113.5/24"), IFF_UP},
+                               {"eth0", *parse_ip_network("10.0.0.2/32"), IFF_UP, "eth0:1"},
+                               {"eth1", *parse_ip_network("fe80::1/64"), IFF_UP},
+                               {"eth2", *parse_ip_network("169.254.1.2/32"), 0}},
+                              "eth0"},
+                             &warnings};
+  const auto all = [&](std::string_view text) { return *expand_addresses("key", text, local); };
+  EXPECT_THAT(all(R"({{ GetInterfaceIP "lo" }})"), ElementsAre("127.0.0.1"));
+  EXPECT_THAT(all(R"({{GetInterfaceIP "dummy0"}})"), ElementsAre("169.254.1.1"));
+  EXPECT_THAT(all(R"({{ GetInterfaceIP "eth0:1" }})"), ElementsAre("10.0.0.2"));
+  EXPECT_THAT(all("{{ GetPublicIP }}"), ElementsAre("203.0.113.5"));
+  EXPECT_THAT(all(R"(::1 {{ GetInterfaceIP "lo" }}{{ GetPrivateIP }})"),
+              ElementsAre("::1", "127.0.0.1", "10.0.0.2"));
+  EXPECT_THAT(all(R"({{ GetInterfaceIP "eth1" }} {{ GetInterfaceIP "eth2" }})"), IsEmpty());
+  EXPECT_THAT(all(R"({{ or (GetInterfaceIP "lo") GetPrivateIP }})"), ElementsAre("10.0.0.2"));
 }
 
 TEST_F(addresses_test, of_others_may_be_names_and_programs) {

@@ -1,0 +1,120 @@
+#include "deploy/agent/config/agent_listeners.hpp"
+
+#include <cstdint>
+#include <string_view>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+#include <sys/un.h>
+
+#include "deploy/agent/config/agent_addresses.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/network/host_port.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+constexpr std::string_view unix_prefix = "unix://";
+
+struct planned_listener {
+  std::string_view name;  // in `ports`
+  std::string address;
+  std::int32_t port;
+  bool is_open;  // a TLS port without a certificate is not
+
+  bool is_unix() const { return address.starts_with(unix_prefix); }
+  bool is_ipv6() const { return address.find(':') != std::string::npos; }
+};
+
+std::vector<planned_listener> planned_listeners(const agent_config& config) {
+  std::vector<planned_listener> all;
+  const auto add = [&](std::string_view name, const std::vector<std::string>& addresses,
+                       std::int32_t port, bool is_open) {
+    for (const auto& address : addresses) {
+      if (port > 0 || (port == 0 && name == "http"))
+        all.push_back({name, address, port, is_open});
+    }
+  };
+  const auto& at = config.addresses;
+  const auto& ports = config.ports;
+  const bool enrolls = config.enrollment.wanted;
+  add("serf_lan", {at.serf_lan_bind}, ports.serf_lan, true);
+  if (config.server) {
+    add("serf_wan", {at.serf_wan_bind}, ports.serf_wan, true);
+    add("server", {at.bind}, ports.server, true);
+  }
+  add("http", at.http, ports.http, true);
+  add("https", at.https, ports.https, enrolls || !config.tls.https.cert_file.empty());
+  add("dns", at.dns, ports.dns, true);
+  add("dns_tls", at.dns, ports.dns_tls, enrolls || !config.tls.dns.cert_file.empty());
+  return all;
+}
+
+enum class overlap : std::uint8_t { none, possible, certain };
+
+overlap overlap_of(const planned_listener& a, const planned_listener& b) {
+  if (a.port != b.port || a.port == 0 || a.is_unix() || b.is_unix())
+    return overlap::none;
+  if (a.is_ipv6() != b.is_ipv6()) {
+    const auto& six = a.is_ipv6() ? a : b;
+    return is_any_ip(six.address) && !six.name.starts_with("dns") ? overlap::possible
+                                                                  : overlap::none;
+  }
+  if (a.address != b.address && !is_any_ip(a.address) && !is_any_ip(b.address))
+    return overlap::none;
+  return a.is_open && b.is_open ? overlap::certain : overlap::possible;
+}
+
+std::vector<std::string> listener_conflicts(const agent_config& config, overlap wanted) {
+  const auto all = planned_listeners(config);
+  const auto shown = [](const planned_listener& one) {
+    return fmt::format("ports.{} ({})", one.name,
+                       messages::host_port(one.address, std::to_string(one.port)));
+  };
+  std::vector<std::string> found;
+  for (auto a = all.begin(); a != all.end(); ++a) {
+    for (auto b = all.begin(); b != a; ++b) {
+      if (overlap_of(*a, *b) == wanted)
+        found.push_back(shown(*a) + " conflicts with " + shown(*b) +
+                        ": give each listener its own address or port");
+    }
+  }
+  return found;
+}
+
+std::string unix_socket_fault(const planned_listener& one, const std::string& mode) {
+  constexpr auto path_bytes_max = sizeof(sockaddr_un::sun_path) - 1;
+  const auto path_bytes = one.address.size() - unix_prefix.size();
+  if (one.name != "http")
+    return fmt::format(
+        "ports.{} cannot listen on the Unix socket {}: only addresses.http can name one", one.name,
+        one.address);
+  if (path_bytes == 0 || path_bytes > path_bytes_max)
+    return fmt::format("cannot listen on {}: the path must have 1 to {} bytes", one.address,
+                       path_bytes_max);
+  if (!RE2::FullMatch(mode, "0*[0-7]{0,4}"))
+    return "unix_sockets.mode: invalid mode " + messages::go_quote(mode) +
+           "; expected octal permissions such as \"0660\"";
+  return {};
+}
+
+}  // namespace
+
+messages::result<void> check_listeners(const agent_config& config) {
+  auto faults = listener_conflicts(config, overlap::certain);
+  for (const auto& one : planned_listeners(config)) {
+    if (one.is_open && one.is_unix())
+      faults.push_back(unix_socket_fault(one, config.unix_sockets.mode));
+  }
+  std::erase(faults, "");
+  if (faults.empty())
+    return {};
+  return messages::failure{messages::errc::bad_request, faults.front()};
+}
+
+std::vector<std::string> listener_warnings(const agent_config& config) {
+  return listener_conflicts(config, overlap::possible);
+}
+
+}  // namespace troupe::agent

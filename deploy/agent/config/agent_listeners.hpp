@@ -1,0 +1,18 @@
+// Finds listeners that cannot be opened, without opening any.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "deploy/agent/config/agent_config.hpp"
+
+namespace troupe::agent {
+
+// Two listeners on one address and port, or a Unix socket that cannot exist.
+messages::result<void> check_listeners(const agent_config& config);
+
+// Conflicts that do not stop every start: with a port that is not open yet, or through IPv4 on
+// [::].
+std::vector<std::string> listener_warnings(const agent_config& config);
+
+}  // namespace troupe::agent

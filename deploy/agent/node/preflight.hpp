@@ -1,0 +1,16 @@
+// `troupe validate`: everything that the agent checks when it starts, without starting it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "deploy/agent/config/agent_config.hpp"
+
+namespace troupe::agent {
+
+// It may run before the host is set up, so what depends on the host is only a warning: TLS files,
+// directories, users and groups. Secrets must be readable, for their values are checked.
+messages::result<agent_config> preflight(const std::vector<std::string>& paths,
+                                         const std::string& format);
+
+}  // namespace troupe::agent
