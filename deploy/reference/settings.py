@@ -1,0 +1,201 @@
+#!/usr/bin/env python3
+"""Writes deploy/docs/reference/settings.md from `troupe validate -show-settings` and the descriptions in settings.toml."""
+
+import argparse
+import json
+import pathlib
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+import tomllib
+from typing import Any
+
+HERE = pathlib.Path(__file__).resolve().parent
+PAGE = HERE.parent / "docs/reference/settings.md"
+COMMAND = "deploy/reference/settings.py build/deploy/agent/troupe"
+Settings = dict[str, Any]
+
+INTRODUCTION = f"""# Settings
+
+<!-- Generated from the agent and deploy/reference/settings.toml by `{COMMAND}`. -->
+
+Every key of the agent's [configuration files](../agent.md#configuration). `a.b` is the key `b` in the block `a`, and `a[]` is a block
+that can be repeated. A duration is a string such as `"1m30s"`. A secret can be
+[read from a file or an environment variable](../agent.md#secrets). "Reload" marks what a [reload](../agent.md#reload) applies; everything
+else needs a restart. The defaults are those without `-dev`. A blank default is empty.
+
+`troupe validate -show-settings /etc/troupe` prints the values in effect for your configuration.
+"""
+
+# The least that is valid on any host.
+MINIMAL: Settings = {"data_dir": "data", "advertise_addr": "127.0.0.1"}
+# Repeated blocks have defaults only once there is one.
+BLOCKS: Settings = {"replicate": [{"datacenter": "other"}], "audit": {"enabled": True, "sink": {"a": {"path": "audit"}}}}
+# Lets any other TLS setting be valid. These names have the lowest precedence.
+TLS_FILES: Settings = {"ca_file": "a", "cert_file": "a", "key_file": "a"}
+# Valid values that are not the default, by a pattern of the key.
+SAMPLES: Settings = {
+    r"ipv6$": "::2",
+    r"_addr|^addresses|^serf_.an$": "127.0.0.2",
+    r"policy$": "deny",
+    r"min_version": "TLSv1_3",
+    r"cipher_suites": "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+    r"content_path": "/sample/",
+}
+SAMPLES_BY_TYPE: Settings = {"bool": True, "duration": "7s", "list of strings": ["127.0.0.2"], "block": {"name": "sample", "ttl": "1s"}}
+
+
+class Drift(Exception):
+    """settings.toml contradicts the agent."""
+
+
+def nested(key: str, value: Any) -> Settings:
+    block, dot, rest = key.partition(".")
+    return {block: nested(rest, value) if dot else value}
+
+
+def report(agent: str, *configs: Settings) -> Settings:
+    """What the agent makes of these files."""
+    with tempfile.TemporaryDirectory() as folder:
+        for number, config in enumerate(configs):
+            pathlib.Path(folder, f"{number}.json").write_text(json.dumps(config))
+        # Without the environment, which can change defaults.
+        done = subprocess.run([agent, "validate", "-show-settings", "."], cwd=folder, env={}, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise Drift(f"{configs}: {done.stderr}")
+    settings: Settings = json.loads(done.stdout)
+    return settings
+
+
+def matches(pattern: str, key: str) -> re.Match[str] | None:
+    return re.fullmatch(re.escape(pattern).replace(r"\*", "(.*)"), key)
+
+
+def lookup(table: dict[str, str], key: str) -> str | None:
+    return next((pattern for pattern in table if matches(pattern, key)), None)
+
+
+class Reference:
+    def __init__(self, agent: str, prose: Settings) -> None:
+        self.agent = agent
+        self.prose = prose
+        self.client = report(agent, MINIMAL)
+        self.server = report(agent, MINIMAL, {"server": True})
+        self.blocks = report(agent, MINIMAL, BLOCKS)
+
+    def check_passes_on(self, source: str, target: str) -> None:
+        """Setting `source` must change `target` to the same value."""
+        kind = self.client[source]["Type"]
+        sample = next((value for pattern, value in SAMPLES.items() if kind == "string" and re.search(pattern, source)), None)
+        sample = sample or SAMPLES_BY_TYPE.get(kind, "sample")
+        if source == "service":
+            sample = {"name": "sample"}
+        base = {"data_dir": "data", "bind_addr": "127.0.0.1", "acl": {"enabled": True}, **TLS_FILES}
+        shown = report(self.agent, base, nested(source, sample))[target]
+        expected = "hidden" if shown["Secret"] else ["sample"] if kind == "block" else sample
+        if shown["Value"] != expected:
+            raise Drift(f"{target} does not take its value from {source}")
+
+    def default(self, key: str) -> str:
+        if key in self.prose["required"]:
+            return "required"
+        if pattern := lookup(self.prose["inherits"], key):
+            found = matches(pattern, key)
+            source = self.prose["inherits"][pattern].replace("*", found[1] if found and found.groups() else "")
+            self.check_passes_on(source, key)
+            return f"as `{source}`"
+        client, server = (self.blocks, self.blocks) if "[]" in key else (self.client, self.server)
+        value = client[key]["Value"]
+        if value is None and "block" not in client[key]["Type"]:
+            raise Drift(f"{key} has no value: add it to deploy/agent/config/effective_settings.cpp")
+        if key == "node_name" and value == socket.gethostname():
+            return "the host name"
+        if key != "server" and value != server[key]["Value"]:
+            return f"{self.shown(key, value)} on clients, {self.shown(key, server[key]['Value'])} on servers"
+        return self.shown(key, value)
+
+    def shown(self, key: str, value: Any) -> str:
+        if value in (None, "", [], {}):
+            return ""
+        if self.client[key]["Type"] == "duration":
+            value = re.sub(r"(?<=h)0m$", "", re.sub(r"(?<=m)0s$", "", value))
+        return f"`{json.dumps(value)}`"
+
+    def kind(self, key: str) -> str:
+        return "secret" if self.client[key]["Secret"] else str(self.client[key]["Type"])
+
+    def reloads(self, key: str) -> str:
+        return "yes" if self.client[key]["Reloadable"] else ""
+
+    def take(self, table: dict[str, str], left: list[str]) -> list[tuple[str, str]]:
+        """Removes the keys that the table describes from `left`. In the table's order, with each block's keys together."""
+        rows = [(key, table[pattern], pattern) for key in left if (pattern := lookup(table, key))]
+        if unused := set(table) - {pattern for _, _, pattern in rows}:
+            raise Drift(f"settings.toml describes what is not such a setting: {', '.join(sorted(unused))}")
+        position = {pattern: number for number, pattern in enumerate(table)}
+        first: dict[str, int] = {}
+        for key, _, pattern in rows:
+            block = key.rpartition(".")[0] or key
+            first[block] = min(first.get(block, len(table)), position[pattern])
+        blocks = list(first)
+        rows.sort(key=lambda row: (first[block := row[0].rpartition(".")[0] or row[0]], blocks.index(block), position[row[2]]))
+        for key, text, _ in rows:
+            left.remove(key)
+            if not text.strip():
+                raise Drift(f"{key} has no description in settings.toml")
+        return [(key, text) for key, text, _ in rows]
+
+    def page(self) -> str:
+        used = [key for key, setting in self.client.items() if setting["Effect"] == "used"]
+        unused = [key for key in self.client if key not in used]
+        aliases = self.take(self.prose["aliases"], used)
+        described = {title: self.take(table, used) for title, table in self.prose["sections"].items()}
+        without_effect = self.take(self.prose["no_effect"], unused)
+        if used or unused:
+            raise Drift(f"no description in settings.toml: {', '.join(used + unused)}")
+        parts = [INTRODUCTION]
+        for title, rows in described.items():
+            if title.endswith("definitions"):
+                cells = [[f"`{key.partition('.')[2]}`", self.kind(key), text] for key, text in rows]
+                parts.append(section(title, "The keys of each block. A reload applies them.", ["Key", "Type", "Description"], cells))
+            else:
+                cells = [[f"`{key}`", self.kind(key), self.default(key), self.reloads(key), text] for key, text in rows]
+                parts.append(section(title, "", ["Setting", "Type", "Default", "Reload", "Description"], cells))
+        for alias, target in aliases:
+            self.check_passes_on(alias, target)
+        note = "The setting on the right takes precedence, and lists are combined. `acl_datacenter` also enables ACLs."
+        cells = [[f"`{key}`", self.kind(key), self.reloads(key), f"`{target}`"] for key, target in aliases]
+        parts.append(section("Other names", note, ["Setting", "Type", "Reload", "Stands for"], cells))
+        note = "These are accepted so that Consul's files can be used unchanged. Most cause a warning when they are set."
+        cells = [[f"`{key}`", self.kind(key), "yes" if self.client[key]["Effect"] == "none" else "", text] for key, text in without_effect]
+        parts.append(section("Settings without effect", note, ["Setting", "Type", "Warning", "Purpose in Consul"], cells))
+        return "\n".join(parts)
+
+
+def section(title: str, note: str, head: list[str], rows: list[list[str]]) -> str:
+    lines = ["| " + " | ".join(head) + " |", "|---" * len(head) + "|", *("| " + " | ".join(row) + " |" for row in rows)]
+    return "\n\n".join(filter(None, [f"## {title}", note, "\n".join(lines)])) + "\n"
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("agent", type=pathlib.Path, help="path of the troupe binary")
+    parser.add_argument("--check", action="store_true", help="write nothing, and fail if the page is out of date")
+    options = parser.parse_args()
+    try:
+        page = Reference(str(options.agent.resolve()), tomllib.loads((HERE / "settings.toml").read_text())).page()
+    except Drift as error:
+        print(f"{error}\nCorrect that, then run: {COMMAND}", file=sys.stderr)
+        return 1
+    if not options.check:
+        PAGE.write_text(page)
+    elif PAGE.read_text() != page:
+        print(f"deploy/docs/reference/settings.md is out of date. Run: {COMMAND}", file=sys.stderr)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
