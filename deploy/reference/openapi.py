@@ -27,7 +27,7 @@ from acl_matrix.routes import parse_routes  # type: ignore[import-not-found]  # 
 Table = dict[str, Any]
 Route = tuple[str, str]
 
-PRIMITIVES: dict[str, Schema] = {name: {"type": name} for name in ("string", "integer", "boolean", "object")} | {
+PRIMITIVES: dict[str, Schema] = {name: {"type": name} for name in ("string", "integer", "number", "boolean", "object")} | {
     "base64": SCALARS["TYPE_BYTES"]
 }
 PARAMETER_USE = re.compile(r'(?:(?:http|request)\.(?:has|value)\(|_name\(http, |each\.name [!=]= )"([\w-]+)"')
