@@ -40,13 +40,13 @@ int run_services_update(const command& self, const std::vector<std::string>& arg
   api_client client;
   messages::go_flags flags;
   flags.add("id", &id, "ID of the service instance. Required.")
-      .add("add-tag", &given.add_tags, "Tag to add. May be repeated.")
-      .add("remove-tag", &given.remove_tags, "Tag to remove. May be repeated.")
+      .add("add-tag", &given.add_tags, "Tag to add. Can be repeated.")
+      .add("remove-tag", &given.remove_tags, "Tag to remove. Can be repeated.")
       .add("replace-tags", &given.tags,
            "Tag that replaces all current tags. Repeat it to set several.")
       .add("clear-tags", &given.clear_tags, "Remove all current tags.")
-      .add("meta", &given.meta, "Metadata to set, as key=value. May be repeated.")
-      .add("remove-meta", &given.remove_meta, "Metadata key to remove. May be repeated.");
+      .add("meta", &given.meta, "Metadata to set, as key=value. Can be repeated.")
+      .add("remove-meta", &given.remove_meta, "Metadata key to remove. Can be repeated.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -71,7 +71,7 @@ int run_services_update(const command& self, const std::vector<std::string>& arg
 
 std::vector<command> services_update_commands() {
   return {
-      {"services update", "Changes the tags and metadata of a service", "[options] -id=ID",
+      {"services update", "Update the tags and metadata of a service", "[options] -id=ID",
        "Changes the tags and metadata of a service on the local agent without "
        "registering it again. All changes apply together, and its checks keep their "
        "state. Requires service:write. For a service from a configuration file, edit "
