@@ -1,5 +1,11 @@
 // Part of each program that links troupe_allocator.
+#include <atomic>
+#include <cerrno>
+#include <string_view>
+
 #include <mimalloc.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
 namespace troupe::actors {
 
@@ -9,6 +15,25 @@ namespace {
 // what is written and read in between reuses its pages before they are free.
 [[maybe_unused]] const bool gives_back_at_once = [] {
   mi_option_set(mi_option_decommit_delay, 0);
+  return true;
+}();
+
+// The allocator's operator new aborts without a message or a new-handler. This must not allocate.
+void report_failed_allocation(int error, void* /*unused*/) {
+  static std::atomic<bool> is_reported{false};
+  if (error != ENOMEM || is_reported.exchange(true))
+    return;
+  rlimit limit{};
+  const bool is_limited = ::getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+  const std::string_view text = is_limited
+                                    ? "==> out of memory: the address space limit is too low: "
+                                      "raise it (ulimit -v, or LimitAS in a systemd unit)\n"
+                                    : "==> out of memory\n";
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text.data(), text.size());
+}
+
+[[maybe_unused]] const bool reports_failed_allocations = [] {
+  mi_register_error(report_failed_allocation, nullptr);
   return true;
 }();
 

@@ -1,6 +1,7 @@
 #include "actors/runtime/name_lookup.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <mutex>
 #include <system_error>
@@ -12,6 +13,8 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+
+#include "storage/lmdb/address_space.hpp"
 
 namespace troupe::actors {
 
@@ -45,6 +48,13 @@ asio::ip::address address_of(const sockaddr* from) {
   asio::ip::address_v6::bytes_type bytes;
   std::copy_n(v6->sin6_addr.s6_addr, bytes.size(), bytes.begin());
   return asio::ip::address_v6(bytes, v6->sin6_scope_id);
+}
+
+// Of the whole process, since its threads share one address space.
+std::atomic<std::size_t> lookups_running{0};
+
+bool has_address_space_for_lookup() {
+  return lookups_running < storage::threads_within(storage::address_space_limit(), SIZE_MAX);
 }
 
 }  // namespace
@@ -86,7 +96,7 @@ void name_lookup::find(const std::string& host, done_function done) {
   waiters.push_back(std::move(done));
   if (waiters.size() > 1)
     return;
-  if (threads_ < threads_max)
+  if (threads_ == 0 || (threads_ < threads_max && has_address_space_for_lookup()))
     start(host);
   else
     waiting_.push_back(host);
@@ -95,6 +105,7 @@ void name_lookup::find(const std::string& host, done_function done) {
 void name_lookup::start(const std::string& host) {
   auto work = [host, look = look_, door = door_] {
     auto found = look(host);
+    --lookups_running;
     const std::lock_guard held(door->lock);
     if (door->owner == nullptr)
       return;
@@ -104,9 +115,11 @@ void name_lookup::start(const std::string& host) {
     });
   };
   ++threads_;
+  ++lookups_running;
   try {
     std::thread(std::move(work)).detach();
   } catch (const std::system_error& why) {
+    --lookups_running;
     found_addresses none;
     none.error = {why.code().value(), boost::system::system_category()};
     asio::post(*io_, [host, door = door_, none] {

@@ -4,6 +4,8 @@
 #include <array>
 #include <string_view>
 
+#include "storage/lmdb/address_space.hpp"
+
 namespace troupe::storage {
 
 namespace {
@@ -12,6 +14,8 @@ namespace {
 std::string_view remedy_unless_damaged(const messages::failure& why) {
   if (is_version_mismatch(why))
     return "Start the version that wrote this data, or a later one.";
+  if (why.detail.find(address_space_phrase) != std::string::npos)
+    return "Then start the server again; acknowledged writes are kept.";
   if (why.code == messages::errc::corrupt)
     return {};
   return "Check the free space, permissions and health of the data directory's disk, then start "

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "messages/limits.hpp"
+#include "storage/lmdb/address_space.hpp"
 
 namespace troupe::storage {
 
@@ -46,6 +47,20 @@ bool is_full(const std::filesystem::path& path) {
   return !error && space.available < full_below_bytes;
 }
 
+std::size_t map_bytes_of(const environment_options& options) {
+  std::error_code error;
+  const auto size = std::filesystem::file_size(data_file(options), error);
+  if (options.read_only_file && !error && size != 0)
+    return size;  // it cannot grow
+  return map_bytes_within(address_space_limit(), options.map_bytes, error ? 0 : size);
+}
+
+// Whether a lack of memory or of room in the map is due to the limit.
+bool is_due_to_address_space(int code, std::uint64_t limit) {
+  constexpr auto wanted = messages::limits::state_map_bytes;
+  return code == ENOMEM || (code == MDB_MAP_FULL && map_bytes_within(limit, wanted, 0) < wanted);
+}
+
 }  // namespace
 
 failure lmdb_failure(int code, std::string_view doing, const std::filesystem::path& path) {
@@ -54,6 +69,8 @@ failure lmdb_failure(int code, std::string_view doing, const std::filesystem::pa
   };
   if (code == EIO && is_full(path))
     code = ENOSPC;
+  if (const auto limit = address_space_limit(); limit && is_due_to_address_space(code, *limit))
+    return {errc::io, text(address_space_advice(*limit))};
   switch (code) {
     case MDB_MAP_FULL:
       return {errc::io, text("the storage is full: the LMDB map has reached its maximum size")};
@@ -102,7 +119,7 @@ result<std::unique_ptr<environment>> environment::open(const environment_options
 }
 
 int environment::open_file(const environment_options& options) {
-  if (const int code = mdb_env_set_mapsize(env_, options.map_bytes))
+  if (const int code = mdb_env_set_mapsize(env_, map_bytes_of(options)))
     return code;
   if (const int code = mdb_env_set_maxreaders(env_, messages::limits::lmdb_readers_max))
     return code;

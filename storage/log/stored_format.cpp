@@ -36,8 +36,10 @@ std::uint64_t number_row(const transaction& txn, std::string_view name) {
 }
 
 result<std::unique_ptr<environment>> open_format_file(const std::filesystem::path& directory) {
+  std::error_code error;
+  const auto size = std::filesystem::file_size(directory / format_file, error);
   return environment::open({.path = directory,
-                            .map_bytes = messages::limits::log_map_bytes,
+                            .map_bytes = (error ? 0 : size) + messages::limits::log_map_bytes,
                             .sync = durability::process_only,
                             .tables = log_tables,
                             .unshared = true});

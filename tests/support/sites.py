@@ -7,7 +7,7 @@ class site:
     def __init__(self, agents, name):
         self.agents, self.name, self.servers = agents, name, []
 
-    def server(self, *flags, expect=1, wait=True, config=None):
+    def server(self, *flags, expect=1, wait=True, config=None, **more):
         number = len(self.servers) + 1
         near = [f"-retry-join=127.0.0.1:{self.servers[0].ports['serf_lan']}", "-retry-interval=1s"] if self.servers else []
         first = [f"-bootstrap-expect={expect}"] if expect else []
@@ -23,11 +23,12 @@ class site:
             wait=wait,
             config=config,
             port=port,
+            **more,
         )
         self.servers.append(made)
         return made
 
-    def client(self, *flags, config=None):
+    def client(self, *flags, config=None, **more):
         return self.agents(
             f"-node={self.name}-c1",
             f"-datacenter={self.name}",
@@ -36,6 +37,7 @@ class site:
             server=False,
             config=config,
             port=(config or {}).get("ports", {}).get("http"),
+            **more,
         )
 
 

@@ -11,6 +11,7 @@
 #include "deploy/agent/logging/log_lines.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
+#include "storage/lmdb/address_space.hpp"
 
 namespace troupe::agent {
 
@@ -26,8 +27,9 @@ std::size_t io_thread_count() {
 caf::actor_system_config& actor_settings(caf::actor_system_config& settings) {
   // The stealing policy lets timers wait for seconds under load.
   settings.set("scheduler.policy", caf::atom("sharing"));
+  const auto cores = std::max<std::size_t>(2, std::thread::hardware_concurrency());
   settings.set("scheduler.max-threads",
-               std::max<std::size_t>(2, std::thread::hardware_concurrency()));
+               storage::threads_within(storage::address_space_limit(), cores));
   settings.set("scheduler.max-throughput", std::size_t{50});
   return settings;
 }
