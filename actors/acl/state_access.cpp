@@ -8,10 +8,28 @@
 #include "messages/acl/built_in.hpp"
 #include "storage/acl/node_trust.hpp"
 #include "storage/acl/read_acl.hpp"
+#include "storage/acl/tables.hpp"
+#include "storage/read_indexes.hpp"
 
 namespace troupe::actors::tokens {
 
 using storage::read_transaction;
+
+namespace {
+
+// Changes whenever the token's permissions may have, but not with other tokens. Empty: the token is
+// not stored here.
+std::string token_sources_version(const read_transaction& txn, const std::string& secret) {
+  namespace names = storage::index_names;
+  const auto token = storage::find_acl_token_by_secret(txn, secret);
+  if (!token)
+    return {};
+  const auto shared =
+      storage::largest_index(txn, {names::acl_policies, names::acl_roles, names::restored});
+  return sha256_digest_of(std::to_string(shared) + " " + token->SerializeAsString());
+}
+
+}  // namespace
 
 state_access::state_access(const storage::environment* state, local_rules rules,
                            server_acl_options options)
@@ -90,6 +108,9 @@ messages::result<caller_ptr> state_access::look_up(const std::string& secret) {
   auto txn = read_transaction::open(*state_);
   if (!txn)
     return txn.error();
+  auto version = token_sources_version(*txn, secret);
+  if (auto who = txn->failed() ? nullptr : tokens_.revalidate(secret, read_in, version))
+    return who;
   messages::AclRights rights;
   storage::read_acl_rights(*txn, secret, rules_.datacenter, rights);
   if (const auto& failed = txn->failed())
@@ -105,8 +126,9 @@ messages::result<caller_ptr> state_access::look_up(const std::string& secret) {
                                "primary datacenter is unreachable (see acl.down_policy)"};
     return unknown_token(rights.bootstrapped());
   }
-  return tokens_.refresh(secret, read_in, sha256_digest_of(rights.SerializeAsString()),
-                         [&] { return known_caller(rules_, rights); });
+  return tokens_.refresh(
+      secret, read_in, sha256_digest_of(rights.SerializeAsString()),
+      [&] { return known_caller(rules_, rights); }, std::move(version));
 }
 
 void state_access::add_primary_token(const std::string& secret, messages::AclRights& rights) const {

@@ -30,14 +30,26 @@ class caller_cache {
   std::uint64_t generation() const { return generation_; }
   void invalidate() { ++generation_; }
 
+  // A stale entry that is still valid because its sources have this version; else null. It spares
+  // reading and hashing the sources.
+  caller_ptr revalidate(const std::string& key, std::uint64_t read_in, const std::string& version) {
+    const std::unique_lock lock(mutex_);
+    const auto found = entries_.find(key);
+    if (version.empty() || found == entries_.end() || found->second.version != version)
+      return nullptr;
+    found->second.generation = read_in;
+    return found->second.who;
+  }
+
   // `fingerprint` covers everything that `compile` uses.
   template <class Compile>
   caller_ptr refresh(const std::string& key, std::uint64_t read_in, std::string fingerprint,
-                     Compile compile) {
+                     Compile compile, std::string version = {}) {
     std::unique_lock lock(mutex_);
     if (const auto found = entries_.find(key);
         found != entries_.end() && found->second.fingerprint == fingerprint) {
       found->second.generation = read_in;
+      found->second.version = std::move(version);
       return found->second.who;
     }
     lock.unlock();
@@ -45,7 +57,7 @@ class caller_cache {
     lock.lock();
     if (entries_.size() >= messages::limits::acl_cached_callers_max)
       entries_.clear();
-    entries_[key] = {who, std::move(fingerprint), read_in};
+    entries_[key] = {who, std::move(fingerprint), std::move(version), read_in};
     return who;
   }
 
@@ -53,6 +65,7 @@ class caller_cache {
   struct entry {
     caller_ptr who;
     std::string fingerprint;
+    std::string version;  // empty: unknown
     std::uint64_t generation = 0;
   };
 

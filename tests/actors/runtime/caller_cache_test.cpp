@@ -1,0 +1,27 @@
+#include "actors/runtime/caller_cache.hpp"
+
+#include <memory>
+
+#include <gtest/gtest.h>
+
+namespace troupe::actors {
+namespace {
+
+caller_ptr caller_without_permissions() {
+  return std::make_shared<const caller>(caller{{}, messages::acl::permissions(false), 0});
+}
+
+TEST(caller_cache, a_stale_entry_is_revalidated_by_its_version_alone) {
+  caller_cache cache;
+  const auto who = cache.refresh("a", cache.generation(), "f", caller_without_permissions, "1");
+  cache.refresh("unversioned", cache.generation(), "f", caller_without_permissions);
+  cache.invalidate();
+  EXPECT_EQ(cache.revalidate("unversioned", cache.generation(), ""), nullptr);
+  EXPECT_EQ(cache.revalidate("a", cache.generation(), "2"), nullptr);
+  EXPECT_EQ(cache.find("a"), nullptr);
+  EXPECT_EQ(cache.revalidate("a", cache.generation(), "1"), who);
+  EXPECT_EQ(cache.find("a"), who);
+}
+
+}  // namespace
+}  // namespace troupe::actors
