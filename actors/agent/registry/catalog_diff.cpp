@@ -109,8 +109,11 @@ void compare_checks(local_state& state, const messages::HealthChecks& catalog) {
         state.note_stray_check(row.check_id(), row.service_id());
       continue;
     }
+    // The catalog copies the service's name and tags only when the check is written.
+    const bool shows_service = own->shown.service_name() == row.service_name() &&
+                               std::ranges::equal(own->shown.service_tags(), row.service_tags());
     // An output that waits for its time is not a difference.
-    state.mark_check(row.check_id(), same(own->shown, row, !own->output_due));
+    state.mark_check(row.check_id(), shows_service && same(own->shown, row, !own->output_due));
   }
   for (const auto& [id, entry] : state.checks()) {
     if (!seen.contains(id))

@@ -105,9 +105,13 @@ void local_state::forget_places(const std::string& id, const check_entry& check)
 void local_state::show_service(const std::string& id) {
   const auto& service = services_.at(id).service;
   for (const auto& check_id : checks_of(id)) {
-    auto& shown = checks_.at(check_id).shown;
-    shown.set_service_name(service.service());
-    *shown.mutable_service_tags() = service.tags();
+    auto& check = checks_.at(check_id);
+    if (check.shown.service_name() == service.service() &&
+        std::ranges::equal(check.shown.service_tags(), service.tags()))
+      continue;
+    check.shown.set_service_name(service.service());
+    *check.shown.mutable_service_tags() = service.tags();
+    change(check_id, check);  // the catalog copies both only when the check is written
   }
 }
 

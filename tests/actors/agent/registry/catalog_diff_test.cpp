@@ -77,7 +77,11 @@ class catalog_model {
       services[request.service().id()] = request.service();
     for (const auto& check : request.checks()) {
       ASSERT_TRUE(check.service_id().empty() || services.contains(check.service_id()));
-      checks[check.check_id()] = check;
+      auto& row = checks[check.check_id()] = check;
+      if (const auto service = services.find(check.service_id()); service != services.end()) {
+        row.set_service_name(service->second.service());
+        *row.mutable_service_tags() = service->second.tags();
+      }
     }
   }
 };
@@ -177,6 +181,17 @@ TEST_F(catalog_diff_test, foreign_tags_stay_under_enable_tag_override_alone) {
   EXPECT_EQ(state.find_service("free")->tags_size(), 1);
   EXPECT_EQ(catalog.services["strict"].port(), 81);
   EXPECT_EQ(catalog.services["strict"].tags_size(), 0);
+}
+
+TEST_F(catalog_diff_test, a_check_with_former_tags_of_its_service_is_sent_again) {
+  put_service("web", 80, true);
+  compare();
+  send();
+  auto& row = catalog.checks.begin()->second;
+  row.add_service_tags("former");
+  compare();
+  send();
+  EXPECT_EQ(row.service_tags_size(), 0);
 }
 
 // Found by the start of its id, which is this node's name.
