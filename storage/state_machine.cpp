@@ -5,6 +5,7 @@
 #include "storage/apply.hpp"
 #include "storage/assembly/tables.hpp"
 #include "storage/catalog/catalog_counts.hpp"
+#include "storage/catalog/entity_indexes.hpp"
 #include "storage/data_dir/checked_file.hpp"
 #include "storage/data_dir/damaged_files.hpp"
 #include "storage/log_command.hpp"
@@ -226,6 +227,7 @@ result<void> state_machine::load(const snapshot_file& snapshot) {
   if (auto loaded = load_snapshot(snapshot.path, *txn); !loaded)
     return loaded.error();
   migrate(*txn);  // before any reader sees it
+  note_untracked_writes(*txn);
   if (auto committed = txn->commit(); !committed)
     return committed.error();
   return read_meta();
@@ -242,6 +244,7 @@ result<void> state_machine::bring_up_to_date() {
   migrate(*txn);
   if (!is_catalog_counted(*txn))
     count_catalog(*txn);
+  note_untracked_writes(*txn);
   return txn->commit();
 }
 
@@ -261,7 +264,9 @@ result<void> state_machine::read_meta() {
     txn->fail_damaged(meta_table::name, meta_rows::configuration);
   if (const auto& failed = txn->failed())
     return *failed;
-  return needs_migration(*txn) || !is_catalog_counted(*txn) ? bring_up_to_date() : result<void>();
+  const bool is_outdated =
+      needs_migration(*txn) || !is_catalog_counted(*txn) || has_untracked_writes(*txn);
+  return is_outdated ? bring_up_to_date() : result<void>();
 }
 
 // -- applying ------------------------------------------------------------------------

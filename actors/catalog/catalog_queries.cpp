@@ -60,6 +60,15 @@ watch_interest in_topic(const std::string& topic, const m::ReadOptions& options)
   return in_topics({topic, topics::nodes});
 }
 
+std::uint64_t with_nodes(const read_transaction& txn, std::uint64_t found_at) {
+  return std::max(found_at, storage::largest_index(txn, {storage::index_names::nodes}));
+}
+
+std::uint64_t with_node_meta(const read_transaction& txn, const m::ReadOptions& options,
+                             std::uint64_t found_at) {
+  return options.node_meta().empty() ? found_at : with_nodes(txn, found_at);
+}
+
 // What is not there has the index of all others, and so their changes wake who waits for it, as in
 // Consul.
 watch_interest in_selection(const read_transaction& txn, const m::ServiceSelection& selection) {
@@ -240,18 +249,19 @@ std::uint64_t query<m::ServicesQuery>::run(const read_transaction& txn,
   if (request.as_text() && reads_services && !by_meta && options.filter().empty())
     return storage::read_services_text(txn, out);
   const bool meta_last = by_meta && !(reads_services && view.may_read_all(resource::node));
-  const auto found_at = meta_last
-                            ? std::max(storage::read_services(txn, {}, out),
-                                       storage::largest_index(txn, {storage::index_names::nodes}))
-                            : storage::read_services(txn, options.node_meta(), out);
+  const auto found_at = meta_last ? storage::read_services(txn, {}, out)
+                                  : storage::read_services(txn, options.node_meta(), out);
   view.filter(out);
-  if (meta_last || !options.filter().empty())
-    keep_services(txn, options, filter, view, out);
-  return found_at;
+  if (!meta_last && options.filter().empty())
+    return found_at;
+  keep_services(txn, options, filter, view, out);
+  return with_nodes(txn, found_at);  // a filter may select by node
 }
 
 watch_interest query<m::ServicesQuery>::interest(const read_transaction&,
                                                  const m::ServicesQuery& request) {
+  if (!request.options().filter().empty())
+    return in_topics({topics::services, topics::nodes});
   return in_topic(topics::services, request.options());
 }
 
@@ -329,7 +339,7 @@ std::uint64_t query<m::ServiceChecksQuery>::run(const read_transaction& txn,
     out.clear_checks();  // nothing is imported from a peer
   view.filter(out);
   keep_checks(txn, request.options(), filter, out);
-  return found_at;
+  return with_node_meta(txn, request.options(), found_at);
 }
 
 watch_interest query<m::ServiceChecksQuery>::interest(const read_transaction& txn,
@@ -347,7 +357,7 @@ std::uint64_t query<m::ChecksInStateQuery>::run(const read_transaction& txn,
                             : storage::read_checks_with_id(txn, request.check_id(), out);
   view.filter(out);
   keep_checks(txn, request.options(), filter, out);
-  return found_at;
+  return with_node_meta(txn, request.options(), found_at);
 }
 
 watch_interest query<m::ChecksInStateQuery>::interest(const read_transaction&,

@@ -1,6 +1,6 @@
-// The queries of the catalog. ?filter= and ?node-meta= choose
-// among the rows of the result, ?near= orders them, and both leave its index alone, as in Consul
-// 1.22.7.
+// The queries of the catalog. ?filter= and ?node-meta= choose among the rows of the result, and
+// add the index of the nodes where they depend on them. ?near= orders the rows and leaves the index
+// alone, as in Consul 1.22.7.
 #pragma once
 
 #include "actors/blocking_query/query.hpp"

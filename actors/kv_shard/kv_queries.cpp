@@ -52,6 +52,15 @@ storage::key_filter readable_keys(acl_view& view, std::string_view prefix) {
               }};
 }
 
+void keep_page(const messages::KvPage& page, KvKeyNames& out) {
+  keep_if(*out.mutable_keys(), [&](const std::string& key) { return key > page.after(); });
+  if (page.limit() == 0 || static_cast<std::uint32_t>(out.keys_size()) < page.limit())
+    return;
+  const auto shown = static_cast<int>(page.limit());
+  out.mutable_keys()->DeleteSubrange(shown, out.keys_size() - shown);
+  out.set_last(out.keys(shown - 1));
+}
+
 }  // namespace
 
 std::uint64_t query<KvGet>::run(const read_transaction& txn, const KvGet& get, const expression&,
@@ -134,6 +143,7 @@ std::uint64_t query<KvKeys>::run(const read_transaction& txn, const KvKeys& keys
   if (!keys.session().empty()) {
     const auto found_at = storage::read_locked_keys(txn, keys.session(), keys.prefix(), out);
     view.filter(out);
+    keep_page(keys.page(), out);
     return found_at;
   }
   const auto readable = readable_keys(view, keys.prefix());

@@ -134,7 +134,8 @@ std::uint64_t read_acl_roles(const read_transaction& txn, const messages::AclRol
     if (has_link(role.policies(), wanted.policy()))
       *out.add_roles() = *named(txn, std::move(role));
   }
-  return largest_index(txn, {index_names::acl_roles});
+  // The links show the current names of their targets.
+  return largest_index(txn, {index_names::acl_roles, index_names::acl_policies});
 }
 
 std::uint64_t read_acl_tokens(const read_transaction& txn, const messages::AclTokensQuery& wanted,
@@ -153,7 +154,8 @@ std::uint64_t read_acl_tokens(const read_transaction& txn, const messages::AclTo
         has_link(token.roles(), wanted.role()))
       *out.add_tokens() = *named(txn, std::move(token));
   }
-  return largest_index(txn, {index_names::acl_tokens});
+  return largest_index(
+      txn, {index_names::acl_tokens, index_names::acl_roles, index_names::acl_policies});
 }
 
 std::optional<messages::AclAuthMethod> find_auth_method(const transaction& txn,

@@ -11,6 +11,7 @@
 #include "storage/archive/commands.hpp"
 #include "storage/archive/table_rows.hpp"
 #include "storage/assembly/tables.hpp"
+#include "storage/catalog/entity_indexes.hpp"
 #include "storage/kv/kv_rows.hpp"
 #include "storage/meta.hpp"
 #include "storage/state_migration.hpp"
@@ -143,6 +144,7 @@ CommandResult finish_restore(apply_context& batch, const messages::RestoreFinish
   migrate(batch.txn());
   if (!is_catalog_counted(batch.txn()))  // an older version has saved it
     count_catalog(batch.txn());
+  note_untracked_writes(batch.txn());
   forget_removals(batch, batch.log_index());
   progress.set_is_done(true);
   write_progress(batch, std::move(progress));

@@ -9,6 +9,7 @@
 #include "storage/catalog/commands.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/catalog/virtual_ips.hpp"
+#include "storage/meta.hpp"
 
 namespace troupe::storage {
 
@@ -83,6 +84,12 @@ std::optional<Node> node_by_id(const transaction& txn, const std::string& id) {
   return name ? txn.get<node_table>(node_table::key(*name)) : std::nullopt;
 }
 
+// Node names are case-insensitive, but 0.10.0 takes another case for a rename, which ends the
+// node's sessions. So does this version until the cluster ID is set: 0.10.0 stops at that command.
+bool is_rename(const transaction& txn, const std::string& from, const std::string& to) {
+  return from != to && (folded(from) != folded(to) || meta_number(txn, meta_rows::cluster_id) == 0);
+}
+
 node_plan plan_node(const transaction& txn, const RegisterRequest& request) {
   node_plan plan;
   plan.row = node_of(request);
@@ -90,7 +97,7 @@ node_plan plan_node(const transaction& txn, const RegisterRequest& request) {
   if (by_name && request.skip_node_update())
     return plan;
   auto existing = node_by_id(txn, request.id());
-  if (existing && existing->node() != request.node()) {
+  if (existing && is_rename(txn, existing->node(), request.node())) {
     if (const auto why = name_reserved(txn, plan.row, false); !why.empty()) {
       plan.refusal = "Error while renaming Node ID: " + in_quotes(request.id()) + " (" +
                      request.address() + "): " + why;

@@ -1,5 +1,6 @@
 #include "storage/catalog/catalog_rows.hpp"
 
+#include "storage/catalog/entity_indexes.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/catalog/virtual_ips.hpp"
 #include "storage/session/session_rows.hpp"
@@ -14,13 +15,20 @@ using messages::NodeService;
 
 namespace {
 
+void bump_catalog_table(apply_context& batch, const std::string& index_name) {
+  batch.bump(index_name);
+  batch.bump(index_names::entities_tracked);
+}
+
 // What a client sees of this instance has changed, though not necessarily its row.
 void touch_instance(apply_context& batch, const NodeService& row) {
   batch.bump(index_names::service(row.service()));
   batch.touch(topics::service(row.service()));
   batch.tell_instance(row);
-  if (const auto target = connect_target(row); !target.empty())
+  if (const auto target = connect_target(row); !target.empty()) {
+    batch.bump(index_names::connect(target));
     batch.touch(topics::connect(target));
+  }
 }
 
 // A node's address and its own checks show in the health of all its instances.
@@ -31,7 +39,7 @@ void touch_instances_of_node(apply_context& batch, std::string_view node) {
 
 void touch_check(apply_context& batch, const HealthCheck& row,
                  const NodeService* instance = nullptr) {
-  batch.bump(index_names::checks);
+  bump_catalog_table(batch, index_names::checks);
   batch.touch(topics::checks);
   batch.touch(topics::node(row.node()));
   if (row.service_id().empty()) {
@@ -56,6 +64,15 @@ void retire_name_if_unused(apply_context& batch, const std::string& service) {
     return;
   batch.drop_index(index_names::service(service));
   batch.bump(index_names::service_extinction);
+}
+
+void retire_connect_target_if_unused(apply_context& batch, const NodeService& former) {
+  const auto target = connect_target(former);
+  if (target.empty() ||
+      batch.txn().scan<service_by_connect_table>(service_by_connect_table::of_name(target)).next())
+    return;
+  batch.drop_index(index_names::connect(target));
+  batch.bump(index_names::connect_extinction);
 }
 
 void note_elsewhere(write_transaction& txn, const NodeService& row) {
@@ -112,8 +129,9 @@ void put_node(apply_context& batch, const Node& row) {
     batch.counts().change_nodes(1);
   txn.put<node_table>(key, row);
   add_to_indexes(txn, row);
-  batch.bump(index_names::nodes);
+  bump_catalog_table(batch, index_names::nodes);
   batch.touch(topics::nodes);
+  batch.bump(index_names::node(row.node()));
   batch.touch(topics::node(row.node()));
   touch_instances_of_node(batch, row.node());
 }
@@ -122,8 +140,9 @@ void erase_node(apply_context& batch, const Node& row) {
   if (batch.txn().erase<node_table>(node_table::key(row.node())))
     batch.counts().change_nodes(-1);
   drop_from_indexes(batch.txn(), row);
-  batch.bump(index_names::nodes);
+  bump_catalog_table(batch, index_names::nodes);
   batch.touch(topics::nodes);
+  batch.drop_index(index_names::node(row.node()));
   batch.touch(topics::node(row.node()));
   end_sessions_of_node(batch, row.node());
   erase_coordinates(batch, row.node());
@@ -154,6 +173,7 @@ void put_service(apply_context& batch, const NodeService& row) {
   batch.counts().change_service(before ? &*before : nullptr, &row);
   if (before) {
     touch_instance(batch, *before);
+    retire_connect_target_if_unused(batch, *before);
     if (folded(before->service()) != folded(row.service())) {
       retire_name_if_unused(batch, before->service());
       for (const auto& check : checks_of_instance(txn, row.node(), row.id()))
@@ -163,8 +183,9 @@ void put_service(apply_context& batch, const NodeService& row) {
     free_virtual_address_if_unused(batch, connect_target(*before));
   }
   touch_instance(batch, row);
-  batch.bump(index_names::services);
+  bump_catalog_table(batch, index_names::services);
   batch.touch(topics::services);
+  batch.bump(index_names::node(row.node()));
   batch.touch(topics::node(row.node()));
 }
 
@@ -174,10 +195,12 @@ void erase_service(apply_context& batch, const NodeService& row) {
   batch.counts().change_service(&row, nullptr);
   touch_instance(batch, row);
   retire_name_if_unused(batch, row.service());
+  retire_connect_target_if_unused(batch, row);
   free_virtual_address_if_unused(batch, row.service());
   free_virtual_address_if_unused(batch, connect_target(row));
-  batch.bump(index_names::services);
+  bump_catalog_table(batch, index_names::services);
   batch.touch(topics::services);
+  batch.bump(index_names::node(row.node()));
   batch.touch(topics::node(row.node()));
 }
 

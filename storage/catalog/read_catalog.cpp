@@ -11,6 +11,7 @@
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/catalog_indexes.hpp"
 #include "storage/catalog/catalog_rows.hpp"
+#include "storage/catalog/entity_indexes.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/gateway_links.hpp"
 #include "storage/read_indexes.hpp"
@@ -136,19 +137,17 @@ std::uint64_t absent_service_index(const read_transaction& txn) {
   return extinction ? *extinction : catalog_index(txn);
 }
 
-// Proxies have names of their own, and what is left of them does not tell that one went: that only
-// the index of all services does.
-std::uint64_t connect_index(const read_transaction& txn, std::string_view service) {
-  std::set<std::string> names;
-  const auto prefix = service_by_connect_table::of_name(service);
-  for (auto rows = txn.scan<service_by_connect_table>(prefix); rows.next();) {
-    if (const auto row = txn.get<service_table>(rows.key().substr(prefix.size())))
-      names.insert(folded(row->service()));
-  }
-  auto largest = largest_index(txn, {index_names::services});
-  for (const auto& name : names)
-    largest = std::max(largest, largest_index(txn, {index_names::service(name)}));
-  return largest;
+std::uint64_t connect_index(const read_transaction& txn, const ServiceSelection& selection) {
+  const auto own =
+      has_instances(txn, selection)
+          ? entity_index(txn, index_names::connect(selection.service()))
+          : std::max(absent_service_index(txn), entity_index(txn, index_names::connect_extinction));
+  const auto gateways = gateways_of(txn, selection);
+  // Only the index of all services shows that a gateway lost its last instance, or that a wildcard
+  // no longer covers this service.
+  const bool involves_gateways = !gateways.names.empty() || gateways.has_wildcard;
+  return std::max(
+      {own, gateways.index, involves_gateways ? largest_index(txn, {index_names::services}) : 0});
 }
 
 messages::ServiceNode flat(const Node& node, NodeService&& service) {
@@ -250,7 +249,7 @@ std::optional<Node> node_by_name_or_id(const read_transaction& txn, std::string_
 // Every service has an index of its own, so that a watcher does not wake for its neighbours.
 std::uint64_t selection_index(const read_transaction& txn, const ServiceSelection& selection) {
   if (selection.by() == ServiceSelection::CONNECT)
-    return std::max(connect_index(txn, selection.service()), gateways_of(txn, selection).index);
+    return connect_index(txn, selection);
   if (selection.by() == ServiceSelection::INGRESS) {
     if (const auto index = gateways_of(txn, selection).index; index != 0)
       return std::max(index, largest_index(txn, {index_names::services}));
@@ -319,12 +318,16 @@ std::uint64_t read_service_nodes(const read_transaction& txn, const ServiceSelec
 
 std::uint64_t read_node_services(const read_transaction& txn, std::string_view node,
                                  messages::NodeServices& out) {
-  if (auto found = node_by_name_or_id(txn, node)) {
-    for (auto& service : services_of_node(txn, found->node()))
-      *out.add_services() = std::move(service);
-    *out.mutable_node() = std::move(*found);
-  }
-  return largest_index(txn, {index_names::nodes, index_names::services});
+  auto found = node_by_name_or_id(txn, node);
+  if (!found)
+    return largest_index(txn, {index_names::nodes});
+  for (auto& service : services_of_node(txn, found->node()))
+    *out.add_services() = std::move(service);
+  const auto own = entity_index(txn, index_names::node(found->node()));
+  const bool is_by_name = folded(found->node()) == folded(node);
+  *out.mutable_node() = std::move(*found);
+  // Which node an ID prefix finds depends on the other nodes.
+  return is_by_name ? own : std::max(own, largest_index(txn, {index_names::nodes}));
 }
 
 std::uint64_t read_node_checks(const read_transaction& txn, std::string_view node,

@@ -12,8 +12,10 @@
 
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/check_tally.hpp"
+#include "storage/catalog/entity_indexes.hpp"
 #include "storage/catalog/read_overview.hpp"
 #include "storage/catalog/tables.hpp"
+#include "storage/config_entry/gateway_links.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::storage {
@@ -27,14 +29,27 @@ constexpr const char* external_source_meta = "external-source";
 // To copy a service's row and to write it out takes as long as to look at so many.
 constexpr std::size_t rows_a_service = 4;
 
+// The proxies of one name for one destination.
+struct counted_proxies {
+  check_tally own;
+  std::map<std::string, check_tally> of_nodes;  // by folded name
+  bool are_transparent = true;
+};
+
 struct counted_service {
   std::string name;  // folded
   std::uint64_t index = 0;
-  std::vector<ServiceOverview> rows;   // several where names differ in nothing but letter case
-  std::set<std::string> destinations;  // what its proxies stand for
+  std::vector<ServiceOverview> rows;  // several where names differ in nothing but letter case
+  std::map<std::string, counted_proxies> destinations;   // what its proxies stand for
   std::map<std::string, messages::HealthCounts> health;  // of its instances, by the exact name
 };
 using counted_services = std::vector<std::shared_ptr<const counted_service>>;
+
+void add_check_counts(const check_tally& tally, ServiceOverview& row) {
+  row.set_checks_passing(row.checks_passing() + tally.passing);
+  row.set_checks_warning(row.checks_warning() + tally.warning);
+  row.set_checks_critical(row.checks_critical() + tally.critical);
+}
 
 // One row while its instances are gone through.
 struct row_under_way {
@@ -53,11 +68,7 @@ struct row_under_way {
     if (source != instance.meta().end() && !source->second.empty())
       sources.insert(source->second);
   }
-  void add(const check_tally& tally) {
-    row.set_checks_passing(row.checks_passing() + tally.passing);
-    row.set_checks_warning(row.checks_warning() + tally.warning);
-    row.set_checks_critical(row.checks_critical() + tally.critical);
-  }
+  void add(const check_tally& tally) { add_check_counts(tally, row); }
   ServiceOverview finish(const std::string& name, const std::string& datacenter) {
     row.set_name(name);
     row.set_datacenter(datacenter);
@@ -120,7 +131,7 @@ class service_counter {
       const auto own = tally_of(instance->node(), instance->id());
       row.add(own);
       const auto& of_node = tally_of_node(instance->node());
-      if (row.nodes.insert(instance->node()).second)
+      if (row.nodes.insert(folded(instance->node())).second)
         row.add(of_node);
       if (own.critical + of_node.critical > 0)
         row.row.set_failing_count(row.row.failing_count() + 1);
@@ -128,7 +139,7 @@ class service_counter {
       whole += of_node;
       add_instance(counted.health[instance->service()], whole.worst());
       if (instance->kind() == "connect-proxy")
-        counted.destinations.insert(instance->proxy().destination_service_name());
+        count_proxy(*instance, own, counted);
     }
     for (auto& [exact, row] : rows)
       counted.rows.push_back(row.finish(exact, datacenter_));
@@ -136,6 +147,14 @@ class service_counter {
   }
 
  private:
+  void count_proxy(const NodeService& proxy, const check_tally& own, counted_service& into) {
+    const auto& destination = proxy.proxy().destination_service_name();
+    auto& proxies = into.destinations[destination];
+    if (destination != proxy.service())  // else its row has them already
+      proxies.own += own;
+    proxies.of_nodes[folded(proxy.node())] = tally_of_node(proxy.node());
+    proxies.are_transparent = proxies.are_transparent && proxy.proxy().mode() == "transparent";
+  }
   check_tally tally_of(const std::string& node, const std::string& service_id) const {
     check_tally tally;
     for (const auto& check : checks_of_instance(txn_, node, service_id))
@@ -176,7 +195,8 @@ visible_services visible_part(const read_transaction& txn, const counted_service
           row.nodes(), [&](const auto& node) { return is_visible(node, row.name()); });
       shows_any = shows_any || shown > 0;
       hides_any = hides_any || shown < row.nodes_size();
-      if (shown == 0)
+      // A hidden proxy may have been the last visible one of its destination.
+      if (shown == 0 || (hides_any && !service->destinations.empty()))
         part.hidden_index = std::max(part.hidden_index, service->index);
     }
     if (!hides_any)
@@ -188,29 +208,76 @@ visible_services visible_part(const read_transaction& txn, const counted_service
   return part;
 }
 
-// Whether the rows with a larger index are all that is new since then: no service went, and no
-// earlier state came back.
-bool tells_all_since(const read_transaction& txn, std::uint64_t since, std::uint64_t now) {
-  return since != 0 && since <= now && restored_index(txn) <= since &&
-         largest_index(txn, {index_names::service_extinction}) <= since;
+// The web page asks for FailingCount, and lists services by their own instances alone.
+bool includes_mesh(const messages::ServicesOverviewQuery& query) {
+  return !query.with_failing_count();
 }
 
-// Those that changed after `since`.
-void add_rows(const counted_services& services, bool with_failing_count, std::uint64_t since,
-              messages::ServicesOverview& out) {
-  std::set<std::string_view> with_proxy;
-  for (const auto& service : services)
-    with_proxy.insert(service->destinations.begin(), service->destinations.end());
+// Whether the rows with a larger index are all that is new since then: no service or destination
+// went, no gateway's services changed, and no earlier state came back.
+bool tells_all_since(const read_transaction& txn, const messages::ServicesOverviewQuery& query,
+                     std::uint64_t catalog_at) {
+  const auto since = query.options().min_index();
+  const auto links_at = gateway_links_index(txn);
+  return since != 0 && since <= std::max(catalog_at, links_at) && restored_index(txn) <= since &&
+         largest_index(txn, {index_names::service_extinction}) <= since &&
+         entity_index(txn, index_names::connect_extinction) <= since &&
+         (!includes_mesh(query) || links_at <= since);
+}
+
+using proxy_groups = std::vector<const counted_proxies*>;
+
+void add_proxies(const proxy_groups& groups, const messages::ServicesOverviewQuery& query,
+                 ServiceOverview& row) {
+  row.set_connected_with_proxy(true);
+  if (!includes_mesh(query))
+    return;
+  row.set_transparent_proxy(
+      std::ranges::all_of(groups, [](const auto* each) { return each->are_transparent; }));
+  std::set<std::string> counted_nodes;
+  for (const auto& node : row.nodes())
+    counted_nodes.insert(folded(node));
+  for (const auto* proxies : groups) {
+    add_check_counts(proxies->own, row);
+    for (const auto& [node, tally] : proxies->of_nodes) {
+      if (counted_nodes.insert(node).second)
+        add_check_counts(tally, row);
+    }
+  }
+}
+
+// Those that changed after out.changed_since().
+void add_rows(const read_transaction& txn, const counted_services& services,
+              const messages::ServicesOverviewQuery& query, messages::ServicesOverview& out) {
+  const auto since = out.changed_since();
+  const auto has_mesh_news = [&](std::string_view service) {
+    return since == 0 || txn.get<index_table>(index_names::connect(service)).value_or(0) > since;
+  };
+  std::map<std::string_view, proxy_groups> by_destination;
   for (const auto& service : services) {
-    if (service->index <= since)
-      continue;
+    for (const auto& [destination, proxies] : service->destinations)
+      by_destination[destination].push_back(&proxies);
+  }
+  for (const auto& service : services) {
     for (const auto& row : service->rows) {
+      const auto proxies = by_destination.extract(row.name());
+      const bool is_in_mesh = !proxies.empty() || row.connect_native();
+      if (service->index <= since && !(is_in_mesh && has_mesh_news(row.name())))
+        continue;
       auto& shown = *out.add_services();
       shown = row;
-      shown.set_connected_with_proxy(with_proxy.contains(row.name()));
-      if (!with_failing_count)
+      if (!proxies.empty())
+        add_proxies(proxies.mapped(), query, shown);
+      if (!query.with_failing_count())
         shown.clear_failing_count();
     }
+  }
+  for (const auto& [destination, proxies] : by_destination) {  // those without instances
+    if (!includes_mesh(query) || destination.empty() || !has_mesh_news(destination))
+      continue;
+    auto& shown = *out.add_services();
+    shown.set_name(std::string(destination));
+    add_proxies(proxies, query, shown);
   }
   const auto by_name = [](const ServiceOverview& a, const ServiceOverview& b) {
     return a.name() < b.name();
@@ -263,11 +330,11 @@ std::uint64_t service_overviews::read(const read_transaction& txn,
   const auto& services = is_visible ? visible.services : all;
   const auto since = query.options().min_index();
   // A hidden row that changed may have just lost its last visible instance.
-  if (query.only_changed() && visible.hidden_index <= since && tells_all_since(txn, since, index))
+  if (query.only_changed() && visible.hidden_index <= since && tells_all_since(txn, query, index))
     out.set_changed_since(since);
   else if (!txn.spend(services.size() * rows_a_service))
     return 0;
-  add_rows(services, query.with_failing_count(), out.changed_since(), out);
+  add_rows(txn, services, query, out);
   return index;
 }
 
@@ -287,7 +354,7 @@ void service_overviews::read_health(messages::CatalogOverview& out) const {
 std::uint64_t read_chosen_services(const read_transaction& txn,
                                    const messages::ServicesOverviewQuery& query,
                                    const instance_choice& wanted, messages::ServicesOverview& out) {
-  add_rows(service_counter(txn, wanted).count_all({}), query.with_failing_count(), 0, out);
+  add_rows(txn, service_counter(txn, wanted).count_all({}), query, out);
   return overview_index(txn);
 }
 

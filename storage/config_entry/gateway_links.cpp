@@ -225,6 +225,21 @@ bool is_named_by_terminating_gateway(const transaction& txn, std::string_view se
   return false;
 }
 
+std::set<std::string> configured_gateways(const read_transaction& txn) {
+  std::set<std::string> names;
+  for (const auto kind : {ingress_gateway_kind, terminating_gateway_kind}) {
+    for (auto rows = txn.scan<config_entry_table>(config_entry_table::of_kind(kind)); rows.next();)
+      names.insert(messages::config_entries::name_of(rows.value()));
+  }
+  return names;
+}
+
+std::uint64_t gateway_links_index(const read_transaction& txn) {
+  if (!txn.contains<index_table>(index_names::gateway_entries))
+    return 0;
+  return largest_index(txn, {index_names::config_entries, index_names::services});
+}
+
 std::uint64_t read_gateway_services(const read_transaction& txn, std::string_view gateway,
                                     messages::GatewayServices& out) {
   if (const auto entry = gateway_entry(txn, terminating_gateway_kind, gateway))

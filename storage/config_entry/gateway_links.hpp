@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,11 @@ std::vector<std::string> topics_of(const selected_gateways& gateways, std::strin
 
 // Whether a terminating gateway names the service. A wildcard does not count.
 bool is_named_by_terminating_gateway(const transaction& txn, std::string_view service);
+
+// Of all gateways that have a config entry.
+std::set<std::string> configured_gateways(const read_transaction& txn);
+// Of the last possible change to any gateway's services. 0: there never was a gateway entry.
+std::uint64_t gateway_links_index(const read_transaction& txn);
 
 // With wildcards expanded. Returns the index of the result.
 std::uint64_t read_gateway_services(const read_transaction& txn, std::string_view gateway,

@@ -236,10 +236,6 @@ bool is_full(int shown, std::size_t bytes, const messages::KvPage& page) {
   return is_full(shown, page) || (page.bytes_max() != 0 && bytes >= page.bytes_max());
 }
 
-bool is_folder(std::string_view name, std::string_view separator) {
-  return !separator.empty() && name.ends_with(separator);
-}
-
 }  // namespace
 
 std::uint64_t read_kv_tree(const read_transaction& txn, std::string_view prefix,
@@ -329,8 +325,10 @@ std::uint64_t read_kv_keys(const read_transaction& txn, std::string_view prefix,
       rows.skip_to(from);
   };
   rows.skip_to(after);
-  if (is_folder(after, separator))
-    pass_over(after);
+  // The prefix itself is no folder of this list, even if it ends with the separator.
+  if (const auto folder = folder_of(after, prefix, separator);
+      after.starts_with(prefix) && !folder.empty())
+    pass_over(std::string(folder));
   while (!is_at_end && !is_full(out.keys_size(), page) && rows.next()) {
     const std::string_view key = rows.key();
     if (key < from || (!after.empty() && key <= after) || keys.hides(key))

@@ -1,4 +1,5 @@
 #include "storage/ca/read_authority.hpp"
+#include "storage/catalog/entity_indexes.hpp"
 #include "tests/storage/replica.hpp"
 
 namespace troupe::storage::tests::catalog_cases {
@@ -190,6 +191,48 @@ TEST_F(catalog_test, a_known_id_under_a_new_name_renames_the_node_with_all_it_ha
   EXPECT_EQ(checks(read_node_checks, "old"), ids{});
   EXPECT_EQ(checks(read_node_checks, "new"), (ids{"new/c", "new/n"}));
   EXPECT_EQ(read_node(store.read(), "new").create_index(), 1u);
+}
+
+// A server of 0.10.0 may apply the same entries until the cluster ID is set.
+TEST_F(catalog_test, another_letter_case_is_a_rename_only_until_the_cluster_id_is_set) {
+  const auto session_survives = [&](const std::string& name) {
+    m::Command create;
+    auto& session = *create.mutable_session_create()->mutable_session();
+    session.set_id(id_2);
+    session.set_node(name);
+    session.set_behavior("release");
+    EXPECT_EQ(run(create).result.error(), "");
+    run(on(name).id(id_1));
+    return store.read().contains<session_table>(session_table::key(id_2));
+  };
+  run(on("db1").id(id_1));
+  EXPECT_FALSE(session_survives("DB1"));
+  m::Command identify;
+  identify.mutable_cluster_id()->set_id(7);
+  run(identify);
+  EXPECT_TRUE(session_survives("Db1"));
+  EXPECT_EQ(nodes(), (ids{"Db1"}));
+}
+
+TEST_F(catalog_test, the_index_of_a_node_covers_writes_of_a_version_that_does_not_maintain_it) {
+  const auto index = [&] {
+    m::NodeServices out;
+    return read_node_services(store.read(), "n", out);
+  };
+  run(on("n").service("web"));
+  run(on("other").service("db"));
+  EXPECT_EQ(index(), 1u);
+  {
+    auto txn = write_transaction::open(const_cast<environment&>(store.machine().state()));
+    ASSERT_TRUE(txn);
+    txn->put<index_table>(index_names::entities_tracked, 1);
+    ASSERT_TRUE(txn->commit());
+  }
+  store.close();
+  ASSERT_TRUE(store.open());
+  EXPECT_EQ(index(), 2u);
+  run(on("other").service("api"));
+  EXPECT_EQ(index(), 2u);
 }
 
 TEST_F(catalog_test, the_name_of_a_live_member_is_reserved) {
