@@ -52,14 +52,16 @@ result<m::TxnOps> decode_ops(const api_request& http) {
   return ops;
 }
 
-// Operations that name nothing are counted but not passed on.
-result<m::TxnOps> parse_ops(const api_request& http) {
+// Operations that name nothing are counted but not passed on. A preview only chooses the route, so
+// its refusal is not counted in the metric.
+result<m::TxnOps> parse_ops(const api_request& http, bool is_preview = false) {
   auto ops = decode_ops(http);
   if (!ops)
     return ops;
   if (const auto count = static_cast<std::size_t>(ops->ops_size());
       count > m::limits::txn_operations_max) {
-    messages::limit_reached<"txn_operations_max">();
+    if (!is_preview)
+      messages::limit_reached<"txn_operations_max">();
     return failure{errc::too_large, "Transaction contains too many operations (" +
                                         std::to_string(count) + " > " +
                                         std::to_string(m::limits::txn_operations_max) + ")"};
@@ -71,6 +73,8 @@ result<m::TxnOps> parse_ops(const api_request& http) {
       all.end());
   for (const auto& op : all) {
     const auto value_bytes = op.kv().value().size();
+    if (value_bytes > http.kv_value_bytes_max && !is_preview)
+      messages::limit_reached<"request_body_bytes_max">();
     if (value_bytes > http.kv_value_bytes_max)
       return failure{errc::too_large, "Value for key " + m::go_quote(op.kv().key()) +
                                           " is too large (" + std::to_string(value_bytes) + " > " +
@@ -113,7 +117,7 @@ api_response outcome_response(const m::TxnOutcome& outcome) {
 }  // namespace
 
 bool is_read_only_txn(const api_request& http) {
-  const auto ops = parse_ops(http);
+  const auto ops = parse_ops(http, true);
   return !ops || std::all_of(ops->ops().begin(), ops->ops().end(), m::only_reads);
 }
 
