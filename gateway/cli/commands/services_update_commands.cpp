@@ -33,6 +33,14 @@ struct service_update_flags {
   }
 };
 
+// The encoder omits an empty list, but an empty ReplaceTags removes all tags.
+std::string body_of_update(const messages::ServiceUpdate& update) {
+  auto body = boost::json::parse(messages::to_json(update));
+  if (update.has_replace_tags() && update.replace_tags().tags().empty())
+    body.as_object()["ReplaceTags"] = boost::json::array();
+  return boost::json::serialize(body);
+}
+
 int run_services_update(const command& self, const std::vector<std::string>& args,
                         const terminal& with) {
   std::string id;
@@ -60,7 +68,7 @@ int run_services_update(const command& self, const std::vector<std::string>& arg
         self, flags,
         "-replace-tags and -clear-tags cannot be combined with -add-tag or -remove-tag.", with);
   const auto response = client.expect("PUT", "/v1/agent/service/update/" + escape(id, false), {},
-                                      messages::to_json(update));
+                                      body_of_update(update));
   if (!response)
     return failed_request(with, fmt::format("Error updating service \"{}\"", id), response.error());
   with.out(fmt::format("Updated service: {}\n", id));
