@@ -187,12 +187,13 @@ std::size_t work_of(const node& tree) {
   // Beyond it a single long value may take milliseconds.
   constexpr std::size_t cheap_pattern_max = 256;
   constexpr std::size_t unbounded = std::size_t{1} << 20;
+  constexpr std::size_t work_an_instruction = 16;  // where RE2's DFA gives up
   std::size_t work = 1;
   for (const auto& child : tree.children)
     work += work_of(child);
   if (tree.what.pattern) {
     const auto size = program_size(*tree.what.pattern);
-    work += size > cheap_pattern_max ? unbounded : size;
+    work += size > cheap_pattern_max ? unbounded : size * work_an_instruction;
   }
   return work;
 }
