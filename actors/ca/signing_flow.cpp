@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "actors/ca/requests.hpp"
-#include "actors/ca/signing_limit.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/signing_limit.hpp"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::actors {

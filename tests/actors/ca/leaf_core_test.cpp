@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "actors/ca/signing_limit.hpp"
+#include "actors/runtime/signing_limit.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::leaves {
