@@ -21,6 +21,7 @@
 #include "messages/hcl/field_names.hpp"
 #include "messages/json/json_options.pb.h"
 #include "messages/text/error_list.hpp"
+#include "messages/text/nearest_word.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::messages::hcl {
@@ -120,6 +121,17 @@ void add_fill_error(std::vector<std::string>& errors, std::string text) {
     errors.emplace_back("further errors are not shown");
 }
 
+std::string key_suggestion(const google::protobuf::Descriptor& type, std::string_view key) {
+  if (key.size() > path_key_bytes_max)
+    return {};
+  std::vector<std::string_view> names;
+  names.reserve(static_cast<std::size_t>(type.field_count()));
+  for (int i = 0; i < type.field_count(); ++i)
+    names.emplace_back(type.field(i)->name());
+  const auto meant = nearest_word(key, names);
+  return meant.empty() ? "" : " (did you mean " + std::string(meant) + "?)";
+}
+
 bool is_number(const value& from) {
   return from.is == kind::integer || from.is == kind::number;
 }
@@ -175,7 +187,7 @@ class filler {
       below.append(path.empty() ? "" : ".").append(key);
       const auto* known = field_for(type, key);
       if (known == nullptr)
-        unknown_key(key, below);
+        unknown_key(type, key, below);
       else if (what.is != kind::null)
         field(what, into, *known, below);
     }
@@ -198,12 +210,16 @@ class filler {
   }
 
  private:
-  void unknown_key(std::string_view key, const std::string& path) {
+  void unknown_key(const google::protobuf::Descriptor& type, std::string_view key,
+                   const std::string& path) {
     if (unknown_keys_ == unknown_keys::ignored)
       return;
     auto text = "invalid config key " + (is_weak_ ? go_quote(path) : path);
     if (is_weak_ && plain(key) == "namespace")
       text += ", namespaces are a consul enterprise feature";
+    // Weak decoding serves the HTTP API, whose error texts are fixed.
+    if (!is_weak_ && unknown_.size() < fill_errors_max)
+      text += key_suggestion(type, key);
     add_fill_error(unknown_, std::move(text));
   }
 

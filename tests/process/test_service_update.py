@@ -85,12 +85,20 @@ def test_concurrent_updates_are_all_applied(agent, override):
     expect(agent, name, tags, {key: key for key in keys})
 
 
+def test_an_empty_tag_can_be_removed(agent):
+    register(agent, "blank", Tags=["", "a"])
+    update(agent, "blank", RemoveTags=[""])
+    assert local(agent, "blank") == (["a"], {})
+
+
 def test_a_refused_update_changes_nothing(agent):
     register(agent, "strict", Tags=["a"])
     for name, body, status, cause in [
         ("strict", {}, 400, "set ReplaceTags, AddTags"),
         ("strict", {"Tags": ["b"]}, 400, 'unknown field "Tags"'),
         ("strict", {"ReplaceTags": [], "AddTags": ["b"]}, 400, "cannot be combined"),
+        ("strict", {"AddTags": ["b", ""]}, 400, "cannot be empty"),
+        ("strict", {"ReplaceTags": [""]}, 400, "cannot be empty"),
         ("strict", {"AddTags": ["b"], "RemoveTags": ["b"]}, 400, "both AddTags and RemoveTags"),
         ("strict", {"SetMeta": {"b": ""}, "RemoveMeta": ["b"]}, 400, "both SetMeta and RemoveMeta"),
         ("strict", {"AddTags": ["b"], "SetMeta": {"consul-b": ""}}, 400, "reserved"),
@@ -188,6 +196,8 @@ def test_the_command(agent):
         ("-add-tag=a", "Name the service with -id"),
         ("-id=a", "Nothing to update"),
         ("-id=a -clear-tags -add-tag=a", "cannot be combined"),
+        ("-id=a -replace-tags=", "cannot be empty"),
+        ("-id=a -meta=foo", '-meta needs key=value, got "foo"'),
         ("-id=unknown -add-tag=a", "Unknown service ID"),
     ]:
         code, text = run(*flags.split())

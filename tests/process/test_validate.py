@@ -32,6 +32,8 @@ def values(folder, config):
         ({"client_addr": "unix://socket"}, "ports.dns cannot listen on the Unix socket"),
         ({"addresses": {"http": "unix://" + "a" * 108}}, "the path must have 1 to 107 bytes"),
         ({"addresses": {"http": "unix://socket"}, "unix_sockets": {"mode": "rw"}}, "unix_sockets.mode: invalid mode"),
+        ({"retry_jion": []}, "invalid config key retry_jion (did you mean retry_join?)"),
+        ({"performance": {"raft_multipler": 1}}, "key performance.raft_multipler (did you mean raft_multiplier?)"),
         ({"domain": "a..b"}, 'domain: "a..b"'),
         ({"recursors": ["127.0.0.1:x"]}, "recursors: "),
         ({"gossip_wan": {"gossip_nodes": 65}}, "gossip nodes must be between"),
@@ -60,6 +62,7 @@ def test_both_refuse(tmp_path, config, cause):
     [
         ({**CLIENT, "auto_encrypt": {"allow_tls": True}}, "auto_encrypt.allow_tls: has no effect on a client agent"),
         ({**CLIENT, "retry_join_wan": ["127.0.0.1"]}, "retry_join_wan: has no effect on a client agent"),
+        ({**CLIENT, "limits": {"request_limits": {"mode": "enforcing"}}}, "limits.request_limits: has no effect on a client agent"),
         ({"advertise_reconnect_timeout": "1h"}, "advertise_reconnect_timeout: has no effect on a server"),
         ({"ports": {"https": 8500}}, "ports.https (127.0.0.1:8500) conflicts with ports.http"),
         ({"advertise_addr_ipv6": "127.0.0.1"}, "is not an IPv6 address"),
@@ -131,3 +134,17 @@ def test_the_loopback_interface_by_name(agents):
     agent = agents('-bind={{ GetInterfaceIP "lo" }}', '-client=127.0.0.1 {{ GetInterfaceIP "lo" }}')
     shown = wait_for(lambda: agent.get("/v1/agent/self").json()["DebugConfig"])
     assert (shown["BindAddr"], shown["ClientAddrs"]) == ("127.0.0.1", ["127.0.0.1"])
+
+
+def test_only_the_dangling_link_of_an_editor_lock_is_skipped(tmp_path):
+    def run():
+        return subprocess.run([BINARY, "validate", tmp_path], cwd=tmp_path, capture_output=True, text=True, check=False)
+
+    assert validate(tmp_path, {}).returncode == 0
+    (tmp_path / ".#w.hcl").symlink_to("user@host.1234")
+    assert run().returncode == 0
+    (tmp_path / "w.hcl").symlink_to("missing")
+    assert "/w.hcl" in run().stderr
+    (tmp_path / "w.hcl").unlink()
+    (tmp_path / ".#real.hcl").write_text("zonk = 1")
+    assert "invalid config key zonk" in run().stderr

@@ -46,6 +46,10 @@ messages::result<void> validate_update(const messages::ServiceUpdate& update) {
     return invalid_update("set ReplaceTags, AddTags, RemoveTags, SetMeta or RemoveMeta");
   if (update.has_replace_tags() && (!update.add_tags().empty() || !update.remove_tags().empty()))
     return invalid_update("ReplaceTags cannot be combined with AddTags or RemoveTags");
+  for (const auto* tags : {&update.add_tags(), &update.replace_tags().tags()}) {
+    if (std::any_of(tags->begin(), tags->end(), [](const auto& tag) { return tag.empty(); }))
+      return invalid_update("a tag in AddTags or ReplaceTags cannot be empty");
+  }
   const std::set<std::string_view> added(update.add_tags().begin(), update.add_tags().end());
   for (const auto& tag : update.remove_tags()) {
     if (added.contains(tag))

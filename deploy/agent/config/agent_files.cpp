@@ -56,6 +56,9 @@ result<std::vector<std::string>> files_of(const fs::path& directory, const std::
   fs::directory_iterator entry(directory, why);
   for (; !why && entry != fs::directory_iterator(); entry.increment(why)) {
     std::error_code ignored;
+    // Emacs locks a file that is being edited with a dangling symlink of such a name.
+    if (entry->path().filename().string().starts_with(".#") && !fs::exists(entry->path(), ignored))
+      continue;
     if (!entry->is_directory(ignored) && has_format(entry->path(), format))
       files.push_back(entry->path().string());
     if (files.size() > messages::limits::config_files_max)

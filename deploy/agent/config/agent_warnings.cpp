@@ -21,6 +21,7 @@ void warn_of_roles(const agent_config& config, std::vector<std::string>& to) {
   for (const auto& [key, is_set] :
        {std::pair("auto_encrypt.allow_tls", config.enrollment.anybody),
         std::pair("auto_config.authorization", !config.enrollment.authorization.fields().empty()),
+        std::pair("limits.request_limits", config.limits.mode != actors::limits_mode::disabled),
         std::pair("read_replica", config.read_replica), std::pair("retry_join_wan", joins_wan)}) {
     if (is_set && !config.server)
       to.push_back(std::string(key) + ": has no effect on a client agent: set it on the servers");

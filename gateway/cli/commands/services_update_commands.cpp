@@ -1,5 +1,6 @@
 // services update.
-#include <map>
+#include <string>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -18,7 +19,7 @@ struct service_update_flags {
   bool clear_tags = false;
   std::vector<std::string> add_tags;
   std::vector<std::string> remove_tags;
-  std::map<std::string, std::string> meta;
+  std::vector<std::string> meta;  // key=value; a map flag would accept a key alone
   std::vector<std::string> remove_meta;
 
   messages::ServiceUpdate update() const {
@@ -27,7 +28,10 @@ struct service_update_flags {
       out.mutable_replace_tags()->mutable_tags()->Add(tags.begin(), tags.end());
     out.mutable_add_tags()->Add(add_tags.begin(), add_tags.end());
     out.mutable_remove_tags()->Add(remove_tags.begin(), remove_tags.end());
-    out.mutable_set_meta()->insert(meta.begin(), meta.end());
+    for (const auto& pair : meta) {
+      const auto middle = pair.find('=');
+      (*out.mutable_set_meta())[pair.substr(0, middle)] = pair.substr(middle + 1);
+    }
     out.mutable_remove_meta()->Add(remove_meta.begin(), remove_meta.end());
     return out;
   }
@@ -60,6 +64,11 @@ int run_services_update(const command& self, const std::vector<std::string>& arg
     return *done;
   if (id.empty() || !flags.rest().empty())
     return wrong_words(self, flags, "Name the service with -id, and pass no arguments.", with);
+  for (const auto& pair : given.meta) {
+    if (pair.find('=') == std::string::npos)
+      return wrong_words(self, flags, fmt::format("-meta needs key=value, got \"{}\".", pair),
+                         with);
+  }
   const auto update = given.update();
   if (update.ByteSizeLong() == 0)
     return wrong_words(self, flags, "Nothing to update: pass a tag or metadata option.", with);

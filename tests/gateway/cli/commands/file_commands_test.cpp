@@ -94,7 +94,7 @@ TEST_F(services_file, is_refused_in_one_line_that_names_it) {
   file("body.json", R"({"Name": "a"})");
   EXPECT_EQ(error("body.json"), ": " + unknown + "Name\n");
   file("typo.hcl", "service { name = \"a\" prot = 1 }");
-  EXPECT_EQ(error("typo.hcl"), ": " + unknown + "service.prot\n");
+  EXPECT_EQ(error("typo.hcl"), ": " + unknown + "service.prot (did you mean port?)\n");
   file("empty.json", "{}");
   EXPECT_EQ(error("empty.json"), " has no service\n");
   file("latin.hcl", "service {\n  name = \"caf\xe9\"\n}");
