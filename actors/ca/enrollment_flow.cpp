@@ -61,9 +61,11 @@ void enrollment::write_use(m::Enrolled made) {
             if (!outcome.error().empty())
               self->refuse(to_caf({errc::failed, outcome.error()}));
             else if (!outcome.done())
-              self->refuse(to_caf({errc::forbidden,
-                                   "the join token has reached its maximum number of uses: create "
-                                   "a new one with `troupe secure token`"}));
+              self->refuse(to_caf(
+                  {errc::forbidden,
+                   std::string("the join token has reached its maximum number of uses: create "
+                               "a new one with `troupe secure token") +
+                       (self->request_.server() ? " -server`" : "`")}));
             else
               self->promise_.deliver(std::move(made));
           },

@@ -1,7 +1,9 @@
 #include "actors/raft_peer/raft_peer_actor.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
@@ -15,6 +17,7 @@
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/patience.hpp"
+#include "actors/telemetry/log.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/version.hpp"
 #include "storage/data_dir/remedy.hpp"
@@ -56,6 +59,45 @@ const char* to_text(role_name role) {
   return "Follower";
 }
 
+// Timeline entries need a leader, so nothing else logs an outage.
+class quorum_loss_log {
+ public:
+  void observe(const raft_core& core, const std::string& own_id, time_point at) {
+    const auto status = core.status();
+    const auto before = std::exchange(last_, status);
+    // A server that waits to bootstrap or join, or has left, expects no leader.
+    const auto is_own = [&](const m::RaftServer& server) { return server.id() == own_id; };
+    if (status.leader || std::ranges::none_of(core.configuration().servers(), is_own)) {
+      leaderless_since_.reset();
+      return;
+    }
+    // A leadership transfer or a lost election raises the term.
+    if (before.role == role_name::leader && before.term == status.term)
+      log::warn("raft: lost leadership: cannot reach a quorum of servers: term={}",
+                status.term.value);
+    if (!leaderless_since_) {
+      leaderless_since_ = at;
+      warning_due_ = at + first_warning_after;
+    }
+    if (at < warning_due_)
+      return;
+    warning_due_ = at + warning_interval;
+    log::warn(
+        "raft: no cluster leader for {}s: check that a majority of the servers are running and "
+        "can reach each other (`troupe operator raft list-peers -stale`); if a majority is lost "
+        "for good, follow runbook/quorum-loss.md in the manual",
+        std::chrono::duration_cast<std::chrono::seconds>(at - *leaderless_since_).count());
+  }
+
+ private:
+  static constexpr std::chrono::seconds first_warning_after{10};
+  static constexpr std::chrono::seconds warning_interval{60};
+
+  raft_status last_;
+  std::optional<time_point> leaderless_since_;
+  time_point warning_due_{};
+};
+
 }  // namespace
 
 raft_servers_actor::behavior_type raft_peer(raft_peer_state::pointer self,
@@ -90,7 +132,10 @@ raft_servers_actor::behavior_type raft_peer_state::start(raft_peer_needs&& needs
       [this](const m::RaftStatusQuery&) { return on_status_query(); },
       [this](const m::SubscribeToLeadership&) { on_subscribe(); },
       // From itself.
-      [this](const m::RaftTick&) { on_tick(); },
+      [this, outage = std::make_shared<quorum_loss_log>()](const m::RaftTick&) {
+        on_tick();
+        outage->observe(*core_, needs_->options.self.value, now());
+      },
       // From whoever looks after the servers.
       [this](const m::PromiseBootstrap& request) { return on_promise(request); },
       [this](const m::BootstrapRaft& request) { return on_bootstrap(request); },

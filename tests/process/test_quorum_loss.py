@@ -123,6 +123,21 @@ def test_a_stale_snapshot_of_a_running_or_cleanly_stopped_survivor_is_complete(a
         survivor.start(wait=False)
 
 
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_a_survivor_logs_the_outage_and_shows_no_lag(agents, role):
+    three = three_servers(agents)
+    survivor = three.servers[three.leader() if role == "leader" else three.follower()]
+    logged = len(survivor.log_text())
+    for server in three.servers.values():
+        if server is not survivor:
+            server.kill()
+    wait_for(lambda: "[WARN]  raft: no cluster leader for" in survivor.log_text()[logged:], seconds=60, what="the warning")
+    if role == "leader":
+        assert "[WARN]  raft: lost leadership" in survivor.log_text()
+    rows = command(survivor, "operator", "raft", "list-peers", "-stale").stdout.splitlines()[1:]
+    assert [row.split()[-1] for row in rows] == ["-"] * 3
+
+
 def test_with_acls_a_refused_stale_snapshot_names_the_remedy_too(agents, tmp_path):
     acl = {"enabled": True, "default_policy": "allow", "tokens": {"initial_management": ROOT}}
     three = three_servers(agents, acl=acl, performance={"raft_multiplier": 1, "rpc_hold_timeout": "1s"})

@@ -52,6 +52,15 @@ def test_nodes_join_by_the_line_that_the_first_server_printed(sealed):
     assert third.stop() == 1
 
 
+def test_a_used_up_or_truncated_token_names_the_remedy(sealed, tmp_path):
+    datacenter = sealed()
+    line = datacenter.new_line("-server")
+    datacenter.join("second", "-server", line=line)
+    says(datacenter.join("third", "-server", line=line, wait=False), "uses: create a new one with `troupe secure token -server`")
+    truncated = run("secure", "join", f"-config-dir={tmp_path / 'no'}", line[-1][:100])
+    assert truncated.returncode == 1 and "The token is incomplete" in truncated.stderr
+
+
 def knows_the_pools_key(datacenter, agents, **shown):
     """A client agent of the pool that speaks sealed, and was given nothing by the datacenter's authority."""
     roots = datacenter.folder / "roots.pem"

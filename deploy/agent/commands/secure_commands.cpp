@@ -148,8 +148,8 @@ int make_token(const command& self, const texts& args, const terminal& with) {
            "Create a join token for servers. It grants full access to the cluster.")
       .add("uses", &uses, "Number of nodes that can use the join token.")
       .add("service", &services,
-           "Service that the node may register without an ACL token. Can be repeated. Default: any "
-           "service.")
+           "Service that the node's configuration files may define without an ACL token. API and "
+           "CLI registrations still need one. Can be repeated. Default: any service.")
       .add("no-services", &no_services,
            "Require an ACL token for every service that the node registers.")
       .add("ttl", &ttl, "Time until the join token expires, such as 30m or 24h.");
@@ -191,12 +191,14 @@ int join(const command& self, const texts& args, const terminal& with) {
     return wrong_words(self, flags, "Error: exactly one join token is required", with);
   const auto& token = flags.rest().front();
   const auto said = certificates::read_join_token(token);
+  if (!said && token.find('.') == token.rfind('.'))
+    return failed(with, said.error().detail + ". The token is incomplete: copy the whole line.");
   if (!said)
     return failed(with, said.error().detail);
   if (said->ends_unix_s < actors::unix_now_ns() / certificates::ns_a_second)
-    return failed(
-        with,
-        "The join token has expired. Run `troupe secure token` on a server to create a new one.");
+    return failed(with, fmt::format("The join token has expired. Run `troupe secure token{}` on a "
+                                    "server to create a new one.",
+                                    node.server ? " -server" : ""));
   if (node.server && !said->for_servers)
     return failed(
         with,

@@ -36,9 +36,10 @@ json::array array_at(const json::object& object, std::string_view name) {
 
 // How far behind the leader's last entry, as it was when both were last asked.
 std::string distance(const json::object& server, std::uint64_t leaders) {
-  if (bool_at(server, "Leader"))
-    return "-";
   const auto own = count_at(server, "LastIndex");
+  // An index of 0 is unknown: the server did not respond, or there is no leader.
+  if (bool_at(server, "Leader") || own == 0 || leaders == 0)
+    return "-";
   const auto behind = leaders > own ? leaders - own : 0;
   return fmt::format("{} {}", behind, behind == 1 ? "commit" : "commits");
 }
