@@ -105,7 +105,9 @@ result<admission> admit_by_join_token(const m::EnrollRequest& asked, const join_
   if (shown.federation && !asked.terms().has_federation())
     return refused("this server is not in the WAN gossip pool of a primary datacenter");
   if (shown.ends_unix_s * m::certificates::ns_a_second < asked.now_ns())
-    return refused("the join token has expired: create a new one with `troupe secure token`");
+    return refused(
+        "the join token has expired: create a new one with `troupe secure token`, with -server for "
+        "a server");
   if (asked.server() && !shown.for_servers)
     return refused("the join token is not valid for servers");
   m::JoinTokenUse use;
