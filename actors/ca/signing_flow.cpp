@@ -50,6 +50,8 @@ class signing_flow : public std::enable_shared_from_this<signing_flow> {
       return refuse();
     }
     deadline_ = now + *delay + m::limits::csr_wait_max;
+    if (*delay == std::chrono::nanoseconds::zero())
+      return sign();
     sign_after(*delay);
   }
 

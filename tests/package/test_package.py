@@ -43,7 +43,8 @@ def test_an_installed_server_is_sealed_in_one_step(machine):
     said = succeeds(machine, "troupe secure -bind=127.0.0.1")
     succeeds(machine, re.search(r"^ +(systemctl .*)$", said, re.M).group(1))
     token = re.search(r"CONSUL_HTTP_TOKEN\):\n +(\S+)", said).group(1)
-    assert succeeds(machine, f"CONSUL_HTTP_TOKEN={token} troupe kv get a") == "1\n"
+    # The first leader creates the token, which may be after the unit is ready.
+    wait_for(lambda: machine.run(f"CONSUL_HTTP_TOKEN={token} troupe kv get a").stdout == "1\n", what="the management token")
     assert "Permission denied" in machine.run("troupe kv get a").stdout
     assert succeeds(machine, "stat -c '%a %G' /etc/troupe/troupe.secure.hcl").strip() == "640 troupe"
     succeeds(machine, f"CONSUL_HTTP_TOKEN={token} troupe secure token")

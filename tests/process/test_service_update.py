@@ -192,11 +192,12 @@ def test_the_command(agent):
     ]:
         assert run("-id=update/c li", *flags.split()) == (0, "Updated service: update/c li\n")
         assert local(agent, "update/c%20li") == (tags, {"y": "2=3"})
+    register(agent, "cli-empty", ID="update-empty")
     for flags, cause in [
         ("-add-tag=a", "Name the service with -id"),
         ("-id=a", "Nothing to update"),
         ("-id=a -clear-tags -add-tag=a", "cannot be combined"),
-        ("-id=a -replace-tags=", "cannot be empty"),
+        ("-id=update-empty -replace-tags=", "cannot be empty"),
         ("-id=a -meta=foo", '-meta needs key=value, got "foo"'),
         ("-id=unknown -add-tag=a", "Unknown service ID"),
     ]:
