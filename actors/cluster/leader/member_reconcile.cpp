@@ -152,6 +152,9 @@ std::optional<messages::Command> reconcile_present(const Member& member, const m
   if (node_is_there && service_is_there && has_check(rows, check))
     return std::nullopt;
   auto command = registration(node);
+  // The agent's own registration may be committed first, and has its metadata and tagged addresses.
+  command.mutable_register_()->set_skip_node_update(node_is_there ||
+                                                    rows.services.node().node().empty());
   *command.mutable_register_()->mutable_check() = check;
   if (!service_is_there)
     *command.mutable_register_()->mutable_service() = server_service(member);

@@ -81,6 +81,17 @@ TEST(member_reconcile, keeps_what_another_node_says_of_itself) {
   EXPECT_EQ(command->register_().node_meta().at("rack"), "7");
 }
 
+TEST(member_reconcile, overwrites_a_node_only_to_change_it) {
+  const auto first = reconcile_member(member("c1", 1, "node"), {}, self());
+  EXPECT_TRUE(first->register_().skip_node_update());
+  const auto rows = rows_of(first->register_());
+  const auto failed = reconcile_member(member("c1", 4, "node"), rows, self());
+  EXPECT_TRUE(failed->register_().skip_node_update());
+  auto moved = member("c1", 1, "node");
+  moved.set_addr("127.0.0.2");
+  EXPECT_FALSE(reconcile_member(moved, rows, self())->register_().skip_node_update());
+}
+
 TEST(member_reconcile, a_failed_member_is_critical_and_one_that_left_is_gone) {
   const auto registered = reconcile_member(member("c1", 1, "node"), {}, self());
   const auto rows = rows_of(registered->register_());
