@@ -85,7 +85,8 @@ gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_opt
                caf::actor_cast<caf::actor>(needs_.events),
                caf::actor_cast<caf::actor>(needs_.leaves),
                caf::actor_cast<caf::actor>(needs_.cache),
-               needs_.proxies},
+               needs_.proxies,
+               needs_.xds},
       api_lines_{api_lines_for("deny", options_), api_lines_for("allow", options_)},
       lane_(lane),
       times_(actors::process_metrics()) {

@@ -24,7 +24,6 @@
 #include "actors/gossip_member/interface.hpp"
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/io_actor.hpp"
-#include "actors/runtime/request_limits.hpp"
 #include "actors/runtime/shared_answers.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "gateway/http/exchange.hpp"
@@ -44,12 +43,12 @@ struct gateway_needs {
   actors::pool_operator_actor pools{};
   actors::event_actor events{};
   actors::leaf_keeper_actor leaves{};
-  std::shared_ptr<actors::request_limits> limits{};  // null: none
-  actors::access_rules access{};                     // null: everybody may do everything
+  actors::access_rules access{};  // null: everybody may do everything
   std::shared_ptr<actors::shared_answers>
       shared{};  // with the readers of its io_thread; null: there are none
   actors::state_restorer_actor restorer{};
   caf::actor proxies{};  // a proxy_configs_actor
+  caf::actor xds{};      // responds to XdsStatusQuery
 };
 
 class gateway : public actors::io_actor<actors::gateway_actor>, public http_gateway {
@@ -89,8 +88,6 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   void when_allowed(exchange& what, actors::resource of, const std::string& name,
                     actors::access wanted, std::function<void(exchange&)> then);
 
-  // Whether this server takes one more request of that kind.
-  messages::result<void> admit_one(std::string_view message) const;
   // Notes that the exchange waits, and gives it its ticket.
   std::uint64_t wait(exchange& what, std::chrono::nanoseconds limit);
   // Moves the request. `how` outlives the response.
@@ -145,7 +142,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
 
   gateway_options options_;
   gateway_needs needs_;
-  std::array<caf::actor, 9> targets_;     // by target
+  std::array<caf::actor, 10> targets_;    // by target
   std::array<std::string, 2> api_lines_;  // headers of every /v1 answer, by default_allow()
   std::string common_lines_;              // headers of every answer
   std::uint64_t lane_;

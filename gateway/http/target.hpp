@@ -14,12 +14,14 @@ enum class target : std::uint8_t {
   events,
   leaves,
   cache,
-  proxies
+  proxies,
+  xds
 };
 
 // Whether it may be told that whoever waits is gone: those have blocking queries.
 constexpr bool lets_wait(target whom) {
-  return whom != target::self && whom != target::node && whom != target::pools;
+  return whom != target::self && whom != target::node && whom != target::pools &&
+         whom != target::xds;
 }
 
 }  // namespace troupe::gateway

@@ -141,8 +141,8 @@ messages::result<std::unique_ptr<http_front>> http_front::open(caf::actor_system
     made->gateways.push_back(spawn_gateway(
         system, thread, std::move(settings),
         {needs.routers[i], needs.registry, needs.self, needs.node, needs.cache, needs.pools,
-         needs.events, needs.leaves, needs.limits, needs.access,
-         needs.shared.empty() ? nullptr : needs.shared[i], needs.restorer, needs.proxies},
+         needs.events, needs.leaves, needs.access, needs.shared.empty() ? nullptr : needs.shared[i],
+         needs.restorer, needs.proxies, needs.xds},
         static_cast<std::uint8_t>(i)));
     lanes.push_back({&thread, made->gateways.back().entry});
     if (!config.audit_sinks.empty())

@@ -19,7 +19,6 @@
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/agent_tokens.hpp"
 #include "actors/runtime/io_thread.hpp"
-#include "actors/runtime/request_limits.hpp"
 #include "actors/runtime/shared_answers.hpp"
 #include "actors/runtime/shared_number.hpp"
 #include "deploy/agent/config/agent_config.hpp"
@@ -37,7 +36,6 @@ struct http_front_needs {
   actors::pool_operator_actor pools = {};
   actors::event_actor events = {};
   actors::leaf_keeper_actor leaves = {};
-  std::shared_ptr<actors::request_limits> limits = {};
   // Of one address; a reload changes it.
   actors::shared_number connections_per_client_max = messages::limits::connections_per_client_max;
   actors::access_rules access = {};  // null: everybody may do everything
@@ -48,6 +46,7 @@ struct http_front_needs {
   actors::state_restorer_actor restorer = {};
   std::filesystem::path data_dir = {};
   caf::actor proxies = {};
+  caf::actor xds = {};
 };
 
 class http_front {

@@ -23,6 +23,7 @@
 #include "actors/runtime/document_cache.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/leadership.hpp"
+#include "actors/runtime/request_limits.hpp"
 #include "actors/session/interface.hpp"
 #include "actors/telemetry/statsd_sink.hpp"
 #include "actors/wan_federator/wan_federator_actor.hpp"

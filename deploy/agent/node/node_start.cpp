@@ -517,11 +517,10 @@ void node::parts::start_keeper(std::function<void()> on_leave) {
 }
 
 result<void> node::parts::start_http() {
-  auto opened = http_front::open(
-      *system, config,
-      {&threads, routers, registry, self, keeper, cache, pools, events, leaves,
-       config.server ? limits : nullptr, connections_per_client_max, access, tokens, tls.https,
-       shared, restorer, directory->path(), mesh->load()->configs});
+  auto opened = http_front::open(*system, config,
+                                 {&threads, routers, registry, self, keeper, cache, pools, events,
+                                  leaves, connections_per_client_max, access, tokens, tls.https,
+                                  shared, restorer, directory->path(), mesh->load()->configs});
   if (!opened)
     return opened.error();
   http = std::move(*opened);
