@@ -5,8 +5,12 @@
 #include <type_traits>
 
 #include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/kinds/api_gateway.hpp"
+#include "messages/config_entry/kinds/certificates.hpp"
 #include "messages/config_entry/kinds/exported_services.hpp"
+#include "messages/config_entry/kinds/gateway_routes.hpp"
 #include "messages/config_entry/kinds/ingress_gateway.hpp"
+#include "messages/config_entry/kinds/jwt_provider.hpp"
 #include "messages/config_entry/kinds/mesh.hpp"
 #include "messages/config_entry/kinds/proxy_defaults.hpp"
 #include "messages/config_entry/kinds/service_defaults.hpp"

@@ -1,0 +1,31 @@
+// Clusters and their endpoints.
+#pragma once
+
+#include <string>
+
+#include "gateway/xds/resources/proxy_resources.hpp"
+#include "messages/envoy/cluster.pb.h"
+
+namespace troupe::gateway::xds {
+
+using cluster_message = envoy::config::cluster::v3::Cluster;
+
+// The cluster for a resolver node of the upstream's chain; for "", that of its default route, also
+// without a chain. Empty: the upstream has none, and `problem` says why.
+std::string cluster_name_of(const m::ProxyUpstream& upstream, const std::string& node = {});
+// "tcp", "http", "http2" or "grpc".
+std::string protocol_of(const m::ProxyUpstream& upstream);
+
+// The mTLS clusters of all targets, with failover, load balancing and endpoints. Limits and outlier
+// detection come from the definition's Config.
+m::result<void> add_upstream_clusters(const m::ProxyConfig& config,
+                                      const m::ProxyUpstream& upstream, resource_set& out);
+
+// Without TLS. Its endpoints come by EDS; host names are resolved by Envoy instead.
+cluster_message make_cluster(const std::string& name, const m::ProxyTarget& target,
+                             const std::string& protocol, resource_set& out);
+void set_load_balancer(const m::LoadBalancer& wanted, cluster_message& cluster);
+// Also records its EDS resource as its child.
+void add_cluster(const cluster_message& cluster, resource_set& out);
+
+}  // namespace troupe::gateway::xds

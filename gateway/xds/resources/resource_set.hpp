@@ -1,0 +1,52 @@
+// The xDS resources of one proxy, serialized, by type and name.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <google/protobuf/any.pb.h>
+#include <google/protobuf/message.h>
+
+namespace troupe::gateway::xds {
+
+// In the order in which updates are sent.
+enum class resource_type : std::uint8_t { secret, cluster, endpoints, extension, listener, route };
+inline constexpr std::size_t resource_types = 6;
+
+struct resource {
+  std::string bytes;
+  // A cluster's endpoints, a listener's routes: Envoy waits for them again when this one changes.
+  std::vector<std::string> children;
+};
+
+class resource_set {
+ public:
+  using by_name = std::map<std::string, resource, std::less<>>;
+
+  // The first resource of a name stays.
+  void add(resource_type type, std::string name, const google::protobuf::Message& content,
+           std::vector<std::string> children = {});
+  // Reports a setting that has no effect, or a part that is left out, to the operator.
+  void warn(std::string text) { warnings_.insert(std::move(text)); }
+
+  bool has(resource_type type, const std::string& name) const { return of(type).contains(name); }
+  const by_name& of(resource_type type) const { return all_[static_cast<std::size_t>(type)]; }
+  by_name& of(resource_type type) { return all_[static_cast<std::size_t>(type)]; }
+  const std::set<std::string>& warnings() const { return warnings_; }
+
+ private:
+  std::array<by_name, resource_types> all_;
+  std::set<std::string> warnings_;
+};
+
+// Equal messages give equal bytes, whatever the order of their maps.
+std::string serialized(const google::protobuf::Message& message);
+// Use it instead of Any::PackFrom(), whose bytes vary, which Envoy would take for a change.
+void pack(const google::protobuf::Message& message, google::protobuf::Any& into);
+
+}  // namespace troupe::gateway::xds

@@ -1,0 +1,25 @@
+// jwt-provider: how proxies find and verify the JWTs of one issuer.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "messages/config_entry/kind_traits.hpp"
+#include "messages/config_entry/kinds/jwt_provider.pb.h"
+
+namespace troupe::messages::config_entries {
+
+template <>
+struct kind_traits<JwtProvider> {
+  static constexpr const char* name = "jwt-provider";
+  static constexpr unsigned feature_level = 7;
+  static constexpr std::optional<entry_permission> read = whole_mesh;
+  static constexpr entry_permission write = whole_mesh;
+  static constexpr bool has_virtual_ip = false;
+  static void normalize(JwtProvider& entry);
+  static std::string validate(const JwtProvider& entry);
+  static std::vector<std::string> referenced_services(const JwtProvider& /*entry*/) { return {}; }
+};
+
+}  // namespace troupe::messages::config_entries
