@@ -49,6 +49,7 @@ add_dependencies(actors_rpc_transport_test link_node)
 
 troupe_test(gateway_cli_test FOLDER gateway/cli RECURSE LINK troupe_gateway)
 troupe_test(gateway_http_test FOLDER gateway/http RECURSE LINK troupe_gateway)
+troupe_test(gateway_xds_test FOLDER gateway/xds RECURSE LINK troupe_gateway)
 troupe_test(agent_config_test FOLDER deploy RECURSE LINK troupe_agent)
 troupe_test(gossip_live_test FOLDER bench/gossip_scale/live LINK troupe_gossip_live_parts)
 troupe_test(gossip_scale_test FOLDER bench/gossip_scale/simulated LINK troupe_gossip_sim)

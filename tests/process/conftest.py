@@ -39,3 +39,12 @@ def closed_port():
         stream.bind(("127.0.0.1", port))
         packets.bind(("127.0.0.1", port))
         yield port
+
+
+@pytest.fixture
+def envoys(tmp_path):
+    from support.envoy_mesh import EnvoyMesh
+
+    started = EnvoyMesh(tmp_path)
+    yield started
+    started.close()
