@@ -209,7 +209,7 @@ def test_a_bootstrap_intention_that_cannot_be_written_holds_back_the_ca(agents):
         ({"Kind": "service-defaults", "Name": "a", "Zonk": 1}, {}, 1, '[1] (service-defaults "a"): '),
         ({"Kind": "zonk"}, {}, 1, "[1]: invalid config entry kind: zonk"),
         ({**DENY_ALL, "Name": "DB"}, {}, 1, '[1] (service-intentions "DB"): an earlier entry has the same kind and name'),
-        ({"Kind": "api-gateway", "Name": "a"}, {}, 0, '[1] (api-gateway "a"): has no effect in this version'),
+        ({"Kind": "sameness-group", "Name": "a"}, {}, 0, '[1] (sameness-group "a"): has no effect in this version'),
         ({"Kind": "mesh"}, {"server": False}, 0, ": has no effect on a client agent"),
         ({"Kind": "mesh"}, {"primary_datacenter": "other"}, 0, ": has no effect in a secondary datacenter"),
     ],

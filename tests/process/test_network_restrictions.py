@@ -60,9 +60,9 @@ def test_an_agent_outside_its_own_cidrs_does_not_start(agents):
 
 
 def test_bootstrap_entries_that_cannot_be_enforced_fail_the_start_and_validation(agents, tmp_path):
-    entry = {"Kind": "jwt-provider", "Name": "okta"}
+    entry = {"Kind": "control-plane-request-limit", "Name": "okta"}
     config = {"config_entries": {"bootstrap": [{"Kind": "proxy-defaults", "Name": "global"}, entry]}}
-    why = "config_entries.bootstrap[1]: this version cannot enforce this jwt-provider entry"
+    why = "config_entries.bootstrap[1]: this version cannot enforce this control-plane-request-limit entry"
     agent = agents(config=config, wait=False)
     assert agent.process.wait(20) == 1
     assert why in agent.log_text()

@@ -77,7 +77,6 @@ struct protective_entry {
 };
 
 constexpr auto protective_entries = std::to_array<protective_entry>({
-    {"jwt-provider", ""},
     {"control-plane-request-limit", ""},
     {"service-defaults", "ratelimits"},
 });

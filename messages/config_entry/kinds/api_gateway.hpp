@@ -7,6 +7,7 @@
 
 #include "messages/config_entry/kind_traits.hpp"
 #include "messages/config_entry/kinds/api_gateway.pb.h"
+#include "messages/config_entry/kinds/mesh.pb.h"
 
 namespace troupe::messages::config_entries {
 
@@ -21,5 +22,11 @@ struct kind_traits<ApiGateway> {
   static std::string validate(const ApiGateway& entry);
   static std::vector<std::string> referenced_services(const ApiGateway& /*entry*/) { return {}; }
 };
+
+MeshDirectionalTls tls_settings_of(const ApiGatewayTls& tls);
+
+// Shared with routes. Each: why it is refused; empty: it is valid.
+std::string validate_gateway_host(const std::string& host);
+std::string validate_gateway_jwt(const JwtRequirement& jwt);
 
 }  // namespace troupe::messages::config_entries

@@ -17,7 +17,6 @@ struct kind_traits<InlineCertificate> {
   static constexpr std::optional<entry_permission> read = whole_mesh;
   static constexpr entry_permission write = whole_mesh;
   static constexpr bool has_virtual_ip = false;
-  static void normalize(InlineCertificate& entry);
   static std::string validate(const InlineCertificate& entry);
   static std::vector<std::string> referenced_services(const InlineCertificate& /*entry*/) {
     return {};
@@ -31,7 +30,6 @@ struct kind_traits<FileSystemCertificate> {
   static constexpr std::optional<entry_permission> read = whole_mesh;
   static constexpr entry_permission write = whole_mesh;
   static constexpr bool has_virtual_ip = false;
-  static void normalize(FileSystemCertificate& entry);
   static std::string validate(const FileSystemCertificate& entry);
   static std::vector<std::string> referenced_services(const FileSystemCertificate& /*entry*/) {
     return {};

@@ -70,11 +70,12 @@ TEST(config_entry_text, refuses_a_value_that_does_not_convert) {
 }
 
 TEST(config_entry_text, of_a_kind_that_is_not_kept_is_refused_as_that) {
-  const auto read = read_json(R"({"Kind":"api-gateway","Name":"x"})");
+  const auto read = read_json(R"({"Kind":"sameness-group","Name":"x"})");
   ASSERT_FALSE(read);
   EXPECT_EQ(read.error().code, errc::unknown_request);
-  EXPECT_EQ(read.error().detail,
-            "config entries of the kind api-gateway are not available in this version of troupe");
+  EXPECT_EQ(
+      read.error().detail,
+      "config entries of the kind sameness-group are not available in this version of troupe");
 }
 
 TEST(config_entry_text, comes_back_as_it_was_given) {

@@ -230,14 +230,13 @@ TEST_F(agent_config_test, validates_audit_sinks) {
 }
 
 TEST_F(agent_config_test, refuses_bootstrap_entries_that_it_cannot_enforce) {
-  for (const std::string entry :
-       {R"(kind = "control-plane-request-limit")", R"(Kind = "jwt-provider")",
-        R"(KIND = "service-defaults" rate_limits { instance_level {} })"})
+  for (const std::string entry : {R"(kind = "control-plane-request-limit")",
+                                  R"(KIND = "service-defaults" rate_limits { instance_level {} })"})
     EXPECT_THAT(error({"-hcl", "config_entries { bootstrap { " + entry + " } }"}),
                 HasSubstr("config_entries.bootstrap[0]: this version cannot enforce"));
   EXPECT_THAT(
-      good({"-hcl", R"(config_entries { bootstrap = [{ kind = "api-gateway" }] })"}).warnings,
-      Contains("config_entries.bootstrap[0] (api-gateway): has no effect in this version"));
+      good({"-hcl", R"(config_entries { bootstrap = [{ kind = "sameness-group" }] })"}).warnings,
+      Contains("config_entries.bootstrap[0] (sameness-group): has no effect in this version"));
 }
 
 TEST_F(agent_config_test, uses_the_request_cache_unless_told_not_to) {
