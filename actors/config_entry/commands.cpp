@@ -10,6 +10,7 @@
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_rules.hpp"
 #include "messages/config_entry/kinds.hpp"
+#include "messages/config_entry/kinds/jwt_provider.hpp"
 #include "messages/config_entry/kinds/service_intentions.hpp"
 
 namespace troupe::actors {
@@ -23,6 +24,12 @@ std::optional<m::config_entries::entry_permission> permission_for(const std::str
   if (stored == nullptr)
     return m::config_entries::service_of_that_name;
   return wanted == access::write ? stored->write : stored->read;
+}
+
+// A proxy needs the providers that its intentions name, and has only its service's token.
+bool is_read_by_proxy(const caller& who, const std::string& kind) {
+  return kind == m::config_entries::kind_traits<m::JwtProvider>::name &&
+         who.may.allow_any(resource::service, access::write);
 }
 
 // Runs on the leader. Only a secondary server's own write may go unchecked: replication copies a
@@ -42,7 +49,7 @@ void require_checks(Command& command, const m::RequestContext& context,
 m::result<void> authorize_entry(const caller& who, const std::string& kind, const std::string& name,
                                 access wanted) {
   const auto needed = permission_for(kind, wanted);
-  if (!needed)
+  if (!needed || (wanted == access::read && is_read_by_proxy(who, kind)))
     return {};
   const auto object = needed->is_by_name ? name : std::string();
   return wanted == access::write ? authorize_name_write(who, needed->of, object)
@@ -51,7 +58,7 @@ m::result<void> authorize_entry(const caller& who, const std::string& kind, cons
 
 bool may_read_entry(const caller& who, const std::string& kind, const std::string& name) {
   const auto needed = permission_for(kind, access::read);
-  return !needed ||
+  return !needed || is_read_by_proxy(who, kind) ||
          who.may.allow(needed->of, needed->is_by_name ? name : std::string(), access::read);
 }
 

@@ -5,6 +5,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "actors/proxy_config/jwt_inputs.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
 #include "messages/failure_text.hpp"
 
@@ -124,6 +125,8 @@ m::result<m::ProxyConfig> build_config(const m::NodeService& proxy, const agent_
     return *missing;
   if (!has_upstreams)
     return m::failure{m::errc::unavailable, "waiting for the instances of its upstreams"};
+  if (!add_jwt_providers(watches, config) && previous == nullptr)
+    return m::failure{m::errc::unavailable, "waiting for its JWT providers"};
   return config;
 }
 

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "messages/config_entry/discovery_chain.hpp"
+#include "messages/config_entry/jwt_references.hpp"
 #include "messages/config_entry/kinds.hpp"
 #include "messages/config_entry/kinds/ingress_gateway.hpp"
 #include "messages/config_entry/kinds/mesh.hpp"
@@ -275,6 +276,8 @@ std::vector<std::string> linked_services(const ConfigEntry& entry) {
 
 result<void> check_conflicts(const stored_entries& stored, const entry_change& change) {
   auto why = change_review(stored, change).conflict();
+  if (why.empty())
+    why = jwt_conflict(stored, change);
   return why.empty() ? result<void>() : failure{errc::failed, std::move(why)};
 }
 

@@ -81,6 +81,8 @@ messages::Intention to_intention(const messages::ServiceIntentions& entry,
   row.set_destination_name(entry.name());
   row.set_action(source.action());
   *row.mutable_permissions() = source.permissions();
+  if (entry.has_jwt())
+    *row.mutable_jwt() = entry.jwt();
   *row.mutable_meta() = is_legacy ? source.legacy_meta() : entry.meta();
   row.set_precedence(source.precedence());
   row.set_created_at(source.legacy_create_time());

@@ -209,9 +209,9 @@ def test_what_nothing_would_enforce_is_refused(server):
     jwt = {"Providers": [{"Name": "okta"}]}
     request = {"Action": "allow", "HTTP": {"PathPrefix": "/"}}
     for path, body, why in [
-        ("/v1/config", entry("db", {"Name": "web", "Action": "allow"}, JWT=jwt), "JWT requirements are not supported"),
+        ("/v1/config", entry("db", {"Name": "web", "Action": "allow"}, JWT=jwt), "JWT Provider does not exist"),
         ("/v1/config", entry("db", {"Name": "web", "Action": "allow", "SamenessGroup": "g"}), "Sameness groups"),
-        (exact("web", "db"), {"Action": "allow", "JWT": jwt}, "JWT requirements are not supported"),
+        (exact("web", "db"), {"Action": "allow", "JWT": jwt}, "set it in the service-intentions config entry"),
         (exact("web", "db"), {"Action": "allow", "SourcePeer": "east"}, "SourcePeer field is not supported"),
         (exact("team/web", "db"), {"Action": "allow"}, "Namespaces is a Consul Enterprise feature"),
         (exact("web", "db"), {"Permissions": [request]}, 'service "db" has protocol "tcp"'),

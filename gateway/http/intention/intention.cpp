@@ -49,7 +49,7 @@ result<void> refuse_unsupported_fields(const m::Intention& body) {
                    "SourceSamenessGroup: Sameness groups are a Consul Enterprise feature"};
   if (body.has_jwt())
     return failure{errc::failed,
-                   "JWT: JWT requirements are not supported, since no proxy would enforce them"};
+                   "JWT: set it in the service-intentions config entry, or in a permission"};
   return {};
 }
 

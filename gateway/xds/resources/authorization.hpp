@@ -25,7 +25,8 @@ m::result<void> authorize_requests(const m::ProxyConfig& config, protected_servi
 // that a route of this listener names.
 m::result<void> add_jwt_filters(const m::ProxyConfig& config, const m::JwtRequirement& wanted,
                                 http_manager& manager, resource_set& out);
-// The route takes only requests with a valid token of one of these providers, with its claims.
+// The route takes only requests with a valid token of one of these providers, with its claims. A
+// second call adds a requirement that must hold too.
 void require_jwt(const m::ProxyConfig& config, const m::JwtRequirement& wanted,
                  envoy::config::route::v3::Route& route);
 

@@ -1,6 +1,7 @@
 // jwt-provider: how proxies find and verify the JWTs of one issuer.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,11 +11,14 @@
 
 namespace troupe::messages::config_entries {
 
+// The default of RetryPolicyBackOff.BaseInterval.
+inline constexpr std::int64_t key_set_retry_ns = 1'000'000'000;
+
 template <>
 struct kind_traits<JwtProvider> {
   static constexpr const char* name = "jwt-provider";
   static constexpr unsigned feature_level = 7;
-  static constexpr std::optional<entry_permission> read = whole_mesh;
+  static constexpr std::optional<entry_permission> read = whole_mesh;  // or any service:write
   static constexpr entry_permission write = whole_mesh;
   static constexpr bool has_virtual_ip = false;
   static void normalize(JwtProvider& entry);

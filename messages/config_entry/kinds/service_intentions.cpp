@@ -18,8 +18,6 @@ namespace {
 
 constexpr std::string_view intention_methods[] = {"GET",    "HEAD",    "POST",    "PUT",  "PATCH",
                                                   "DELETE", "CONNECT", "OPTIONS", "TRACE"};
-constexpr const char* jwt_refusal =
-    "JWT: JWT requirements are not supported, since no proxy would enforce them";
 
 std::int64_t intention_precedence(std::string_view source, std::string_view destination) {
   return (destination == "*" ? 6 : 9) - (source == "*" ? 1 : 0);
@@ -52,6 +50,8 @@ std::string validate_intention_regex(std::string_view field, const std::string& 
 std::string validate_intention_header(const IntentionHeaderMatch& header) {
   if (header.name().empty())
     return " missing required Name field";
+  if (std::ranges::any_of(header.name(), [](unsigned char c) { return c < ' '; }))
+    return ".Name must not contain control characters";
   const bool is_set[] = {header.present(),         !header.exact().empty(),
                          !header.prefix().empty(), !header.suffix().empty(),
                          !header.regex().empty(),  !header.contains().empty()};
@@ -88,11 +88,23 @@ std::string validate_intention_http(const IntentionHttpMatch& http) {
   return validate_intention_regex("PathRegex", http.path_regex());
 }
 
+std::string validate_intention_jwt(const JwtRequirement& jwt) {
+  for (int i = 0; i < jwt.providers_size(); ++i) {
+    if (jwt.providers(i).name().empty())
+      return fmt::format("JWT.Providers[{}].Name is required", i);
+    for (const auto& claim : jwt.providers(i).verify_claims()) {
+      if (claim.path().empty() || std::ranges::count(claim.path(), std::string()) > 0)
+        return fmt::format("JWT.Providers[{}].VerifyClaims needs a Path without empty keys", i);
+    }
+  }
+  return {};
+}
+
 std::string validate_intention_permission(const IntentionPermission& permission) {
   if (!is_intention_action(permission.action()))
     return "Action must be set to 'allow' or 'deny'";
-  if (permission.has_jwt())
-    return jwt_refusal;
+  if (auto why = validate_intention_jwt(permission.jwt()); !why.empty())
+    return why;
   if (!permission.has_http())
     return "HTTP is required";
   const auto why = validate_intention_http(permission.http());
@@ -155,12 +167,16 @@ void drop_legacy_ids(ServiceIntentions& entry) {
 }
 
 void kind_traits<ServiceIntentions>::normalize(ServiceIntentions& entry) {
+  if (entry.jwt().providers().empty())
+    entry.clear_jwt();
   auto& sources = *entry.mutable_sources();
   for (auto& source : sources) {
     if (source.type().empty())
       source.set_type("consul");
     source.set_precedence(intention_precedence(source.name(), entry.name()));
     for (auto& permission : *source.mutable_permissions()) {
+      if (permission.jwt().providers().empty())
+        permission.clear_jwt();
       if (permission.has_http())
         methods_to_upper_case(*permission.mutable_http());
     }
@@ -173,8 +189,8 @@ void kind_traits<ServiceIntentions>::normalize(ServiceIntentions& entry) {
 std::string kind_traits<ServiceIntentions>::validate(const ServiceIntentions& entry) {
   if (auto why = validate_intention_name(entry.name()); !why.empty())
     return why;
-  if (entry.has_jwt())
-    return jwt_refusal;
+  if (auto why = validate_intention_jwt(entry.jwt()); !why.empty())
+    return why;
   if (entry.sources().empty())
     return "At least one source is required";
   const bool is_legacy = has_legacy_ids(entry);

@@ -1,0 +1,125 @@
+#include "gateway/xds/resources/authorization.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/runtime/http_text.hpp"
+#include "gateway/xds/resources/intention_rbac.hpp"
+#include "gateway/xds/resources/jwt_filter.hpp"
+#include "gateway/xds/resources/tls.hpp"
+#include "messages/envoy/http_rbac.pb.h"
+#include "messages/envoy/network_rbac.pb.h"
+
+namespace troupe::gateway::xds {
+
+namespace {
+
+namespace http_rbac_v3 = envoy::extensions::filters::http::rbac::v3;
+
+constexpr const char* route_token_filter = "jwt.rbac";
+
+template <class Filter>
+Filter& prepend_filter(const std::string& name,
+                       google::protobuf::RepeatedPtrField<Filter>& filters) {
+  filters.Add()->set_name(name);
+  std::rotate(filters.pointer_begin(), filters.pointer_end() - 1, filters.pointer_end());
+  return filters[0];
+}
+
+// It has no default configuration: while it is missing, Envoy closes connections and fails
+// requests.
+template <class Filter>
+void prepend_discovered_filter(const std::string& name, const google::protobuf::Message& settings,
+                               google::protobuf::RepeatedPtrField<Filter>& filters,
+                               resource_set& out) {
+  envoy::config::core::v3::TypedExtensionConfig extension;
+  extension.set_name(name);
+  pack(settings, *extension.mutable_typed_config());
+  out.add(resource_type::extension, name, extension);
+  auto& source = *prepend_filter(name, filters).mutable_config_discovery();
+  set_ads_source(*source.mutable_config_source());
+  source.add_type_urls(extension.typed_config().type_url());
+}
+
+void warn_of_intentions(const m::ProxyConfig& config, protected_service service, rbac_scope scope,
+                        resource_set& out) {
+  const auto& settings = config.service().proxy().config().fields();
+  if (const auto audit = settings.find("audit_connections");
+      audit != settings.end() &&
+      (audit->second.bool_value() || audit->second.string_value() == "true"))
+    out.warn("audit_connections has no effect: Envoy does not report its callers to the agent");
+  for (const auto& intention : service.intentions) {
+    const auto& permissions = intention.permissions();
+    if (scope == rbac_scope::connections && (intention.has_jwt() || !permissions.empty()))
+      out.warn("the intentions to " + service.name +
+               " with Permissions or JWT deny all connections: its protocol is not HTTP");
+    if (std::ranges::any_of(permissions, [](const auto& permission) {
+          return permission.has_jwt() && permission.action() != "allow";
+        }))
+      out.warn("a deny permission for " + service.name +
+               " has a JWT requirement: it denies with and without the token");
+  }
+}
+
+}  // namespace
+
+m::result<void> authorize_connections(const m::ProxyConfig& config, protected_service service,
+                                      listener_v3::FilterChain& chain, resource_set& out) {
+  warn_of_intentions(config, service, rbac_scope::connections, out);
+  envoy::extensions::filters::network::rbac::v3::RBAC filter;
+  filter.set_stat_prefix("connect_authz");
+  *filter.mutable_rules() = intention_rbac(config, service.intentions, rbac_scope::connections);
+  prepend_discovered_filter("intentions.connections." + actors::percent_encoded(service.name),
+                            filter, *chain.mutable_filters(), out);
+  return {};
+}
+
+m::result<void> authorize_requests(const m::ProxyConfig& config, protected_service service,
+                                   http_manager& manager, resource_set& out) {
+  warn_of_intentions(config, service, rbac_scope::requests, out);
+  const auto name = actors::percent_encoded(service.name);
+  auto& filters = *manager.mutable_http_filters();
+  http_rbac_v3::RBAC filter;
+  *filter.mutable_rules() = intention_rbac(config, service.intentions, rbac_scope::requests);
+  prepend_discovered_filter("intentions.requests." + name, filter, filters, out);
+  // Also without providers, so that the first JWT requirement does not change the listener.
+  m::config_entries::provider_names providers;
+  m::config_entries::add_provider_names(service.intentions, providers);
+  prepend_discovered_filter("intentions.tokens." + name, jwt_filter(config, providers, out),
+                            filters, out);
+  return {};
+}
+
+m::result<void> add_jwt_filters(const m::ProxyConfig& config, const m::JwtRequirement& wanted,
+                                http_manager& manager, resource_set& out) {
+  auto& filters = *manager.mutable_http_filters();
+  // Without rules it allows everything; a route brings its own.
+  pack(http_rbac_v3::RBAC(), *prepend_filter(route_token_filter, filters).mutable_typed_config());
+  m::config_entries::provider_names providers;
+  m::config_entries::add_provider_names(wanted, providers);
+  if (providers.empty())
+    return {};
+  std::string name = "jwt.tokens";
+  for (const auto& provider : providers)
+    name += "/" + actors::percent_encoded(provider);
+  prepend_discovered_filter(name, jwt_filter(config, providers, out), filters, out);
+  return {};
+}
+
+void require_jwt(const m::ProxyConfig& /*config*/, const m::JwtRequirement& wanted,
+                 envoy::config::route::v3::Route& route) {
+  if (wanted.providers().empty())
+    return;
+  auto& packed = (*route.mutable_typed_per_filter_config())[route_token_filter];
+  http_rbac_v3::RBACPerRoute settings;
+  const bool has_earlier = packed.UnpackTo(&settings);
+  auto& policy = (*settings.mutable_rbac()->mutable_rules()->mutable_policies())["jwt"];
+  if (!has_earlier) {
+    policy.add_principals()->set_any(true);
+    policy.add_permissions()->set_any(true);
+  }
+  *policy.mutable_permissions(0) = both_rules(policy.permissions(0), token_rule(wanted));
+  pack(settings, packed);
+}
+
+}  // namespace troupe::gateway::xds

@@ -1,0 +1,139 @@
+#include "gateway/xds/resources/intention_rbac.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/runtime/http_text.hpp"
+#include "messages/mesh/intention_rules.hpp"
+
+namespace troupe::gateway::xds {
+
+namespace {
+
+using rbac_v3::Principal;
+
+// The only regular expression of our own. It holds no name, so its program size is constant.
+constexpr const char* service_id_pattern =
+    "^spiffe://[^/]+(?:/ap/default)?/ns/default/dc/[^/?#]+/svc/[^/?#]+$";
+
+envoy::type::matcher::v3::StringMatcher& add_identity_match(Principal::Set& set) {
+  return *set.add_ids()->mutable_authenticated()->mutable_principal_name();
+}
+
+void require_mesh_service(const std::string& trust_domain, Principal::Set& all) {
+  auto& domain = add_identity_match(all);
+  domain.set_prefix("spiffe://" + trust_domain + "/");
+  domain.set_ignore_case(true);
+  add_identity_match(all).mutable_safe_regex()->set_regex(service_id_pattern);
+}
+
+// Consul's CA, whose certificates may still be in use, encodes fewer characters.
+void add_source_name(const std::string& name, bool in_any_case, Principal::Set& any) {
+  const std::set<std::string> spellings{actors::percent_encoded(name),
+                                        actors::percent_encoded(name, "$&+,:;=@")};
+  for (const auto& spelling : spellings) {
+    auto& match = add_identity_match(any);
+    match.set_suffix("/svc/" + spelling);
+    match.set_ignore_case(in_any_case);
+  }
+}
+
+bool is_plain_allow(const m::Intention& intention) {
+  return intention.action() == "allow" && intention.permissions().empty() && !intention.has_jwt();
+}
+
+// Another spelling of a name escapes none of its intentions, and is allowed by none.
+void exclude_sources(const std::vector<const m::Intention*>& earlier, Principal::Set& all) {
+  if (earlier.empty())
+    return;
+  auto& any = *all.add_ids()->mutable_not_id()->mutable_or_ids();
+  for (const auto* intention : earlier)
+    add_source_name(intention->source_name(), true, any);
+}
+
+class policy_writer {
+ public:
+  policy_writer(const m::ProxyConfig& config, rbac_scope scope) : config_(config), scope_(scope) {}
+
+  // Only an earlier intention with the same name can override it.
+  void add_named(const m::Intention& intention) {
+    auto& earlier = overriding_[m::folded(intention.source_name())];
+    Principal::Set callers;
+    add_source_name(intention.source_name(), false, *callers.add_ids()->mutable_or_ids());
+    exclude_sources(earlier, callers);
+    add_policy(std::move(callers), allowed_by(intention));
+    // Whom a plain allow names is allowed by its own policy, whatever later ones say.
+    if (!is_plain_allow(intention))
+      earlier.push_back(&intention);
+  }
+
+  // `wildcard` is null if the default policy decides about the callers that no intention names.
+  rbac_v3::RBAC finish(const m::Intention* wildcard) && {
+    std::vector<const m::Intention*> named;
+    for (const auto& [name, intentions] : overriding_)
+      named.insert(named.end(), intentions.begin(), intentions.end());
+    Principal::Set callers;
+    exclude_sources(named, callers);
+    add_policy(std::move(callers), wildcard != nullptr ? allowed_by(*wildcard)
+                                                       : constant_rule(config_.default_allow()));
+    if (!unconditional_.ids().empty()) {
+      Principal::Set all;
+      *all.add_ids()->mutable_or_ids() = std::move(unconditional_);
+      write("consul-intentions-layer4", std::move(all), constant_rule(true));
+    }
+    return std::move(rules_);
+  }
+
+ private:
+  rbac_v3::Permission allowed_by(const m::Intention& intention) const {
+    return scope_ == rbac_scope::requests ? allowed_requests(intention, config_.default_allow())
+                                          : constant_rule(is_plain_allow(intention));
+  }
+
+  // `callers` are conditions that must all hold.
+  void add_policy(Principal::Set callers, rbac_v3::Permission allowed) {
+    if (is_never(allowed))
+      return;
+    if (!allowed.any())
+      write("consul-intentions-layer7-" + std::to_string(rules_.policies_size()),
+            std::move(callers), std::move(allowed));
+    else if (callers.ids().empty())
+      unconditional_.add_ids()->set_any(true);
+    else
+      *unconditional_.add_ids()->mutable_and_ids() = std::move(callers);
+  }
+
+  void write(const std::string& name, Principal::Set callers, rbac_v3::Permission allowed) {
+    require_mesh_service(config_.trust_domain(), callers);
+    auto& policy = (*rules_.mutable_policies())[name];
+    *policy.add_principals()->mutable_and_ids() = std::move(callers);
+    *policy.add_permissions() = std::move(allowed);
+  }
+
+  const m::ProxyConfig& config_;
+  rbac_scope scope_;
+  std::map<std::string, std::vector<const m::Intention*>> overriding_;  // by folded source name
+  Principal::Set unconditional_;
+  rbac_v3::RBAC rules_;
+};
+
+}  // namespace
+
+rbac_v3::RBAC intention_rbac(const m::ProxyConfig& config,
+                             const google::protobuf::RepeatedPtrField<m::Intention>& intentions,
+                             rbac_scope scope) {
+  policy_writer policies(config, scope);
+  for (const auto& intention : intentions) {
+    if (!intention.source_peer().empty() || !intention.source_sameness_group().empty())
+      continue;
+    if (intention.source_name() == m::intentions::any_service)
+      return std::move(policies).finish(&intention);
+    policies.add_named(intention);
+  }
+  return std::move(policies).finish(nullptr);
+}
+
+}  // namespace troupe::gateway::xds
