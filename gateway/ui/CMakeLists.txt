@@ -12,6 +12,13 @@ add_custom_command(
   COMMAND ${CMAKE_COMMAND} -DDIRECTORY=${reference_folder} -DSUFFIX=.json -DFUNCTION=find_reference
           -DOUT=${reference} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${reference_folder}/openapi.json embed.cmake)
-add_library(troupe_ui STATIC ${page} ${reference})
+set(descriptors ${CMAKE_CURRENT_BINARY_DIR}/envoy_descriptors.cpp)
+add_custom_command(
+  OUTPUT ${descriptors}
+  COMMAND ${CMAKE_COMMAND} -DDIRECTORY=${CMAKE_SOURCE_DIR}/messages/envoy -DSUFFIX=.pb.gz
+          -DFUNCTION=find_descriptor_file -DHEADER=gateway/xds/resources/embedded_descriptors.hpp
+          -DNAMESPACE=troupe::gateway::xds -DOUT=${descriptors} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
+  DEPENDS ${CMAKE_SOURCE_DIR}/messages/envoy/descriptors.pb.gz embed.cmake)
+add_library(troupe_ui STATIC ${page} ${reference} ${descriptors})
 target_include_directories(troupe_ui PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(troupe_ui PRIVATE troupe_warnings)

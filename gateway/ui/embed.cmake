@@ -1,5 +1,10 @@
 # cmake -DDIRECTORY=files [-DSUFFIX=.json] -DFUNCTION=find_file -DOUT=page.cpp -P embed.cmake: the files of a
 # directory as C++ arrays. Bytes, for a literal may not be longer than 64 KiB.
+# -DHEADER and -DNAMESPACE: where FUNCTION is declared, if not in page.hpp.
+if(NOT HEADER)
+  set(HEADER gateway/ui/page.hpp)
+  set(NAMESPACE troupe::gateway::ui)
+endif()
 file(GLOB names RELATIVE ${DIRECTORY} ${DIRECTORY}/*${SUFFIX})
 set(arrays)
 set(table)
@@ -13,9 +18,9 @@ foreach(name ${names})
   string(APPEND table "    {\"${name}\", {reinterpret_cast<const char*>(file_${number}), sizeof file_${number}}},\n")
   math(EXPR number "${number} + 1")
 endforeach()
-file(WRITE ${OUT} "#include \"gateway/ui/page.hpp\"
+file(WRITE ${OUT} "#include \"${HEADER}\"
 
-namespace troupe::gateway::ui {
+namespace ${NAMESPACE} {
 
 namespace {
 
@@ -32,5 +37,5 @@ std::optional<std::string_view> ${FUNCTION}(std::string_view name) {
   return std::nullopt;
 }
 
-}  // namespace troupe::gateway::ui
+}  // namespace ${NAMESPACE}
 ")

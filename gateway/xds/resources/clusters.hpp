@@ -1,6 +1,7 @@
 // Clusters and their endpoints.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "gateway/xds/resources/proxy_resources.hpp"
@@ -24,6 +25,17 @@ m::result<void> add_upstream_clusters(const m::ProxyConfig& config,
 // Without TLS. Its endpoints come by EDS; host names are resolved by Envoy instead.
 cluster_message make_cluster(const std::string& name, const m::ProxyTarget& target,
                              const std::string& protocol, resource_set& out);
+// The EDS resource `name`. Leaves out host names.
+void add_endpoints(const std::string& name, const m::ProxyTarget& target, resource_set& out);
+// For a cluster that takes traffic before those that it fails over to.
+cluster_message make_failover_member(const std::string& name, const m::ProxyTarget& target,
+                                     const std::string& protocol, resource_set& out);
+// With one address, which needs no EDS.
+cluster_message make_static_cluster(const std::string& name,
+                                    const envoy::config::core::v3::Address& address,
+                                    std::int64_t connect_timeout, const std::string& protocol);
+// Circuit breakers and outlier detection, from the Config of an upstream.
+void set_upstream_limits(const m::Upstream& definition, cluster_message& cluster);
 void set_load_balancer(const m::LoadBalancer& wanted, cluster_message& cluster);
 // Also records its EDS resource as its child.
 void add_cluster(const cluster_message& cluster, resource_set& out);

@@ -16,6 +16,10 @@ using http_manager =
 // Named NAME:ADDRESS:PORT, with the proxy's listener access log. `address` is an IP address.
 listener_v3::Listener make_listener(const m::ProxyConfig& config, const std::string& name,
                                     const std::string& address, int port, bool is_inbound);
+// The same for a Unix socket, named NAME:PATH.
+listener_v3::Listener make_pipe_listener(const m::ProxyConfig& config, const std::string& name,
+                                         const envoy::config::core::v3::Pipe& pipe,
+                                         bool is_inbound);
 // A filter without settings, such as "envoy.filters.listener.tls_inspector" with its message type.
 void add_listener_filter(const std::string& name, const std::string& type,
                          listener_v3::Listener& listener);
@@ -36,6 +40,12 @@ m::result<http_manager> make_http_manager(const m::ProxyConfig& config,
                                           const std::string& route_name);
 // For requests from the mesh: the mesh entry's request normalization and x-forwarded-client-cert.
 void set_inbound_http_rules(const m::ProxyConfig& config, http_manager& manager);
+
+// The first of these alone.
+void set_request_normalization(const m::ProxyConfig& config, http_manager& manager);
+// The route configuration that add_upstream_filter() refers to.
+void add_upstream_routes(const m::ProxyConfig& config, const m::ProxyUpstream& upstream,
+                         resource_set& out);
 
 // Ends a chain with a TCP proxy or an HTTP manager to the upstream, and adds its routes.
 m::result<void> add_upstream_filter(const m::ProxyConfig& config, const m::ProxyUpstream& upstream,

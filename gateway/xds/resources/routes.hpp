@@ -19,6 +19,12 @@ void set_hash_policies(const m::LoadBalancer& wanted, route_v3::RouteAction& act
 // From the retry fields alone.
 void set_retry_policy(const m::RouteDestination& wanted, route_v3::RouteAction& action);
 
+// Warns of the routes, header changes and policies of its chain that are left out.
+void report_routes(const m::ProxyUpstream& upstream, resource_set& out);
+// Warns of what add_header_changes() leaves out. `owner` starts the text.
+void report_header_changes(const std::string& owner, const m::HeaderModifiers& wanted,
+                           resource_set& out);
+
 using header_additions =
     google::protobuf::RepeatedPtrField<envoy::config::core::v3::HeaderValueOption>;
 void add_header_changes(const m::HeaderModifiers& wanted, header_additions& additions,

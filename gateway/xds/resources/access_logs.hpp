@@ -1,0 +1,14 @@
+// Proxy.AccessLogs as Envoy's access loggers.
+#pragma once
+
+#include "messages/catalog/catalog.pb.h"
+#include "messages/envoy/access_log.pb.h"
+#include "messages/result.hpp"
+
+namespace troupe::gateway::xds {
+
+// For enabled logs. Fails for settings that Envoy would reject.
+messages::result<envoy::config::accesslog::v3::AccessLog> make_access_log(
+    const messages::AccessLogs& wanted);
+
+}  // namespace troupe::gateway::xds

@@ -1,0 +1,42 @@
+#include "gateway/xds/resources/proxy_resources.hpp"
+
+#include "gateway/xds/resources/settings_report.hpp"
+#include "gateway/xds/resources/tls.hpp"
+#include "messages/go_compat/go_quote.hpp"
+
+namespace troupe::gateway::xds {
+
+namespace {
+
+m::result<void> add_resources_of_kind(const m::ProxyConfig& config, resource_set& out) {
+  const auto& kind = config.service().kind();
+  if (kind == "connect-proxy")
+    return add_sidecar(config, out);
+  if (kind == "ingress-gateway")
+    return add_ingress_gateway(config, out);
+  if (kind == "terminating-gateway")
+    return add_terminating_gateway(config, out);
+  if (kind == "api-gateway")
+    return add_api_gateway(config, out);
+  if (kind == "mesh-gateway")
+    return m::failure{m::errc::failed, "mesh gateways are not available in this version"};
+  return m::failure{m::errc::failed,
+                    "service " + m::go_quote(config.service().id()) + " is no proxy or gateway"};
+}
+
+}  // namespace
+
+m::result<resource_set> build_resources(const m::ProxyConfig& config) {
+  resource_set out;
+  if (auto reported = report_settings(config, out); !reported)
+    return reported.error();
+  // A terminating gateway has only the leaves of its services.
+  if (config.has_leaf())
+    add_leaf_secret(config.leaf(), out);
+  add_roots_secret(config, out);
+  if (auto added = add_resources_of_kind(config, out); !added)
+    return added.error();
+  return out;
+}
+
+}  // namespace troupe::gateway::xds

@@ -1,0 +1,183 @@
+// The clusters of an upstream: one for each resolver of its chain, and more for failover.
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/envoy_json.hpp"
+#include "gateway/xds/resources/envoy_values.hpp"
+#include "gateway/xds/resources/opaque_config.hpp"
+#include "gateway/xds/resources/routes.hpp"
+#include "gateway/xds/resources/settings_report.hpp"
+#include "gateway/xds/resources/tls.hpp"
+#include "messages/envoy/aggregate_cluster.pb.h"
+
+namespace troupe::gateway::xds {
+
+namespace {
+
+// Nothing: the upstream sets none.
+std::optional<m::result<cluster_message>> custom_cluster(const m::ProxyUpstream& upstream) {
+  const auto& json = opaque_config(upstream.definition().config()).text("envoy_cluster_json");
+  if (json.empty())
+    return std::nullopt;
+  if (upstream.has_chain() && !upstream.chain().default_())
+    return m::failure{m::errc::failed, "the service has a router, a splitter or a resolver"};
+  auto cluster = parse_envoy_resource<cluster_message>(json);
+  if (cluster && !cluster->transport_socket_matches().empty())
+    return m::failure{m::errc::failed, "its transport_socket_matches would bypass mTLS"};
+  return cluster;
+}
+
+const m::ProxyTarget& target_of(const m::ProxyUpstream& upstream, const std::string& id) {
+  const auto found = upstream.targets().find(id);
+  return found == upstream.targets().end() ? m::ProxyTarget::default_instance() : found->second;
+}
+
+std::string default_target_id(const m::ProxyUpstream& upstream) {
+  if (!upstream.splits().empty() && !upstream.splits(0).targets().empty())
+    return upstream.splits(0).targets(0);
+  const auto& nodes = upstream.chain().nodes();
+  if (const auto start = nodes.find(upstream.chain().start_node()); start != nodes.end())
+    return start->second.resolver().target();
+  return upstream.targets().size() == 1 ? upstream.targets().begin()->first : std::string();
+}
+
+std::string target_cluster_name(const m::ProxyUpstream& upstream, const std::string& id) {
+  const auto& chain = upstream.chain();
+  const auto found = chain.targets().find(id);
+  if (found == chain.targets().end())
+    return target_of(upstream, id).sni();
+  // A target in a peer has no name.
+  const auto& name = found->second.name().empty() ? id : found->second.name();
+  return chain.customization_hash().empty() ? name : chain.customization_hash() + "~" + name;
+}
+
+class upstream_cluster_builder {
+ public:
+  upstream_cluster_builder(const m::ProxyConfig& config, const m::ProxyUpstream& upstream,
+                           resource_set& out)
+      : config_(config), upstream_(upstream), protocol_(protocol_of(upstream)), out_(out) {}
+
+  m::result<void> add_custom(cluster_message cluster) {
+    const auto& target = target_of(upstream_, default_target_id(upstream_));
+    if (const auto& eds = cluster.eds_cluster_config(); eds.eds_config().has_ads())
+      add_endpoints(eds.service_name().empty() ? cluster.name() : eds.service_name(), target, out_);
+    return add_with_mtls(cluster, target);
+  }
+
+  m::result<void> add_single(const std::string& id, const m::LoadBalancer& balancer) {
+    const auto& target = target_of(upstream_, id);
+    return add_generated(make_cluster(target_cluster_name(upstream_, id), target, protocol_, out_),
+                         target, balancer);
+  }
+
+  m::result<void> add_resolver(const m::ChainNode& node) {
+    const auto& resolver = node.resolver();
+    if (resolver.failover().targets().empty())
+      return add_single(resolver.target(), node.load_balancer());
+    std::vector<std::string> ids{resolver.target()};
+    for (const auto& id : resolver.failover().targets()) {
+      if (std::ranges::find(ids, id) == ids.end())
+        ids.push_back(id);
+    }
+    envoy::extensions::clusters::aggregate::v3::ClusterConfig members;
+    for (const auto& id : ids) {
+      const auto name = "failover-target~" + target_cluster_name(upstream_, id);
+      const auto& target = target_of(upstream_, id);
+      members.add_clusters(name);
+      if (auto added = add_generated(make_failover_member(name, target, protocol_, out_), target,
+                                     node.load_balancer());
+          !added)
+        return added;
+    }
+    cluster_message aggregate;
+    aggregate.set_name(target_cluster_name(upstream_, resolver.target()));
+    aggregate.set_alt_stat_name(aggregate.name());
+    if (resolver.connect_timeout() > 0)
+      values::set_duration(resolver.connect_timeout(), *aggregate.mutable_connect_timeout());
+    aggregate.set_lb_policy(cluster_message::CLUSTER_PROVIDED);
+    aggregate.mutable_cluster_type()->set_name("envoy.clusters.aggregate");
+    pack(members, *aggregate.mutable_cluster_type()->mutable_typed_config());
+    add_cluster(aggregate, out_);
+    return {};
+  }
+
+ private:
+  m::result<void> add_generated(cluster_message cluster, const m::ProxyTarget& target,
+                                const m::LoadBalancer& balancer) {
+    set_upstream_limits(upstream_.definition(), cluster);
+    set_load_balancer(balancer, cluster);
+    const auto wait =
+        opaque_config(config_.service().proxy().config()).number("xds_fetch_timeout_ms");
+    if (wait && cluster.has_eds_cluster_config())
+      values::set_duration(*wait * values::ns_per_ms, *cluster.mutable_eds_cluster_config()
+                                                           ->mutable_eds_config()
+                                                           ->mutable_initial_fetch_timeout());
+    return add_with_mtls(cluster, target);
+  }
+
+  m::result<void> add_with_mtls(cluster_message& cluster, const m::ProxyTarget& target) {
+    if (auto dialed = dial_with_mtls(config_, target, *cluster.mutable_transport_socket()); !dialed)
+      return dialed;
+    add_cluster(cluster, out_);
+    return {};
+  }
+
+  const m::ProxyConfig& config_;
+  const m::ProxyUpstream& upstream_;
+  std::string protocol_;
+  resource_set& out_;
+};
+
+}  // namespace
+
+std::string cluster_name_of(const m::ProxyUpstream& upstream, const std::string& node) {
+  const auto& nodes = upstream.chain().nodes();
+  const auto found = nodes.find(node);
+  const auto id =
+      found == nodes.end() ? default_target_id(upstream) : found->second.resolver().target();
+  if (id.empty())
+    return {};
+  if (const auto custom = custom_cluster(upstream); custom && *custom)
+    return (*custom)->name();
+  return target_cluster_name(upstream, id);
+}
+
+std::string protocol_of(const m::ProxyUpstream& upstream) {
+  auto protocol = opaque_config(upstream.definition().config()).protocol();
+  if (protocol.empty())
+    protocol = upstream.has_chain() ? upstream.chain().protocol() : upstream.protocol();
+  return protocol == "http" || values::is_http2(protocol) ? protocol : "tcp";
+}
+
+m::result<void> add_upstream_clusters(const m::ProxyConfig& config,
+                                      const m::ProxyUpstream& upstream, resource_set& out) {
+  report_upstream(upstream, out);
+  report_routes(upstream, out);
+  if (cluster_name_of(upstream).empty())
+    return {};
+  upstream_cluster_builder builder(config, upstream, out);
+  if (auto custom = custom_cluster(upstream)) {
+    if (*custom)
+      return builder.add_custom(**std::move(custom));
+    out.warn(about(upstream) + "envoy_cluster_json is ignored: " + custom->error().detail);
+  }
+  if (!upstream.has_chain())
+    return builder.add_single(default_target_id(upstream), {});
+  // In a fixed order, because resolvers may share a failover target.
+  std::set<std::string> resolvers;
+  for (const auto& [name, node] : upstream.chain().nodes()) {
+    if (node.has_resolver())
+      resolvers.insert(name);
+  }
+  for (const auto& name : resolvers) {
+    if (auto added = builder.add_resolver(upstream.chain().nodes().at(name)); !added)
+      return added;
+  }
+  return {};
+}
+
+}  // namespace troupe::gateway::xds
