@@ -103,6 +103,8 @@ class tls_stream final : public byte_stream {
     if (SSL_write_ex(ssl_, gathered_.data(), gathered_.size(), &bytes) != 1)
       return judge(SSL_get_error(ssl_, 0));
     gathered_.clear();
+    if ((SSL_get_mode(ssl_) & SSL_MODE_RELEASE_BUFFERS) != 0)
+      gathered_.shrink_to_fit();
     return {.bytes = bytes};
   }
 

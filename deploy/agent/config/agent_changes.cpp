@@ -54,7 +54,7 @@ bool is_reloadable_tls(const std::string& key) {
   return name == "cert_file" || name == "key_file" || name == "ca_file" || name == "ca_path" ||
          name == "tls_min_version" || name == "tls_cipher_suites" ||
          key == "tls.https.verify_incoming" || key == "tls.dns.verify_incoming" ||
-         key == "verify_incoming_https";
+         key == "tls.grpc.verify_incoming" || key == "verify_incoming_https";
 }
 
 // A reload replaces what TLS already uses. It cannot turn TLS on.

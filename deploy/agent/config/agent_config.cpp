@@ -246,6 +246,8 @@ result<agent_config> make_agent_config(Config given, bool dev) {
   all.MergeFrom(given);
   take_node(all, out);
   take_ports(all, out);
+  out.grpc.port_is_default = !given.ports().has_grpc();
+  out.grpc.tls_port_is_default = !given.ports().has_grpc_tls();
   take_joining(all, out);
   take_encryption(all, out);
   take_gossip(all.gossip_lan(), out.gossip_lan);
@@ -271,7 +273,7 @@ result<agent_config> make_agent_config(Config given, bool dev) {
   for (const auto step :
        {take_bootstrap, take_raft, take_autopilot, take_limits, take_dns, take_ui, take_checks,
         take_watches, take_replicates, take_acl, take_audit, take_allowed_networks,
-        take_saved_snapshots, take_mesh, take_bootstrap_entries}) {
+        take_saved_snapshots, take_grpc, take_mesh, take_bootstrap_entries}) {
     if (const auto done = step(all, out); !done)
       return done.error();
   }

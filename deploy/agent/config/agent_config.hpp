@@ -41,6 +41,9 @@ struct port_numbers {
   std::int32_t server = 8300;
   std::int32_t serf_lan = 8301;
   std::int32_t serf_wan = 8302;
+  // The range for the listeners of exposed checks.
+  std::int32_t expose_min = 21500;
+  std::int32_t expose_max = 21755;
 };
 
 // IP addresses as text, never templates. Empty lists never occur after parse_agent_command_line().
@@ -51,9 +54,19 @@ struct network_addresses {
   std::string serf_lan_bind;  // bind, unless given
   std::string serf_wan_bind;  // bind, unless given
   std::vector<std::string> client{"127.0.0.1"};
-  std::vector<std::string> http;   // client, unless given; also unix:///path
-  std::vector<std::string> https;  // client, unless given
-  std::vector<std::string> dns;    // client, unless given
+  std::vector<std::string> http;      // client, unless given; also unix:///path
+  std::vector<std::string> https;     // client, unless given
+  std::vector<std::string> dns;       // client, unless given
+  std::vector<std::string> grpc;      // the IP addresses of client, unless given; also unix:///path
+  std::vector<std::string> grpc_tls;  // the same
+};
+
+struct grpc_options {
+  // The agent starts without a default port that it cannot serve.
+  bool port_is_default = false;
+  bool tls_port_is_default = false;
+  duration keepalive_interval = 30s;
+  duration keepalive_timeout = 20s;
 };
 
 struct join_options {
@@ -282,6 +295,7 @@ struct agent_config {
   // -- the rest
   raft_options raft;
   http_options http;
+  grpc_options grpc;
   limit_options limits;
   unix_socket_options unix_sockets;
   ui_options ui;

@@ -97,6 +97,16 @@ result<void> take_client_addresses(const Config& from, const address_source& loc
   if (auto done = take_list({"addresses.https", own.has_https(), own.https()}, local, to.https);
       !done)
     return done;
+  // A socket file of client_addr belongs to the HTTP API.
+  to.grpc = to.client;
+  std::erase_if(to.grpc, [](const std::string& address) { return address.starts_with("unix://"); });
+  to.grpc_tls = to.grpc;
+  if (auto done = take_list({"addresses.grpc", own.has_grpc(), own.grpc()}, local, to.grpc); !done)
+    return done;
+  if (auto done =
+          take_list({"addresses.grpc_tls", own.has_grpc_tls(), own.grpc_tls()}, local, to.grpc_tls);
+      !done)
+    return done;
   return take_list({"addresses.dns", own.has_dns(), own.dns()}, local, to.dns);
 }
 

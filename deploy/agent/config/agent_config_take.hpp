@@ -27,6 +27,9 @@ void take_http(const messages::Config& config, agent_config& out);
 messages::result<void> take_limits(const messages::Config& config, agent_config& out);
 messages::result<void> take_dns(const messages::Config& config, agent_config& out);
 
+// -- agent_config_grpc.cpp; after the ports, TLS and enrollment
+messages::result<void> take_grpc(const messages::Config& from, agent_config& to);
+
 // -- agent_config_security.cpp
 messages::result<void> take_acl(const messages::Config& config, agent_config& out);
 messages::result<void> take_audit(const messages::Config& config, agent_config& out);

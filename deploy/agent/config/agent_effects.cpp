@@ -112,9 +112,12 @@ messages::result<void> refuse_protective_entries(const messages::ConfigEntriesCo
 
 Effect effect_of(const FieldDescriptor& field, const std::string& key, Effect inherited) {
   // These blocks share their fields with tls.internal_rpc, but only accept connections.
-  if ((key.starts_with("tls.https.") || key.starts_with("tls.dns.")) &&
+  if ((key.starts_with("tls.https.") || key.starts_with("tls.dns.") ||
+       key.starts_with("tls.grpc.")) &&
       (field.name() == "verify_outgoing" || field.name() == "verify_server_hostname"))
     return field.name() == "verify_outgoing" ? messages::IGNORED : messages::NO_EFFECT;
+  if (field.name() == "use_auto_cert" && !key.starts_with("tls.grpc."))
+    return messages::NO_EFFECT;
   const auto& options = field.options();
   return options.HasExtension(messages::effect) ? options.GetExtension(messages::effect)
                                                 : inherited;

@@ -106,7 +106,7 @@ void watch_file(watched_files& inputs, const std::string& path, bool any_extensi
 }
 
 void watch_tls_files(watched_files& inputs, const tls_options& tls) {
-  for (const auto* each : {&tls.internal, &tls.https, &tls.dns}) {
+  for (const auto* each : {&tls.internal, &tls.https, &tls.dns, &tls.grpc}) {
     for (const auto* path : {&each->ca_file, &each->ca_path, &each->cert_file, &each->key_file})
       watch_file(inputs, *path);
   }

@@ -46,6 +46,8 @@ std::vector<planned_listener> planned_listeners(const agent_config& config) {
   }
   add("http", at.http, ports.http, true);
   add("https", at.https, ports.https, enrolls || !config.tls.https.cert_file.empty());
+  add("grpc", at.grpc, ports.grpc, true);
+  add("grpc_tls", at.grpc_tls, ports.grpc_tls, true);
   add("dns", at.dns, ports.dns, true);
   add("dns_tls", at.dns, ports.dns_tls, enrolls || !config.tls.dns.cert_file.empty());
   return all;
@@ -54,6 +56,8 @@ std::vector<planned_listener> planned_listeners(const agent_config& config) {
 enum class overlap : std::uint8_t { none, possible, certain };
 
 overlap overlap_of(const planned_listener& a, const planned_listener& b) {
+  if (a.is_unix() && a.address == b.address && a.name.starts_with("grpc") && b.is_open)
+    return overlap::certain;
   if (a.port != b.port || a.port == 0 || a.is_unix() || b.is_unix())
     return overlap::none;
   if (a.is_ipv6() != b.is_ipv6()) {
@@ -69,8 +73,9 @@ overlap overlap_of(const planned_listener& a, const planned_listener& b) {
 std::vector<std::string> listener_conflicts(const agent_config& config, overlap wanted) {
   const auto all = planned_listeners(config);
   const auto shown = [](const planned_listener& one) {
-    return fmt::format("ports.{} ({})", one.name,
-                       messages::host_port(one.address, std::to_string(one.port)));
+    return fmt::format(
+        "ports.{} ({})", one.name,
+        one.is_unix() ? one.address : messages::host_port(one.address, std::to_string(one.port)));
   };
   std::vector<std::string> found;
   for (auto a = all.begin(); a != all.end(); ++a) {
@@ -86,10 +91,11 @@ std::vector<std::string> listener_conflicts(const agent_config& config, overlap 
 std::string unix_socket_fault(const planned_listener& one, const std::string& mode) {
   constexpr auto path_bytes_max = sizeof(sockaddr_un::sun_path) - 1;
   const auto path_bytes = one.address.size() - unix_prefix.size();
-  if (one.name != "http")
+  if (one.name != "http" && !one.name.starts_with("grpc"))
     return fmt::format(
-        "ports.{} cannot listen on the Unix socket {}: only addresses.http can name one", one.name,
-        one.address);
+        "ports.{} cannot listen on the Unix socket {}: only addresses.http, grpc and grpc_tls "
+        "can name one",
+        one.name, one.address);
   if (path_bytes == 0 || path_bytes > path_bytes_max)
     return fmt::format("cannot listen on {}: the path must have 1 to {} bytes", one.address,
                        path_bytes_max);

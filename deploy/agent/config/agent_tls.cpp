@@ -46,6 +46,19 @@ actors::net::tls_settings settings_of(const TlsProtocolConfig& from) {
   return to;
 }
 
+actors::net::tls_settings grpc_settings_of(const messages::Config& config, TlsProtocolConfig grpc,
+                                           bool https_verifies) {
+  // As in Consul, the top-level verify_incoming does not reach gRPC. But a port that nobody asked
+  // for must not be a way around the client certificates of HTTPS.
+  grpc.set_verify_incoming(config.tls().defaults().verify_incoming() ||
+                           (https_verifies && !config.ports().has_grpc_tls()));
+  grpc.MergeFrom(config.tls().grpc());
+  using wanted = actors::net::wanted_certificate;
+  auto settings = settings_of(grpc);
+  settings.wanted = grpc.verify_incoming() ? wanted::always : wanted::none;
+  return settings;
+}
+
 }  // namespace
 
 tls_options tls_options_of(const messages::Config& config) {
@@ -69,6 +82,9 @@ tls_options tls_options_of(const messages::Config& config) {
   to.https.wanted = https.verify_incoming() ? wanted::always : wanted::none;
   to.dns = settings_of(dns);
   to.dns.wanted = dns.verify_incoming() ? wanted::always : wanted::none;
+  to.grpc = grpc_settings_of(config, common, https.verify_incoming());
+  const auto& grpc = config.tls().grpc();
+  to.grpc_uses_enrolled = !grpc.has_use_auto_cert() || grpc.use_auto_cert();
   to.internal = settings_of(internal);
   const bool knows_authorities = to.internal.names_ca_files();
   to.internal.wanted = internal.verify_incoming() ? wanted::always

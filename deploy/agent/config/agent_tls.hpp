@@ -13,6 +13,8 @@ namespace troupe::agent {
 struct tls_options {
   actors::net::tls_settings https;
   actors::net::tls_settings dns;
+  actors::net::tls_settings grpc;
+  bool grpc_uses_enrolled = true;      // use_auto_cert
   actors::net::tls_settings internal;  // between nodes
   bool seals_links = false;            // that this node dials
   bool refuses_plain_links = false;    // of others

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/net/pem_files.hpp"
+#include "actors/net/tls_http2.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 
@@ -62,6 +63,8 @@ tls_options with_enrolled_credentials(tls_options options, const enrollment_opti
       if (each->cert_file.empty())
         each->cert_file = each->key_file = own.certificate;
     }
+    if (options.grpc.cert_file.empty() && options.grpc_uses_enrolled)
+      options.grpc.cert_file = options.grpc.key_file = own.certificate;
   }
   if (!enrollment.gives_certificates())
     return options;
@@ -97,6 +100,24 @@ result<void> load_listener_contexts(const agent_config& started, const tls_optio
   return {};
 }
 
+result<void> load_grpc_context(const agent_config& started, const tls_options& wanted,
+                               tls_contexts& into) {
+  if (started.ports.grpc_tls <= 0)
+    return {};
+  if (wanted.grpc.cert_file.empty()) {
+    const bool awaits_enrollment = started.tls.grpc.cert_file.empty() && wanted.grpc_uses_enrolled;
+    return awaits_enrollment ? result<void>() : tls_removed_by_reload("cert_file");
+  }
+  auto loaded = load_context(into.grpc, wanted.grpc, tls_side::accepts);
+  if (loaded) {
+    actors::net::serve_http2(*into.grpc);
+  } else if (started.grpc.tls_port_is_default) {
+    into.warning = "ports.grpc_tls: not listening on the default port: " + loaded.error().detail;
+    return {};
+  }
+  return loaded;
+}
+
 result<void> load_client_contexts(const agent_config& started, tls_settings settings,
                                   tls_contexts& into) {
   // A public CA never vouches for a server.
@@ -124,6 +145,10 @@ result<void> check_tls_settings(const agent_config& config) {
     if (auto valid = actors::net::check_tls_parameters(*each); !valid)
       return valid;
   }
+  if (config.ports.grpc_tls > 0 && !config.grpc.tls_port_is_default) {
+    if (auto valid = actors::net::check_tls_parameters(tls.grpc); !valid)
+      return valid;
+  }
   if (needs_ca_files_for_rpc(config) && !tls.internal.names_ca_files()) {
     if (tls.refuses_plain_links)
       return tls_lacks_ca("verify_incoming");
@@ -134,6 +159,7 @@ result<void> check_tls_settings(const agent_config& config) {
   }
   for (const auto& [name, port, settings] :
        {std::tuple("verify_incoming for HTTPS", config.ports.https, &tls.https),
+        std::tuple("verify_incoming for gRPC", config.ports.grpc_tls, &tls.grpc),
         std::tuple("verify_incoming for DNS", config.ports.dns_tls, &tls.dns)}) {
     if (port > 0 && settings->wanted == wanted_certificate::always && !settings->names_ca_files())
       return tls_lacks_ca(name);
@@ -154,6 +180,8 @@ result<tls_contexts> load_tls_contexts(const agent_config& started, const tls_op
   tls_contexts loaded;
   if (auto done = load_listener_contexts(started, options, loaded); !done)
     return done.error();
+  if (auto done = load_grpc_context(started, options, loaded); !done)
+    return done.error();
   if (auto done = load_client_contexts(started, options.internal, loaded); !done)
     return done.error();
   return loaded;
@@ -161,6 +189,8 @@ result<tls_contexts> load_tls_contexts(const agent_config& started, const tls_op
 
 result<void> validate_tls_files(const agent_config& config, std::vector<std::string>& warnings) {
   const auto loaded = load_tls_contexts(config, config.tls, config.data_dir);
+  if (loaded && !loaded->warning.empty())
+    warnings.push_back(loaded->warning);
   if (loaded)
     return {};
   if (loaded.error().code != errc::io)

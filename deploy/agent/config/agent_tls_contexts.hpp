@@ -18,9 +18,11 @@ struct tls_contexts {
   using pointer = std::shared_ptr<const actors::net::tls_context>;
   pointer https;
   pointer dns;
+  pointer grpc;
   pointer rpc_server;
   pointer rpc_client;
-  pointer checks;  // enable_agent_tls_for_checks
+  pointer checks;       // enable_agent_tls_for_checks
+  std::string warning;  // why the default port of gRPC stays closed
 };
 
 // What is wrong whatever the files hold. Reads none.

@@ -74,9 +74,10 @@ void warn_of_values(const agent_config& config, std::vector<std::string>& to) {
           ": is below 8h: nodes are removed from the cluster after an outage of that length");
   }
   const auto& tls = config.tls;
-  if (std::ranges::any_of(std::array{&tls.internal, &tls.https, &tls.dns}, [](const auto* each) {
-        return each->min_version == "TLSv1_3" && !each->cipher_suites.empty();
-      }))
+  if (std::ranges::any_of(std::array{&tls.internal, &tls.https, &tls.dns, &tls.grpc},
+                          [](const auto* each) {
+                            return each->min_version == "TLSv1_3" && !each->cipher_suites.empty();
+                          }))
     to.emplace_back("tls_cipher_suites: has no effect with tls_min_version = \"TLSv1_3\"");
 }
 

@@ -129,6 +129,25 @@ void show_network(const agent_config& config, shown_object& to) {
   }
 }
 
+void show_grpc(const agent_config& config, shown_object& to) {
+  const auto listeners = [](std::vector<std::string> addresses, int port) {
+    if (port <= 0)
+      addresses.clear();
+    for (auto& each : addresses)
+      each = each.starts_with("unix://") ? each : tcp_address(each, port);
+    return addresses;
+  };
+  to.set("ConnectEnabled", config.connect_enabled);
+  to.set("ExposeMaxPort", config.ports.expose_max);
+  to.set("ExposeMinPort", config.ports.expose_min);
+  to.set("GRPCAddrs", listeners(config.addresses.grpc, config.ports.grpc));
+  to.set("GRPCKeepaliveInterval", config.grpc.keepalive_interval);
+  to.set("GRPCKeepaliveTimeout", config.grpc.keepalive_timeout);
+  to.set("GRPCPort", config.ports.grpc);
+  to.set("GRPCTLSAddrs", listeners(config.addresses.grpc_tls, config.ports.grpc_tls));
+  to.set("GRPCTLSPort", config.ports.grpc_tls);
+}
+
 void show_dns(const agent_config& config, shown_object& to) {
   const auto& dns = config.dns;
   to.set("DNSARecordLimit", dns.a_record_limit);
@@ -195,7 +214,8 @@ Struct debug_config(const agent_config& config, const std::string& id) {
   shown_object to(out);
   to.set("NodeID", id);
   to.set("Version", std::string(messages::consul_version));
-  for (const auto show : {show_node, show_network, show_dns, show_checks_and_limits, show_servers})
+  for (const auto show :
+       {show_node, show_network, show_grpc, show_dns, show_checks_and_limits, show_servers})
     show(config, to);
   return out;
 }

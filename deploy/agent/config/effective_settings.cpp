@@ -76,6 +76,8 @@ void put_listeners(const agent_config& config, setting_values& to) {
   to.put("addresses.dns", space_separated(addresses.dns));
   to.put("addresses.http", space_separated(addresses.http));
   to.put("addresses.https", space_separated(addresses.https));
+  to.put("addresses.grpc", space_separated(addresses.grpc));
+  to.put("addresses.grpc_tls", space_separated(addresses.grpc_tls));
   to.put("serf_lan", addresses.serf_lan_bind);
   to.put("serf_wan", addresses.serf_wan_bind);
   to.put("serf_lan_allowed_cidrs", config.gossip_lan.allowed_cidrs.cidrs());
@@ -85,6 +87,10 @@ void put_listeners(const agent_config& config, setting_values& to) {
   to.put("ports.dns_tls", config.ports.dns_tls);
   to.put("ports.http", config.ports.http);
   to.put("ports.https", config.ports.https);
+  to.put("ports.grpc", config.ports.grpc);
+  to.put("ports.grpc_tls", config.ports.grpc_tls);
+  to.put("performance.grpc_keepalive_interval", config.grpc.keepalive_interval);
+  to.put("performance.grpc_keepalive_timeout", config.grpc.keepalive_timeout);
   to.put("ports.server", config.ports.server);
   to.put("ports.serf_lan", config.ports.serf_lan);
   to.put("ports.serf_wan", config.ports.serf_wan);
@@ -310,6 +316,8 @@ void put_tls(const agent_config& config, setting_values& to) {
     to.put(block + "verify_server_hostname", tls.checks_server_names);
   }
   put_tls_block("tls.https.", config.tls.https, to);
+  put_tls_block("tls.grpc.", config.tls.grpc, to);
+  to.put("tls.grpc.use_auto_cert", config.tls.grpc_uses_enrolled);
   put_tls_block("tls.dns.", config.tls.dns, to);
   const auto& enrollment = config.enrollment;
   const std::vector<std::string> none;

@@ -44,6 +44,7 @@ void node::parts::stop_listening() {
     jobs->end();
   if (http)
     http->stop_listening();
+  stop_grpc_listeners();
   dns.reset();
 }
 
@@ -54,6 +55,7 @@ void node::parts::stop() {
   ends->ring();
   stop_listening();
   http.reset();
+  end_grpc();
   end_mesh();
   const auto end = [](auto&... actors) {
     const auto end_one = [](auto& actor) {
@@ -106,6 +108,8 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
     made->threads.push_back(std::make_unique<actors::io_thread>(*made->system));
     made->threads.back()->start();
   }
+  if (auto opened = made->open_grpc(); !opened)
+    return opened.error();
   if (auto started = made->start_gossip(); !started)
     return started.error();
   if (made->config.server) {
@@ -138,6 +142,7 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
     return registered.error();
   made->record_servers();
   made->start_restorer();
+  made->start_grpc();
   if (auto opened = made->start_http(); !opened)
     return opened.error();
   if (auto opened = made->start_dns(); !opened)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "deploy/agent/config/debug_config.hpp"
+#include "gateway/grpc/envoy_versions.hpp"
 #include "messages/ensure.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -42,6 +43,18 @@ void describe_program(const agent_config& config, messages::AgentSelf& self) {
   runtime["os"] = "linux";
   runtime["cpu_count"] = std::to_string(sysconf(_SC_NPROCESSORS_ONLN));
   runtime["version"] = fmt::format("g++ {}.{}", __GNUC__, __GNUC_MINOR__);
+}
+
+// Nomad chooses its Envoy image and finds the gRPC port here.
+void describe_xds(const port_numbers& ports, google::protobuf::Struct& xds) {
+  auto& fields = *xds.mutable_fields();
+  auto& proxies = *fields["SupportedProxies"].mutable_struct_value()->mutable_fields();
+  for (const auto version : gateway::grpc::envoy_versions)
+    proxies["envoy"].mutable_list_value()->add_values()->set_string_value(std::string(version));
+  fields["Port"].set_number_value(ports.grpc_tls > 0 ? ports.grpc_tls : ports.grpc);
+  auto& both = *fields["Ports"].mutable_struct_value()->mutable_fields();
+  both["Plaintext"].set_number_value(ports.grpc);
+  both["TLS"].set_number_value(ports.grpc_tls);
 }
 
 }  // namespace
@@ -120,6 +133,10 @@ messages::Member lan_member(const agent_config& config, const std::string& id) {
     tags["port"] = std::to_string(config.ports.server);
     tags["raft_vsn"] = "3";
     tags["wan_join_port"] = std::to_string(config.ports.serf_wan);
+    if (config.ports.grpc > 0)
+      tags["grpc_port"] = std::to_string(config.ports.grpc);
+    if (config.ports.grpc_tls > 0)
+      tags["grpc_tls_port"] = std::to_string(config.ports.grpc_tls);
     if (config.read_replica) {
       tags["read_replica"] = "1";
       tags["nonvoter"] = "1";
@@ -164,6 +181,8 @@ messages::AgentSelf self_description(const agent_config& config, const std::stri
   *self.mutable_member() = lan_member(config, id);
   *self.mutable_meta() = catalog_node(config, id).meta();
   describe_program(config, self);
+  if (config.ports.grpc > 0 || config.ports.grpc_tls > 0)
+    describe_xds(config.ports, *self.mutable_xds());
   return self;
 }
 

@@ -36,6 +36,10 @@
 #include "deploy/agent/node/prober_factory.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
+namespace troupe::gateway::grpc {
+class server;
+}
+
 namespace troupe::agent {
 
 // What reads the state for the requests of one thread.
@@ -87,6 +91,9 @@ struct node::parts {
   std::unique_ptr<actors::remote_exec::remote_executor> jobs;  // null: none is run here
   std::unique_ptr<http_front> http;
   std::unique_ptr<dns_front> dns;
+  std::shared_ptr<gateway::grpc::server> grpc;
+  caf::actor xds;
+  caf::actor grpc_services;
 
   std::unique_ptr<gossip_pools> gossip;
   std::unique_ptr<actors::raft::raft_threads> raft_threads;
@@ -105,6 +112,7 @@ struct node::parts {
     using shared = std::shared_ptr<actors::latest<actors::net::tls_context>>;
     shared https = std::make_shared<actors::latest<actors::net::tls_context>>();
     shared dns = std::make_shared<actors::latest<actors::net::tls_context>>();
+    shared grpc = std::make_shared<actors::latest<actors::net::tls_context>>();
     shared accepting = std::make_shared<actors::latest<actors::net::tls_context>>();
     shared dialling = std::make_shared<actors::latest<actors::net::tls_context>>();
     shared checks = std::make_shared<actors::latest<actors::net::tls_context>>();
@@ -173,6 +181,10 @@ struct node::parts {
   void start_keeper(std::function<void()> on_leave);
   messages::result<void> start_http();
   messages::result<void> start_dns();
+  messages::result<void> open_grpc();
+  void start_grpc();
+  void stop_grpc_listeners();
+  void end_grpc();
   void hand_over();
   void wait_until_removed();
   void drain();

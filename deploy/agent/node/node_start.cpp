@@ -520,7 +520,7 @@ result<void> node::parts::start_http() {
   auto opened = http_front::open(*system, config,
                                  {&threads, routers, registry, self, keeper, cache, pools, events,
                                   leaves, connections_per_client_max, access, tokens, tls.https,
-                                  shared, restorer, directory->path(), mesh->load()->configs});
+                                  shared, restorer, directory->path(), mesh->load()->configs, xds});
   if (!opened)
     return opened.error();
   http = std::move(*opened);

@@ -71,7 +71,7 @@ result<void> node::parts::give_telemetry(actors::agent_self_needs& needs) {
   }
   if (options.enable_host_metrics)
     needs.host_metrics_of = directory->path();
-  needs.certificate_ends = watch_certificate_expiry({tls.dialling, tls.https, tls.dns});
+  needs.certificate_ends = watch_certificate_expiry({tls.dialling, tls.https, tls.dns, tls.grpc});
   const auto add = [&](const char* key, const std::string& address, auto to_lines) {
     if (address.empty())
       return result<void>();

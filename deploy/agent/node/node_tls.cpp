@@ -28,8 +28,11 @@ messages::result<void> node::parts::load_tls(const agent_config& from) const {
   auto loaded = load_tls_contexts(config, from.tls, directory->path());
   if (!loaded)
     return loaded.error();
+  if (!loaded->warning.empty())
+    actors::log::warn("agent: {}", loaded->warning);
   tls.https->store(std::move(loaded->https));
   tls.dns->store(std::move(loaded->dns));
+  tls.grpc->store(std::move(loaded->grpc));
   tls.accepting->store(std::move(loaded->rpc_server));
   tls.dialling->store(std::move(loaded->rpc_client));
   tls.checks->store(std::move(loaded->checks));
