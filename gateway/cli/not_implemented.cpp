@@ -8,8 +8,6 @@ constexpr std::string_view enterprise_only = "It is a Consul Enterprise feature.
 
 constexpr missing_command missing_command_rows[] = {
     {"acl translate-rules", "Legacy ACL rules are not supported."},
-    {"connect envoy",
-     "There is no xDS server for Envoy. Use the built-in proxy: `$0 connect proxy`."},
     {"connect expose",
      "Write the ingress-gateway config entry with `$0 config write`, and allow the traffic with "
      "`$0 intention create`."},

@@ -106,7 +106,7 @@ def test_an_agent_flag_without_effect_says_so(commands):
 
 def test_every_consul_command_exists_or_says_that_it_is_not_implemented(pages):
     missing = [name for name in CONSUL_COMMANDS if name not in pages]
-    assert "connect envoy" in missing
+    assert "peering list" in missing
     for name in missing:
         done = run(*name.split(), "-name=web")
         assert (done.returncode, done.stdout) == (1, ""), name

@@ -6,9 +6,11 @@
 #include "actors/runtime/open_files.hpp"
 #include "actors/telemetry/log_watch.hpp"
 #include "deploy/agent/commands/commands.hpp"
+#include "deploy/agent/config/address_template/address_template.hpp"
 #include "deploy/agent/logging/log_lines.hpp"
 #include "deploy/agent/proxy/agent_requests.hpp"
 #include "deploy/agent/proxy/proxy_process.hpp"
+#include "gateway/cli/commands/mesh_commands.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::agent {
@@ -107,17 +109,32 @@ int run_connect_proxy(const gateway::cli::command& self, const std::vector<std::
   return 0;
 }
 
+gateway::cli::host_network network_of_this_host() {
+  const auto expand = [](std::string_view text) {
+    return address_template::expand(text, address_template::read_local_network());
+  };
+  const auto addresses = [] {
+    std::vector<std::string> all;
+    for (const auto& each : address_template::read_local_network().addresses)
+      all.push_back(messages::address_text(each.ip));
+    return all;
+  };
+  return {expand, addresses};
+}
+
 }  // namespace
 
 std::vector<gateway::cli::command> proxy_commands() {
-  return {{"connect proxy", "Run the built-in mTLS proxy", "[options]",
-           "Runs a service's L4 proxy until it gets SIGTERM or SIGINT. It accepts the mTLS "
-           "connections that intentions allow, and forwards the service's connections to its "
-           "upstreams. The ACL token needs service:write on the service.",
-           "$0 connect proxy -sidecar-for=web\n"
-           "$0 connect proxy -service=web -upstream=db:8181\n"
-           "$0 connect proxy -service=db -listen=:8443 -service-addr=:5432 -register",
-           run_connect_proxy}};
+  auto all = gateway::cli::envoy_commands(network_of_this_host());
+  all.push_back({"connect proxy", "Run the built-in mTLS proxy", "[options]",
+                 "Runs a service's L4 proxy until it gets SIGTERM or SIGINT. It accepts the mTLS "
+                 "connections that intentions allow, and forwards the service's connections to its "
+                 "upstreams. The ACL token needs service:write on the service.",
+                 "$0 connect proxy -sidecar-for=web\n"
+                 "$0 connect proxy -service=web -upstream=db:8181\n"
+                 "$0 connect proxy -service=db -listen=:8443 -service-addr=:5432 -register",
+                 run_connect_proxy});
+  return all;
 }
 
 }  // namespace troupe::agent

@@ -1,0 +1,123 @@
+#include "gateway/cli/commands/proxy_lookup.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <functional>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+messages::result<std::string> find_one_service(
+    const api_client& client, const std::string& what,
+    const std::function<bool(const boost::json::object&)>& matches) {
+  using messages::errc;
+  const auto answer = client.expect("GET", "/v1/agent/services");
+  if (!answer)
+    return messages::failure{answer.error().code, fmt::format("Failed looking up the {}: {}", what,
+                                                              answer.error().detail)};
+  std::vector<std::string> ids;
+  for (const auto& each : object_of(answer->body)) {
+    if (each.value().is_object() && matches(each.value().as_object()))
+      ids.emplace_back(each.key());
+  }
+  if (ids.size() == 1)
+    return ids.front();
+  if (ids.empty())
+    return messages::failure{errc::not_found,
+                             fmt::format("No {}, or the token lacks service:read on it", what)};
+  std::ranges::sort(ids);
+  return messages::failure{
+      errc::conflict, fmt::format("More than one {}.\n    Use -proxy-id with one of these IDs: {}",
+                                  what, fmt::join(ids, ", "))};
+}
+
+messages::result<boost::json::object> find_in_catalog(const api_client& client,
+                                                      const std::string& id,
+                                                      const std::string& node_name) {
+  const auto answer = client.expect("GET", "/v1/catalog/node-services/" + escape(node_name, false),
+                                    {{"merge-central-config", ""}});
+  if (!answer)
+    return answer.error();
+  const auto listed = object_of(answer->body);
+  for (auto& service : objects_in(listed, "Services")) {
+    if (text_at(service, "ID") == id) {
+      service["Datacenter"] = text_at(object_at(listed, "Node"), "Datacenter");
+      return std::move(service);
+    }
+  }
+  return messages::failure{
+      messages::errc::not_found,
+      fmt::format("node {} has no such service, or the token lacks node:read or service:read",
+                  messages::go_quote(node_name))};
+}
+
+messages::result<boost::json::object> find_on_agent(const api_client& client,
+                                                    const std::string& id) {
+  const auto answer = client.expect("GET", "/v1/agent/service/" + escape(id, false));
+  if (!answer)
+    return answer.error();
+  return object_of(answer->body);
+}
+
+}  // namespace
+
+messages::result<std::string> find_sidecar_id(const api_client& client,
+                                              const std::string& service_id) {
+  const auto wanted = messages::folded(service_id);
+  return find_one_service(client, "sidecar proxy registered for " + service_id,
+                          [&](const boost::json::object& service) {
+                            return text_at(service, "Kind") == "connect-proxy" &&
+                                   messages::folded(text_at(object_at(service, "Proxy"),
+                                                            "DestinationServiceID")) == wanted;
+                          });
+}
+
+messages::result<std::string> find_gateway_id(const api_client& client, const std::string& kind,
+                                              const std::string& name) {
+  return find_one_service(
+      client,
+      fmt::format("{}{} registered with this agent", kind, name.empty() ? "" : " named " + name),
+      [&](const boost::json::object& service) {
+        return text_at(service, "Kind") == kind &&
+               (name.empty() || text_at(service, "Service") == name);
+      });
+}
+
+messages::result<boost::json::object> find_proxy(const api_client& client, const std::string& id,
+                                                 const std::string& node_name) {
+  auto proxy =
+      node_name.empty() ? find_on_agent(client, id) : find_in_catalog(client, id, node_name);
+  if (!proxy)
+    return messages::failure{proxy.error().code,
+                             fmt::format("Failed to fetch the registration of proxy {}: {}",
+                                         messages::go_quote(id), proxy.error().detail)};
+  const auto kind = text_at(*proxy, "Kind");
+  if (kind != "connect-proxy" && !kind.ends_with("-gateway"))
+    return messages::failure{
+        messages::errc::bad_request,
+        fmt::format("Service {} is not a Connect proxy or gateway", messages::go_quote(id))};
+  return proxy;
+}
+
+std::string proxy_identity(const boost::json::object& proxy) {
+  const auto destination = text_at(object_at(proxy, "Proxy"), "DestinationServiceName");
+  return destination.empty() ? text_at(proxy, "Service") : destination;
+}
+
+int port_at(const boost::json::object& object, std::string_view name) {
+  auto text = text_at(object, name);
+  if (text.empty())
+    text = number_at(object, name);
+  double number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number >= 0 && number <= 65'535 ? static_cast<int>(number) : 0;
+}
+
+}  // namespace troupe::gateway::cli
