@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/interface.hpp"
+#include "messages/cluster/restore_report.pb.h"
 #include "messages/gossip/gossip.pb.h"
 
 namespace troupe::actors {
@@ -53,7 +54,7 @@ using snapshot_schedule_actor = caf::typed_actor<
 // Brings a saved state from a file of this agent into the servers. Detached: it reads files.
 using state_restorer_actor = caf::typed_actor<
     // From the gateway. Answered once the state is in use; any failure leaves the one before.
-    caf::replies_to<m::RestoreArchive>::with<m::Done>,
+    caf::replies_to<m::RestoreArchive>::with<m::RestoreReport>,
     // INTERNAL: the present step is sent again.
     caf::reacts_to<m::RestoreTick>>;
 

@@ -12,6 +12,7 @@
 #include "storage/archive/table_rows.hpp"
 #include "storage/assembly/tables.hpp"
 #include "storage/catalog/entity_indexes.hpp"
+#include "storage/consul_snapshot/convert.hpp"
 #include "storage/kv/kv_rows.hpp"
 #include "storage/meta.hpp"
 #include "storage/state_migration.hpp"
@@ -105,6 +106,9 @@ std::vector<messages::CaRootSet> roots_in(const transaction& txn) {
 // state it stays as it is.
 void keep_roots(apply_context& batch, const std::vector<messages::CaRootSet>& before,
                 std::int64_t now_ns) {
+  // After a migration, services have Consul's certificates. The leader then drops the new cluster's
+  // own root, unless agents depend on it.
+  const bool is_migration = batch.txn().erase<index_table>(index_names::converted);
   const auto restored = roots_in(batch.txn());
   const bool has_active = batch.txn().contains<ca_root_table>("active");
   for (auto root : before) {
@@ -118,7 +122,7 @@ void keep_roots(apply_context& batch, const std::vector<messages::CaRootSet>& be
       continue;
     }
     if (root.root().active())
-      root.mutable_root()->set_kept_until(now_ns + roots_kept_ns);
+      root.mutable_root()->set_kept_until(is_migration ? now_ns : now_ns + roots_kept_ns);
     root.mutable_root()->set_active(false);
     root.mutable_root()->clear_private_key();
     batch.txn().put<ca_root_table>(ca_root_table::key_of_former(id), root);

@@ -195,7 +195,7 @@ def test_a_restore_that_is_cut_off_or_of_a_damaged_file_changes_nothing(three, t
     assert value(server, "k") == "saved"
 
 
-def test_a_snapshot_of_consul_is_refused_with_the_way_to_take_its_keys_along(agents, tmp_path):
+def test_a_malformed_snapshot_of_consul_is_refused(agents, tmp_path):
     server = agents()
     meta = json.dumps({"Version": 1, "ID": "2-13-1603221729747", "Index": 13, "Term": 2, "Size": 4}).encode()
     with tarfile.open(tmp_path / "theirs", "w:gz") as archive:
@@ -205,7 +205,7 @@ def test_a_snapshot_of_consul_is_refused_with_the_way_to_take_its_keys_along(age
             archive.addfile(member, io.BytesIO(content))
     for code, said in (command(server, "restore", str(tmp_path / "theirs")), command(None, "inspect", str(tmp_path / "theirs"))):
         assert code == 1
-        assert "kv export" in said and "kv import" in said, said
+        assert "the header of state.bin" in said, said
 
 
 class writer(threading.Thread):

@@ -11,9 +11,11 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/nameless_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits.hpp"
 #include "storage/archive/archive.hpp"
+#include "storage/consul_snapshot/convert.hpp"
 
 namespace troupe::actors::snapshots {
 
@@ -65,7 +67,8 @@ class state_restorer_state {
     std::string id;
     m::RequestContext context;
     std::unique_ptr<storage::archive_reader> file;
-    caf::typed_response_promise<m::Done> promise;
+    caf::typed_response_promise<m::RestoreReport> promise;
+    m::RestoreReport report;
     std::uint64_t pieces = 0;
     m::RestoreState step = {};  // under way
     time_point since = {};      // when it was sent first
@@ -73,12 +76,12 @@ class state_restorer_state {
     bool may_be_done = false;   // the last step was sent, and nobody said what became of it
   };
 
-  using answer = caf::typed_response_promise<m::Done>;
+  using answer = caf::typed_response_promise<m::RestoreReport>;
 
   // Another datacenter may not be there, or refuse it, which is told before what is wrong with the
   // file: it is asked to give up what it has not begun.
-  caf::result<m::Done> on_restore(const m::RestoreArchive& request) {
-    auto promise = self_->make_response_promise<m::Done>();
+  caf::result<m::RestoreReport> on_restore(const m::RestoreArchive& request) {
+    auto promise = self_->make_response_promise<m::RestoreReport>();
     if (request.context().datacenter().empty()) {
       begin(request, promise);
       return promise;
@@ -90,12 +93,14 @@ class state_restorer_state {
   }
 
   void begin(const m::RestoreArchive& request, answer promise) {
-    auto file = open(request.path());
+    m::RestoreReport report;
+    auto file = open(request.path(), report);
     if (!file) {
       promise.deliver(to_caf(file.error()));
       return;
     }
-    now_.emplace(restore{needs_.new_id(), request.context(), *std::move(file), promise});
+    now_.emplace(
+        restore{needs_.new_id(), request.context(), *std::move(file), promise, std::move(report)});
     now_->context.clear_ticket();
     now_->context.set_patience_ms(step_patience.count());
     log::info("snapshots: restoring the snapshot of index {}", now_->file->facts().index());
@@ -104,12 +109,46 @@ class state_restorer_state {
     take_step(std::move(first));
   }
 
-  m::result<std::unique_ptr<storage::archive_reader>> open(const std::string& path) const {
+  m::result<std::unique_ptr<storage::archive_reader>> open(const std::string& path,
+                                                           m::RestoreReport& report) const {
     if (now_)
       return m::failure{errc::unavailable, "this agent is restoring another snapshot: try again"};
+    if (!storage::consul::is_snapshot(path))
+      return open_verified(path);
+    const auto converted = nameless_file::make(needs_.data_dir);
+    if (!converted)
+      return converted.error();
+    if (auto done = convert(path, converted->descriptor(), report); !done)
+      return done.error();
+    return open_verified(converted->path());
+  }
+
+  static m::result<std::unique_ptr<storage::archive_reader>> open_verified(
+      const std::string& path) {
     if (const auto whole = storage::verify_archive(path); !whole)
       return whole.error();
     return storage::archive_reader::open(path);
+  }
+
+  m::result<void> convert(const std::string& path, int into, m::RestoreReport& report) const {
+    const auto converted = storage::consul::convert(
+        path, into,
+        {.scratch = needs_.data_dir,
+         .unix_now_ns = needs_.unix_now_ns(),
+         .on_progress =
+             [](int percent) {
+               log::info("snapshots: converting a Consul snapshot: {}%", percent);
+             },
+         .may_go_on = [into] { return check_space(into); }});
+    if (!converted)
+      return converted.error();
+    if (!converted->blockers.empty())
+      return storage::consul::refusal_of(*converted);
+    for (const auto& warning : converted->warnings) {
+      log::warn("snapshots: {}", warning);
+      report.add_warnings(warning);
+    }
+    return {};
   }
 
   void take_step(m::RestoreState step) {
@@ -170,7 +209,7 @@ class state_restorer_state {
   void end(const m::result<void>& outcome) {
     auto over = *std::exchange(now_, std::nullopt);
     if (outcome) {
-      over.promise.deliver(m::Done{});
+      over.promise.deliver(std::move(over.report));
       return;
     }
     auto why = outcome.error();

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <string>
 
@@ -18,6 +19,7 @@ struct state_restorer_needs {
   router_actor router;
   std::function<std::string()> new_id;
   std::function<std::int64_t()> unix_now_ns;
+  std::filesystem::path data_dir = {};  // where a Consul snapshot is converted
 };
 
 state_restorer_actor spawn_state_restorer(caf::actor_system& system, state_restorer_needs needs);

@@ -17,6 +17,7 @@
 #include "actors/runtime/outside.hpp"
 #include "deploy/agent/commands/commands.hpp"
 #include "deploy/agent/commands/snapshot_inspect.hpp"
+#include "deploy/agent/commands/snapshot_source.hpp"
 #include "deploy/agent/node/snapshot_stores.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/attention.hpp"
@@ -128,7 +129,13 @@ int save_snapshot(const command& self, const std::vector<std::string>& args, con
 int restore_snapshot(const command& self, const std::vector<std::string>& args,
                      const terminal& with) {
   api_client client;
+  bool allow_incomplete = false;
   messages::go_flags flags;
+  flags
+      .add("allow-incomplete", &allow_incomplete,
+           "Restore a Consul snapshot even if parts that affect access or certificates cannot be "
+           "imported. `snapshot inspect` lists them.")
+      .variable("TMPDIR", "Directory in which a Consul snapshot is converted.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -138,9 +145,22 @@ int restore_snapshot(const command& self, const std::vector<std::string>& args,
   if (::access(file->c_str(), R_OK) != 0)
     return failed_request(with, "Error opening snapshot file",
                           {errc::io, "open " + *file + ": " + std::strerror(errno)});
-  if (const auto done = client.upload("/v1/snapshot", *file); !done)
+  const auto source = open_snapshot_source(*file, with);
+  if (!source)
+    return failed_request(with, "Error restoring snapshot", source.error());
+  const auto& report = source->consul;
+  if (report && !report->blockers.empty() && !allow_incomplete)
+    return failed_request(with, "Error restoring snapshot", storage::consul::refusal_of(*report));
+  if (report) {
+    for (const auto& blocker : report->blockers)
+      with.err("Warning: " + blocker + "\n");
+    with.err(fmt::format("Verified the Consul snapshot of index {}; restoring it\n",
+                         report->source.index()));
+  }
+  if (const auto done = client.upload("/v1/snapshot", source->path); !done)
     return failed_request(with, "Error restoring snapshot", done.error());
-  with.out("Restored snapshot\n");
+  const bool is_whole = !report || (report->warnings.empty() && report->blockers.empty());
+  with.out(is_whole ? "Restored snapshot\n" : "Restored snapshot, with the warnings above\n");
   return 0;
 }
 

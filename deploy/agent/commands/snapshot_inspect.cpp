@@ -9,6 +9,7 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include "deploy/agent/commands/snapshot_source.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/table.hpp"
 #include "messages/text/utf8.hpp"
@@ -180,11 +181,16 @@ int inspect_snapshot(const command& self, const std::vector<std::string>& args,
     with.err(fmt::format("Unknown format: {}\n", options.format));
     return 1;
   }
-  auto file = archive_reader::open(*name);
+  const auto source = open_snapshot_source(*name, with);
+  auto file = source ? archive_reader::open(source->path) : source.error();
   const auto keys = file ? keys_in(**file, options) : result<std::vector<totals>>(file.error());
   if (!keys)
     return failed_request(with, "Error reading snapshot", keys.error());
-  const auto& facts = (*file)->facts();
+  const auto& facts = source->consul ? source->consul->source : (*file)->facts();
+  if (source->consul) {
+    for (const auto& blocker : source->consul->blockers)
+      with.err("Needs -allow-incomplete to restore: " + blocker + "\n");
+  }
   std::vector<totals> tables;
   for (const auto& one : facts.tables())
     tables.push_back({one.name(), one.count(), one.size()});
@@ -204,7 +210,8 @@ int decode_snapshot(const command& self, const std::vector<std::string>& args,
   const auto name = file_argument(flags.rest(), with);
   if (!name)
     return 1;
-  auto file = archive_reader::open(*name);
+  const auto source = open_snapshot_source(*name, with);
+  auto file = source ? archive_reader::open(source->path) : source.error();
   if (!file)
     return failed_request(with, "Error reading snapshot", file.error());
   for (;;) {

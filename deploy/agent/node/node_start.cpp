@@ -420,9 +420,10 @@ void node::parts::start_events() {
 }
 
 void node::parts::start_restorer() {
-  restorer = actors::snapshots::spawn_state_restorer(
-      *system,
-      {.router = routers.front(), .new_id = random_uuid, .unix_now_ns = actors::unix_now_ns});
+  restorer = actors::snapshots::spawn_state_restorer(*system, {.router = routers.front(),
+                                                               .new_id = random_uuid,
+                                                               .unix_now_ns = actors::unix_now_ns,
+                                                               .data_dir = directory->path()});
 }
 
 void node::parts::start_leaves() {

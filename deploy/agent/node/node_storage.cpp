@@ -38,8 +38,8 @@ result<void> refuse_consuls_state(const fs::path& data_dir) {
   return failure{
       messages::errc::conflict,
       fmt::format(
-          "{} holds the state of a Consul server, which only Consul can read: migrate the keys "
-          "with `consul kv export` there and `consul kv import` here, and move that directory away",
+          "{} holds the state of a Consul server, which only Consul can read: run `consul snapshot "
+          "save` there, move that directory away, and run `troupe snapshot restore` here",
           theirs.string())};
 }
 

@@ -138,9 +138,12 @@ void restore_now(gateway& self, exchange& what) {
   self.request(self.needs().restorer, caf::infinite, std::move(order))
       .then(
           // The file has to stay until then, also if the client is gone.
-          [&self, ticket, file = what.stored_body](const m::Done&) {
+          [&self, ticket, file = what.stored_body](const m::RestoreReport& report) {
+            std::string text;
+            for (const auto& warning : report.warnings())
+              text += "Warning: " + warning + "\n";
             if (auto* waiting = self.take(ticket))
-              self.respond(*waiting, empty_response());
+              self.respond(*waiting, text.empty() ? empty_response() : text_response(200, text));
           },
           [&self, ticket, file = what.stored_body](const caf::error& why) {
             if (auto* waiting = self.take(ticket))

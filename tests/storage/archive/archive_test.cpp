@@ -130,13 +130,12 @@ TEST_F(archive, of_anything_else_is_refused_in_consuls_words) {
             "failed to read snapshot file: missing archive member meta.json");
 }
 
-TEST_F(archive, of_consul_names_the_way_to_take_its_keys_along) {
+TEST_F(archive, of_consul_names_the_commands_that_read_it) {
   const std::string theirs =
       R"({"Version":1,"ID":"2-13-1603221729747","Index":13,"Term":2,"Peers":"ka4xMjc=","Size":4471})";
   const auto told = why(packed(tar_of("meta.json", theirs) + tar_of("state.bin", "\x82")));
   EXPECT_NE(told.find("a Consul snapshot"), std::string::npos) << told;
-  EXPECT_NE(told.find("kv export"), std::string::npos) << told;
-  EXPECT_NE(told.find("kv import"), std::string::npos) << told;
+  EXPECT_NE(told.find("snapshot restore"), std::string::npos) << told;
 }
 
 TEST_F(archive, that_is_cut_off_or_damaged_anywhere_is_refused) {

@@ -1,0 +1,24 @@
+// The file that a snapshot command reads: troupe's own, or a Consul snapshot converted in TMPDIR.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+
+#include "actors/runtime/nameless_file.hpp"
+#include "gateway/cli/command.hpp"
+#include "storage/consul_snapshot/convert.hpp"
+
+namespace troupe::agent {
+
+struct snapshot_source {
+  std::filesystem::path path;  // in troupe's format
+  std::optional<actors::nameless_file> converted;
+  std::optional<storage::consul::conversion_report> consul;
+};
+
+// Prints the progress of a conversion, and its warnings.
+messages::result<snapshot_source> open_snapshot_source(const std::string& file,
+                                                       const gateway::cli::terminal& with);
+
+}  // namespace troupe::agent

@@ -1,0 +1,54 @@
+// Converts a snapshot of Consul into one of troupe, which is then restored like any other.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "messages/cluster/restore.pb.h"
+#include "messages/result.hpp"
+
+namespace troupe::storage {
+
+namespace index_names {
+
+// Only in a converted snapshot; its restore removes it.
+inline const std::string converted = "converted-from-consul";
+
+}  // namespace index_names
+
+namespace consul {
+
+struct conversion_options {
+  std::filesystem::path scratch;  // needs room for the state, in a file without a name
+  std::int64_t unix_now_ns = 0;
+  std::function<void(int percent)> on_progress = {};  // every tenth of a large snapshot
+  std::function<messages::result<void>()> may_go_on = {};
+};
+
+struct conversion_report {
+  // Consul's meta.json; `tables` are the record types, by Consul's names.
+  messages::ArchiveFacts source;
+  // What was left out or changed, each with its count.
+  std::vector<std::string> warnings;
+  // The same, where the loss changes who has access or breaks certificates. Only an operator may
+  // accept these.
+  std::vector<std::string> blockers;
+};
+
+// By its meta.json alone.
+bool is_snapshot(const std::filesystem::path& file);
+
+// Reads the file once, one record at a time, and verifies its checksums before it writes the
+// archive to `descriptor`.
+messages::result<conversion_report> convert(const std::filesystem::path& file, int descriptor,
+                                            const conversion_options& options);
+
+// Names the blockers, and how to accept them.
+messages::failure refusal_of(const conversion_report& report);
+
+}  // namespace consul
+
+}  // namespace troupe::storage

@@ -1,0 +1,124 @@
+// Keys, sessions, prepared queries, autopilot's configuration and config entries.
+#include <utility>
+
+#include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/entry_rules.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "storage/cluster/tables.hpp"
+#include "storage/config_entry/entry_links.hpp"
+#include "storage/config_entry/tables.hpp"
+#include "storage/consul_snapshot/importer.hpp"
+#include "storage/kv/kv_folders.hpp"
+#include "storage/kv/tables.hpp"
+#include "storage/prepared_query/query_rows.hpp"
+#include "storage/session/session_rows.hpp"
+
+namespace troupe::storage::consul {
+
+using messages::result;
+namespace config_entries = messages::config_entries;
+
+namespace {
+
+// The record is a string of two values, the kind and a request. A proxy-defaults entry is a string
+// once more.
+result<std::pair<std::string, value>> unwrap_entry(value record) {
+  decoder outer(std::move(record.bytes));
+  auto kind = outer.next();
+  auto request = kind ? outer.next() : kind.error();
+  if (!request)
+    return request.error();
+  auto entry = request->take("Entry");
+  auto unwrapped = entry.is == value::kind::bytes ? decoder(std::move(entry.bytes)).next()
+                                                  : result<value>(std::move(entry));
+  if (!unwrapped)
+    return unwrapped.error();
+  return std::pair(std::move(kind->bytes), *std::move(unwrapped));
+}
+
+void store_entry(importer& to, const messages::ConfigEntry& entry) {
+  const auto kind = config_entries::kind_of(entry);
+  const auto name = config_entries::name_of(entry);
+  if (const auto valid = config_entries::check(entry); !valid)
+    to.warnings.add(kind + " " + messages::go_quote(name) +
+                    " is kept, but writing it again would fail: " + valid.error().detail);
+  to.txn().put<config_entry_table>(config_entry_table::key(kind, name), entry);
+  add_entry_links(to.txn(), entry);
+  to.batch->bump(index_names::config_entries);
+}
+
+}  // namespace
+
+result<void> import_key(importer& to, value record) {
+  messages::KvEntry row;
+  if (const auto kept = to.fill(std::exchange(record, {}), row, "KV entry"); !kept || !*kept)
+    return kept ? result<void>() : kept.error();
+  if (row.key().empty()) {
+    to.warnings.add("KV entry with an empty key: left out");
+    return {};
+  }
+  to.txn().put<kv_table>(kv_table::key(row.key()), row);
+  note_written_key(to.txn(), row.key(), to.batch->log_index());
+  if (!row.session().empty())
+    to.txn().put<kv_by_session_table>(kv_by_session_table::key(row.session(), row.key()), {});
+  to.batch->bump(index_names::kv);
+  return {};
+}
+
+result<void> import_session(importer& to, value record) {
+  messages::Session row;
+  if (const auto kept = to.fill(std::exchange(record, {}), row, "session"); !kept || !*kept)
+    return kept ? result<void>() : kept.error();
+  if (row.id().empty())
+    return missing("ID");
+  put_session(*to.batch, row);
+  return {};
+}
+
+result<void> import_query(importer& to, value record) {
+  messages::PreparedQuery row;
+  if (const auto kept = to.fill(std::exchange(record, {}), row, "prepared query"); !kept || !*kept)
+    return kept ? result<void>() : kept.error();
+  if (row.id().empty())
+    return missing("ID");
+  put_query(*to.batch, std::nullopt, row);
+  return {};
+}
+
+result<void> import_autopilot(importer& to, value record) {
+  messages::AutopilotConfiguration row;
+  if (const auto kept = to.fill(std::exchange(record, {}), row, "autopilot"); !kept || !*kept)
+    return kept ? result<void>() : kept.error();
+  to.txn().put<autopilot_table>("current", row);
+  to.batch->bump(index_names::autopilot);
+  return {};
+}
+
+result<void> import_config_entry(importer& to, value record) {
+  auto unwrapped = unwrap_entry(std::move(record));
+  if (!unwrapped)
+    return unwrapped.error();
+  auto& [name, fields] = *unwrapped;
+  // Both are derived from other entries.
+  fields.take("Status");
+  if (name == "bound-api-gateway")
+    return {};
+  const auto* kind = config_entries::find_kind(name);
+  if (kind == nullptr) {
+    to.blockers.add("config entry of the unsupported kind " + messages::go_quote(name) +
+                    ": left out");
+    return {};
+  }
+  messages::ConfigEntry entry;
+  auto& definition = *messages::ConfigEntry::GetReflection()->MutableMessage(&entry, kind->field);
+  if (const auto kept = to.fill(fields, definition, name, risk::access); !kept || !*kept)
+    return kept ? result<void>() : kept.error();
+  config_entries::with_definition(entry,
+                                  [&](auto& each) { each.set_kind(std::string(kind->name)); });
+  if (config_entries::name_of(entry).empty())
+    return missing("Name");
+  store_entry(to, entry);
+  return {};
+}
+
+}  // namespace troupe::storage::consul
