@@ -4,9 +4,11 @@
 
 #include <fmt/core.h>
 
+#include "actors/proxy_config/proxyless_builder.hpp"
 #include "actors/rpc/cache/request_key.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/mesh/proxyless.hpp"
 
 namespace troupe::actors::proxy_config {
 
@@ -145,8 +147,10 @@ void proxy_config_core::rebuild(subscriber_id id, time_point now) {
   const auto* record = entry.record ? &*entry.record : find_local(entry.proxy_id);
   recording_source source(watches_, entry.token, id);
   ++builds_;
+  const auto build =
+      record != nullptr && m::is_proxyless(*record) ? build_proxyless_config : build_config;
   auto built = record == nullptr ? m::result<m::ProxyConfig>(entry.missing)
-                                 : build_config(*record, agent_, entry.config.get(), source);
+                                 : build(*record, agent_, entry.config.get(), source);
   keep_watches(id, source.take_used());
   if (!built) {
     entry.config = nullptr;

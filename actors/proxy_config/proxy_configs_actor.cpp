@@ -20,6 +20,7 @@
 #include "actors/prepared_query/requests.hpp"
 #include "actors/proxy_config/proxy_config_core.hpp"
 #include "actors/runtime/access_changes.hpp"
+#include "actors/runtime/acl_outage.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
@@ -27,6 +28,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/telemetry/metrics.hpp"
+#include "messages/mesh/proxyless.hpp"
 
 namespace troupe::actors::proxy_config {
 
@@ -94,7 +96,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     const auto* record =
         query.has_service() ? &query.service() : core_.find_local(query.proxy_id());
     if (record != nullptr)
-      admit(query, identity_of(*record), response);
+      admit(query, *record, response);
     else
       ask_registry(query, response);
     return response;
@@ -111,10 +113,13 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     request(needs_.registry, caf::infinite, std::move(lookup))
         .then(
             [this, query, response](const m::LocalService& found) mutable {
-              if (found.service().kind() == "connect-proxy")
-                admit(query, found.service().proxy().destination_service_name(), response);
-              else if (found.service().kind().ends_with("-gateway"))
-                admit(query, found.service().service(), response);
+              const auto& kind = found.service().kind();
+              m::NodeService record;
+              record.set_kind(kind);
+              record.set_service(found.service().service());
+              *record.mutable_proxy() = found.service().proxy();
+              if (kind == "connect-proxy" || kind.ends_with("-gateway"))
+                admit(query, record, response);
               else
                 response.deliver(to_caf(unknown_proxy(query.proxy_id())));
             },
@@ -124,15 +129,18 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
             });
   }
 
-  m::result<void> may_act_for(const m::RequestContext& caller, const std::string& service) const {
-    const auto allowed =
-        authorize(needs_.access, caller, resource::service, service, access::write);
+  // A proxyless client gets no secret, and only what its token may read.
+  m::result<void> may_act_for(const m::RequestContext& caller, const m::NodeService& proxy) const {
+    const auto allowed = m::is_proxyless(proxy)
+                             ? identify(needs_.access, caller)
+                             : authorize(needs_.access, caller, resource::service,
+                                         identity_of(proxy), access::write);
     return allowed ? allowed : unless_outage(allowed.error());
   }
 
-  void admit(const m::ProxyConfigQuery& query, const std::string& service, promise& response) {
+  void admit(const m::ProxyConfigQuery& query, const m::NodeService& proxy, promise& response) {
     const auto& caller = query.context();
-    if (const auto allowed = may_act_for(caller, service); !allowed) {
+    if (const auto allowed = may_act_for(caller, proxy); !allowed) {
       response.deliver(to_caf(allowed.error()));
       return;
     }
@@ -185,8 +193,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   // Authorized again: the token may have expired, or the proxy may now stand for another service.
   void deliver(query_id id, const m::result<config_ptr>& config) {
     auto [response, caller] = take(id);
-    const auto allowed = config ? may_act_for(caller, identity_of((*config)->service()))
-                                : m::result<void>(config.error());
+    const auto allowed =
+        config ? may_act_for(caller, (*config)->service()) : m::result<void>(config.error());
     if (!allowed) {
       response.deliver(to_caf(allowed.error()));
       return;

@@ -4,14 +4,9 @@
 #include <variant>
 
 #include "actors/rpc/cache/request_key.hpp"
+#include "actors/runtime/acl_outage.hpp"
 
 namespace troupe::actors::proxy_config {
-
-m::failure unless_outage(m::failure why) {
-  if (why.code == m::errc::forbidden && why.detail.find("acl.down_policy") != std::string::npos)
-    why.code = m::errc::unavailable;
-  return why;
-}
 
 watch_id watch_table::subscribe(watch_request request, const std::string& token,
                                 subscriber_id subscriber) {

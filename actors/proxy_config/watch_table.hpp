@@ -30,10 +30,6 @@ struct watch_response {
   std::uint64_t index = 0;
 };
 
-// A denial by acl.down_policy says nothing about the token, and proxies must outlast an outage: it
-// becomes errc::unavailable.
-m::failure unless_outage(m::failure why);
-
 class watch_table {
  public:
   // Prepared queries do not block.

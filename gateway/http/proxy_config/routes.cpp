@@ -1,8 +1,10 @@
 // /v1/agent/connect/proxy: a proxy's whole configuration, as a blocking query by ?version.
+// /v1/agent/connect/xds: the state of the xDS streams.
 #include <string>
 
 #include "gateway/http/route_table.hpp"
 #include "messages/mesh/proxy_config.pb.h"
+#include "messages/mesh/xds_status.pb.h"
 
 namespace troupe::gateway::routing {
 
@@ -63,6 +65,26 @@ struct proxy_config_endpoint {
   }
 };
 
+struct xds_status_endpoint {
+  using message = m::XdsStatusQuery;
+  using reply = m::XdsStatus;
+  static constexpr auto ask = target::xds;
+
+  static m::result<message> parse(api_request& http) {
+    message query;
+    *query.mutable_context() = caller_of(http);
+    query.set_proxy_id(std::string(http.value("proxy")));
+    return query;
+  }
+
+  static api_response render(reply& found, const api_request& http) {
+    auto response = array_response(found.streams(), http);
+    if (found.filtered())
+      response.header("X-Consul-Results-Filtered-By-ACLs", "true");
+    return response;
+  }
+};
+
 using posted_proxy_config = proxy_config_endpoint<true>;
 using local_proxy_config = proxy_config_endpoint<false>;
 
@@ -70,6 +92,7 @@ using local_proxy_config = proxy_config_endpoint<false>;
 constexpr route routes[] = {
     {"/v1/agent/connect/proxy", {{post<posted_proxy_config>}}},
     {"/v1/agent/connect/proxy/", {{get<local_proxy_config>}}},
+    {"/v1/agent/connect/xds", {{get<xds_status_endpoint>}}},
 };
 // clang-format on
 

@@ -1,0 +1,541 @@
+#include "gateway/xds/ads/ads_actor.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <deque>
+#include <map>
+#include <memory>
+#include <set>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include <caf/actor_clock.hpp>
+
+#include "actors/acl/requests.hpp"
+#include "actors/catalog/requests.hpp"
+#include "actors/runtime/access_changes.hpp"
+#include "actors/runtime/acl_outage.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "gateway/xds/ads/ads_stream.hpp"
+#include "gateway/xds/ads/catalog_records.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/mesh/proxyless.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::gateway::xds {
+
+namespace {
+
+namespace m = messages;
+using namespace std::chrono_literals;
+
+// Apart from the tickets of the gateways' lanes, the request cache and the proxies' watches.
+constexpr std::uint64_t ads_tickets = (std::uint64_t{255} << 56) | (std::uint64_t{1} << 51);
+// Then the thread's connections have their turn.
+constexpr std::size_t builds_per_turn = 16;
+constexpr auto ads_tick_interval = 1s;
+// A burst of ACL changes costs one review of the tokens.
+constexpr auto review_delay = 20ms;
+// A follower may not have applied a registration yet.
+constexpr auto registration_grace = 1s;
+
+using ads_handle = caf::typed_actor<caf::replies_to<m::XdsStatusQuery>::with<m::XdsStatus>,
+                                    caf::reacts_to<m::XdsAccessChanged>>;
+
+class ads final : public actors::io_actor<ads_handle> {
+ public:
+  ads(caf::actor_config& config, actors::io_thread& thread, ads_needs needs)
+      : io_actor(config, thread), needs_(std::move(needs)) {
+    register_stream_metrics();
+  }
+
+  behavior_type make_behavior() override {
+    access_changes_ = actors::send_on_change<m::XdsAccessChanged>(needs_.access, this);
+    return {
+        // From the gateway.
+        [this](const m::XdsStatusQuery& query) { return on_status(query); },
+        [this](const m::XdsAccessChanged&) {
+          once(is_review_due_, review_delay, &ads::review_tokens);
+        },
+    };
+  }
+
+  void on_exit() override {
+    has_exited_ = true;
+    access_changes_.reset();
+    streams_.clear();
+    needs_ = {};
+  }
+
+  // -- from the calls' handlers --
+
+  stream_id open(grpc::call& call, protocol_variant variant) {
+    if (has_exited_) {
+      call.finish({grpc::status_code::unavailable, "the agent is shutting down"});
+      return 0;
+    }
+    streams_.try_emplace(++last_id_, call, variant);
+    once(is_tick_due_, ads_tick_interval, &ads::on_tick);
+    return last_id_;
+  }
+
+  void on_message(stream_id id, std::string_view message) {
+    auto* entry = find(id);
+    if (entry == nullptr)
+      return;
+    if (const auto taken = entry->stream.on_message(message); !taken)
+      return end(id, taken.error());
+    if (entry->phase == stage::opened)
+      return begin(id, *entry);
+    if (entry->stream.client().is_proxyless && entry->phase != stage::resolving_token)
+      follow_services(id, *entry);
+    flush(id);
+  }
+
+  void flush(stream_id id) {
+    auto* entry = find(id);
+    if (entry == nullptr || entry->awaits_services)
+      return;
+    if (entry->stream.flush(now()))
+      waiting_.insert(id);
+  }
+
+  // Sends nothing: a handler may be destroyed while the node shuts down.
+  void forget(stream_id id) {
+    const auto* entry = find(id);
+    if (entry == nullptr)
+      return;
+    if (entry->ticket != 0)
+      cancelled_.push_back(entry->ticket);
+    catalog_.unsubscribe(entry->stream.client().node_name, id);
+    if (const auto held = tokens_.find(entry->token); held != tokens_.end()) {
+      held->second.streams.erase(id);
+      if (held->second.streams.empty())
+        tokens_.erase(held);
+    }
+    streams_.erase(id);
+  }
+
+ private:
+  enum class stage : std::uint8_t { opened, resolving_token, finding_record, following };
+  struct served {
+    served(grpc::call& call, protocol_variant variant) : stream(call, variant) {}
+
+    ads_stream stream;
+    stage phase = stage::opened;
+    std::string token;
+    record_ptr record;                  // null for a local proxy
+    std::vector<std::string> services;  // of a proxyless client, as in `record`
+    bool awaits_services = false;       // else it would be told that a new one does not exist
+    std::string version;
+    std::uint64_t ticket = 0;  // of the current query; a response to any other one is outdated
+    ads_stream::time_point began;
+  };
+  struct token_use {
+    std::set<stream_id> streams;
+    actors::caller_ptr reviewed;
+    bool is_resolving = false;
+  };
+  struct due_build {
+    stream_id id = 0;
+    std::uint64_t ticket = 0;
+    m::ProxyConfigs found;
+  };
+
+  caf::result<m::XdsStatus> on_status(const m::XdsStatusQuery& query) {
+    const auto who = caller_with_token(query.context().token());
+    if (!who)
+      return actors::to_caf(who.error());
+    m::XdsStatus out;
+    for (const auto& [id, entry] : streams_) {
+      if (!entry.stream.is_admitted() ||
+          (!query.proxy_id().empty() && query.proxy_id() != entry.stream.client().id))
+        continue;
+      if (!*who || entry.stream.is_visible_to(**who))
+        *out.add_streams() = entry.stream.status(needs_.node);
+      else
+        out.set_filtered(actors::is_named(**who));
+    }
+    return out;
+  }
+
+  void on_tick() {
+    const bool had_streams = !streams_.empty();
+    for (const auto ticket : std::exchange(cancelled_, {}))
+      cancel(needs_.configs, ticket);
+    review_tokens();
+    catalog_.retry_failed();
+    watch_catalog();
+    for (const auto id : std::exchange(retrying_, {}))
+      advance(id);
+    for (const auto id : std::exchange(waiting_, {}))
+      flush(id);
+    if (had_streams)
+      once(is_tick_due_, ads_tick_interval, &ads::on_tick);
+  }
+
+  // -- tokens --
+
+  // Null: there is no access control.
+  m::result<actors::caller_ptr> caller_with_token(const std::string& token) const {
+    if (!needs_.access)
+      return actors::caller_ptr();
+    m::RequestContext context;
+    context.set_token(token);
+    return needs_.access->find(context);
+  }
+
+  // A client agent asks its servers; a server catches up with the leader or the primary datacenter.
+  void resolve(const std::string& token, const std::function<void()>& then) {
+    const auto on_rights = [then](const m::AclRights&) { then(); };
+    const auto on_error = [then](const caf::error&) { then(); };
+    m::AclRightsQuery query;
+    query.mutable_context()->set_token(token);
+    query.mutable_context()->set_rate_exempt(true);  // no rate limit may delay a revocation
+    if (needs_.access->wants_to_be_told()) {
+      query.mutable_options()->mutable_cache()->set_must_revalidate(true);
+      request(needs_.cache, caf::infinite, std::move(query)).then(on_rights, on_error);
+    } else {
+      request(needs_.router, caf::infinite, std::move(query)).then(on_rights, on_error);
+    }
+  }
+
+  // Also once a second: nobody announces that a token has expired.
+  void review_tokens() {
+    if (!needs_.access)
+      return;
+    std::vector<std::string> known;
+    for (auto& [token, use] : tokens_) {
+      if (use.is_resolving)
+        continue;
+      use.is_resolving = needs_.access->needs_resolution(token);
+      if (use.is_resolving)
+        resolve(token, [this, secret = token] { review(secret); });
+      else if (const auto who = caller_with_token(token); !who || *who != use.reviewed)
+        known.push_back(token);
+    }
+    for (const auto& token : known)
+      review(token);
+  }
+
+  void review(const std::string& token) {
+    const auto held = tokens_.find(token);
+    if (held == tokens_.end())
+      return;
+    const auto who = caller_with_token(token);
+    held->second.is_resolving = false;
+    held->second.reviewed = who ? *who : nullptr;
+    for (const auto id : std::set(held->second.streams))
+      is_authorized(id, who);
+  }
+
+  // False: the stream has ended, or the servers cannot be asked.
+  bool is_authorized(stream_id id, const m::result<actors::caller_ptr>& who) {
+    auto* entry = find(id);
+    if (entry == nullptr)
+      return false;
+    const auto allowed = who ? entry->stream.admit(who->get()) : m::result<void>(who.error());
+    if (allowed)
+      return true;
+    if (const auto why = actors::unless_outage(allowed.error()); why.code == m::errc::forbidden)
+      end(id, why);
+    return false;
+  }
+
+  // -- from the first request to the first query --
+
+  void begin(stream_id id, served& entry) {
+    entry.phase = stage::resolving_token;
+    entry.began = now();
+    entry.token = entry.stream.presented_token();
+    if (entry.token.empty() && needs_.tokens)
+      entry.token = needs_.tokens->get(actors::agent_token::default_);
+    const auto proceed = [this, id] {
+      auto* resolved = find(id);
+      if (resolved == nullptr)
+        return;
+      resolved->phase = stage::finding_record;
+      tokens_[resolved->token].streams.insert(id);
+      advance(id);
+    };
+    if (needs_.access &&
+        (needs_.access->needs_resolution(entry.token) || !caller_with_token(entry.token)))
+      resolve(entry.token, proceed);
+    else
+      proceed();
+  }
+
+  void advance(stream_id id) {
+    auto* entry = find(id);
+    if (entry == nullptr)
+      return;
+    if (entry->phase == stage::following)
+      return entry->ticket == 0 ? poll(id, *entry) : void();
+    if (!is_authorized(id, caller_with_token(entry->token)))
+      return retry_later(id);
+    const auto& client = entry->stream.client();
+    if (client.is_proxyless)
+      return follow_services(id, *entry);
+    if (client.node_name.empty() || m::folded(client.node_name) == m::folded(needs_.node))
+      return find_local(id, client.id);
+    if (!needs_.is_server)
+      return end(id, {m::errc::conflict, "node.metadata.node_name names another node, " +
+                                             m::go_quote(client.node_name) +
+                                             "; only a server configures its proxies"});
+    catalog_.subscribe(client.node_name, client.id, id);
+    watch_catalog();
+    on_catalog_change(id);
+  }
+
+  void find_local(stream_id id, const std::string& proxy_id) {
+    auto lookup = actors::as_this_node<m::LocalServiceQuery>();
+    lookup.set_service_id(proxy_id);
+    request(needs_.registry, caf::infinite, std::move(lookup))
+        .then([this, id](const m::LocalService& found) { follow(id, found.service()); },
+              [this, id, proxy_id](const caf::error& error) {
+                auto why = actors::from_caf(error);
+                if (why.code == m::errc::not_found)
+                  why.detail = "no proxy with the service ID " + m::go_quote(proxy_id) +
+                               " is registered on this agent";
+                end(id, why);
+              });
+  }
+
+  void watch_catalog() {
+    for (const auto ticket : catalog_.take_cancelled())
+      cancel(needs_.router, ticket);
+    for (auto& query : catalog_.take_queries()) {
+      const auto node = query.node();
+      const auto ticket = query.context().ticket();
+      request(needs_.router, caf::infinite, std::move(query))
+          .then(
+              [this, node, ticket](m::NodeServices& response) {
+                for (const auto id : catalog_.on_response(node, ticket, std::move(response)))
+                  on_catalog_change(id);
+                watch_catalog();
+              },
+              [this, node, ticket](const caf::error&) { catalog_.on_failure(node, ticket); });
+    }
+  }
+
+  void on_catalog_change(stream_id id) {
+    auto* entry = find(id);
+    if (entry == nullptr)
+      return;
+    const auto& client = entry->stream.client();
+    const auto record = entry->record = catalog_.find(client.node_name, client.id);
+    if (record)
+      return follow(id, *record);
+    if (entry->phase == stage::finding_record &&
+        (!catalog_.knows(client.node_name) || now() < entry->began + registration_grace))
+      return retry_later(id);
+    end(id,
+        {m::errc::not_found, "no proxy with the service ID " + m::go_quote(client.id) +
+                                 " is registered on the node " + m::go_quote(client.node_name)});
+  }
+
+  template <class Record>
+  static m::result<void> take_identity(ads_stream& stream, const Record& record) {
+    return stream.identify_as(record.kind(), record.kind() == "connect-proxy"
+                                                 ? record.proxy().destination_service_name()
+                                                 : record.service());
+  }
+
+  // The token is checked first, so that a refusal reveals nothing more about the service.
+  template <class Record>
+  void follow(stream_id id, const Record& record) {
+    auto* entry = find(id);
+    if (entry == nullptr)
+      return;
+    const auto is_served = take_identity(entry->stream, record);
+    if (!is_authorized(id, caller_with_token(entry->token)) && find(id) == nullptr)
+      return;
+    if (!is_served)
+      return end(id, is_served.error());
+    poll(id, *entry);
+  }
+
+  void follow_services(stream_id id, served& entry) {
+    auto services = entry.stream.wanted_services();
+    if (services == entry.services)
+      return;
+    entry.services = std::move(services);
+    entry.record = std::make_shared<const m::NodeService>(m::proxyless_record(entry.services));
+    entry.awaits_services = true;
+    if (is_authorized(id, caller_with_token(entry.token)) || find(id) != nullptr)
+      poll(id, entry);
+  }
+
+  // -- configurations --
+
+  // The configs actor authorizes each query and each response itself.
+  void poll(stream_id id, served& entry) {
+    if (entry.ticket != 0)
+      cancel(needs_.configs, entry.ticket);
+    entry.phase = stage::following;
+    entry.ticket = ++last_ticket_;
+    m::ProxyConfigQuery query;
+    query.mutable_context()->set_token(entry.token);
+    query.mutable_context()->set_ticket(entry.ticket);
+    query.set_hash(entry.version);
+    if (entry.record)
+      *query.mutable_service() = *entry.record;
+    else
+      query.set_proxy_id(entry.stream.client().id);
+    request(needs_.configs, caf::infinite, std::move(query))
+        .then(
+            [this, id, ticket = entry.ticket](m::ProxyConfigs& found) {
+              builds_.push_back({id, ticket, std::move(found)});
+              once(is_build_due_, 0s, &ads::build_some);
+            },
+            [this, id, ticket = entry.ticket](const caf::error& why) {
+              on_failure(id, ticket, actors::from_caf(why));
+            });
+  }
+
+  served* take_query(stream_id id, std::uint64_t ticket) {
+    auto* entry = find(id);
+    if (entry == nullptr || entry->ticket != ticket)
+      return nullptr;
+    entry->ticket = 0;
+    return entry;
+  }
+
+  void build_some() {
+    for (std::size_t built = 0; built < builds_per_turn && !builds_.empty(); ++built) {
+      const auto due = std::move(builds_.front());
+      builds_.pop_front();
+      if (auto* entry = take_query(due.id, due.ticket))
+        on_config(due.id, *entry, due.found.config());
+    }
+    if (!builds_.empty())
+      once(is_build_due_, 0s, &ads::build_some);
+  }
+
+  void on_config(stream_id id, served& entry, const m::ProxyConfig& config) {
+    if (!entry.stream.client().is_proxyless) {
+      if (const auto is_served = take_identity(entry.stream, config.service()); !is_served)
+        return end(id, is_served.error());
+    }
+    if (!entry.stream.is_admitted() && !is_authorized(id, caller_with_token(entry.token)))
+      return retry_later(id);
+    if (std::exchange(entry.version, config.version()) != config.version())
+      entry.stream.apply(config, pool_);
+    entry.awaits_services = false;
+    poll(id, entry);
+    flush(id);
+  }
+
+  void on_failure(stream_id id, std::uint64_t ticket, const m::failure& why) {
+    auto* entry = take_query(id, ticket);
+    if (entry == nullptr)
+      return;
+    if (why.code == m::errc::forbidden || why.code == m::errc::not_found ||
+        why.code == m::errc::too_many_requests)
+      return end(id, why);
+    entry->version.clear();
+    entry->stream.on_no_config(why, pool_);
+    retry_later(id);
+    flush(id);
+  }
+
+  // -- helpers --
+
+  served* find(stream_id id) {
+    const auto found = streams_.find(id);
+    return found == streams_.end() ? nullptr : &found->second;
+  }
+
+  void retry_later(stream_id id) { retrying_.insert(id); }
+
+  void end(stream_id id, const m::failure& why) {
+    if (auto* entry = find(id))
+      entry->stream.finish(why);
+    forget(id);
+  }
+
+  template <class Handle>
+  void cancel(const Handle& at, std::uint64_t ticket) {
+    m::CancelQuery message;
+    message.set_ticket(ticket);
+    send(at, std::move(message));
+  }
+
+  // Runs `step` after the delay, unless it is already due.
+  void once(bool& is_due, std::chrono::nanoseconds delay, void (ads::*step)()) {
+    if (std::exchange(is_due, true))
+      return;
+    auto work = [this, alive = caf::strong_actor_ptr(ctrl()), &is_due, step] {
+      is_due = false;
+      if (!has_exited_)
+        (this->*step)();
+    };
+    if (delay == 0s)
+      home().post(std::move(work));
+    else
+      home().post_after(delay, std::move(work));
+  }
+
+  ads_stream::time_point now() const { return system().clock().now(); }
+
+  ads_needs needs_;
+  actors::access_control::subscription access_changes_;
+  resource_pool pool_;
+  catalog_records catalog_{ads_tickets};
+  std::map<stream_id, served> streams_;
+  std::unordered_map<std::string, token_use> tokens_;
+  std::deque<due_build> builds_;
+  std::set<stream_id> retrying_;
+  std::set<stream_id> waiting_;  // for an ACK
+  std::vector<std::uint64_t> cancelled_;
+  stream_id last_id_ = 0;
+  std::uint64_t last_ticket_ = ads_tickets;
+  bool is_tick_due_ = false;
+  bool is_review_due_ = false;
+  bool is_build_due_ = false;
+  bool has_exited_ = false;
+};
+
+class ads_call final : public grpc::call_handler {
+ public:
+  ads_call(std::shared_ptr<ads> service, grpc::call& call, protocol_variant variant)
+      : service_(std::move(service)), call_(call), id_(service_->open(call, variant)) {}
+  ~ads_call() override { service_->forget(id_); }
+  ads_call(const ads_call&) = delete;
+  ads_call& operator=(const ads_call&) = delete;
+
+  void on_message(std::string_view message) override { service_->on_message(id_, message); }
+  void on_half_close() override {
+    service_->forget(id_);
+    call_.finish({});
+  }
+  void on_writable() override { service_->flush(id_); }
+
+ private:
+  std::shared_ptr<ads> service_;
+  grpc::call& call_;
+  stream_id id_;
+};
+
+}  // namespace
+
+caf::actor spawn_ads(caf::actor_system& system, actors::io_thread& home, ads_needs needs,
+                     grpc::method_table& methods) {
+  const auto handle = system.spawn<ads>(std::ref(home), std::move(needs));
+  const std::shared_ptr<ads> service(
+      static_cast<ads*>(caf::actor_cast<caf::abstract_actor*>(handle)), [handle](ads*) {});
+  const auto method_for = [&service](protocol_variant variant) -> grpc::method {
+    return [service, variant](grpc::call& call) {
+      return std::make_unique<ads_call>(service, call, variant);
+    };
+  };
+  const std::string prefix = "/envoy.service.discovery.v3.AggregatedDiscoveryService/";
+  methods[prefix + "DeltaAggregatedResources"] = method_for(protocol_variant::delta);
+  methods[prefix + "StreamAggregatedResources"] = method_for(protocol_variant::sotw);
+  return caf::actor_cast<caf::actor>(handle);
+}
+
+}  // namespace troupe::gateway::xds

@@ -1,0 +1,70 @@
+// One xDS stream: its call, its protocol state, and what is reported of it.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/runtime/authorize.hpp"
+#include "gateway/grpc/call.hpp"
+#include "gateway/xds/ads/stream_core.hpp"
+#include "messages/mesh/proxy_config.pb.h"
+#include "messages/mesh/xds_status.pb.h"
+
+namespace troupe::gateway::xds {
+
+// So that they are listed before the first stream.
+void register_stream_metrics();
+
+class ads_stream {
+ public:
+  using time_point = stream_core::time_point;
+  static constexpr std::size_t proxyless_services_max = 1024;
+
+  ads_stream(grpc::call& call, protocol_variant variant);
+  ~ads_stream();
+  ads_stream(const ads_stream&) = delete;
+  ads_stream& operator=(const ads_stream&) = delete;
+
+  // A failure must end the stream.
+  messages::result<void> on_message(std::string_view message);
+  const client_node& client() const { return client_; }
+  // Empty: the client presents none.
+  std::string presented_token() const;
+  // The services that a proxyless client resolves.
+  std::vector<std::string> wanted_services() const;
+
+  // Takes the proxy's identity from its record. Fails for a kind that is not served.
+  messages::result<void> identify_as(const std::string& kind, const std::string& service);
+  // Whether `who` may have this stream. Once it succeeds, the call is kept open.
+  messages::result<void> admit(const actors::caller* who);
+  bool is_admitted() const { return is_admitted_; }
+
+  void apply(const messages::ProxyConfig& config, resource_pool& pool);
+  // The proxy keeps what it has, except its inbound listeners unless the cause is temporary.
+  void on_no_config(const messages::failure& why, resource_pool& pool);
+  // Sends what is due. True: something waits for an ACK, so call it again later.
+  bool flush(time_point now);
+  void finish(const messages::failure& why);
+
+  bool is_visible_to(const actors::caller& who) const;
+  messages::XdsStreamStatus status(const std::string& own_node) const;
+
+ private:
+  void set_problem(std::string problem, bool is_logged);
+
+  grpc::call& call_;
+  stream_core core_;
+  client_node client_;
+  std::string service_;  // empty: not known yet, or a proxyless client
+  std::string problem_;
+  std::set<std::string> warnings_;
+  std::int64_t connected_at_;
+  bool has_client_ = false;
+  bool is_gateway_ = false;
+  bool is_admitted_ = false;
+};
+
+}  // namespace troupe::gateway::xds
