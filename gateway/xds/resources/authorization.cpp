@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/runtime/http_text.hpp"
+#include "gateway/xds/resources/handshake_rules.hpp"
 #include "gateway/xds/resources/intention_rbac.hpp"
 #include "gateway/xds/resources/jwt_filter.hpp"
 #include "gateway/xds/resources/tls.hpp"
@@ -71,7 +72,7 @@ m::result<void> authorize_connections(const m::ProxyConfig& config, protected_se
   *filter.mutable_rules() = intention_rbac(config, service.intentions, rbac_scope::connections);
   prepend_discovered_filter("intentions.connections." + actors::percent_encoded(service.name),
                             filter, *chain.mutable_filters(), out);
-  return {};
+  return authorize_handshakes(config, service, chain, out);
 }
 
 m::result<void> authorize_requests(const m::ProxyConfig& config, protected_service service,

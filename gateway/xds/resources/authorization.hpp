@@ -15,7 +15,8 @@ struct protected_service {
 };
 
 // Each inserts filters at the front. Their rules are ECDS resources, so a new intention leaves the
-// listener and its connections as they are.
+// listener and its connections as they are. authorize_connections() comes after require_mtls() and
+// add_tcp_proxy(), whose settings it narrows.
 m::result<void> authorize_connections(const m::ProxyConfig& config, protected_service service,
                                       listener_v3::FilterChain& chain, resource_set& out);
 m::result<void> authorize_requests(const m::ProxyConfig& config, protected_service service,

@@ -30,19 +30,12 @@ void require_mesh_service(const std::string& trust_domain, Principal::Set& all) 
   add_identity_match(all).mutable_safe_regex()->set_regex(service_id_pattern);
 }
 
-// Consul's CA, whose certificates may still be in use, encodes fewer characters.
 void add_source_name(const std::string& name, bool in_any_case, Principal::Set& any) {
-  const std::set<std::string> spellings{actors::percent_encoded(name),
-                                        actors::percent_encoded(name, "$&+,:;=@")};
-  for (const auto& spelling : spellings) {
+  for (const auto& spelling : spellings_in_certificates(name)) {
     auto& match = add_identity_match(any);
     match.set_suffix("/svc/" + spelling);
     match.set_ignore_case(in_any_case);
   }
-}
-
-bool is_plain_allow(const m::Intention& intention) {
-  return intention.action() == "allow" && intention.permissions().empty() && !intention.has_jwt();
 }
 
 // Another spelling of a name escapes none of its intentions, and is allowed by none.
@@ -122,12 +115,25 @@ class policy_writer {
 
 }  // namespace
 
+bool is_plain_allow(const m::Intention& intention) {
+  return intention.action() == "allow" && intention.permissions().empty() && !intention.has_jwt();
+}
+
+bool has_local_source(const m::Intention& intention) {
+  return intention.source_peer().empty() && intention.source_sameness_group().empty();
+}
+
+// Consul's CA, whose certificates may still be in use, encodes fewer characters.
+std::set<std::string> spellings_in_certificates(const std::string& name) {
+  return {actors::percent_encoded(name), actors::percent_encoded(name, "$&+,:;=@")};
+}
+
 rbac_v3::RBAC intention_rbac(const m::ProxyConfig& config,
                              const google::protobuf::RepeatedPtrField<m::Intention>& intentions,
                              rbac_scope scope) {
   policy_writer policies(config, scope);
   for (const auto& intention : intentions) {
-    if (!intention.source_peer().empty() || !intention.source_sameness_group().empty())
+    if (!has_local_source(intention))
       continue;
     if (intention.source_name() == m::intentions::any_service)
       return std::move(policies).finish(&intention);

@@ -2,10 +2,18 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
+#include <string>
 
 #include "gateway/xds/resources/request_rules.hpp"
 
 namespace troupe::gateway::xds {
+
+// It allows whatever its source sends.
+bool is_plain_allow(const m::Intention& intention);
+bool has_local_source(const m::Intention& intention);
+// How a SPIFFE ID may spell the name of a service.
+std::set<std::string> spellings_in_certificates(const std::string& name);
 
 // Where there are only connections, an intention about requests denies.
 enum class rbac_scope : std::uint8_t { connections, requests };
