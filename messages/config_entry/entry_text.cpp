@@ -6,6 +6,7 @@
 
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/kinds.hpp"
+#include "messages/config_entry/kinds/jwt_provider.hpp"
 #include "messages/config_entry/kinds/service_intentions.hpp"
 #include "messages/hcl/fill.hpp"
 #include "messages/hcl/hcl.hpp"
@@ -72,6 +73,8 @@ result<ConfigEntry> read(const result<hcl::value>& from) {
   with_definition(*entry, [&](auto& definition) { filled = hcl::fill_weakly(*from, definition); });
   if (!filled)
     return filled.error();
+  if (entry->has_jwt_provider())
+    decode_inline_bytes(*entry->mutable_jwt_provider());
   // Only the legacy intention API assigns IDs.
   if (entry->has_service_intentions())
     drop_legacy_ids(*entry->mutable_service_intentions());

@@ -55,7 +55,9 @@ def test_connections_follow_intentions_and_outlive_their_changes(agents, envoys)
 
     def admitted(*names):
         # The application speaks first and the caller sends nothing, which RBAC alone lets pass.
-        wait_for(lambda: {name for name, files in callers.items() if dial(db.public, files)[0]} == set(names), seconds=30, what=f"only {names}")
+        wait_for(
+            lambda: {name for name, files in callers.items() if dial(db.public, files)[0]} == set(names), seconds=30, what=f"only {names}"
+        )
 
     intentions(agent, "*", {"api": "allow"})
     admitted("api")
@@ -149,15 +151,28 @@ def test_tokens_are_verified_by_the_provider_that_an_intention_names(agents, env
     assert "authorization" not in received
     assert json.loads(base64.urlsafe_b64decode(received["x-claims"] + "=="))["sub"] == "ann"
     assert call(port, "/?access_token=" + token()).status == 200
-    for wrong in (bearer(other_key), bearer(iss="else"), bearer(aud="else"), bearer(exp=int(time.time()) - 45), {"Authorization": "Bearer x"}):
+    for wrong in (
+        bearer(other_key),
+        bearer(iss="else"),
+        bearer(aud="else"),
+        bearer(exp=int(time.time()) - 45),
+        {"Authorization": "Bearer x"},
+    ):
         assert call(port, headers=wrong).status == 403, wrong
 
     # All have one issuer. `twin` accepts the tokens of `main` too, `other` has another key.
     provider("twin", local(key))
     provider("other", local(other_key), Forwarding=forwarding)
-    provider("placed", local(key), Locations=[{"Header": {"Name": "x-token", "ValuePrefix": "T ", "Forward": True}}, {"Cookie": {"Name": "c"}}])
+    provider(
+        "placed", local(key), Locations=[{"Header": {"Name": "x-token", "ValuePrefix": "T ", "Forward": True}}, {"Cookie": {"Name": "c"}}]
+    )
     admin = of("main", ("perms.role", "admin"))
-    permit(agent, allow(admin, PathPrefix="/admin"), *(allow(of(name), PathPrefix=f"/{name}") for name in ("twin", "other", "placed")), allow(PathPrefix="/"))
+    permit(
+        agent,
+        allow(admin, PathPrefix="/admin"),
+        *(allow(of(name), PathPrefix=f"/{name}") for name in ("twin", "other", "placed")),
+        allow(PathPrefix="/"),
+    )
     assert "x-claims" not in reaches(port, back, headers={"x-claims": "forged"}).received
     reaches(port, back, "/other", headers=bearer(other_key))
     paths = ("/admin", "/twin", "/other", "/placed")
@@ -176,7 +191,13 @@ def test_tokens_are_verified_by_the_provider_that_an_intention_names(agents, env
 
         def remote(url, ca):
             retries = {"NumRetries": 1, "RetryPolicyBackOff": {"BaseInterval": "10ms"}}
-            return {"Remote": {"URI": url + "/keys", "RetryPolicy": retries, "JWKSCluster": {"TLSCertificates": {"TrustedCA": {"InlineString": ca}}}}}
+            return {
+                "Remote": {
+                    "URI": url + "/keys",
+                    "RetryPolicy": retries,
+                    "JWKSCluster": {"TLSCertificates": {"TrustedCA": {"InlineString": ca}}},
+                }
+            }
 
         provider("stranger", remote(server.url, api(agent, "GET", "connect/ca/roots")["Roots"][0]["RootCert"]))
         provider("misnamed", remote(server.url.replace("127.0.0.1", "localhost"), server.ca))

@@ -35,7 +35,12 @@ def encoded(text):
 
 
 def requiring(provider):
-    return {"Kind": "service-intentions", "Name": "db", "JWT": {"Providers": [{"Name": provider}]}, "Sources": [{"Name": "web", "Action": "allow"}]}
+    return {
+        "Kind": "service-intentions",
+        "Name": "db",
+        "JWT": {"Providers": [{"Name": provider}]},
+        "Sources": [{"Name": "web", "Action": "allow"}],
+    }
 
 
 def remote(uri="https://keys.example", **more):
@@ -81,7 +86,11 @@ def test_providers_are_validated_protected_and_kept_while_in_use(agents):
     ]:
         assert why in refusal("PUT", "config", {"Kind": "jwt-provider", "Name": "bad", **fields})
 
-    for rules, may_read in [('service "db" { policy = "write" }', True), ('mesh = "read"', True), ('service "db" { policy = "read" }', False)]:
+    for rules, may_read in [
+        ('service "db" { policy = "write" }', True),
+        ('mesh = "read"', True),
+        ('service "db" { policy = "read" }', False),
+    ]:
         token = token_for(agent, rules)["SecretID"]
         assert ask(agent, "GET", "/v1/config/jwt-provider/okta", token).status == (200 if may_read else 403)
         assert len(ask(agent, "GET", "/v1/config/jwt-provider", token).json()) == (2 if may_read else 0)

@@ -76,7 +76,8 @@ class other_names {
           names, [&](const std::string& name) { return name.starts_with(prefix); });
       const auto below = branch({names.begin(), end}, depth + 1);
       if (depth + all.instructions + below.instructions < pattern_instructions) {
-        all.pattern += "|" + pattern_in_any_case(prefix.substr(depth)) + "(?:" + below.pattern + ")";
+        all.pattern +=
+            "|" + pattern_in_any_case(prefix.substr(depth)) + "(?:" + below.pattern + ")";
         all.instructions += below.instructions + 1;
       } else {
         write(prefix, below);
@@ -102,9 +103,10 @@ void admit_all_but(const std::set<std::string>& denied, protected_service servic
       if (spelling.size() <= longest_excluded_name)
         spellings.insert(m::folded(spelling));
       else
-        out.warn(fmt::format("the deny of {} => {} applies only once the caller sends data: its "
-                             "name is longer than {} characters",
-                             name, service.name, longest_excluded_name));
+        out.warn(
+            fmt::format("the deny of {} => {} applies only once the caller sends data: its "
+                        "name is longer than {} characters",
+                        name, service.name, longest_excluded_name));
     }
   }
   other_names::add({spellings.begin(), spellings.end()}, into);

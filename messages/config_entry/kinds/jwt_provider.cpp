@@ -143,7 +143,9 @@ std::string validate_token_location(const JwtLocation& location) {
 void kind_traits<JwtProvider>::normalize(JwtProvider& entry) {
   if (entry.clock_skew_seconds() == 0)
     entry.set_clock_skew_seconds(default_clock_skew_seconds);
-  // JSON carries bytes in Base64, which PEM never is as a whole.
+}
+
+void decode_inline_bytes(JwtProvider& entry) {
   const auto& ca = entry.json_web_key_set().remote().jwks_cluster().tls_certificates().trusted_ca();
   if (auto pem = decode_base64(ca.inline_bytes()); pem && !pem->empty()) {
     auto& cluster = *entry.mutable_json_web_key_set()->mutable_remote()->mutable_jwks_cluster();

@@ -14,6 +14,9 @@ namespace troupe::messages::config_entries {
 // The default of RetryPolicyBackOff.BaseInterval.
 inline constexpr std::int64_t key_set_retry_ns = 1'000'000'000;
 
+// JSON and HCL carry TrustedCA.InlineBytes in Base64. Plain PEM stays as it is.
+void decode_inline_bytes(JwtProvider& entry);
+
 template <>
 struct kind_traits<JwtProvider> {
   static constexpr const char* name = "jwt-provider";

@@ -74,7 +74,8 @@ TEST(authorization, a_key_server_is_verified_also_without_a_trusted_ca) {
   resource_set out;
   filters_of(config, "db", out);
   envoy::config::cluster::v3::Cluster cluster;
-  ASSERT_TRUE(cluster.ParseFromString(out.of(resource_type::cluster).at("jwks_cluster_okta").bytes));
+  ASSERT_TRUE(
+      cluster.ParseFromString(out.of(resource_type::cluster).at("jwks_cluster_okta").bytes));
   EXPECT_EQ(cluster.type(), envoy::config::cluster::v3::Cluster::STRICT_DNS);
   EXPECT_THAT(out.warnings(), Contains(HasSubstr("STATIC needs an IP address")));
   tls_v3::UpstreamTlsContext context;
@@ -95,7 +96,8 @@ TEST(authorization, a_route_needs_all_of_its_requirements) {
   resource_set out;
   ASSERT_TRUE(add_jwt_filters({}, token_of("p"), manager, out));
   envoy::extensions::filters::http::rbac::v3::RBACPerRoute settings;
-  ASSERT_TRUE(route.typed_per_filter_config().at(manager.http_filters(1).name()).UnpackTo(&settings));
+  ASSERT_TRUE(
+      route.typed_per_filter_config().at(manager.http_filters(1).name()).UnpackTo(&settings));
   rbac_model::request given;
   given.metadata[verified_key("q") + "/alg/"] = "RS256";
   EXPECT_FALSE(rbac_model::allows(settings.rbac().rules(), given));

@@ -115,15 +115,18 @@ class random_mesh {
     if (one_in(4))
       require_token(*permission.mutable_jwt());
     auto& http = *permission.mutable_http();
-    *(one_in(2) ? http.mutable_path_exact() : one_in(2) ? http.mutable_path_prefix() : http.mutable_path_regex()) = path();
+    *(one_in(2)   ? http.mutable_path_exact()
+      : one_in(2) ? http.mutable_path_prefix()
+                  : http.mutable_path_regex()) = path();
     while (one_in(2))
       http.add_methods(pick({"GET", "POST", "PUT"}));
     while (one_in(2)) {
       auto& header = *http.add_header();
       header.set_name("x");
       header.set_invert(one_in(2));
-      const std::array forms{header.mutable_exact(), header.mutable_prefix(), header.mutable_suffix(),
-                             header.mutable_contains(), header.mutable_regex()};
+      const std::array forms{header.mutable_exact(), header.mutable_prefix(),
+                             header.mutable_suffix(), header.mutable_contains(),
+                             header.mutable_regex()};
       header.set_present(one_in(6));
       if (!header.present())
         *forms[random_() % forms.size()] = value();
@@ -148,7 +151,8 @@ bool has_header(const m::IntentionHeaderMatch& header, const request& given) {
   if (!given.headers.contains("x"))
     return header.invert();
   auto text = given.headers.at("x");
-  auto wanted = header.exact() + header.prefix() + header.suffix() + header.contains() + header.regex();
+  auto wanted =
+      header.exact() + header.prefix() + header.suffix() + header.contains() + header.regex();
   if (header.ignore_case()) {
     text = m::folded(text);
     wanted = m::folded(wanted);
@@ -163,8 +167,10 @@ bool has_header(const m::IntentionHeaderMatch& header, const request& given) {
 bool is_about(const m::IntentionHttpMatch& http, const request& given) {
   return (http.path_prefix().empty() ? given.path == http.path_exact() + http.path_regex()
                                      : given.path.starts_with(http.path_prefix())) &&
-         (http.methods().empty() || std::ranges::count(http.methods(), given.headers.at(":method")) > 0) &&
-         std::ranges::all_of(http.header(), [&](const auto& each) { return has_header(each, given); });
+         (http.methods().empty() ||
+          std::ranges::count(http.methods(), given.headers.at(":method")) > 0) &&
+         std::ranges::all_of(http.header(),
+                             [&](const auto& each) { return has_header(each, given); });
 }
 
 bool should_allow(const m::ProxyConfig& config, const std::string& source, const request& given) {
@@ -225,7 +231,8 @@ TEST(intention_rbac, grows_linearly_and_keeps_its_patterns_small) {
   const auto with = [](int count) {
     auto config = config_with(true);
     for (int i = 0; i < count; ++i) {
-      const auto name = std::to_string(1000 + i) + std::string(static_cast<std::size_t>(i % 56), 'k');
+      const auto name =
+          std::to_string(1000 + i) + std::string(static_cast<std::size_t>(i % 56), 'k');
       add_intention(config, name + "s" + name.substr(1, 3), "deny");
       add_intention(config, name, "").add_permissions()->mutable_http()->set_path_exact("/");
     }

@@ -53,7 +53,8 @@ inline bool matches(const envoy::config::route::v3::HeaderMatcher& matcher, cons
          matches(matcher.string_match(), found->second) != matcher.invert_match();
 }
 
-inline bool matches(const envoy::type::matcher::v3::MetadataMatcher& matcher, const request& given) {
+inline bool matches(const envoy::type::matcher::v3::MetadataMatcher& matcher,
+                    const request& given) {
   std::string path;
   for (const auto& segment : matcher.path())
     path += segment.key() + "/";
