@@ -211,11 +211,11 @@ class inbound_builder {
     if (settings_.text("balance_inbound_connections") == "exact_balance")
       listener.mutable_connection_balance_config()->mutable_exact_balance();
     auto& chain = *listener.add_filter_chains();
+    if (auto required = require_mtls(config_, config_.leaf(), protocol_, chain, out_); !required)
+      return required.error();
     if (auto added = add_public_filters(chain); !added)
       return added.error();
     limit_connections(chain);
-    if (auto required = require_mtls(config_, config_.leaf(), protocol_, chain, out_); !required)
-      return required.error();
     if (proxy_.mutual_tls_mode() == "permissive")
       add_permissive_chain(port, listener);
     return listener;
