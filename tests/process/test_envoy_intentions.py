@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from support.access import DENY, token_for
+from support.access import DENY, ROOT, token_for
 from support.agent import wait_for
 from support.envoy_mesh import answered_with, call, reaches, xds_agent
 from support.identity_provider import identity_provider, signing_key
@@ -24,10 +24,10 @@ def listener_changes(envoys, name):
     return envoys.admin(name, "/stats?filter=listener_manager.listener_(modified|in_place_updated|removed)")
 
 
-def http_pair(agent, envoys):
+def http_pair(agent, envoys, token=ROOT):
     """The application `back`, and the port at which `front` reaches it."""
     entry(agent, "service-defaults", "back", Protocol="http")
-    back = envoys.web(agent, "back", token=own_token(agent, "back"))
+    back = envoys.web(agent, "back", token=token)
     return back, envoys.web(agent, "front", to=["back"]).to["back"]
 
 
@@ -122,7 +122,7 @@ def test_the_first_permission_decides_about_the_normalized_request(agents, envoy
 
 def test_tokens_are_verified_by_the_provider_that_an_intention_names(agents, envoys, tmp_path):
     agent = xds_agent(agents, config=DENY)
-    back, port = http_pair(agent, envoys)
+    back, port = http_pair(agent, envoys, own_token(agent, "back"))
     key, other_key = (signing_key(tmp_path / name, "P-256") for name in ("key", "other"))
 
     def provider(name, keys, **more):
