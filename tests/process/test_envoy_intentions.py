@@ -214,3 +214,17 @@ def test_tokens_are_verified_by_the_provider_that_an_intention_names(agents, env
     finally:
         server.close()
     assert listener_changes(envoys, "back") == before
+
+
+def test_a_key_file_that_envoy_lacks_delays_no_deny(agents, envoys, tmp_path):
+    agent = xds_agent(agents)
+    back, port = http_pair(agent, envoys)
+    envoys.expects_rejection = True
+    reaches(port, back)
+    entry(agent, "jwt-provider", "lost", JSONWebKeySet={"Local": {"Filename": str(tmp_path / "missing.json")}})
+    permit(agent, allow({"Providers": [{"Name": "lost"}]}, PathPrefix="/token"))
+    answered_with(403, port, "/token")
+    wait_for(lambda: "missing.json" in envoys.log_of(back), what="Envoy's rejection")
+    reaches(port, back)
+    permit(agent, allow({"Providers": [{"Name": "lost"}]}, PathPrefix="/token"), deny(PathPrefix="/"))
+    answered_with(403, port)
