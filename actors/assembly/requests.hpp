@@ -10,6 +10,7 @@
 #include "actors/intention/requests.hpp"
 #include "actors/kv_shard/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
+#include "actors/proxy_config/requests.hpp"
 #include "actors/replication/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/session/requests.hpp"
@@ -22,7 +23,7 @@ template <template <class...> class Of>
 using with_request_lists =
     Of<write_requests, acl_requests, ca_requests, catalog_requests, cluster_requests,
        config_entry_requests, gossip_member_requests, intention_requests, kv_shard_requests,
-       prepared_query_requests, replication_requests, session_requests, txn_requests,
+       prepared_query_requests, proxy_config_requests, replication_requests, session_requests, txn_requests,
        wan_federator_requests>;
 
 template <class... Lists>

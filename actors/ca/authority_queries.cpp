@@ -3,9 +3,11 @@
 #include "actors/ca/refusal.hpp"
 #include "actors/runtime/spiffe_id.hpp"
 #include "messages/ca/authority_update.hpp"
+#include "messages/ca/ingress_names.hpp"
 #include "messages/ca/intermediate.hpp"
 #include "messages/ca/leaf.hpp"
 #include "storage/ca/read_authority.hpp"
+#include "storage/config_entry/tables.hpp"
 
 namespace troupe::actors::reads {
 
@@ -19,6 +21,21 @@ constexpr std::int64_t ns_a_second = 1'000'000'000;
 
 std::string uri_of(const m::CaSign& request, const std::string& cluster_id) {
   return format_service_spiffe_id(cluster_id + ".consul", request.datacenter(), request.service());
+}
+
+// Entries are found without case, while ACL rules tell spellings apart.
+m::result<std::vector<std::string>> granted_dns_names(const read_transaction& txn,
+                                                      const m::CaSign& request) {
+  auto names = m::certificates::ingress_names_of(request.request());
+  if (names.empty())
+    return names;
+  using table = storage::config_entry_table;
+  auto entry = txn.get<table>(table::key("ingress-gateway", request.service())).value_or(m::ConfigEntry());
+  if (entry.ingress_gateway().name() != request.service())
+    entry.Clear();
+  if (auto valid = m::certificates::check_ingress_names(entry.ingress_gateway(), names); !valid)
+    return valid.error();
+  return names;
 }
 
 }  // namespace
@@ -81,9 +98,15 @@ std::uint64_t query<m::CaSign>::run(const read_transaction& txn, const m::CaSign
     refuse(no_root, out);
     return index;
   }
+  auto names = granted_dns_names(txn, request);
+  if (!names) {
+    refuse(names.error(), out);
+    return index;
+  }
   const auto ttl = m::certificates::with_defaults(std::move(current)).config().leaf_cert_ttl();
   auto leaf = m::certificates::sign_leaf(root->root(), request.request(),
                                          {.uri = uri_of(request, root->cluster_id()),
+.names = *std::move(names),
                                           .now_unix_s = request.now_ns() / ns_a_second,
                                           .valid_s = ttl / ns_a_second});
   if (!leaf) {

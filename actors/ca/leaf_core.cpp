@@ -19,7 +19,7 @@ constexpr nanoseconds pause_min = std::chrono::seconds{1};
 constexpr nanoseconds pause_max = std::chrono::minutes{1};
 
 bool is_for(const question& asked, const order& which) {
-  return asked.service == which.service && asked.token == which.token;
+  return asked.service == which.service && asked.token == which.token && asked.names == which.names;
 }
 
 }  // namespace
@@ -36,7 +36,7 @@ leaf_core::leaf_core(std::uint64_t random_seed)
     : random_(static_cast<std::minstd_rand::result_type>(random_seed)) {}
 
 void leaf_core::ask(question asked, time_point now) {
-  const order which{asked.service, asked.token};
+  const order which{asked.service, asked.token, asked.names};
   // The node's own certificate, which has no service, is never refused.
   if (!kept_.contains(which) && !which.service.empty()) {
     if (auto room = make_room(which); !room) {
@@ -62,7 +62,10 @@ void leaf_core::ask(question asked, time_point now) {
 std::size_t leaf_core::bytes_of(const order& which) {
   constexpr std::size_t usual_bytes = 2048;
   constexpr std::size_t copies_of_name = 8;  // percent-encoded in the URI, and again in the PEM
-  return usual_bytes + copies_of_name * which.service.size() + which.token.size();
+  auto bytes = usual_bytes + copies_of_name * which.service.size() + which.token.size();
+  for (const auto& name : which.names)
+    bytes += copies_of_name * name.size();
+  return bytes;
 }
 
 // Evicts the least recently requested certificates that nobody waits for.
@@ -182,7 +185,7 @@ void leaf_core::on_roots(const messages::CaRoots& all) {
 void leaf_core::on_time(time_point now) {
   for (auto each = waiting_.begin(); each != waiting_.end();) {
     auto& [id, asked] = *each;
-    const auto& one = kept_.at({asked.service, asked.token});
+    const auto& one = kept_.at({asked.service, asked.token, asked.names});
     if (asked.deadline <= now && one.ends <= now)  // what becomes of the order is their answer
       asked.deadline = time_point::max();
     if (asked.deadline > now) {

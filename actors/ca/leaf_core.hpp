@@ -30,6 +30,7 @@ struct question {
   std::uint64_t min_index = 0;  // waits while the certificate's index is this one; 0: does not wait
   std::uint64_t ticket = 0;     // 0: cannot be cancelled
   time_point deadline = time_point::max();
+  std::vector<std::string> names = {};  // DNS, of an ingress gateway
 };
 
 struct answer {
@@ -42,6 +43,7 @@ struct answer {
 struct order {
   std::string service;
   std::string token;
+  std::vector<std::string> names = {};
 
   auto operator<=>(const order&) const = default;
 };

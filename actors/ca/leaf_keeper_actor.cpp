@@ -20,6 +20,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/ca/ingress_leaf.pb.h"
 #include "messages/ca/leaf.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/limits.hpp"
@@ -47,14 +48,18 @@ nanoseconds valid_for(const m::LeafCertificate& leaf) {
   return nanoseconds{leaf.valid_before() - unix_now_ns()};
 }
 
+// Only proxy_configs asks for an ingress gateway's certificate.
+using full_leaf_keeper =
+    leaf_keeper_actor::extend<caf::replies_to<m::IngressLeafQuery>::with<m::LeafCertificate>>;
+
 class leaf_keeper_state {
  public:
-  using pointer = leaf_keeper_actor::stateful_pointer<leaf_keeper_state>;
+  using pointer = full_leaf_keeper::stateful_pointer<leaf_keeper_state>;
   static constexpr const char* name = "leaf_keeper";
 
   explicit leaf_keeper_state(pointer self) : self_(self), core_(0) {}
 
-  leaf_keeper_actor::behavior_type start(leaf_keeper_needs needs) {
+  full_leaf_keeper::behavior_type start(leaf_keeper_needs needs) {
     needs_ = std::move(needs);
     core_ = leaf_core(needs_.random_seed);
     jitter_.seed(static_cast<std::minstd_rand::result_type>(needs_.random_seed));
@@ -64,17 +69,22 @@ class leaf_keeper_state {
     access_changes_ = send_on_change<m::LeafTick>(needs_.access, self_);
     return {
         // From the gateway.
-        [this](const m::LeafQuery& query) { return on_query(query); },
+        [this](const m::LeafQuery& query) { return on_query(query, {}); },
         [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
         // From its own timer, and when permissions change.
         [this](const m::LeafTick&) { on_tick(); },
+        // From proxy_configs.
+        [this](const m::IngressLeafQuery& query) {
+          return on_query(query, {query.names().begin(), query.names().end()});
+        },
     };
   }
 
  private:
   using promise = caf::typed_response_promise<m::LeafCertificate>;
 
-  caf::result<m::LeafCertificate> on_query(const m::LeafQuery& query) {
+  template <class Query>
+  caf::result<m::LeafCertificate> on_query(const Query& query, std::vector<std::string> names) {
     if (auto valid = check_service_name(query.service()); !valid)
       return to_caf(valid.error());
     const auto& context = query.context();
@@ -93,7 +103,8 @@ class leaf_keeper_state {
          .min_index = options.min_index(),
          .ticket = context.ticket(),
          .deadline = now() + until_expiry(needs_.access, context,
-                                          with_jitter(query_time(options.wait_ms()), jitter_))},
+                                          with_jitter(query_time(options.wait_ms()), jitter_)),
+.names = std::move(names)},
         now());
     go_on();
     return answer;
@@ -161,7 +172,7 @@ class leaf_keeper_state {
   }
 
   void have_signed(const order& wanted) {
-    auto made = messages::certificates::make_leaf_request();
+    auto made = messages::certificates::make_leaf_request({}, wanted.names);
     if (!made)
       return refused(wanted, made.error());
     if (wanted.service == this_node)
@@ -179,6 +190,8 @@ class leaf_keeper_state {
               if (auto allowed = still_allowed(wanted); !allowed)
                 return refused(wanted, allowed.error());
               auto& leaf = *done.mutable_leaf();
+              if (!wanted.names.empty() && messages::certificates::dns_names_of(leaf.cert_pem()).empty())
+                return refused(wanted, {messages::errc::unknown_request, "servers up to 0.10.0 issue no DNS names; upgrade them"});
               leaf.set_private_key_pem(key);
               leaf.set_modify_index(done.meta().index());
               const auto valid = valid_for(leaf);

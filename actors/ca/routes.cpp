@@ -10,7 +10,10 @@
 #include "actors/ca/leaf_core.hpp"
 #include "actors/ca/requests.hpp"
 #include "actors/rpc/request_types.hpp"
+#include "messages/ca/ingress_names.hpp"
+#include "messages/ca/leaf.hpp"
 #include "messages/failure_text.hpp"
+#include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::actors {
 
@@ -21,6 +24,24 @@ early_response<Response> no_authority(const router::settling& here) {
   if (here.connect_enabled)
     return std::nullopt;
   return m::failure{m::errc::failed, "Connect must be enabled in order to use this endpoint"};
+}
+
+// This CA may sign nodes too, so a gateway must not get a name of theirs.
+m::result<void> refuse_node_names(const m::CaSign& request, const router::settling& here) {
+  const auto names = m::certificates::ingress_names_of(request.request());
+  if (names.empty())
+    return {};
+  std::vector<std::string> domains{"consul"};
+  if (here.enrollment)
+    domains.push_back(here.enrollment().domain());
+  auto datacenters = here.datacenters ? here.datacenters() : std::vector<std::string>();
+  datacenters.push_back(here.datacenter);
+  for (const auto& name : names) {
+    if (m::certificates::is_node_name(name, domains, datacenters))
+      return m::failure{m::errc::bad_request,
+                        "the name " + m::go_quote(name) + " is reserved for agent identities"};
+  }
+  return {};
 }
 
 // auto_encrypt issues a certificate to a caller with node:write on the name.
@@ -67,6 +88,8 @@ early_response<m::CaConfigured> rule<m::CaConfigure>::settle(m::CaConfigure& req
 early_response<m::CaSigned> rule<m::CaSign>::settle(m::CaSign& request,
                                                     const router::settling& here) {
   if (auto valid = leaves::check_service_name(request.service()); !valid)
+    return valid.error();
+  if (auto valid = refuse_node_names(request, here); !valid)
     return valid.error();
   request.set_now_ns(here.unix_now_ns ? here.unix_now_ns() : 0);
   request.set_datacenter(here.datacenter);

@@ -12,6 +12,8 @@ void balancer::update(const messages::ProxyUpstream& upstream) {
   }
   auto before = std::exchange(targets_, {});
   for (const auto& [id, given] : upstream.targets()) {
+    if (given.external())  // see settings_core
+      continue;
     auto& made = targets_[id];
     made.sni = given.sni();
     made.spiffe_id = given.spiffe_id();

@@ -145,13 +145,18 @@ void warn_of_misspelled_keys(const Struct& config, const std::string& prefix,
   }
 }
 
+std::string problem_of(const messages::ProxyTarget& target) {
+  return target.external() ? "its service-defaults set ExternalSNI, which needs Envoy"
+                           : target.problem();
+}
+
 std::string problem_of(const messages::ProxyUpstream& upstream) {
   for (const auto& split : upstream.splits()) {
     for (const auto& id : split.targets()) {
       const auto target = upstream.targets().find(id);
-      if (target != upstream.targets().end() && !target->second.problem().empty())
+      if (target != upstream.targets().end() && !problem_of(target->second).empty())
         return fmt::format("no healthy instance; target {}: {}", go_quote(id),
-                           target->second.problem());
+                           problem_of(target->second));
     }
   }
   return upstream.problem();
@@ -267,8 +272,8 @@ void warn_of_upstream(const messages::ProxyUpstream& upstream, const std::string
   if (!upstream.problem().empty())
     warnings.push_back(prefix + upstream.problem());
   for (const auto& [id, target] : upstream.targets()) {
-    if (!target.problem().empty())
-      warnings.push_back(fmt::format("{}target {}: {}", prefix, go_quote(id), target.problem()));
+    if (const auto problem = problem_of(target); !problem.empty())
+      warnings.push_back(fmt::format("{}target {}: {}", prefix, go_quote(id), problem));
   }
 }
 

@@ -1,47 +1,16 @@
 #include "actors/proxy_config/config_builder.hpp"
 
 #include <optional>
-#include <string_view>
-#include <unordered_map>
-#include <utility>
 
+#include "actors/proxy_config/gateway_builders.hpp"
 #include "actors/proxy_config/jwt_inputs.hpp"
+#include "actors/proxy_config/missing_input.hpp"
+#include "actors/proxy_config/transparent_builder.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
-#include "messages/failure_text.hpp"
 
 namespace troupe::actors::proxy_config {
 
 namespace {
-
-// Why a configuration cannot be built yet. A denial outranks an error, and that a mere wait.
-class missing_input {
- public:
-  template <class Response>
-  const Response* require(watched<Response> input, std::string_view what) {
-    if (input.response != nullptr)
-      return input.response;
-    const auto waiting = "waiting for " + std::string(what);
-    if (input.failure == nullptr)
-      note(1, {m::errc::unavailable, waiting});
-    else if (input.failure->code == m::errc::forbidden)
-      note(3, *input.failure);
-    else
-      note(2, {m::errc::unavailable, waiting + ": " + m::text_of(*input.failure)});
-    return nullptr;
-  }
-  const std::optional<m::failure>& why() const { return why_; }
-
- private:
-  void note(int rank, m::failure why) {
-    if (rank <= rank_)
-      return;
-    rank_ = rank;
-    why_ = std::move(why);
-  }
-
-  int rank_ = 0;
-  std::optional<m::failure> why_;
-};
 
 std::optional<m::failure> add_security(const std::string& service, watch_source& watches,
                                        m::ProxyConfig& config) {
@@ -80,27 +49,28 @@ std::optional<m::failure> add_security(const std::string& service, watch_source&
 // False: an upstream of the first configuration is still being looked up.
 bool add_upstreams(const agent_facts& agent, const m::ProxyConfig* previous, watch_source& watches,
                    m::ProxyConfig& config) {
-  std::unordered_map<std::string_view, const m::ProxyUpstream*> before;
-  if (previous != nullptr) {
-    for (const auto& upstream : previous->upstreams())
-      before.emplace(upstream.name(), &upstream);
-  }
-  bool is_complete = true;
+  upstream_list upstreams(agent, previous, watches, config);
   for (const auto& definition : config.service().proxy().upstreams()) {
-    // Settings for transparent proxying, with nothing to listen on.
-    if (definition.centrally_configured() || definition.destination_name() == "*")
-      continue;
-    auto& upstream = *config.add_upstreams();
-    if (build_upstream(definition, {agent.datacenter, agent.node, config.trust_domain()}, watches,
-                       upstream))
-      continue;
-    is_complete = false;
-    if (const auto kept = before.find(upstream.name()); kept != before.end()) {
-      upstream = *kept->second;
-      *upstream.mutable_definition() = definition;
-    }
+    // The others are settings for the upstreams that intentions imply.
+    if (!definition.centrally_configured() && definition.destination_name() != "*")
+      upstreams.add(definition);
   }
-  return is_complete || previous != nullptr;
+  const bool is_transparent = config.service().kind() == "connect-proxy" && config.service().proxy().mode() == "transparent";
+  const bool is_complete = !is_transparent ||
+                           add_transparent_upstreams(agent, upstreams, watches, config);
+  return (is_complete && upstreams.is_complete()) || previous != nullptr;
+}
+
+// Why the first configuration is incomplete, or a gateway's entry unknown.
+std::optional<m::failure> add_for_kind(const agent_facts& agent, const m::ProxyConfig* previous,
+                                       watch_source& watches, m::ProxyConfig& config) {
+  if (config.service().kind() == "ingress-gateway")
+    return add_ingress_inputs(agent, previous, watches, config);
+  if (config.service().kind() == "terminating-gateway")
+    return add_terminating_inputs(previous, watches, config);
+  if (!add_upstreams(agent, previous, watches, config))
+    return m::failure{m::errc::unavailable, "waiting for the instances of its upstreams"};
+  return std::nullopt;
 }
 
 }  // namespace
@@ -120,11 +90,11 @@ m::result<m::ProxyConfig> build_config(const m::NodeService& proxy, const agent_
   if (missing && missing->code == m::errc::forbidden)
     return *missing;
   // Also while something is missing, so that all lookups run at the same time.
-  const bool has_upstreams = add_upstreams(agent, previous, watches, config);
+  const auto incomplete = add_for_kind(agent, previous, watches, config);
   if (missing)
     return *missing;
-  if (!has_upstreams)
-    return m::failure{m::errc::unavailable, "waiting for the instances of its upstreams"};
+  if (incomplete)
+    return *incomplete;
   if (!add_jwt_providers(watches, config) && previous == nullptr)
     return m::failure{m::errc::unavailable, "waiting for its JWT providers"};
   return config;

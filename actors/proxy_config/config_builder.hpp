@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "actors/proxy_config/watch_source.hpp"
 #include "messages/mesh/proxy_config.pb.h"
@@ -12,6 +13,7 @@ struct agent_facts {
   std::string datacenter;
   std::string node;
   bool default_allow = false;  // for a connection that no intention matches
+  std::vector<std::string> dns_domains = {};  // for an ingress gateway's certificate
 };
 
 // The service whose certificate the proxy presents.

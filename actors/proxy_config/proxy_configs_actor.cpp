@@ -19,6 +19,7 @@
 #include "actors/intention/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
 #include "actors/proxy_config/proxy_config_core.hpp"
+#include "actors/proxy_config/requests.hpp"
 #include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/acl_outage.hpp"
 #include "actors/runtime/cancelled.hpp"
@@ -40,6 +41,18 @@ constexpr std::uint64_t watch_tickets = (std::uint64_t{255} << 56) | (std::uint6
 // A timer cannot be cancelled, so none is long.
 constexpr std::chrono::seconds timer_max{1};
 
+// The part of the leaf keeper's interface that only this actor uses.
+using ingress_leaves =
+    caf::typed_actor<caf::replies_to<m::IngressLeafQuery>::with<m::LeafCertificate>>;
+
+template <class Query>
+constexpr bool is_leaf_query =
+    std::is_same_v<Query, m::LeafQuery> || std::is_same_v<Query, m::IngressLeafQuery>;
+template <class Query>
+constexpr bool is_uncached =
+    std::is_same_v<Query, m::PreparedQueryExecute> ||
+    std::is_same_v<Query, m::GatewayServicesQuery> || std::is_same_v<Query, m::ImpliedUpstreamsQuery>;
+
 template <class Response>
 watch_response to_watch_response(Response& response) {
   std::uint64_t index = 0;
@@ -59,7 +72,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   proxy_configs(caf::actor_config& config, io_thread& thread, proxy_configs_needs needs)
       : io_actor(config, thread),
         needs_(std::move(needs)),
-        core_({needs_.datacenter, needs_.node, false}, needs_.random_seed),
+        core_({needs_.datacenter, needs_.node, false, needs_.dns_domains}, needs_.random_seed),
         jitter_(static_cast<std::minstd_rand::result_type>(needs_.random_seed)) {}
 
   behavior_type make_behavior() override {
@@ -209,14 +222,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
       deliver(id, config);
     for (auto& fetch : core_.watches().take_fetches())
       std::visit([&](auto& query) { start(fetch.id, query); }, fetch.request);
-    for (const auto& ended : core_.watches().take_cancelled()) {
-      m::CancelQuery cancel;
-      cancel.set_ticket(watch_tickets | ended.id);
-      if (std::holds_alternative<m::LeafQuery>(ended.request))
-        send(needs_.leaves, std::move(cancel));
-      else
-        send(needs_.cache, std::move(cancel));
-    }
+    for (const auto& ended : core_.watches().take_cancelled())
+      std::visit([&](const auto& query) { cancel_watch(ended.id, query); }, ended.request);
     schedule();
   }
 
@@ -239,10 +246,24 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     query.mutable_context()->set_ticket(watch_tickets | id);
     if constexpr (std::is_same_v<Query, m::LeafQuery>)
       await<m::LeafCertificate>(id, needs_.leaves, query);
-    else if constexpr (std::is_same_v<Query, m::PreparedQueryExecute>)
+    else if constexpr (std::is_same_v<Query, m::IngressLeafQuery>)
+      await<m::LeafCertificate>(id, caf::actor_cast<ingress_leaves>(needs_.leaves), query);
+    else if constexpr (is_uncached<Query>)
       await<answer_to<Query>>(id, needs_.router, query);
     else
       await<answer_to<Query>>(id, needs_.cache, query);
+  }
+
+  template <class Query>
+  void cancel_watch(watch_id id, const Query& /*query*/) {
+    m::CancelQuery cancel;
+    cancel.set_ticket(watch_tickets | id);
+    if constexpr (is_leaf_query<Query>)
+      send(needs_.leaves, std::move(cancel));
+    else if constexpr (is_uncached<Query>)
+      send(needs_.router, std::move(cancel));
+    else
+      send(needs_.cache, std::move(cancel));
   }
 
   template <class Response, class Handle, class Query>

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <caf/actor_system.hpp>
 
@@ -19,6 +20,7 @@ namespace troupe::actors::proxy_config {
 struct proxy_configs_needs {
   std::string datacenter;
   std::string node;
+  std::vector<std::string> dns_domains = {};
   // Unset: the ACL default policy, which a client agent learns from its servers.
   std::optional<bool> default_allow;
   router_actor router;

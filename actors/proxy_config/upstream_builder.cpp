@@ -76,30 +76,16 @@ void set_endpoint_health(const m::CheckServiceNode& instance, bool only_passing,
   out.set_healthy(weight > 0 && !has_check("critical") && !(warns && only_passing));
 }
 
-void add_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
+void add_mesh_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
                    const upstream_origin& origin, bool only_passing, m::ProxyTarget& out) {
   out.set_spiffe_id(format_service_spiffe_id(origin.trust_domain, out.datacenter(), out.service()));
-  for (const auto& instance : instances) {
-    m::ProxyEndpoint endpoint;
-    set_endpoint_address(instance, out.datacenter() != origin.datacenter, endpoint);
-    set_endpoint_health(instance, only_passing, endpoint);
-    if (endpoint.port() > 0)
-      *out.add_endpoints() = std::move(endpoint);
-  }
-  // The same instances in another order are no change.
-  std::sort(out.mutable_endpoints()->begin(), out.mutable_endpoints()->end(),
-            [](const m::ProxyEndpoint& one, const m::ProxyEndpoint& other) {
-              return std::forward_as_tuple(one.address(), one.port()) <
-                     std::forward_as_tuple(other.address(), other.port());
-            });
+  add_endpoints(instances, out.datacenter() != origin.datacenter, only_passing, out);
 }
 
 // Dialling such a target directly would bypass what the operator has asked for.
 std::string why_unreachable(const m::ChainTarget& target, const upstream_origin& origin) {
   if (!target.peer().empty())
     return "cluster peering is not available in this version";
-  if (target.external())
-    return "its service-defaults set ExternalSNI, which needs Envoy";
   const auto& mode = target.mesh_gateway().mode();
   if (target.datacenter() != origin.datacenter && (mode == "local" || mode == "remote"))
     return "mesh gateways are not available in this version; set the mesh gateway mode to none";
@@ -111,21 +97,17 @@ bool build_target(const m::ChainTarget& target, const upstream_origin& origin,
   out.set_service(target.service());
   out.set_datacenter(target.datacenter());
   out.set_sni(target.sni());
+  out.set_external(target.external());
   out.set_connect_timeout(target.connect_timeout());
   out.set_problem(why_unreachable(target, origin));
   if (!out.problem().empty())
     return true;
-  m::ServiceHealthQuery query;
-  query.mutable_context()->set_datacenter(target.datacenter());
-  query.mutable_options()->set_filter(target.subset().filter());
-  query.mutable_selection()->set_service(target.service());
-  query.mutable_selection()->set_by(m::ServiceSelection::CONNECT);
-  const auto [health, failure] = watches.get<m::ServiceHealth>(std::move(query));
+  const auto [health, failure] = mesh_instances(target, watches);
   if (health == nullptr) {
     out.set_problem(failure != nullptr ? m::text_of(*failure) : "waiting for its instances");
     return failure != nullptr;
   }
-  add_endpoints(health->instances(), origin, target.subset().only_passing(), out);
+  add_mesh_endpoints(health->instances(), origin, target.subset().only_passing(), out);
   if (health->instances().empty() && health->meta().filtered())
     out.set_problem("the token lacks service:read or node:read for its instances");
   return true;
@@ -210,7 +192,7 @@ bool build_query_upstream(const upstream_origin& origin, watch_source& watches,
                  origin.trust_domain);
   const auto timeout = connect_timeout_of(definition);
   target.set_connect_timeout(timeout > 0 ? timeout : query_connect_timeout);
-  add_endpoints(found->instances(), origin, false, target);
+  add_mesh_endpoints(found->instances(), origin, false, target);
   auto& split = *out.add_splits();
   split.set_weight(100);
   split.add_targets(out.name());
@@ -230,6 +212,57 @@ bool build_upstream(const m::Upstream& definition, const upstream_origin& origin
   return definition.destination_type() == "prepared_query"
              ? build_query_upstream(origin, watches, out)
              : build_chain_upstream(origin, watches, out);
+}
+
+watched<m::ServiceHealth> mesh_instances(const m::ChainTarget& target, watch_source& watches) {
+  m::ServiceHealthQuery query;
+  query.mutable_context()->set_datacenter(target.datacenter());
+  query.mutable_options()->set_filter(target.subset().filter());
+  query.mutable_selection()->set_service(target.service());
+  query.mutable_selection()->set_by(m::ServiceSelection::CONNECT);
+  return watches.get<m::ServiceHealth>(std::move(query));
+}
+
+m::ProxyEndpoint endpoint_of(const m::CheckServiceNode& instance, bool is_remote, bool only_passing) {
+  m::ProxyEndpoint endpoint;
+  set_endpoint_address(instance, is_remote, endpoint);
+  set_endpoint_health(instance, only_passing, endpoint);
+  return endpoint;
+}
+
+void add_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
+                   bool is_remote, bool only_passing, m::ProxyTarget& out) {
+  for (const auto& instance : instances) {
+    if (auto endpoint = endpoint_of(instance, is_remote, only_passing); endpoint.port() > 0)
+      *out.add_endpoints() = std::move(endpoint);
+  }
+  std::sort(out.mutable_endpoints()->begin(), out.mutable_endpoints()->end(),
+            [](const m::ProxyEndpoint& one, const m::ProxyEndpoint& other) {
+              return std::forward_as_tuple(one.address(), one.port()) <
+                     std::forward_as_tuple(other.address(), other.port());
+            });
+}
+
+upstream_list::upstream_list(const agent_facts& agent, const m::ProxyConfig* previous,
+                             watch_source& watches, m::ProxyConfig& config)
+    : agent_(agent), watches_(watches), config_(config) {
+  if (previous == nullptr)
+    return;
+  for (const auto& upstream : previous->upstreams())
+    before_.emplace(upstream.name(), &upstream);
+}
+
+m::ProxyUpstream& upstream_list::add(const m::Upstream& definition) {
+  auto& upstream = *config_.add_upstreams();
+  if (build_upstream(definition, {agent_.datacenter, agent_.node, config_.trust_domain()}, watches_,
+                     upstream))
+    return upstream;
+  is_complete_ = false;
+  if (const auto kept = before_.find(upstream.name()); kept != before_.end()) {
+    upstream = *kept->second;
+    *upstream.mutable_definition() = definition;
+  }
+  return upstream;
 }
 
 }  // namespace troupe::actors::proxy_config

@@ -2,7 +2,10 @@
 #pragma once
 
 #include <string>
+#include <string_view>
+#include <unordered_map>
 
+#include "actors/proxy_config/config_builder.hpp"
 #include "actors/proxy_config/watch_source.hpp"
 #include "messages/mesh/proxy_config.pb.h"
 
@@ -17,5 +20,30 @@ struct upstream_origin {
 // False: some input has neither arrived nor failed yet. A failure becomes a `problem` of `out`.
 bool build_upstream(const m::Upstream& definition, const upstream_origin& origin,
                     watch_source& watches, m::ProxyUpstream& out);
+
+// The sidecars, native instances and terminating gateways of a target.
+watched<m::ServiceHealth> mesh_instances(const m::ChainTarget& target, watch_source& watches);
+
+m::ProxyEndpoint endpoint_of(const m::CheckServiceNode& instance, bool is_remote, bool only_passing);
+// Sorted, so that the same instances in another order are no change.
+void add_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
+                   bool is_remote, bool only_passing, m::ProxyTarget& out);
+
+// Appends upstreams to a configuration. One whose inputs have not arrived stays as it was.
+class upstream_list {
+ public:
+  upstream_list(const agent_facts& agent, const m::ProxyConfig* previous, watch_source& watches,
+                m::ProxyConfig& config);
+
+  m::ProxyUpstream& add(const m::Upstream& definition);
+  bool is_complete() const { return is_complete_; }
+
+ private:
+  const agent_facts& agent_;
+  watch_source& watches_;
+  m::ProxyConfig& config_;
+  std::unordered_map<std::string_view, const m::ProxyUpstream*> before_;
+  bool is_complete_ = true;
+};
 
 }  // namespace troupe::actors::proxy_config

@@ -5,9 +5,13 @@
 #include <variant>
 
 #include "messages/ca/connect.pb.h"
+#include "messages/ca/ingress_leaf.pb.h"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/config_entry/config_entry.pb.h"
 #include "messages/config_entry/discovery_chain.pb.h"
+#include "messages/config_entry/gateway_services.pb.h"
+#include "messages/config_entry/service_config.pb.h"
+#include "messages/mesh/implied_upstreams.pb.h"
 #include "messages/mesh/intention.pb.h"
 #include "messages/prepared_query/query.pb.h"
 #include "messages/result.hpp"
@@ -18,7 +22,7 @@ namespace m = messages;
 
 using watch_request =
     std::variant<m::CaRootsQuery, m::LeafQuery, m::IntentionMatchQuery, m::ConfigEntriesQuery,
-                 m::DiscoveryChainQuery, m::ServiceHealthQuery, m::PreparedQueryExecute>;
+                 m::DiscoveryChainQuery, m::ServiceHealthQuery, m::PreparedQueryExecute, m::IngressLeafQuery, m::GatewayServicesQuery, m::ServiceConfigQuery, m::ImpliedUpstreamsQuery>;
 
 // With neither member, the first response has not arrived. A response outlasts later failures, but
 // not a denial.

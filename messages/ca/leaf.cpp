@@ -8,6 +8,7 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
+#include "messages/ca/ingress_names.hpp"
 #include "messages/ca/authority.hpp"
 #include "messages/ca/parts.hpp"
 
@@ -61,6 +62,40 @@ bool add_names(X509* certificate, const leaf_terms& terms) {
   return X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), 1, 0) == 1;
 }
 
+bool request_names(X509_REQ* request, const std::vector<std::string>& wanted) {
+  if (wanted.empty())
+    return true;
+  const names_ptr names(GENERAL_NAMES_new());
+  bool done = names != nullptr;
+  for (const auto& name : wanted)
+    done = done && add_name(names.get(), GEN_DNS, ASN1_IA5STRING_new(), name);
+  STACK_OF(X509_EXTENSION)* extensions = nullptr;
+  done = done && X509V3_add1_i2d(&extensions, NID_subject_alt_name, names.get(), 0, 0) == 1 &&
+         X509_REQ_add_extensions(request, extensions) == 1;
+  sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
+  return done;
+}
+
+// `type`: GEN_DNS or GEN_URI.
+std::vector<std::string> names_of_type(const STACK_OF(X509_EXTENSION) * extensions, int type) {
+  const names_ptr names(static_cast<GENERAL_NAMES*>(
+      X509V3_get_d2i(extensions, NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<std::string> found;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    if (const auto* name = sk_GENERAL_NAME_value(names.get(), i); name->type == type)
+      found.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.ia5)),
+                         static_cast<std::size_t>(ASN1_STRING_length(name->d.ia5)));
+  }
+  return found;
+}
+
+std::vector<std::string> certificate_names(const std::string& pem, int type) {
+  const auto certificate = read_certificate(pem);
+  if (!certificate)
+    return {};
+  return names_of_type(X509_get0_extensions(certificate->get()), type);
+}
+
 std::string serial_text(std::uint64_t number) {
   std::array<unsigned char, sizeof number> bytes{};
   for (auto byte = bytes.rbegin(); byte != bytes.rend(); ++byte, number >>= 8U)
@@ -70,12 +105,13 @@ std::string serial_text(std::uint64_t number) {
 
 }  // namespace
 
-result<leaf_request> make_leaf_request(const std::string& kept_key) {
+result<leaf_request> make_leaf_request(const std::string& kept_key,
+ const std::vector<std::string>& names) {
   ERR_clear_error();
   const auto key = kept_key.empty() ? key_ptr(EVP_EC_gen("P-256")) : read_key(kept_key);
   const request_ptr asked(X509_REQ_new());
   if (key == nullptr || asked == nullptr || X509_REQ_set_pubkey(asked.get(), key.get()) != 1 ||
-      X509_REQ_sign(asked.get(), key.get(), EVP_sha256()) <= 0)
+      !request_names(asked.get(), names) || X509_REQ_sign(asked.get(), key.get(), EVP_sha256()) <= 0)
     return openssl_failure("creating a CSR");
   auto pem = key_pem(key.get());
   if (!pem)
@@ -88,6 +124,19 @@ result<leaf_request> make_leaf_request(const std::string& kept_key) {
                     {reinterpret_cast<char*>(der), static_cast<std::size_t>(size)}};
   OPENSSL_free(der);
   return made;
+}
+
+std::vector<std::string> ingress_names_of(const std::string& request) {
+  if (request.find(ingress_wildcard) == std::string::npos)  // far cheaper than decoding
+    return {};
+  const auto* bytes = reinterpret_cast<const unsigned char*>(request.data());
+  const request_ptr asked(d2i_X509_REQ(nullptr, &bytes, static_cast<long>(request.size())));
+  if (asked == nullptr)
+    return {};
+  auto* extensions = X509_REQ_get_extensions(asked.get());
+  auto names = names_of_type(extensions, GEN_DNS);
+  sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
+  return names;
 }
 
 std::string key_of_request(const std::string& request) {
@@ -146,18 +195,11 @@ result<LeafCertificate> sign_leaf(const CaRoot& root, const std::string& request
 }
 
 std::vector<std::string> uris_of(const std::string& pem) {
-  const auto certificate = read_certificate(pem);
-  if (!certificate)
-    return {};
-  const names_ptr names(static_cast<GENERAL_NAMES*>(
-      X509_get_ext_d2i(certificate->get(), NID_subject_alt_name, nullptr, nullptr)));
-  std::vector<std::string> uris;
-  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    if (const auto* name = sk_GENERAL_NAME_value(names.get(), i); name->type == GEN_URI)
-      uris.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.ia5)),
-                        static_cast<std::size_t>(ASN1_STRING_length(name->d.ia5)));
-  }
-  return uris;
+  return certificate_names(pem, GEN_URI);
+}
+
+std::vector<std::string> dns_names_of(const std::string& pem) {
+  return certificate_names(pem, GEN_DNS);
 }
 
 }  // namespace troupe::messages::certificates

@@ -14,8 +14,11 @@ struct leaf_request {
   std::string key;      // PEM; stays where it was made
   std::string request;  // PKCS#10, DER
 };
-// `kept_key`: PEM; empty: a new one.
-result<leaf_request> make_leaf_request(const std::string& kept_key = {});
+// `kept_key`: PEM; empty: a new one. `names`: the DNS names that an ingress gateway asks for.
+result<leaf_request> make_leaf_request(const std::string& kept_key = {},
+                                       const std::vector<std::string>& names = {});
+// The DNS names that a CSR asks for. None unless it is an ingress gateway's: see ingress_names.hpp.
+std::vector<std::string> ingress_names_of(const std::string& request);
 
 // SHA-256 of the key that a request is for, which names who asks again. Empty: it is no request.
 std::string key_of_request(const std::string& request);
@@ -37,5 +40,6 @@ result<LeafCertificate> sign_leaf(const CaRoot& root, const std::string& request
 
 // The URI subject alternative names of the first certificate in `pem`.
 std::vector<std::string> uris_of(const std::string& pem);
+std::vector<std::string> dns_names_of(const std::string& pem);
 
 }  // namespace troupe::messages::certificates

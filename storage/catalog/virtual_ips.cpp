@@ -110,6 +110,19 @@ bool has_entry_with_address(const transaction& txn, std::string_view service) {
 
 }  // namespace
 
+std::vector<std::string> virtual_addresses_of(const transaction& txn, std::string_view service) {
+  const auto number = txn.get<virtual_ip_table>(virtual_ip_table::of_service(service));
+  if (!number)
+    return {};
+  std::vector<std::string> all{address_text(number_in(*number))};
+  const auto key = virtual_ip_table::given_to(service);
+  AssignVirtualIps manual;
+  if (!manual.ParseFromString(txn.get<virtual_ip_table>(key).value_or("")))
+    txn.fail_damaged(virtual_ip_table::name, key);
+  all.insert(all.end(), manual.addresses().begin(), manual.addresses().end());
+  return all;
+}
+
 void give_virtual_address(apply_context& batch, std::string_view service) {
   (void)number_of(batch, service);
 }
@@ -158,6 +171,8 @@ messages::CommandResult assign_virtual_addresses(apply_context& batch,
   if (!txn.contains<virtual_ip_table>(virtual_ip_table::of_service(command.service())))
     return result;
   told.set_found(true);
+  batch.bump(manual_virtual_ips);
+  batch.touch(manual_virtual_ips);
   const auto own_key = virtual_ip_table::given_to(command.service());
   for (auto& [key, had] : all_given(txn)) {
     auto& addresses = *had.mutable_addresses();

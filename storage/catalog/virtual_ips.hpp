@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "storage/apply.hpp"
 
@@ -12,11 +13,17 @@ namespace troupe::storage {
 // The key of a service's tagged addresses under which its instances in the mesh show it.
 inline constexpr const char* virtual_address_tag = "consul-virtual";
 
+// The index and the topic of the last assignment by an operator.
+inline const std::string manual_virtual_ips = "manual_virtual_ips";
+
 // Tags an instance in the mesh with the virtual address of the service that it serves; once all of
 // 240.0.0.0/4 is given, it goes without. A terminating gateway gets one tag for each service that
 // its entry names, such as "consul-virtual:db".
 void tag_virtual_address(apply_context& batch, messages::NodeService& row);
 void untag_linked_addresses(messages::NodeService& row);
+
+// Its own, if it has one, then those that an operator gave it.
+std::vector<std::string> virtual_addresses_of(const transaction& txn, std::string_view service);
 
 // Unless it has one.
 void give_virtual_address(apply_context& batch, std::string_view service);

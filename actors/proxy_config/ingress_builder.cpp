@@ -1,0 +1,153 @@
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include <fmt/core.h>
+#include <google/protobuf/util/message_differencer.h>
+
+#include "actors/proxy_config/gateway_builders.hpp"
+#include "actors/proxy_config/missing_input.hpp"
+#include "actors/proxy_config/upstream_builder.hpp"
+#include "messages/ca/ingress_names.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/json/json_codec.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::actors::proxy_config {
+
+namespace {
+
+// False: the services of its wildcard are on their way.
+bool expand_wildcard(watch_source& watches, m::IngressListener& listener, m::ProxyConfig& config) {
+  auto& services = *listener.mutable_services();
+  const auto found = std::ranges::find(services, "*", &m::IngressService::name);
+  if (found == services.end())
+    return true;
+  const auto wildcard = *found;
+  services.erase(found);
+  const auto [links, failure] = watch_links(config.service().service(), watches);
+  if (links == nullptr) {
+    if (failure != nullptr)
+      config.add_warnings("the services of the wildcard are unknown: " + m::text_of(*failure));
+    return false;
+  }
+  std::set<std::string> listed;
+  for (const auto& service : services)
+    listed.insert(m::folded(service.name()));
+  for (const auto& link : links->services()) {
+    const auto& name = link.service().name();
+    if (link.from_wildcard() && link.port() == listener.port() &&
+        link.protocol() == listener.protocol() && listed.insert(m::folded(name)).second)
+      (*services.Add() = wildcard).set_name(name);
+  }
+  return true;
+}
+
+// In the form that service-defaults gives a sidecar's upstream.
+m::Upstream ingress_upstream(const m::ProxyConfig& config, const m::IngressService& service) {
+  const auto& defaults = config.ingress().defaults();
+  m::Upstream upstream;
+  upstream.set_destination_name(service.name());
+  *upstream.mutable_mesh_gateway() = config.service().proxy().mesh_gateway();
+  auto& settings = *upstream.mutable_config()->mutable_fields();
+  const auto limit = [&](const char* key, std::uint32_t own, std::uint32_t general) {
+    if (const auto value = own > 0 ? own : general; value > 0)
+      (*settings["limits"].mutable_struct_value()->mutable_fields())[key].set_number_value(value);
+  };
+  limit("MaxConnections", service.max_connections(), defaults.max_connections());
+  limit("MaxPendingRequests", service.max_pending_requests(), defaults.max_pending_requests());
+  limit("MaxConcurrentRequests", service.max_concurrent_requests(),
+        defaults.max_concurrent_requests());
+  auto check = defaults.passive_health_check();
+  check.MergeFrom(service.passive_health_check());
+  if (google::protobuf::Struct fields;
+      check.ByteSizeLong() > 0 && m::from_json(m::to_json(check), fields))
+    *settings["passive_health_check"].mutable_struct_value() = std::move(fields);
+  return upstream;
+}
+
+// A service has one cluster, however many listeners lead to it.
+void add_ingress_upstreams(upstream_list& upstreams, m::ProxyConfig& config) {
+  std::map<std::string, const m::Upstream*> added;
+  for (const auto& listener : config.ingress().listeners()) {
+    for (const auto& service : listener.services()) {
+      const auto definition = ingress_upstream(config, service);
+      auto& first = added[service.name()];
+      if (first == nullptr)
+        first = &upstreams.add(definition).definition();
+      else if (!google::protobuf::util::MessageDifferencer::Equals(*first, definition))
+        config.add_warnings(fmt::format(
+            "service {}: the limits and passive health check of its first listener also apply on "
+            "port {}",
+            m::go_quote(service.name()), listener.port()));
+    }
+  }
+}
+
+m::IngressLeafQuery ingress_leaf_query(const agent_facts& agent, m::ProxyConfig& config) {
+  auto names = m::certificates::builtin_tls_hosts(config.ingress());
+  const std::string wildcard(m::certificates::ingress_wildcard);
+  for (const auto& domain : agent.dns_domains) {
+    if (domain.empty())
+      continue;
+    names.insert(m::certificates::tls_name_of(wildcard + domain));
+    names.insert(
+        m::certificates::tls_name_of(fmt::format("{}{}.{}", wildcard, agent.datacenter, domain)));
+  }
+  names.erase("");
+  auto domains = agent.dns_domains;
+  domains.emplace_back("consul");
+  m::IngressLeafQuery query;
+  query.set_service(config.service().service());
+  for (const auto& name : names) {
+    if (m::certificates::is_node_name(name, domains, {agent.datacenter}))
+      config.add_warnings("the gateway's certificate lacks the name " + m::go_quote(name) +
+                          ", which is reserved for agent identities");
+    else
+      query.add_names(name);
+  }
+  return query;
+}
+
+// False: it is on its way. Meanwhile the certificate for the former hosts serves.
+bool add_ingress_leaf(const agent_facts& agent, const m::ProxyConfig* previous,
+                      watch_source& watches, m::ProxyConfig& config) {
+  if (std::ranges::none_of(config.ingress().listeners(), [&](const auto& listener) {
+        return m::certificates::has_builtin_tls(config.ingress(), listener);
+      }))
+    return true;
+  const auto [leaf, failure] = watches.get<m::LeafCertificate>(ingress_leaf_query(agent, config));
+  if (leaf != nullptr)
+    *config.mutable_ingress_leaf() = *leaf;
+  else if (previous != nullptr && previous->has_ingress_leaf())
+    *config.mutable_ingress_leaf() = previous->ingress_leaf();
+  if (leaf == nullptr && failure != nullptr)
+    config.add_warnings("no certificate for the gateway's hosts: " + m::text_of(*failure));
+  return !is_on_its_way(leaf, failure);
+}
+
+}  // namespace
+
+std::optional<m::failure> add_ingress_inputs(const agent_facts& agent,
+                                             const m::ProxyConfig* previous, watch_source& watches,
+                                             m::ProxyConfig& config) {
+  missing_input missing;
+  const auto* found =
+      missing.require(watch_entry("ingress-gateway", config.service().service(), watches),
+                      "the ingress-gateway config entry");
+  if (found == nullptr || found->entries().empty())
+    return missing.why();
+  *config.mutable_ingress() = found->entries(0).ingress_gateway();
+  bool is_complete = add_ingress_leaf(agent, previous, watches, config);
+  for (auto& listener : *config.mutable_ingress()->mutable_listeners())
+    is_complete = expand_wildcard(watches, listener, config) && is_complete;
+  upstream_list upstreams(agent, previous, watches, config);
+  add_ingress_upstreams(upstreams, config);
+  if (previous == nullptr && !(is_complete && upstreams.is_complete()))
+    return m::failure{m::errc::unavailable, "waiting for the gateway's services and certificate"};
+  return std::nullopt;
+}
+
+}  // namespace troupe::actors::proxy_config

@@ -1,0 +1,172 @@
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "actors/proxy_config/gateway_builders.hpp"
+#include "actors/proxy_config/missing_input.hpp"
+#include "actors/proxy_config/upstream_builder.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::actors::proxy_config {
+
+namespace {
+
+void set_central_settings(const m::ServiceConfigEntries& central, m::TerminatedService& out) {
+  std::string general;
+  for (const auto& entry : central.entries()) {
+    const auto& settings = entry.proxy_defaults().config().fields();
+    if (const auto protocol = settings.find("protocol"); protocol != settings.end())
+      general = m::folded(protocol->second.string_value());
+    if (m::folded(entry.service_defaults().name()) == m::folded(out.link().name()))
+      *out.mutable_defaults() = entry.service_defaults();
+  }
+  const auto& own = out.defaults().protocol();
+  out.set_protocol(own.empty() ? general : own);
+  if (out.protocol().empty())
+    out.set_protocol("tcp");
+}
+
+// Each service depends on its own inputs alone, so that it neither waits for nor delays another.
+class terminated_services {
+ public:
+  terminated_services(const m::ProxyConfig* previous, watch_source& watches, m::ProxyConfig& config)
+      : watches_(watches), config_(config) {
+    if (previous == nullptr)
+      return;
+    for (const auto& service : previous->terminated())
+      before_.emplace(service.link().name(), &service);
+  }
+
+  void add(const m::LinkedService& link, const std::string& name) {
+    if (!listed_.insert(m::folded(name)).second)
+      return;
+    auto& service = *config_.add_terminated();
+    (*service.mutable_link() = link).set_name(name);
+    if (!add_rules(service))
+      return;
+    const auto& subsets = service.resolver().subsets();
+    const auto by_default = subsets.find(service.resolver().default_subset());
+    add_subset("", by_default == subsets.end() ? m::ServiceSubset() : by_default->second, service);
+    for (const auto& [subset, selection] : subsets)
+      add_subset(subset, selection, service);
+  }
+
+  void add_wildcard(const m::LinkedService& link) {
+    const auto [links, failure] = noted(watch_links(config_.service().service(), watches_));
+    if (links == nullptr) {
+      if (failure != nullptr)
+        config_.add_warnings("the services of the wildcard are unknown: " + m::text_of(*failure));
+      // The wildcard is new and may have replaced their names.
+      for (const auto& [name, service] : before_)
+        add(link, service->link().name());
+      return;
+    }
+    for (const auto& each : links->services()) {
+      if (each.gateway_kind() == "terminating-gateway")
+        add(link, each.service().name());
+    }
+  }
+
+  bool is_complete() const { return is_complete_; }
+
+ private:
+  template <class Response>
+  watched<Response> noted(watched<Response> input) {
+    is_complete_ = is_complete_ && !is_on_its_way(input.response, input.failure);
+    return input;
+  }
+
+  bool add_rules(m::TerminatedService& out) {
+    const auto& name = out.link().name();
+    m::LeafQuery leaf_query;
+    leaf_query.set_service(name);
+    m::IntentionMatchQuery match_query;
+    match_query.add_names(name);
+    m::ServiceConfigQuery central_query;
+    central_query.set_service(name);
+
+    missing_input missing;
+    const auto* leaf = missing.require(noted(watches_.get<m::LeafCertificate>(leaf_query)),
+                                       "its leaf certificate");
+    const auto* matches =
+        missing.require(noted(watches_.get<m::IntentionMatches>(match_query)), "its intentions");
+    const auto* central = missing.require(
+        noted(watches_.get<m::ServiceConfigEntries>(central_query)), "its service-defaults");
+    const auto* resolvers = missing.require(noted(watch_entry("service-resolver", name, watches_)),
+                                            "its service-resolver");
+    if (const auto& why = missing.why())
+      out.set_problem(m::text_of(*why));
+    else if (matches->matches_size() != 1)
+      out.set_problem("the servers sent no list of intentions");
+    if (!out.problem().empty())
+      return false;
+    *out.mutable_leaf() = *leaf;
+    *out.mutable_intentions() = matches->matches(0).intentions();
+    set_central_settings(*central, out);
+    if (!resolvers->entries().empty())
+      *out.mutable_resolver() = resolvers->entries(0).service_resolver();
+    return true;
+  }
+
+  void add_subset(const std::string& subset, const m::ServiceSubset& selection,
+                  m::TerminatedService& out) {
+    const auto& name = out.link().name();
+    auto& target = (*out.mutable_subsets())[subset];
+    target.set_service(name);
+    target.set_datacenter(config_.datacenter());
+    target.set_sni((subset.empty() ? name : subset + "." + name) + ".default." +
+                   config_.datacenter() + ".internal." + config_.trust_domain());
+    target.set_external(true);
+    target.set_connect_timeout(out.resolver().connect_timeout());
+    m::ServiceHealthQuery query;
+    query.mutable_options()->set_filter(selection.filter());
+    query.mutable_selection()->set_service(name);
+    const auto [health, failure] = noted(watches_.get<m::ServiceHealth>(std::move(query)));
+    if (health != nullptr) {
+      add_endpoints(health->instances(), false, selection.only_passing(), target);
+      if (health->instances().empty() && health->meta().filtered())
+        target.set_problem("the token lacks node:read for its instances");
+    } else if (failure != nullptr) {
+      target.set_problem(m::text_of(*failure));
+    } else if (const auto known = before_.find(name);
+               known != before_.end() && known->second->subsets().contains(subset)) {
+      *target.mutable_endpoints() = known->second->subsets().at(subset).endpoints();
+    }
+  }
+
+  watch_source& watches_;
+  m::ProxyConfig& config_;
+  std::map<std::string_view, const m::TerminatedService*> before_;
+  std::set<std::string> listed_;
+  bool is_complete_ = true;
+};
+
+}  // namespace
+
+std::optional<m::failure> add_terminating_inputs(const m::ProxyConfig* previous,
+                                                 watch_source& watches, m::ProxyConfig& config) {
+  missing_input missing;
+  const auto* found =
+      missing.require(watch_entry("terminating-gateway", config.service().service(), watches),
+                      "the terminating-gateway config entry");
+  if (found == nullptr || found->entries().empty())
+    return missing.why();
+  terminated_services services(previous, watches, config);
+  const m::LinkedService* wildcard = nullptr;
+  for (const auto& link : found->entries(0).terminating_gateway().services()) {
+    if (link.name() == "*")
+      wildcard = &link;
+    else
+      services.add(link, link.name());
+  }
+  if (wildcard != nullptr)
+    services.add_wildcard(*wildcard);
+  if (previous == nullptr && !services.is_complete())
+    return m::failure{m::errc::unavailable, "waiting for the gateway's services"};
+  return std::nullopt;
+}
+
+}  // namespace troupe::actors::proxy_config

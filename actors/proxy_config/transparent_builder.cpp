@@ -1,0 +1,225 @@
+#include "actors/proxy_config/transparent_builder.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "actors/proxy_config/missing_input.hpp"
+#include "actors/runtime/spiffe_id.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/network/ip_address.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::actors::proxy_config {
+
+namespace {
+
+bool is_local_service(const m::Upstream& upstream, const std::string& datacenter) {
+  return upstream.destination_type() != "prepared_query" && upstream.destination_peer().empty() &&
+         (upstream.datacenter().empty() || upstream.datacenter() == datacenter);
+}
+
+// With the settings that service-defaults has for it, or else for all upstreams.
+m::Upstream implied_definition(const m::ProxyConfig& config, const std::string& name) {
+  m::Upstream definition;
+  for (const auto& each : config.service().proxy().upstreams()) {
+    if (each.destination_name() == "*")
+      definition = each;
+    if (each.centrally_configured() && each.destination_peer().empty() &&
+        m::folded(each.destination_name()) == m::folded(name)) {
+      definition = each;
+      break;
+    }
+  }
+  m::Upstream implied;
+  implied.set_destination_name(name);
+  implied.set_centrally_configured(true);
+  *implied.mutable_config() = definition.config();
+  *implied.mutable_mesh_gateway() = definition.mesh_gateway();
+  return implied;
+}
+
+// The cluster's own range, 240.0.0.0/4.
+bool is_assigned_range(const std::string& bytes) {
+  return bytes.size() == 4 && static_cast<unsigned char>(bytes[0]) >= 240;
+}
+
+class transparent_inputs {
+ public:
+  transparent_inputs(watch_source& watches, m::ProxyConfig& config)
+      : watches_(watches), config_(config) {}
+
+  void add_destination(const m::ImpliedUpstream& implied) {
+    auto& upstream = *config_.add_upstreams();
+    upstream.set_name("destination:" + implied.name());
+    *upstream.mutable_definition() = implied_definition(config_, implied.name());
+    *upstream.mutable_destination() = implied.destination();
+    upstream.set_protocol(implied.protocol());
+    auto& target = (*upstream.mutable_targets())[upstream.name()];
+    target.set_service(implied.name());
+    target.set_datacenter(config_.datacenter());
+    target.set_spiffe_id(
+        format_service_spiffe_id(config_.trust_domain(), config_.datacenter(), implied.name()));
+    target.set_connect_timeout(5'000'000'000);
+    google::protobuf::RepeatedPtrField<m::CheckServiceNode> gateways;
+    for (const auto& instance : local_instances(implied.name()).instances()) {
+      if (instance.service().kind() == "terminating-gateway")
+        *gateways.Add() = instance;
+    }
+    add_endpoints(gateways, false, false, target);
+    if (gateways.empty())
+      target.set_problem("the token sees no terminating gateway for it");
+  }
+
+  // The servers' addresses come first, so that no registration can take them from a service.
+  void add_virtual_addresses(const m::ImpliedUpstreams& implied) {
+    std::map<std::string, m::ProxyUpstream*> local;
+    for (auto& upstream : *config_.mutable_upstreams()) {
+      upstream.clear_virtual_addresses();
+      if (!upstream.has_destination() &&
+          is_local_service(upstream.definition(), config_.datacenter()))
+        local.emplace(m::folded(upstream.definition().destination_name()), &upstream);
+    }
+    for (const auto& each : implied.upstreams()) {
+      const auto upstream = local.find(m::folded(each.name()));
+      for (const auto& address : each.virtual_addresses()) {
+        if (upstream != local.end())
+          claim(address, *upstream->second);
+      }
+    }
+    for (const auto& [name, upstream] : local) {
+      for (const auto& address : tagged_addresses_of(upstream->definition().destination_name()))
+        claim(address, *upstream);
+    }
+  }
+
+  // Addresses are reused, so the latest registration has one.
+  void add_direct_addresses() {
+    for (auto& upstream : *config_.mutable_upstreams()) {
+      for (const auto& [id, target] : upstream.chain().targets()) {
+        auto& resolved = (*upstream.mutable_targets())[id];
+        resolved.clear_dialed_directly();
+        if (resolved.problem().empty() && !target.external())
+          note_direct_instances(target, upstream.name() + "/" + id, resolved);
+      }
+    }
+    for (auto& [address, owner] : direct_) {
+      if (!owners_.contains(address))
+        *owner.target->add_dialed_directly() = std::move(owner.endpoint);
+    }
+  }
+
+  bool is_complete() const { return is_complete_; }
+
+ private:
+  struct direct_instance {
+    std::pair<std::uint64_t, std::string> rank;
+    m::ProxyTarget* target = nullptr;
+    m::ProxyEndpoint endpoint;
+  };
+
+  const m::ServiceHealth& local_instances(const std::string& service) {
+    m::ChainTarget target;
+    target.set_service(service);
+    target.set_datacenter(config_.datacenter());
+    const auto [health, failure] = mesh_instances(target, watches_);
+    is_complete_ = is_complete_ && !is_on_its_way(health, failure);
+    return health == nullptr ? m::ServiceHealth::default_instance() : *health;
+  }
+
+  std::set<std::string> tagged_addresses_of(const std::string& service) {
+    const auto linked = "consul-virtual:" + m::folded(service);
+    std::set<std::string> addresses;
+    for (const auto& instance : local_instances(service).instances()) {
+      const bool is_gateway = instance.service().kind() == "terminating-gateway";
+      for (const auto& [tag, tagged] : instance.service().tagged_addresses()) {
+        const bool is_own = tag == "virtual" && !is_assigned_range(m::ip_address_bytes(tagged.address()));
+        if (is_gateway ? m::folded(tag) == linked : is_own || tag == "consul-virtual")
+          addresses.insert(tagged.address());
+      }
+    }
+    return addresses;
+  }
+
+  void claim(const std::string& address, m::ProxyUpstream& upstream) {
+    const auto bytes = m::ip_address_bytes(address);
+    if (bytes.empty())
+      return;
+    const auto [owner, is_new] = owners_.try_emplace(bytes, upstream.name());
+    if (is_new)
+      upstream.add_virtual_addresses(address);
+    else if (owner->second != upstream.name())
+      config_.add_warnings(fmt::format("upstream {}: its virtual address {} belongs to {}",
+                                       m::go_quote(upstream.name()), address,
+                                       m::go_quote(owner->second)));
+  }
+
+  void note_direct_instances(const m::ChainTarget& target, const std::string& id,
+                             m::ProxyTarget& resolved) {
+    const auto* health = mesh_instances(target, watches_).response;
+    if (health == nullptr)
+      return;
+    for (const auto& instance : health->instances()) {
+      const auto& service = instance.service();
+      if (service.kind() == "terminating-gateway" ||
+          !(target.transparent_proxy().dialed_directly() ||
+            service.proxy().transparent_proxy().dialed_directly()))
+        continue;
+      direct_instance found{{service.modify_index(), id},
+                            &resolved,
+                            endpoint_of(instance, target.datacenter() != config_.datacenter(), false)};
+      const auto bytes = m::ip_address_bytes(found.endpoint.address());
+      if (bytes.empty() || is_assigned_range(bytes))
+        continue;
+      if (auto& owner = direct_[bytes]; owner.rank < found.rank)
+        owner = std::move(found);
+    }
+  }
+
+  watch_source& watches_;
+  m::ProxyConfig& config_;
+  std::map<std::string, std::string> owners_;  // upstream names by the bytes of an address
+  std::map<std::string, direct_instance> direct_;
+  bool is_complete_ = true;
+};
+
+}  // namespace
+
+bool add_transparent_upstreams(const agent_facts& agent, upstream_list& upstreams,
+                               watch_source& watches, m::ProxyConfig& config) {
+  m::ImpliedUpstreamsQuery query;
+  query.mutable_options()->set_consistency(m::STALE);
+  query.set_service(identity_of(config.service()));
+  query.set_default_allow(agent.default_allow);
+  const auto [found, failure] = watches.get<m::ImpliedUpstreams>(std::move(query));
+  if (found == nullptr && failure != nullptr)
+    config.add_warnings("only explicit upstreams are served: " +
+                        (failure->code == m::errc::unknown_request
+                             ? "servers up to 0.10.0 cannot derive upstreams from intentions"
+                             : m::text_of(*failure)));
+  const auto& implied = found == nullptr ? m::ImpliedUpstreams::default_instance() : *found;
+
+  std::set<std::string> registered;
+  for (const auto& upstream : config.upstreams()) {
+    if (is_local_service(upstream.definition(), agent.datacenter))
+      registered.insert(m::folded(upstream.definition().destination_name()));
+  }
+  transparent_inputs inputs(watches, config);
+  for (const auto& each : implied.upstreams()) {
+    if (each.has_destination())
+      inputs.add_destination(each);
+    else if (!registered.contains(m::folded(each.name())))
+      upstreams.add(implied_definition(config, each.name()));
+  }
+  inputs.add_virtual_addresses(implied);
+  inputs.add_direct_addresses();
+  return inputs.is_complete() && !is_on_its_way(found, failure);
+}
+
+}  // namespace troupe::actors::proxy_config
