@@ -23,8 +23,8 @@ template <template <class...> class Of>
 using with_request_lists =
     Of<write_requests, acl_requests, ca_requests, catalog_requests, cluster_requests,
        config_entry_requests, gossip_member_requests, intention_requests, kv_shard_requests,
-       prepared_query_requests, proxy_config_requests, replication_requests, session_requests, txn_requests,
-       wan_federator_requests>;
+       prepared_query_requests, proxy_config_requests, replication_requests, session_requests,
+       txn_requests, wan_federator_requests>;
 
 template <class... Lists>
 using joined_requests = decltype((Lists{} + ...));

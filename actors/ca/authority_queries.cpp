@@ -30,7 +30,8 @@ m::result<std::vector<std::string>> granted_dns_names(const read_transaction& tx
   if (names.empty())
     return names;
   using table = storage::config_entry_table;
-  auto entry = txn.get<table>(table::key("ingress-gateway", request.service())).value_or(m::ConfigEntry());
+  auto entry =
+      txn.get<table>(table::key("ingress-gateway", request.service())).value_or(m::ConfigEntry());
   if (entry.ingress_gateway().name() != request.service())
     entry.Clear();
   if (auto valid = m::certificates::check_ingress_names(entry.ingress_gateway(), names); !valid)
@@ -106,7 +107,7 @@ std::uint64_t query<m::CaSign>::run(const read_transaction& txn, const m::CaSign
   const auto ttl = m::certificates::with_defaults(std::move(current)).config().leaf_cert_ttl();
   auto leaf = m::certificates::sign_leaf(root->root(), request.request(),
                                          {.uri = uri_of(request, root->cluster_id()),
-.names = *std::move(names),
+                                          .names = *std::move(names),
                                           .now_unix_s = request.now_ns() / ns_a_second,
                                           .valid_s = ttl / ns_a_second});
   if (!leaf) {

@@ -104,7 +104,7 @@ class leaf_keeper_state {
          .ticket = context.ticket(),
          .deadline = now() + until_expiry(needs_.access, context,
                                           with_jitter(query_time(options.wait_ms()), jitter_)),
-.names = std::move(names)},
+         .names = std::move(names)},
         now());
     go_on();
     return answer;
@@ -190,8 +190,10 @@ class leaf_keeper_state {
               if (auto allowed = still_allowed(wanted); !allowed)
                 return refused(wanted, allowed.error());
               auto& leaf = *done.mutable_leaf();
-              if (!wanted.names.empty() && messages::certificates::dns_names_of(leaf.cert_pem()).empty())
-                return refused(wanted, {messages::errc::unknown_request, "servers up to 0.10.0 issue no DNS names; upgrade them"});
+              if (!wanted.names.empty() &&
+                  messages::certificates::dns_names_of(leaf.cert_pem()).empty())
+                return refused(wanted, {messages::errc::unknown_request,
+                                        "servers up to 0.10.0 issue no DNS names; upgrade them"});
               leaf.set_private_key_pem(key);
               leaf.set_modify_index(done.meta().index());
               const auto valid = valid_for(leaf);

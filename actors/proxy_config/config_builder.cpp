@@ -55,9 +55,10 @@ bool add_upstreams(const agent_facts& agent, const m::ProxyConfig* previous, wat
     if (!definition.centrally_configured() && definition.destination_name() != "*")
       upstreams.add(definition);
   }
-  const bool is_transparent = config.service().kind() == "connect-proxy" && config.service().proxy().mode() == "transparent";
-  const bool is_complete = !is_transparent ||
-                           add_transparent_upstreams(agent, upstreams, watches, config);
+  const bool is_transparent = config.service().kind() == "connect-proxy" &&
+                              config.service().proxy().mode() == "transparent";
+  const bool is_complete =
+      !is_transparent || add_transparent_upstreams(agent, upstreams, watches, config);
   return (is_complete && upstreams.is_complete()) || previous != nullptr;
 }
 

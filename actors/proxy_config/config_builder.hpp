@@ -12,7 +12,7 @@ namespace troupe::actors::proxy_config {
 struct agent_facts {
   std::string datacenter;
   std::string node;
-  bool default_allow = false;  // for a connection that no intention matches
+  bool default_allow = false;                 // for a connection that no intention matches
   std::vector<std::string> dns_domains = {};  // for an ingress gateway's certificate
 };
 

@@ -36,7 +36,8 @@ bool may_reach(const read_transaction& txn, const ImpliedUpstreamsQuery& request
                std::string_view destination) {
   storage::intention_rows rules;
   storage::match_destination(txn, destination, rules);
-  const auto decision = messages::intentions::decide(rules, request.service(), request.default_allow());
+  const auto decision =
+      messages::intentions::decide(rules, request.service(), request.default_allow());
   return decision.is_allowed || (decision.needs_l7 && decision.rule->action() != "deny");
 }
 

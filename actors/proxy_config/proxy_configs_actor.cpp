@@ -49,9 +49,9 @@ template <class Query>
 constexpr bool is_leaf_query =
     std::is_same_v<Query, m::LeafQuery> || std::is_same_v<Query, m::IngressLeafQuery>;
 template <class Query>
-constexpr bool is_uncached =
-    std::is_same_v<Query, m::PreparedQueryExecute> ||
-    std::is_same_v<Query, m::GatewayServicesQuery> || std::is_same_v<Query, m::ImpliedUpstreamsQuery>;
+constexpr bool is_uncached = std::is_same_v<Query, m::PreparedQueryExecute> ||
+                             std::is_same_v<Query, m::GatewayServicesQuery> ||
+                             std::is_same_v<Query, m::ImpliedUpstreamsQuery>;
 
 template <class Response>
 watch_response to_watch_response(Response& response) {

@@ -139,7 +139,8 @@ class transparent_inputs {
     for (const auto& instance : local_instances(service).instances()) {
       const bool is_gateway = instance.service().kind() == "terminating-gateway";
       for (const auto& [tag, tagged] : instance.service().tagged_addresses()) {
-        const bool is_own = tag == "virtual" && !is_assigned_range(m::ip_address_bytes(tagged.address()));
+        const bool is_own =
+            tag == "virtual" && !is_assigned_range(m::ip_address_bytes(tagged.address()));
         if (is_gateway ? m::folded(tag) == linked : is_own || tag == "consul-virtual")
           addresses.insert(tagged.address());
       }
@@ -171,9 +172,10 @@ class transparent_inputs {
           !(target.transparent_proxy().dialed_directly() ||
             service.proxy().transparent_proxy().dialed_directly()))
         continue;
-      direct_instance found{{service.modify_index(), id},
-                            &resolved,
-                            endpoint_of(instance, target.datacenter() != config_.datacenter(), false)};
+      direct_instance found{
+          {service.modify_index(), id},
+          &resolved,
+          endpoint_of(instance, target.datacenter() != config_.datacenter(), false)};
       const auto bytes = m::ip_address_bytes(found.endpoint.address());
       if (bytes.empty() || is_assigned_range(bytes))
         continue;

@@ -77,7 +77,7 @@ void set_endpoint_health(const m::CheckServiceNode& instance, bool only_passing,
 }
 
 void add_mesh_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
-                   const upstream_origin& origin, bool only_passing, m::ProxyTarget& out) {
+                        const upstream_origin& origin, bool only_passing, m::ProxyTarget& out) {
   out.set_spiffe_id(format_service_spiffe_id(origin.trust_domain, out.datacenter(), out.service()));
   add_endpoints(instances, out.datacenter() != origin.datacenter, only_passing, out);
 }
@@ -223,7 +223,8 @@ watched<m::ServiceHealth> mesh_instances(const m::ChainTarget& target, watch_sou
   return watches.get<m::ServiceHealth>(std::move(query));
 }
 
-m::ProxyEndpoint endpoint_of(const m::CheckServiceNode& instance, bool is_remote, bool only_passing) {
+m::ProxyEndpoint endpoint_of(const m::CheckServiceNode& instance, bool is_remote,
+                             bool only_passing) {
   m::ProxyEndpoint endpoint;
   set_endpoint_address(instance, is_remote, endpoint);
   set_endpoint_health(instance, only_passing, endpoint);

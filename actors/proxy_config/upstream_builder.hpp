@@ -24,7 +24,8 @@ bool build_upstream(const m::Upstream& definition, const upstream_origin& origin
 // The sidecars, native instances and terminating gateways of a target.
 watched<m::ServiceHealth> mesh_instances(const m::ChainTarget& target, watch_source& watches);
 
-m::ProxyEndpoint endpoint_of(const m::CheckServiceNode& instance, bool is_remote, bool only_passing);
+m::ProxyEndpoint endpoint_of(const m::CheckServiceNode& instance, bool is_remote,
+                             bool only_passing);
 // Sorted, so that the same instances in another order are no change.
 void add_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
                    bool is_remote, bool only_passing, m::ProxyTarget& out);

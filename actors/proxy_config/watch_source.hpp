@@ -22,7 +22,9 @@ namespace m = messages;
 
 using watch_request =
     std::variant<m::CaRootsQuery, m::LeafQuery, m::IntentionMatchQuery, m::ConfigEntriesQuery,
-                 m::DiscoveryChainQuery, m::ServiceHealthQuery, m::PreparedQueryExecute, m::IngressLeafQuery, m::GatewayServicesQuery, m::ServiceConfigQuery, m::ImpliedUpstreamsQuery>;
+                 m::DiscoveryChainQuery, m::ServiceHealthQuery, m::PreparedQueryExecute,
+                 m::IngressLeafQuery, m::GatewayServicesQuery, m::ServiceConfigQuery,
+                 m::ImpliedUpstreamsQuery>;
 
 // With neither member, the first response has not arrived. A response outlasts later failures, but
 // not a denial.

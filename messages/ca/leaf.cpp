@@ -8,8 +8,8 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
-#include "messages/ca/ingress_names.hpp"
 #include "messages/ca/authority.hpp"
+#include "messages/ca/ingress_names.hpp"
 #include "messages/ca/parts.hpp"
 
 namespace troupe::messages::certificates {
@@ -106,12 +106,13 @@ std::string serial_text(std::uint64_t number) {
 }  // namespace
 
 result<leaf_request> make_leaf_request(const std::string& kept_key,
- const std::vector<std::string>& names) {
+                                       const std::vector<std::string>& names) {
   ERR_clear_error();
   const auto key = kept_key.empty() ? key_ptr(EVP_EC_gen("P-256")) : read_key(kept_key);
   const request_ptr asked(X509_REQ_new());
   if (key == nullptr || asked == nullptr || X509_REQ_set_pubkey(asked.get(), key.get()) != 1 ||
-      !request_names(asked.get(), names) || X509_REQ_sign(asked.get(), key.get(), EVP_sha256()) <= 0)
+      !request_names(asked.get(), names) ||
+      X509_REQ_sign(asked.get(), key.get(), EVP_sha256()) <= 0)
     return openssl_failure("creating a CSR");
   auto pem = key_pem(key.get());
   if (!pem)

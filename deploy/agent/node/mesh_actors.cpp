@@ -41,7 +41,7 @@ void node::parts::start_mesh() {
       actors::proxy_config::spawn_proxy_configs(*system, *threads.back(),
                                                 {.datacenter = config.datacenter,
                                                  .node = config.node_name,
-.dns_domains = {config.domain, config.alt_domain},
+                                                 .dns_domains = {config.domain, config.alt_domain},
                                                  .default_allow = configured_default_allow(config),
                                                  .router = routers.front(),
                                                  .cache = cache,
