@@ -48,6 +48,7 @@ endforeach()
 add_dependencies(actors_rpc_transport_test link_node)
 
 troupe_test(gateway_cli_test FOLDER gateway/cli RECURSE LINK troupe_gateway)
+troupe_test(gateway_grpc_test FOLDER gateway/grpc LINK troupe_gateway)
 troupe_test(gateway_http_test FOLDER gateway/http RECURSE LINK troupe_gateway)
 troupe_test(gateway_xds_test FOLDER gateway/xds RECURSE LINK troupe_gateway)
 troupe_test(agent_config_test FOLDER deploy RECURSE LINK troupe_agent)

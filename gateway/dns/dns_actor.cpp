@@ -35,9 +35,12 @@ void append_lower(std::string& to, std::string_view text) {
 }
 
 // What the rows of this question are kept under: all that ask() looks at.
-void write_key(std::string& key, wanted what, const asked_name& asked,
-               const named_address& client) {
+void write_key(std::string& key, wanted what, const asked_name& asked, const named_address& client,
+               const std::string& token) {
   key.clear();
+  // What one token may see is never shown to another. No `what` is a digit.
+  if (!token.empty())
+    key = std::to_string(token.size()) + ':' + token;
   key += static_cast<char>(what);
   key += static_cast<char>(asked.kind);
   if (what == wanted::pointers)
@@ -202,6 +205,7 @@ void dns_lane::resume(const waiting_question& asked) {
   m::ensure(read_question(asked.packet, question_) == verdict::answer);
   asked_ = read_asked_name(question_.labels(), domains_);
   client_ = client_of(question_, asked.from);
+  token_ = asked.path->token();
 }
 
 void dns_lane::send_server_failure(const waiting_question& asked) {
@@ -259,7 +263,8 @@ handled dns_lane::look_up(wanted what, packet_view packet, const asker& who,
                           std::span<std::uint8_t> out, std::size_t& bytes) {
   began_ = now();
   client_ = client_of(question_, who.from);
-  write_key(key_, what, asked_, client_);
+  token_ = who.path.token();
+  write_key(key_, what, asked_, client_, token_);
   if (const auto rows = kept_.find(key_, began_)) {
     const auto outcome = reply_from(rows, packet, who, out, bytes);
     if (outcome != handled::later)
@@ -288,7 +293,9 @@ bool dns_lane::has_room_to_wait() const {
 template <class Query>
 Query dns_lane::read_query() const {
   Query query;
-  if (settings_.tokens) {
+  if (!token_.empty()) {
+    query.mutable_context()->set_token(token_);
+  } else if (settings_.tokens) {
     auto token = settings_.tokens->get(actors::agent_token::dns);
     query.mutable_context()->set_token(
         token.empty() ? settings_.tokens->get(actors::agent_token::default_) : std::move(token));
@@ -516,7 +523,7 @@ m::result<dns_lane::shared_findings> dns_lane::look_up_target(const waiting_targ
     key_ = {static_cast<char>(what), static_cast<char>(type)};
     append_lower(key_, target.host);
   } else {
-    write_key(key_, what, asked_, client_);
+    write_key(key_, what, asked_, client_, token_);
   }
   if (auto rows = kept_.find(key_, now()))
     return rows;

@@ -144,6 +144,7 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   asked_name asked_;
   time_point began_;
   named_address client_;  // by its subnet option, else where the question came from
+  std::string token_;     // see reply_path::token()
   reply reply_;
   std::string key_;
   std::vector<std::uint8_t> late_;  // where late answers are written

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string_view>
 
 #include "gateway/dns/client_endpoint.hpp"
 #include "gateway/dns/question.hpp"
@@ -17,6 +18,8 @@ class reply_path : public std::enable_shared_from_this<reply_path> {
   virtual ~reply_path() = default;
   // Nothing is said if the client is gone. An empty reply: there will be none.
   virtual void send(const client_endpoint& to, std::span<const std::uint8_t> reply) = 0;
+  // The client's own ACL token, which only gRPC carries. Empty: the agent's is used.
+  virtual std::string_view token() const { return {}; }
 };
 
 struct asker {

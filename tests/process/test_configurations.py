@@ -131,11 +131,11 @@ def test_a_duration_without_a_unit_is_refused(tmp_path, name, definition, key):
 
 
 def test_validate_names_settings_without_effect(tmp_path):
-    (tmp_path / "a.hcl").write_text('data_dir = "/nowhere"\nbind_addr = "127.0.0.1"\nports { grpc = 8502 }')
+    (tmp_path / "a.hcl").write_text('data_dir = "/nowhere"\nbind_addr = "127.0.0.1"\nsegment = "a"')
     (tmp_path / "notes.txt").write_text("not read")
     command = [BINARY, "validate", str(tmp_path)]
     ran = subprocess.run(command, capture_output=True, text=True, timeout=30)
     assert (ran.returncode, ran.stdout) == (0, "Configuration is valid!\n")
-    assert ran.stderr == "ports.grpc: has no effect in this version\n"
+    assert ran.stderr == "segment: has no effect in this version\n"
     quiet = subprocess.run([*command[:2], "-quiet", command[2]], capture_output=True, text=True, timeout=30)
     assert (quiet.returncode, quiet.stdout, quiet.stderr) == (0, "", "")

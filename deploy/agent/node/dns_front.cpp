@@ -5,6 +5,7 @@
 #include <caf/send.hpp>
 
 #include "actors/runtime/outside.hpp"
+#include "deploy/agent/node/dns_settings.hpp"
 #include "gateway/dns/dns_actor.hpp"
 #include "gateway/dns/dns_server.hpp"
 
@@ -44,7 +45,9 @@ void take_answers(const agent_config& config, dns::dns_settings& to) {
   to.random_recursors = from.random_recursors;
 }
 
-result<dns::dns_settings> settings_of(const agent_config& config) {
+}  // namespace
+
+result<dns::dns_settings> dns_settings_of(const agent_config& config) {
   dns::dns_settings settings;
   for (const auto* text : {&config.domain, &config.alt_domain}) {
     if (text->empty())
@@ -66,8 +69,6 @@ result<dns::dns_settings> settings_of(const agent_config& config) {
   return settings;
 }
 
-}  // namespace
-
 struct dns_front::parts {
   std::vector<dns::spawned_dns> actors;
   std::unique_ptr<dns::dns_server> server;
@@ -87,7 +88,7 @@ result<std::unique_ptr<dns_front>> dns_front::open(caf::actor_system& system,
                          (needs.tls->load() != nullptr || config.enrollment.wanted);
   if (config.ports.dns < 0 && !is_sealed)
     return front;
-  auto settings = settings_of(config);
+  auto settings = dns_settings_of(config);
   if (!settings)
     return settings.error();
   if (config.acl.enabled || !config.server)
@@ -119,7 +120,7 @@ result<void> dns_front::check(const agent_config& config) {
   const bool has_certificate = !config.tls.dns.cert_file.empty() || config.enrollment.wanted;
   if (config.ports.dns < 0 && (config.ports.dns_tls <= 0 || !has_certificate))
     return {};
-  const auto settings = settings_of(config);
+  const auto settings = dns_settings_of(config);
   return settings ? result<void>() : settings.error();
 }
 

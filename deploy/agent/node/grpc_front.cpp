@@ -3,9 +3,13 @@
 
 #include <caf/send.hpp>
 
+#include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
+#include "deploy/agent/node/dns_settings.hpp"
 #include "deploy/agent/node/node_parts.hpp"
+#include "gateway/dns/dns_actor.hpp"
 #include "gateway/grpc/server.hpp"
+#include "gateway/grpc/services/services.hpp"
 #include "gateway/xds/ads/ads_actor.hpp"
 
 namespace troupe::agent {
@@ -39,6 +43,20 @@ messages::result<void> bind_port(gateway::grpc::server& server, const grpc_port&
   return {};
 }
 
+// A resolver of its own, because the DNS port may be closed.
+gateway::dns::spawned_dns spawn_grpc_dns(caf::actor_system& system, actors::io_thread& home,
+                                         const agent_config& config, gateway::dns::dns_needs needs,
+                                         std::shared_ptr<const actors::agent_tokens> tokens) {
+  auto settings = dns_settings_of(config);
+  if (!settings) {
+    actors::log::warn("agent: DNS over gRPC is disabled: {}", settings.error().detail);
+    return {};
+  }
+  if (config.acl.enabled)
+    settings->tokens = std::move(tokens);
+  return gateway::dns::spawn_dns(system, home, *std::move(settings), std::move(needs));
+}
+
 }  // namespace
 
 // Before gossip advertises the ports. One that stays closed becomes -1 in `config`.
@@ -64,7 +82,6 @@ messages::result<void> node::parts::open_grpc() {
 // After the configured services are registered, so that their proxies are found.
 void node::parts::start_grpc() {
   gateway::grpc::method_table methods;
-#if __has_include("gateway/xds/ads/ads_actor.cpp")  // remove this condition once ADS exists
   auto& home = *threads.back();
   xds = gateway::xds::spawn_ads(
       *system, home,
@@ -78,7 +95,22 @@ void node::parts::start_grpc() {
        .access = access,
        .tokens = tokens},
       methods);
-#endif
+  if (config.server && (config.ports.grpc > 0 || config.ports.grpc_tls > 0)) {
+    const auto resolver = spawn_grpc_dns(*system, home, config,
+                                         {routers.back(), actors::random_seed(), cache}, tokens);
+    grpc_services =
+        gateway::grpc::spawn_services(*system, home,
+                                      {.datacenter = config.datacenter,
+                                       .connect_enabled = config.connect_enabled,
+                                       .acl_enabled = config.acl.enabled,
+                                       .acl_enforced = config.acl.enforces,
+                                       .allow_write_from = config.http.allow_write_from,
+                                       .router = routers.back(),
+                                       .access = access,
+                                       .dns = resolver.entry,
+                                       .dns_actor = caf::actor_cast<caf::actor>(resolver.handle)},
+                                      methods);
+  }
   grpc->start(std::move(methods));
 }
 

@@ -1,0 +1,152 @@
+#include "gateway/grpc/services/services_actor.hpp"
+
+#include <chrono>
+
+#include <caf/send.hpp>
+
+#include "actors/acl/requests.hpp"
+#include "actors/runtime/outside.hpp"
+#include "messages/acl/built_in.hpp"
+
+namespace troupe::gateway::grpc {
+
+namespace {
+
+// A revoked token's watch ends within this time, and gets no message meanwhile.
+constexpr std::chrono::seconds watch_check_interval{1};
+
+watch_feed::token_check named_token_check(const services_actor& self) {
+  return [&self](const std::string& token) {
+    return self.check_token(token, services_actor::token_rule::must_be_named);
+  };
+}
+
+}  // namespace
+
+services_actor::services_actor(caf::actor_config& config, actors::io_thread& home,
+                               services_needs needs)
+    : io_actor(config, home),
+      roots(named_token_check(*this)),
+      lan_servers(named_token_check(*this)),
+      wan_servers(named_token_check(*this)),
+      needs_(std::move(needs)) {
+  if (needs_.access)
+    access_changes_ = needs_.access->subscribe([this] { has_access_changed_ = true; });
+}
+
+caf::behavior services_actor::make_behavior() {
+  // It gets only responses, but an actor without a handler would exit.
+  return {[](caf::unit_t) {}};
+}
+
+void services_actor::on_exit() {
+  access_changes_.reset();
+  needs_.router = nullptr;
+  needs_.dns.reset();
+  if (needs_.dns_actor)
+    caf::anon_send_exit(std::exchange(needs_.dns_actor, nullptr), caf::exit_reason::user_shutdown);
+}
+
+void services_actor::authenticate(const call_ptr& rpc, token_rule rule,
+                                  std::function<void()> then) {
+  messages::AclRightsQuery query;
+  *query.mutable_context() = context_with(rpc->token);
+  // For a token that it does not know, a server first catches up with the leader: a login may
+  // have created it a moment ago.
+  if (actors::identify(needs_.access, query.context()))
+    query.mutable_options()->set_consistency(messages::STALE);
+  ask(std::move(query), [this, rpc, rule, then = std::move(then)](
+                            const messages::result<messages::AclRights>& rights) {
+    if (!rights && rights.error().code != messages::errc::forbidden)
+      return rpc->finish(status_of(rights.error()));
+    if (auto refusal = check_token(rpc->token, rule))
+      return rpc->finish(*std::move(refusal));
+    if (rpc->open != nullptr)
+      then();
+  });
+}
+
+std::optional<status> services_actor::check_token(const std::string& token, token_rule rule) const {
+  if (!needs_.acl_enabled)
+    return std::nullopt;
+  if (const auto known = actors::identify(needs_.access, context_with(token)); !known)
+    return status{status_code::unauthenticated, known.error().detail};
+  const bool is_anonymous = token.empty() || token == messages::acl::anonymous_secret;
+  if (rule == token_rule::must_be_named && is_anonymous && needs_.acl_enforced)
+    return status{status_code::unauthenticated,
+                  "An ACL token must be provided (via the `x-consul-token` metadata field) to call "
+                  "this endpoint"};
+  return std::nullopt;
+}
+
+void services_actor::watch(watch_feed& feed, const call_ptr& rpc) {
+  std::int64_t expires_ns = 0;
+  if (needs_.access) {
+    if (const auto who = needs_.access->find(context_with(rpc->token)))
+      expires_ns = (*who)->expires_at_ns;
+  }
+  feed.add(rpc, expires_ns);
+  tick_later();
+}
+
+void services_actor::tick_later() {
+  if (std::exchange(is_ticking_, true))
+    return;
+  home().post_after(watch_check_interval, [this, alive = caf::actor_cast<caf::actor>(this)] {
+    is_ticking_ = false;
+    if (needs_.router)
+      check_watches();
+  });
+}
+
+void services_actor::check_watches() {
+  const bool has_changed = has_access_changed_.exchange(false);
+  const auto now = actors::unix_now_ns();
+  for (auto* feed : {&roots, &lan_servers, &wan_servers}) {
+    if (feed->sweep(has_changed, now, [this](const std::string& token) { resolve_again(token); }))
+      tick_later();
+  }
+}
+
+// A secondary datacenter learns that a token is gone only by asking the primary.
+void services_actor::resolve_again(const std::string& token) {
+  if (!needs_.access || !needs_.access->needs_resolution(token) || !resolving_.insert(token).second)
+    return;
+  messages::AclRightsQuery query;
+  *query.mutable_context() = context_with(token);
+  query.mutable_context()->set_rate_exempt(true);
+  ask(std::move(query), [this, token](const messages::result<messages::AclRights>& /*rights*/) {
+    resolving_.erase(token);
+    has_access_changed_ = true;
+  });
+}
+
+messages::RequestContext context_with(const std::string& token) {
+  messages::RequestContext context;
+  if (!token.empty())
+    context.set_token(token);
+  return context;
+}
+
+std::optional<status> check_tenancy(const std::string& partition, const std::string& name_space) {
+  const auto is_default = [](const std::string& name) { return name.empty() || name == "default"; };
+  if (is_default(partition) && is_default(name_space))
+    return std::nullopt;
+  return status{status_code::invalid_argument,
+                "only the partition and the namespace \"default\" exist"};
+}
+
+caf::actor spawn_services(caf::actor_system& system, actors::io_thread& home, services_needs needs,
+                          method_table& methods) {
+  const bool has_dns = needs.dns != nullptr;
+  auto handle = system.spawn<services_actor>(std::ref(home), std::move(needs));
+  auto& self = *static_cast<services_actor*>(caf::actor_cast<caf::abstract_actor*>(handle));
+  for (const auto add :
+       {add_acl_service, add_ca_service, add_dataplane_service, add_discovery_service})
+    add(self, methods);
+  if (has_dns)
+    add_dns_service(self, methods);
+  return handle;
+}
+
+}  // namespace troupe::gateway::grpc

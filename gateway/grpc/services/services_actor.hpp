@@ -1,0 +1,82 @@
+// What the services share: requests to the router, authentication, and the open watches.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include <caf/event_based_actor.hpp>
+
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/io_actor.hpp"
+#include "gateway/grpc/services/services.hpp"
+#include "gateway/grpc/services/single_request.hpp"
+#include "gateway/grpc/services/watch_feed.hpp"
+
+namespace troupe::gateway::grpc {
+
+class services_actor : public actors::io_actor<caf::actor, caf::event_based_actor> {
+ public:
+  enum class token_rule : std::uint8_t { may_be_anonymous, must_be_named };
+
+  services_actor(caf::actor_config& config, actors::io_thread& home, services_needs needs);
+  caf::behavior make_behavior() override;
+  void on_exit() override;
+
+  const services_needs& needs() const { return needs_; }
+
+  // `then` takes a result of the request's response type. It is not called after the exit.
+  template <class Request, class Then>
+  void ask(Request query, Then then) {
+    using response = actors::answer_to<Request>;
+    if (!needs_.router)
+      return;
+    request(needs_.router, caf::infinite, std::move(query))
+        .then([then](response& found) { then(messages::result<response>(std::move(found))); },
+              [then](const caf::error& why) {
+                then(messages::result<response>(actors::from_caf(why)));
+              });
+  }
+
+  // Counts the call as a read for the rate limits and resolves its token. Then it calls `then`, or
+  // finishes the call.
+  void authenticate(const call_ptr& rpc, token_rule rule, std::function<void()> then);
+  // Nothing: the token is accepted.
+  std::optional<status> check_token(const std::string& token, token_rule rule) const;
+
+  // Subscribes an authenticated call, until it ends or its token does.
+  void watch(watch_feed& feed, const call_ptr& rpc);
+
+  watch_feed roots;
+  watch_feed lan_servers;
+  watch_feed wan_servers;
+  bool follows_roots = false;
+  bool follows_servers = false;
+
+ private:
+  void tick_later();
+  void check_watches();
+  void resolve_again(const std::string& token);
+
+  services_needs needs_;
+  std::atomic<bool> has_access_changed_ = false;
+  actors::access_control::subscription access_changes_;
+  std::set<std::string> resolving_;
+  bool is_ticking_ = false;
+};
+
+messages::RequestContext context_with(const std::string& token);
+// Nothing: both are the default, the only one there is.
+std::optional<status> check_tenancy(const std::string& partition, const std::string& name_space);
+
+void add_acl_service(services_actor& self, method_table& methods);
+void add_ca_service(services_actor& self, method_table& methods);
+void add_dataplane_service(services_actor& self, method_table& methods);
+void add_discovery_service(services_actor& self, method_table& methods);
+void add_dns_service(services_actor& self, method_table& methods);
+
+}  // namespace troupe::gateway::grpc
