@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <utility>
 
 #include <openssl/ec.h>
 #include <openssl/err.h>
@@ -96,6 +97,25 @@ std::vector<std::string> certificate_names(const std::string& pem, int type) {
   return names_of_type(X509_get0_extensions(certificate->get()), type);
 }
 
+// Parsing the PEM takes longer than signing, so each thread keeps the CA that it used last.
+result<const authority_parts*> open_signer(const CaRoot& root) {
+  struct parsed_signer {
+    std::string certificate;
+    std::string key;
+    authority_parts parts;
+  };
+  thread_local parsed_signer last;
+  const auto& certificate = signing_certificate(root);
+  if (last.parts.key == nullptr || last.certificate != certificate ||
+      last.key != root.private_key()) {
+    auto opened = open_authority(certificate, root.private_key());
+    if (!opened)
+      return opened.error();
+    last = {certificate, root.private_key(), *std::move(opened)};
+  }
+  return &last.parts;
+}
+
 std::string serial_text(std::uint64_t number) {
   std::array<unsigned char, sizeof number> bytes{};
   for (auto byte = bytes.rbegin(); byte != bytes.rend(); ++byte, number >>= 8U)
@@ -151,9 +171,10 @@ std::string key_of_request(const std::string& request) {
 result<LeafCertificate> sign_leaf(const CaRoot& root, const std::string& request,
                                   const leaf_terms& terms) {
   ERR_clear_error();
-  const auto by = open_authority(signing_certificate(root), root.private_key());
-  if (!by)
-    return by.error();
+  const auto signer = open_signer(root);
+  if (!signer)
+    return signer.error();
+  const auto* by = *signer;
   if (auto valid = check_unexpired(*by, terms.now_unix_s); !valid)
     return valid.error();
   const auto asked = read_request(request);

@@ -339,5 +339,19 @@ TEST_F(certificate_authority_test, only_a_newer_local_ca_replaces_the_stored_one
   EXPECT_FALSE(supersedes(second, first, false, now_s + 1));
 }
 
+TEST_F(certificate_authority_test, a_kept_signer_serves_only_its_own_certificate_and_key) {
+  const auto own = make_leaf_request();
+  const leaf_terms terms{.uri = "a:b", .now_unix_s = now_s};
+  const auto other = make_leaf_request();
+  auto wrong_key = made.root();
+  wrong_key.set_private_key(other->key);
+  auto wrong_certificate = made.root();
+  wrong_certificate.set_root_cert(leaf_of(made.root()).cert_pem());
+  for (const auto& wrong : {wrong_key, wrong_certificate, CaRoot()}) {
+    EXPECT_TRUE(sign_leaf(made.root(), own->request, terms));
+    EXPECT_FALSE(sign_leaf(wrong, own->request, terms));
+  }
+}
+
 }  // namespace
 }  // namespace troupe::messages::certificates
