@@ -116,6 +116,8 @@ def test_a_token_has_to_be_of_this_datacenter_and_in_time(sealed, tmp_path):
     other = datacenter.join("other", line=changed(ca="0" * 64), wait=False)
     says(other, "failed to verify certificate")
     says(other, "if the CA was rotated after the join token was created, run `troupe secure token`")
+    server = datacenter.join("fourth", "-server", line=changed(ca="0" * 64, srv=True), wait=False)
+    says(server, "was created, run `troupe secure token -server`")
     line = datacenter.new_line("-ttl=1s")
     late = datacenter.folder / "late"
     wait_for(lambda: "The join token has expired" in run("secure", *line[:1], f"-config-dir={late}", line[1]).stderr, what="its end")

@@ -42,6 +42,12 @@ def values(folder, config):
         ({"checks": [{"name": "a", "ttl": "1s", "status": "fine"}]}, "Bad check status"),
         ({"ports": {"sidecar_min_port": 0}, "service": {"name": "a", "connect": {"sidecar_service": {}}}}, "no free port"),
         ({"data_dir": "agent.json"}, "a directory"),
+        ({"pid_file": "."}, "Could not write pid file"),
+        ({**CLIENT, "auto_config": {"enabled": True, "intro_token": "jwt"}}, "no server address"),
+        (
+            {**CLIENT, "auto_config": {"enabled": True, "intro_token": "jwt", "server_addresses": ["127.0.0.1"]}},
+            "ca_file or ca_path must be set",
+        ),
         ({"tls": {"defaults": {"tls_min_version": "1.2"}}}, "tls_min_version"),
     ],
 )
@@ -73,6 +79,7 @@ def test_both_refuse(tmp_path, config, cause):
         ({"gossip_lan": {"probe_interval": "100ms"}}, "gossip_lan.probe_timeout: exceeds probe_interval"),
         ({"ports": {"sidecar_min_port": 70000}}, "are not a range of ports; using the default"),
         ({"log_file": "missing/agent.log"}, "log_file: the directory missing does not exist"),
+        ({**CLIENT, "auto_config": {"enabled": True, "intro_token_file": "later"}}, "the agent will not start as configured: open later"),
         ({"unix_sockets": {"group": "zonk"}}, 'this host has no group "zonk"'),
         ({"check": {"name": "a", "ttl": "1s", "service_id": "web"}}, 'unless service "web" was registered'),
         ({"connect": {"ca_config": {"leaf_cert_ttl": "1s"}}}, "connect.ca_config: will not be applied: leaf cert TTL"),
@@ -94,6 +101,13 @@ def test_warnings(tmp_path, config, warning):
 def test_no_warning(tmp_path, config):
     done = validate(tmp_path, config)
     assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_a_consul_servers_data_directory_is_refused(tmp_path):
+    (tmp_path / "data/raft/wal").mkdir(parents=True)
+    done = validate(tmp_path, {})
+    assert done.returncode == 1 and "holds the state of a Consul server" in done.stderr
+    assert validate(tmp_path, CLIENT).returncode == 0
 
 
 def unset(number):

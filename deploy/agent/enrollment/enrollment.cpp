@@ -147,15 +147,21 @@ bool has_ca_files(const agent_config& config) {
   return !config.tls.internal.ca_file.empty() || !config.tls.internal.ca_path.empty();
 }
 
-result<net::stream_maker> stream_of(const agent_config& config, const introduction& by) {
-  auto settings = config.tls.internal;
-  if (by.said && !has_ca_files(config))
-    settings.authority_fingerprint = by.said->authority;
+result<void> check_trust(const agent_config& config, const introduction& by) {
   // The system's roots would let any public site receive the token and configure this agent.
   if (!by.said && config.enrollment.by_token && !has_ca_files(config))
     return failure{errc::bad_request,
                    "auto_config: the intro token is not a join token of `troupe secure`, so "
                    "ca_file or ca_path must be set to verify the servers"};
+  return {};
+}
+
+result<net::stream_maker> stream_of(const agent_config& config, const introduction& by) {
+  if (auto trusted = check_trust(config, by); !trusted)
+    return trusted.error();
+  auto settings = config.tls.internal;
+  if (by.said && !has_ca_files(config))
+    settings.authority_fingerprint = by.said->authority;
   auto context = net::tls_context::make(settings, net::tls_side::dials);
   if (!context)
     return context.error();
@@ -225,11 +231,14 @@ result<enrollment_attempt> prepare_attempt(const agent_config& config) {
 }
 
 // A server cannot explain a failed handshake, and none may answer at an old token's addresses.
-std::string with_remedy(const failure& why, const introduction& by) {
+std::string with_remedy(const failure& why, const enrollment_attempt& attempt) {
+  const auto& by = attempt.by;
   if (!by.said)
     return why.detail;
   const std::string remedy = by.said->federation ? "`troupe secure federate` in the primary"
-                                                 : "`troupe secure token` on a server";
+                             : attempt.request.server()
+                                 ? "`troupe secure token -server` on a running server"
+                                 : "`troupe secure token` on a server";
   if (by.said->ends_unix_s * certificates::ns_a_second < actors::unix_now_ns())
     return why.detail + "; the join token expired at " +
            certificates::utc_text(by.said->ends_unix_s) + ": run " + remedy +
@@ -331,6 +340,11 @@ bool has_to_enroll(const agent_config& config) {
          has_ended(own.certificate) || is_of_another_agent(own.certificate, config);
 }
 
+result<void> check_enrollment(const agent_config& config) {
+  const auto by = introduction_of(config);
+  return by ? check_trust(config, *by) : by.error();
+}
+
 messages::EnrollRequest enrollment_request(const agent_config& config) {
   messages::EnrollRequest request;
   request.set_node(config.node_name);
@@ -368,7 +382,7 @@ result<void> enroll(const agent_config& config, const enrollment_pause& wait) {
     if (enrolled)
       return keep_enrollment(current, *attempt, *enrolled);
     actors::log::error("agent: failed to obtain a TLS certificate from the servers; retrying: {}",
-                       with_remedy(enrolled.error(), attempt->by));
+                       with_remedy(enrolled.error(), *attempt));
     if (!wait(pause))
       return failure{errc::unavailable,
                      "the agent was stopped before it obtained a TLS certificate"};
@@ -381,7 +395,7 @@ result<void> enroll_once(const agent_config& config) {
     return attempt.error();
   const auto enrolled = ask_all(config, attempt->by, attempt->plan, attempt->request);
   if (!enrolled)
-    return failure{enrolled.error().code, with_remedy(enrolled.error(), attempt->by)};
+    return failure{enrolled.error().code, with_remedy(enrolled.error(), *attempt)};
   return keep_enrollment(config, *attempt, *enrolled);
 }
 

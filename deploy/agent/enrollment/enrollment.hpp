@@ -28,6 +28,8 @@ bool has_unused_join_token(const agent_config& config);
 
 // Whether it has to ask before it can start.
 bool has_to_enroll(const agent_config& config);
+// What enroll() refuses before it asks a server. errc::io: the token file cannot be read.
+messages::result<void> check_enrollment(const agent_config& config);
 
 // Whose certificate it is to be; without the request for it.
 messages::EnrollRequest enrollment_request(const agent_config& config);

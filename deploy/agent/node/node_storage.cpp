@@ -9,6 +9,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
+#include "deploy/agent/node/consul_state.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/peers_file.hpp"
@@ -21,29 +22,7 @@
 namespace troupe::agent {
 
 namespace fs = std::filesystem;
-using messages::failure;
 using messages::result;
-
-namespace {
-
-// Beside the state of a Consul server one of ours would start without a single key, and say
-// nothing.
-result<void> refuse_consuls_state(const fs::path& data_dir) {
-  const auto theirs = data_dir / "raft";
-  std::error_code ignored;
-  const bool is_consuls =
-      fs::exists(theirs / "raft.db", ignored) || fs::exists(theirs / "wal", ignored);
-  if (!is_consuls || fs::exists(data_dir / "log", ignored))
-    return {};
-  return failure{
-      messages::errc::conflict,
-      fmt::format(
-          "{} holds the state of a Consul server, which only Consul can read: run `consul snapshot "
-          "save` there, move that directory away, and run `troupe snapshot restore` here",
-          theirs.string())};
-}
-
-}  // namespace
 
 result<void> node::parts::open_data() {
   fs::path path = config.data_dir;

@@ -16,6 +16,9 @@
 #include "deploy/agent/config/agent_config_mesh.hpp"
 #include "deploy/agent/config/agent_files.hpp"
 #include "deploy/agent/config/agent_tls_contexts.hpp"
+#include "deploy/agent/enrollment/credential_files.hpp"
+#include "deploy/agent/enrollment/enrollment.hpp"
+#include "deploy/agent/node/consul_state.hpp"
 #include "deploy/agent/node/dns_front.hpp"
 #include "deploy/agent/node/gossip_pools.hpp"
 #include "deploy/agent/node/prober_factory.hpp"
@@ -80,10 +83,15 @@ result<void> preflight_paths(agent_config& config) {
     return messages::failure{
         messages::errc::bad_request,
         "data_dir " + messages::go_quote(config.data_dir) + " is not a directory"};
-  std::vector<std::pair<const char*, std::string>> files{{"log_file", config.log.file.path},
-                                                         {"pid_file", config.pid_file}};
-  for (const auto& [name, sink] : config.audit_sinks)
-    files.emplace_back("audit.sink", sink.path);
+  if (config.server) {
+    if (auto empty = refuse_consuls_state(config.data_dir); !empty)
+      return empty;
+  }
+  if (fs::is_directory(config.pid_file, ignored))
+    return messages::failure{messages::errc::bad_request,
+                             "Could not write pid file " + config.pid_file + ": it is a directory"};
+  const std::vector<std::pair<const char*, std::string>> files{{"log_file", config.log.file.path},
+                                                               {"pid_file", config.pid_file}};
   for (const auto& [key, file] : files) {
     const auto directory = fs::path(file).parent_path();
     if (!directory.empty() && !fs::is_directory(directory, ignored))
@@ -105,6 +113,21 @@ result<void> preflight_socket_owner(agent_config& config) {
   if (is_name(group) && ::getgrnam(group.c_str()) == nullptr)
     config.warnings.push_back("unix_sockets.group: this host has no group " +
                               messages::go_quote(group));
+  return {};
+}
+
+// A token file may be installed later, and auto_encrypt may get its servers from -retry-join.
+result<void> preflight_enrollment(agent_config& config) {
+  std::error_code ignored;
+  const bool may_recover =
+      config.server &&
+      std::filesystem::exists(credential_files(config.data_dir).configuration, ignored);
+  if (!has_to_enroll(config) || may_recover)
+    return {};
+  auto valid = check_enrollment(config);
+  if (valid || (config.enrollment.by_token && valid.error().code != messages::errc::io))
+    return valid;
+  config.warnings.push_back("the agent will not start as configured: " + valid.error().detail);
   return {};
 }
 
@@ -153,7 +176,7 @@ result<agent_config> preflight(const std::vector<std::string>& paths, const std:
       return valid.error();
   }
   for (const auto step : {preflight_definitions, preflight_paths, preflight_socket_owner,
-                          preflight_snapshots, preflight_ca}) {
+                          preflight_enrollment, preflight_snapshots, preflight_ca}) {
     if (const auto valid = step(*config); !valid)
       return valid.error();
   }
