@@ -56,9 +56,12 @@ result<ConfigEntry> make(const std::string& kind) {
   return entry;
 }
 
-result<ConfigEntry> read(const result<hcl::value>& from) {
+result<ConfigEntry> read(result<hcl::value> from) {
   if (!from)
     return from.error();
+  // Consul computes it and shows it on a read, so an exported entry has one.
+  std::erase_if(from->members,
+                [](const hcl::member& each) { return each.name == "Hash" || each.name == "hash"; });
   const auto kind = std::ranges::find_if(from->members, [](const hcl::member& each) {
     return each.name == "Kind" || each.name == "kind";
   });

@@ -100,6 +100,7 @@ def test_a_refused_update_changes_nothing(agent):
         ("strict", {"AddTags": ["b", ""]}, 400, "cannot be empty"),
         ("strict", {"ReplaceTags": [""]}, 400, "cannot be empty"),
         ("strict", {"AddTags": ["b"], "RemoveTags": ["b"]}, 400, "both AddTags and RemoveTags"),
+        ("strict", {"SetMeta": {"a": "", "b": None}}, 400, '"b" is null; to remove a key, use RemoveMeta'),
         ("strict", {"SetMeta": {"b": ""}, "RemoveMeta": ["b"]}, 400, "both SetMeta and RemoveMeta"),
         ("strict", {"AddTags": ["b"], "SetMeta": {"consul-b": ""}}, 400, "reserved"),
         ("strict", {"SetMeta": {f"k{number}": "" for number in range(65)}}, 400, "more than 64"),

@@ -1,5 +1,10 @@
+#include <algorithm>
+
 #include "gateway/http/agent/agent.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/hcl/hcl.hpp"
+#include "messages/json/json_scanner.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway {
 
@@ -47,6 +52,28 @@ result<m::UpdateTtlCheck> parse_report(const api_request& http, std::string_view
   return report;
 }
 
+// The decoder reads null as "", but a client that sends it most likely means to remove the key.
+result<void> refuse_null_meta(std::string_view body,
+                              const google::protobuf::Map<std::string, std::string>& decoded) {
+  if (std::none_of(decoded.begin(), decoded.end(),
+                   [](const auto& pair) { return pair.second.empty(); }))
+    return {};
+  const auto value = m::json::scan_value(body);
+  const auto tree = m::hcl::parse_json(value ? *value : body);
+  if (!tree)
+    return failure{errc::bad_request, "Request decode failed: " + tree.error().detail};
+  for (const auto& [field, pairs] : tree->members) {
+    if (const auto name = m::folded(field); name != "setmeta" && name != "set_meta")
+      continue;
+    for (const auto& [key, what] : pairs.members) {
+      if (what.is == m::hcl::kind::null)
+        return failure{errc::bad_request, "SetMeta: " + m::go_quote(key) +
+                                              " is null; to remove a key, use RemoveMeta"};
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 result<m::RegisterService> agent_service_register::parse(api_request& http) {
@@ -78,6 +105,8 @@ result<m::RegisterService> agent_service_update::parse(api_request& http) {
     return id.error();
   m::RegisterService request;
   if (auto bad = decode_body(http, *request.mutable_update(), as_sent_to_agents); !bad)
+    return bad.error();
+  if (auto bad = refuse_null_meta(http.body, request.update().set_meta()); !bad)
     return bad.error();
   *request.mutable_context() = caller_of(http);
   request.mutable_service()->set_id(*std::move(id));

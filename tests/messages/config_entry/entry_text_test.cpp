@@ -100,5 +100,12 @@ TEST(config_entry_filter, is_about_the_fields_of_its_kind) {
   EXPECT_TRUE(entry_filter::compile("", "")->matches(*entry));
 }
 
+TEST(config_entry_text, ignores_the_hash_that_consul_shows) {
+  const auto entry =
+      read_hcl(R"({"Kind": "service-defaults", "Name": "a", "Hash": 17293822569102704640})");
+  ASSERT_TRUE(entry) << entry.error().detail;
+  EXPECT_EQ(entry->service_defaults().name(), "a");
+}
+
 }  // namespace
 }  // namespace troupe::messages::config_entries
