@@ -14,6 +14,7 @@ pytestmark = pytest.mark.no_sanitizer("measures memory")
 GIVEN_UP = ["/v1/kv/a?index={}", "/v1/kv/dir?recurse&index={}", "/v1/health/service/web?index={}", "/v1/catalog/nodes?index={}",
             "/v1/health/service/web?cached&index={}", "/v1/event/list?index={}", "/v1/agent/service/web?hash={}", "/v1/session/list?index={}"]
 AT_ONCE = 50
+BATCH = 200
 QUERIES = 10_000
 BYTES_EACH_MAX = 100
 BURST_BYTES = 150_000_000
@@ -82,7 +83,10 @@ def test_nothing_is_left_of_a_query_that_was_given_up(agent):
     def ask_all(queries):
         for n in range(queries):
             asker.ask(GIVEN_UP[n % len(GIVEN_UP)])
-        asker.give_up()
+            # The agent keeps about 2.5 kB for each query of its highest backlog, so that must not depend on the machine's load.
+            if n % BATCH == BATCH - 1:
+                assert agent.get("/v1/kv/a").status == 200
+                asker.give_up()
         return anonymous_bytes(agent)
 
     # So many connections at once cost something once.
