@@ -9,6 +9,7 @@
 #include "messages/auth/method_config.hpp"
 #include "messages/filter/expression.hpp"
 #include "messages/go_compat/go_duration.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/text/uuid.hpp"
 
 namespace troupe::actors::router {
@@ -26,6 +27,9 @@ constexpr nanoseconds ttl_min = 1min;
 constexpr nanoseconds ttl_max = 24h;
 constexpr std::size_t policy_name_bytes_max = 128;
 constexpr std::size_t role_name_bytes_max = 256;
+// About 10,000 rules. Agents compile a token's policies on an I/O thread.
+constexpr std::size_t policy_rules_bytes_max = std::size_t{512} * 1024;
+constexpr int acl_identities_max = 2048;  // each is a small policy
 
 failure acl_refusal(std::string why) {
   return {errc::failed, std::move(why)};
@@ -56,6 +60,14 @@ result<void> check_identity_name(std::string_view kind, const std::string& name)
 // Of a token or a role, which `where` names.
 template <class Holder>
 result<void> check_identities(const Holder& holder, const std::string& where) {
+  if (holder.service_identities_size() + holder.node_identities_size() +
+          holder.templated_policies_size() >
+      acl_identities_max) {
+    messages::limit_reached<"acl_identities_max">();
+    return failure{errc::too_large, "A " + where + " can have at most " +
+                                        std::to_string(acl_identities_max) +
+                                        " identities and templated policies"};
+  }
   for (const auto& each : holder.service_identities()) {
     if (each.service_name().empty())
       return acl_refusal("Service identity is missing the service name field on this " + where);
@@ -134,10 +146,18 @@ result<void> settle_policy(messages::AclPolicySet& set,
   auto& policy = *set.mutable_policy();
   if (policy.name().empty())
     return acl_refusal("Invalid Policy: no Name is set");
+  if (policy.name().size() > policy_name_bytes_max)
+    messages::limit_reached<"policy_name_bytes_max">();
   if (!is_policy_name(policy.name()))
     return acl_refusal(
         "Invalid Policy: invalid Name. Only alphanumeric characters, a single '/', '-' and '_' are "
         "allowed");
+  if (policy.rules().size() > policy_rules_bytes_max) {
+    messages::limit_reached<"policy_rules_bytes_max">();
+    return failure{errc::too_large, "Invalid Policy: Rules exceed " +
+                                        std::to_string(policy_rules_bytes_max) +
+                                        " bytes; use prefix rules, or split the policy"};
+  }
   if (auto rules = acl::parse_rules(policy.rules()); !rules)
     return acl_refusal("Failed to parse ACL rules: " + rules.error().detail);
   if (set.create() && policy.id().empty())
@@ -149,6 +169,8 @@ result<void> settle_role(messages::AclRoleSet& set, const std::function<std::str
   auto& role = *set.mutable_role();
   if (role.name().empty())
     return acl_refusal("Invalid Role: no Name is set");
+  if (role.name().size() > role_name_bytes_max)
+    messages::limit_reached<"role_name_bytes_max">();
   if (role.name().size() > role_name_bytes_max ||
       !std::all_of(role.name().begin(), role.name().end(), is_letter))
     return acl_refusal(

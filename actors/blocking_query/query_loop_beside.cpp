@@ -4,15 +4,32 @@
 #include <utility>
 
 #include "actors/blocking_query/query_loop.hpp"
+#include "actors/runtime/filter_deadline.hpp"
+#include "messages/limits.hpp"
 
 namespace troupe::actors::reads {
 
 using messages::failure;
 
+namespace {
+
+// A blocking query has the usual time for a response after its wait.
+filter_deadline::clock::time_point filter_deadline_of(const pending_query& one, time_point now) {
+  if (one.options().filter().empty() || one.gate_until == time_point::max())
+    return filter_deadline::clock::time_point::max();
+  const auto until = one.options().min_index() == 0
+                         ? one.gate_until
+                         : one.deadline + messages::limits::patience_default;
+  return filter_deadline::clock::now() + (until - now);
+}
+
+}  // namespace
+
 struct query_loop::beside {
   std::shared_ptr<pending_query> one;
   std::uint64_t question;
   bool is_due;  // it is answered, changed or not
+  filter_deadline::clock::time_point filter_until;
   std::uint64_t found_at = 0;
   std::optional<failure> broken = {};
 
@@ -29,9 +46,12 @@ void query_loop::beside::run(const storage::environment& state) {
     return;
   }
   txn->stop_when(one->given_up);
+  const filter_deadline deadline(filter_until, &one->given_up);
   found_at = one->run(*txn);
   is_due = is_due || one->is_urgent();
   broken = txn->failed();
+  if (deadline.has_stopped() && !one->given_up)
+    broken = filter_timed_out();
   if (!one->given_up && !broken)
     one->write_beside(*txn);
   if (one->given_up || broken || !is_answer())
@@ -77,7 +97,8 @@ void query_loop::lead_beside(watch_id id, std::vector<watch_id>& with) {
   one->is_beside = true;
   one->touched = false;
   const bool is_due = one->options().min_index() == 0 || host_.now() >= one->deadline;
-  const auto ran = std::make_shared<beside>(beside{one, question, is_due});
+  const auto filter_until = filter_deadline_of(*one, host_.now());
+  const auto ran = std::make_shared<beside>(beside{one, question, is_due, filter_until});
   host_.run_beside([ran, &state = state_] { ran->run(state); },
                    [this, id, ran] { on_run_beside(id, *ran); });
 }

@@ -74,11 +74,11 @@ void reader_actor::fail(const m::failure& why) {
 
 void reader_actor::defer(std::unique_ptr<pending_query> waiting, watch_interest interest,
                          read_route route, bool is_large, std::chrono::milliseconds at_gate_max) {
+  waiting->gate_until = now() + at_gate_max;  // also the deadline of its filter
   if (is_large)
     return loop_.answer_beside(std::move(waiting), interest);
   if (route == read_route::serve)
     return loop_.wait_for_change(std::move(waiting), std::move(interest));
-  waiting->gate_until = now() + at_gate_max;
   loop_.wait_at_gate(std::move(waiting), route);
 }
 

@@ -206,6 +206,8 @@ std::uint64_t query<m::JoinTokenRequest>::run(const read_transaction& txn,
     return index;
   }
   const auto ttl = request.ttl() == 0 ? ttl_default : request.ttl();
+  if (request.uses() > uses_max)
+    messages::limit_reached<"join_token_uses_max">();
   if (ttl < 0 || ttl > ttl_max || request.uses() > uses_max) {
     refuse({m::errc::bad_request, "a join token is limited to 30 days and 10000 nodes"}, out);
     return index;

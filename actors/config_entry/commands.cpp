@@ -1,5 +1,6 @@
 #include "actors/config_entry/commands.hpp"
 
+#include <cstddef>
 #include <optional>
 #include <string>
 
@@ -12,6 +13,7 @@
 #include "messages/config_entry/kinds.hpp"
 #include "messages/config_entry/kinds/jwt_provider.hpp"
 #include "messages/config_entry/kinds/service_intentions.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors {
 
@@ -30,6 +32,34 @@ std::optional<m::config_entries::entry_permission> permission_for(const std::str
 bool is_read_by_proxy(const caller& who, const std::string& kind) {
   return kind == m::config_entries::kind_traits<m::JwtProvider>::name &&
          who.may.allow_any(resource::service, access::write);
+}
+
+// Parts of a discovery chain, which is compiled for each write and read of it: 50 ms at these
+// sizes.
+constexpr int entry_routes_max = 4096;
+constexpr std::size_t failover_targets_max = 10'000;
+
+m::result<void> check_failover_size(const m::ServiceResolver& resolver) {
+  std::size_t targets = 0;
+  for (const auto& [subset, to] : resolver.failover()) {
+    const auto uses = subset == "*" ? 1 + resolver.subsets().size() : 1;
+    targets += uses * static_cast<std::size_t>(to.datacenters_size() + to.targets_size());
+  }
+  if (targets <= failover_targets_max)
+    return {};
+  m::limit_reached<"failover_targets_max">();
+  return m::failure{m::errc::too_large, "Failover has " + std::to_string(targets) +
+                                            " targets over all subsets, more than the limit of " +
+                                            std::to_string(failover_targets_max)};
+}
+
+m::result<void> check_chain_size(const m::ConfigEntry& entry) {
+  if (entry.service_router().routes_size() + entry.service_splitter().splits_size() <=
+      entry_routes_max)
+    return check_failover_size(entry.service_resolver());
+  m::limit_reached<"entry_routes_max">();
+  return m::failure{m::errc::too_large, "a config entry can have at most " +
+                                            std::to_string(entry_routes_max) + " routes or splits"};
 }
 
 // Runs on the leader. Only a secondary server's own write may go unchecked: replication copies a
@@ -96,10 +126,16 @@ bool command_rule<m::ConfigEntrySet>::is_for_the_primary(const m::ConfigEntrySet
 
 bool command_rule<m::ConfigEntrySet>::route(m::Propose& request, router::router_state& router) {
   auto& command = *request.mutable_command();
-  require_checks(command.has_config_entry_set() ? *command.mutable_config_entry_set()
-                                                : *command.mutable_newer_config_entry_set(),
-                 request.context(), router);
-  return false;
+  auto& set = command.has_config_entry_set() ? *command.mutable_config_entry_set()
+                                             : *command.mutable_newer_config_entry_set();
+  require_checks(set, request.context(), router);
+  // Replication must copy whatever an earlier release has stored.
+  if (!set.check_chains())
+    return false;
+  const auto fits = check_chain_size(set.entry());
+  if (!fits)
+    router.fail(fits.error());
+  return !fits;
 }
 
 m::result<void> command_rule<m::ConfigEntryDelete>::permit(const m::ConfigEntryDelete& command,

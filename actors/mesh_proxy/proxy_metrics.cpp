@@ -88,6 +88,7 @@ void proxy_metrics::count_handshake(direction way, bool is_resumed) {
 }
 
 void proxy_metrics::count_dropped_log_line() const {
+  messages::limit_reached<"queued_access_bytes_max">();
   process_metrics()
       .counter(name("access_log.dropped"), "Access log lines that could not be written.")
       .add();

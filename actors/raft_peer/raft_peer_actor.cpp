@@ -352,11 +352,14 @@ void raft_peer_state::serve_held() {
 void raft_peer_state::expire_held() {
   const auto at = now();
   for (; !held_proposals_.empty() && held_proposals_.front().deadline <= at;
-       held_proposals_.pop_front())
+       held_proposals_.pop_front()) {
+    messages::limit_reached<"rpc_hold_timeout">();
     refuse(held_proposals_.front().promise, no_leader());
+  }
   std::erase_if(held_reads_, [&](read& wanted) {
     if (wanted.deadline > at)
       return false;
+    messages::limit_reached<"rpc_hold_timeout">();
     refuse(wanted.promise, no_leader());
     return true;
   });

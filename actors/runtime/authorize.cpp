@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/runtime/digest.hpp"
+#include "actors/runtime/policy_cache.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/acl/explanation.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -66,12 +67,13 @@ caller_ptr own_work(const messages::RequestContext& asked, std::string_view data
 }
 
 caller_ptr caller_with(const messages::AclRights& rights, bool allowed_otherwise) {
+  static policy_cache policies(std::size_t{16} << 20);
   caller known{rights.accessor_id(), acl::permissions(allowed_otherwise), rights.expiration_time()};
   // Only who has a name is told that something was left out.
   std::string all_rules = {is_named(known) ? 'n' : '-', allowed_otherwise ? 'a' : '-'};
   for (const auto& source : rights.sources()) {
     all_rules += std::to_string(source.rules().size()) + ":" + source.rules();
-    known.may.add({source.policy(), acl::parse_stored_rules(source.rules()).rules});
+    known.may.add(*policies.parse(source.policy(), source.rules()));
   }
   known.rights = sha256_digest_of(all_rules);
   return std::make_shared<const caller>(std::move(known));

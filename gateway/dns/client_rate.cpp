@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::gateway::dns {
@@ -45,8 +46,10 @@ bool client_rate::take(const named_address& client, time_point now) {
       std::erase_if(paid_ns_,
                     [at = actors::steady_ns(now)](const auto& each) { return each.second <= at; });
     }
-    if (is_full())
+    if (is_full()) {
+      messages::limit_reached<"dns_clients_counted_max">();
       return take_from(shared_ns_, now);
+    }
     known = paid_ns_.emplace(key, 0).first;
   }
   return take_from(known->second, now);

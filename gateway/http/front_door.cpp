@@ -189,6 +189,21 @@ admission admit_route(const api_request& request, const route& found,
   return admitted;
 }
 
+void count_large_body(const api_request& request, std::size_t bytes_max) {
+  if (request.path.starts_with(kv_prefix))
+    messages::limit_reached<"kv_value_bytes_max">();
+  else if (request.path == "/v1/txn")
+    messages::limit_reached<"txn_request_bytes_max">();
+  else if (bytes_max == messages::limits::small_body_bytes_max)
+    messages::limit_reached<"small_body_bytes_max">();
+  else if (bytes_max == messages::limits::stored_body_bytes_max)
+    messages::limit_reached<"stored_body_bytes_max">();
+  else if (bytes_max == messages::limits::snapshot_bytes_max)
+    messages::limit_reached<"snapshot_bytes_max">();
+  else
+    messages::limit_reached<"request_body_bytes_max">();
+}
+
 }  // namespace
 
 admission admit(api_request& request, const gateway_options& options) {
@@ -232,7 +247,7 @@ admission admit(api_request& request, const gateway_options& options) {
 }
 
 api_response body_too_large(const api_request& request, std::size_t bytes, std::size_t bytes_max) {
-  messages::limit_reached<"request_body_bytes_max">();
+  count_large_body(request, bytes_max);
   std::string text = "Request body(" + std::to_string(bytes) +
                      " bytes) too large, max size: " + std::to_string(bytes_max) + " bytes.";
   std::string_view setting;

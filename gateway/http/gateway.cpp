@@ -52,6 +52,17 @@ bool is_acl_route(std::string_view path) {
          path == "/v1/agent/acl-refusals";
 }
 
+// A filter can take long, so such a read is cancelled like a blocking query.
+bool is_filtered_read(const exchange& what) {
+  return what.request.method == http_method::get && what.request.has("filter");
+}
+
+void set_ticket_of(google::protobuf::Message& message, std::uint64_t ticket) {
+  if (const auto* field = message.GetDescriptor()->FindFieldByName("context"))
+    static_cast<m::RequestContext*>(message.GetReflection()->MutableMessage(&message, field))
+        ->set_ticket(ticket);
+}
+
 // On a worker: a file of ui_config.dir waits for the disk, and any may be compressed.
 void serve_ui_file(gateway& self, exchange& what) {
   const auto response = std::make_shared<api_response>();
@@ -140,6 +151,7 @@ std::size_t gateway::body_bytes_max(const api_request& request) const {
 void gateway::handle(exchange& what) {
   what.ticket = 0;
   what.may_block = false;
+  what.asked = target::router;
   what.parse_elsewhere = is_slow_to_parse(what.request) ? &parse_on_worker : nullptr;
   if (what.run != nullptr) {
     what.began = system().clock().now();
@@ -159,7 +171,7 @@ void gateway::handle(exchange& what) {
 void gateway::abandon(exchange& what) {
   const auto ticket = what.ticket;
   forget(what);
-  if (ticket == 0 || !what.may_block)
+  if (ticket == 0 || (!what.may_block && !is_filtered_read(what)))
     return;
   const auto& whom = actor_for(what.asked);
   if (!whom || !lets_wait(what.asked))
@@ -289,6 +301,9 @@ const caf::actor& gateway::actor_for(target whom) const {
 
 void gateway::send_request(target whom, google::protobuf::Message& message, std::uint64_t ticket,
                            const renderer& how) {
+  if (const auto* waits = whom == target::router ? find(ticket) : nullptr;
+      waits != nullptr && is_filtered_read(*waits->what))
+    set_ticket_of(message, ticket);
   const auto id = new_request_id(caf::message_priority::normal);
   unanswered_.emplace(id.response_id(), sent_request{ticket, &how});
   if (const auto& receiver = actor_for(whom))

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "gateway/http/gateway.hpp"
+#include "gateway/http/server/body_budget.hpp"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::gateway {
@@ -33,6 +34,9 @@ constexpr auto storing_paths = std::to_array<std::string_view>({
     "/v1/session/create",
 });
 
+// An entry is parsed into a tree first, at 300 bytes a value. 30,000 intentions fit.
+constexpr std::size_t config_entry_values_max = std::size_t{1} << 18;
+
 // An empty list or object counts twice.
 std::size_t count_json_values(std::string_view json) {
   std::size_t count = 1;
@@ -50,10 +54,14 @@ std::size_t count_json_values(std::string_view json) {
 }
 
 parsed_message parse_within_limits(api_request& request, const body_parser& parser) {
-  constexpr auto most = m::limits::body_values_max;
+  const bool is_entry = request.path.starts_with("/v1/config");
+  const auto most = is_entry ? config_entry_values_max : m::limits::body_values_max;
   if (request.body.size() <= most || count_json_values(request.body) <= most)
     return parser.parse(request);
-  m::limit_reached<"body_values_max">();
+  if (is_entry)
+    m::limit_reached<"config_entry_values_max">();
+  else
+    m::limit_reached<"body_values_max">();
   return m::failure{m::errc::too_large, "Request body too large: it has more than " +
                                             std::to_string(most) + " JSON values."};
 }
@@ -84,15 +92,17 @@ bool is_slow_to_parse(const api_request& request) {
 }
 
 void parse_on_worker(gateway& self, exchange& what, const body_parser& parser) {
-  // The client may hang up meanwhile, so the worker has a request of its own.
+  // The client may hang up meanwhile, so the worker has a request and a share of its own.
   struct parsing {
     api_request request;
+    body_budget::share buffered{process_body_budget()};
     parsed_message message = m::failure{};
   };
   const auto work = std::make_shared<parsing>();
   auto body = std::exchange(what.request.body, {});
   work->request = what.request;
   work->request.body = std::move(body);
+  work->buffered.resize(work->request.body.size());
   const auto ticket = self.wait(what, m::limits::large_answer_timeout);
   self.thread().run_beside(
       [work, &parser] { work->message = parse_within_limits(work->request, parser); },

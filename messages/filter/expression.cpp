@@ -9,6 +9,7 @@
 
 #include "messages/filter/bind.hpp"
 #include "messages/filter/go_regexp.hpp"
+#include "messages/filter/interruption.hpp"
 #include "messages/filter/map_lookup.hpp"
 #include "messages/filter/node.hpp"
 #include "messages/filter/syntax.hpp"
@@ -30,7 +31,7 @@ bool text_answers(const match& what, const std::string& text) {
     case question::contains:
       return text.find(std::get<std::string>(what.value)) != std::string::npos;
     case question::matches:
-      return matches_anywhere(*what.pattern, text);
+      return !interruption::stops_this_thread() && matches_anywhere(*what.pattern, text);
     case question::empty:
       break;
   }
@@ -222,7 +223,7 @@ result<expression> expression::compile(std::string_view text,
 }
 
 bool expression::matches(const Message& message) const {
-  return root_ == nullptr || holds(*root_, message);
+  return root_ == nullptr || (!interruption::stops_this_thread() && holds(*root_, message));
 }
 
 }  // namespace troupe::messages::filter

@@ -6,6 +6,7 @@
 
 #include <re2/re2.h>
 
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::messages::filter {
@@ -82,6 +83,8 @@ result<std::shared_ptr<const re2::RE2>> compile_go_regexp(std::string_view patte
     compiled = compile(with_old_names(pattern), groups);
   if (compiled->ok())
     return compiled;
+  if (compiled->error_code() == RE2::ErrorPatternTooLarge)
+    limit_reached<"filter_regexp_bytes_max">();
   const bool whole = compiled->error_code() == RE2::ErrorPatternTooLarge ||
                      compiled->error_arg() == compiled->pattern();
   std::string part = whole ? std::string(pattern) : compiled->error_arg();

@@ -6,6 +6,7 @@
 
 #include "messages/jwt/json.hpp"
 #include "messages/jwt/libjose.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/text/base64.hpp"
 
 namespace troupe::messages::jwt {
@@ -57,8 +58,10 @@ bool verify(const token& parsed, const public_key& with) {
 }  // namespace
 
 result<token> parse(std::string_view text) {
-  if (text.size() > token_bytes_max)
+  if (text.size() > token_bytes_max) {
+    limit_reached<"jwt_bytes_max">();
     return failure{errc::failed, "the token exceeds " + std::to_string(token_bytes_max) + " bytes"};
+  }
   if (std::count(text.begin(), text.end(), '.') != 2)
     return failure{errc::failed, "compact JWS format must have three parts"};
   // Tokens are often read from files.

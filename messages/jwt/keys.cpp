@@ -8,6 +8,7 @@
 
 #include "messages/jwt/json.hpp"
 #include "messages/jwt/libjose.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/text/base64.hpp"
 
 namespace troupe::messages::jwt {
@@ -115,6 +116,8 @@ result<public_key> parse_public_key(const std::string& pem) {
 
 result<std::vector<public_key>> parse_key_set(const hcl::value& set) {
   const auto* listed = find(set, "keys");
+  if (listed != nullptr && listed->items.size() > set_keys_max)
+    limit_reached<"jwks_keys_max">();
   if (listed == nullptr || listed->is != hcl::kind::list || listed->items.size() > set_keys_max)
     return failure{errc::failed, "the JWKS must have a list \"keys\" of at most " +
                                      std::to_string(set_keys_max) + " keys"};

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "messages/go_compat/go_duration.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/result.hpp"
 
@@ -12,6 +13,10 @@ namespace troupe::messages {
 inline result<void> check_kv_ttl(std::chrono::nanoseconds ttl) {
   if (ttl >= limits::kv_ttl_min && ttl <= limits::kv_ttl_max)
     return {};
+  if (ttl < limits::kv_ttl_min)
+    limit_reached<"kv_ttl_min">();
+  else
+    limit_reached<"kv_ttl_max">();
   return failure{errc::bad_request, to_go_duration(ttl) + " is not between " +
                                         to_go_duration(limits::kv_ttl_min) + " and " +
                                         to_go_duration(limits::kv_ttl_max)};

@@ -40,6 +40,23 @@ def matching_group(agent, group):
     return agent.get(f"/v1/query/{name}{'x' * 70}/execute")
 
 
+def resolver(agent, targets):
+    failover = {
+        "*": {"Datacenters": [f"dc{n}" for n in range(targets // 2)]},
+        "v1": {"Datacenters": ["dc"] * (targets % 2), "Service": "b"},
+    }
+    return agent.put("/v1/config", {"Kind": "service-resolver", "Name": "a", "Subsets": {"v1": {}}, "Failover": failover})
+
+
+def router(agent, routes):
+    assert agent.put("/v1/config", {"Kind": "service-defaults", "Name": "r", "Protocol": "http"}).status == 200
+    return agent.put("/v1/config", {"Kind": "service-router", "Name": "r", "Routes": [{}] * routes})
+
+
+def padded(agent, path, body, size):
+    return agent.put(path, body.ljust(size))
+
+
 # The label, the limit, a request of a given size, and the refusal.
 CASES = [
     ("kv_key_bytes_max", 16384, lambda a, n: a.put("/v1/kv/" + "k" * n, "v"), 500, "16384 bytes"),
@@ -51,6 +68,13 @@ CASES = [
     ("meta_value_bytes_max", 512, lambda a, n: with_meta(a, {"k": "v" * n}), 400, "limit: 512"),
     ("event_payload_bytes_max", 300, lambda a, n: a.put("/v1/event/fire/e", "p" * n), 413, "too large"),
     ("json_depth_max", 128, lambda a, n: a.put("/v1/session/create", nested(n)), 400, "max depth"),
+    ("failover_targets_max", 10_000, resolver, 413, "Failover has 10001 targets"),
+    ("entry_routes_max", 4096, router, 413, "at most 4096 routes"),
+    ("kv_ttl_max", 87_600, lambda a, n: a.put(f"/v1/kv/ttl?ttl={n}h", "v"), 400, "is not between"),
+    ("session_ttl_max", 24, lambda a, n: a.put("/v1/session/create", {"TTL": f"{n}h"}), 500, "Invalid Session TTL"),
+    ("small_body_bytes_max", 1 << 20, lambda a, n: padded(a, "/v1/agent/maintenance?enable=false", "", n), 413, "too large"),
+    ("stored_body_bytes_max", 16 << 20, lambda a, n: padded(a, "/v1/session/create", "{}", n), 413, "too large"),
+    ("txn_request_bytes_max", 8 << 20, lambda a, n: padded(a, "/v1/txn", '[{"KV": {"Verb": "set", "Key": "t"}}]', n), 413, "too large"),
     ("query_regexp_groups_max", 63, matching_group, 500, "groups 0 to 63"),
 ]
 
@@ -64,6 +88,41 @@ def test_one_more_than_the_limit_is_refused_and_counted(server, label, limit, se
         refused = send(server, limit + 1)
     assert refused.status == status and text in refused.text, refused.text
     assert limits == {label: 1}
+
+
+def test_acl_objects_that_are_slow_to_compile_are_refused():
+    def policy(size, name="p"):
+        return made.put("/v1/acl/policy", {"Name": name, "Rules": 'key "a" { policy = "deny" }'.ljust(size)})
+
+    def token(count):
+        return made.put(
+            "/v1/acl/token", {"Policies": [{"Name": "p"}], "ServiceIdentities": [{"ServiceName": f"s{n}"} for n in range(count)]}
+        )
+
+    with observed_agent(acl={"enabled": True, "tokens": {"initial_management": "root", "default": "root"}}) as made:
+        with counting(made) as limits:
+            assert [policy(512 << 10).status, policy((512 << 10) + 1, "q").status, policy(0, "n" * 129).status] == [200, 413, 500]
+            assert token(2049).status == 413
+            for _ in range(2):  # the second finds the policy parsed
+                assert made.get("/v1/kv/a", headers={"X-Consul-Token": token(2048).json()["SecretID"]}).status == 403
+        assert limits == {"policy_rules_bytes_max": 1, "policy_name_bytes_max": 1, "acl_identities_max": 1}
+
+
+def test_timeouts_are_counted_but_not_idle_connections():
+    timeouts = dict.fromkeys(("read_header_timeout", "read_timeout", "idle_timeout"), "1s")
+    with observed_agent(http_config=timeouts, limits={"rpc_handshake_timeout": "100ms"}) as made, counting(made) as limits:
+        sent = [
+            (made.port, b""),
+            (made.port, b"GET /"),
+            (made.port, b"PUT /v1/kv/a HTTP/1.1\r\nContent-Length: 1\r\n\r\n"),
+            (made.ports["server"], b""),
+        ]
+        with contextlib.ExitStack() as open_ones:
+            clients = [open_ones.enter_context(socket.create_connection(("127.0.0.1", port), timeout=30)) for port, _ in sent]
+            for client, (_, text) in zip(clients, sent, strict=True):
+                client.sendall(text)
+            assert [client.recv(1) for client in clients] == [b""] * len(sent)
+    assert limits == {"request_header_timeout": 1, "request_body_timeout": 1, "link_handshake_timeout": 1}
 
 
 def test_a_write_larger_than_a_log_entry_is_refused(server):

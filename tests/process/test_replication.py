@@ -40,7 +40,7 @@ def test_more_data_than_fits_a_frame_and_a_large_recursive_delete(agents):
     for number in range(140):
         assert primary.put(f"/v1/kv/config/large/{number}", bytes([number]) * 500_000).text == "true"
     for number in range(6):
-        put_resolver(primary, f"r{number}", Failover={"*": {"Datacenters": [f"dc{n}" for n in range(40_000)]}})
+        put_resolver(primary, f"r{number}", Failover={"*": {"Datacenters": [f"dc{n:040}" for n in range(8_000)]}})
     secondary = secondary_of(agents, primary, replicate=PULL)
     wait_for_state(secondary, "ok")
     assert keys(secondary, "config/") == keys(primary, "config/")

@@ -1,15 +1,21 @@
 """Each route's body limit, and requests that are too much work for an I/O thread."""
 
 import concurrent.futures
+import contextlib
 import gzip
 import http.client
 import json
+import os
+import random
+import select
 import socket
 import urllib.parse
 
 import pytest
 
 from support.agent import agent as start_agent
+from support.agent import wait_for
+from support.limits import counting, observed_agent, reached
 
 MIB = 1 << 20
 LIMITS = [
@@ -72,8 +78,9 @@ def test_chunk_extensions_and_trailers_are_bounded(server, start):
 
 
 def test_too_many_values_are_refused_unparsed_and_commas_in_strings_are_none(server):
-    refused = server.put("/v1/config", '{"Kind":"service-resolver","Name":"\\"","Failover":{"*":{"Datacenters":[' + '"a",' * MIB)
-    assert (refused.status, refused.text) == (413, "Request body too large: it has more than 1048576 JSON values.")
+    for path, limit in (("/v1/catalog/register", MIB), ("/v1/config", MIB // 4)):
+        refused = server.put(path, '{"Name":"\\"","Tags":[' + '"a",' * limit)
+        assert (refused.status, refused.text) == (413, f"Request body too large: it has more than {limit} JSON values.")
     check = {"Name": "c", "Notes": '",' * (MIB + 1)}
     assert server.put("/v1/catalog/register", {"Node": "commas", "Address": "10.0.0.1", "Check": check}).status == 200
 
@@ -97,12 +104,42 @@ def test_long_check_output_is_still_truncated(server):
 
 
 def test_a_client_may_hang_up_while_its_body_is_parsed(server):
-    body = json.dumps({"Kind": "service-resolver", "Name": "gone", "Failover": {"*": {"Datacenters": ["dc"] * 50_000}}})
+    body = json.dumps({"Kind": "service-resolver", "Name": "gone", "Failover": {"*": {"Datacenters": ["dc" * 10] * 10_000}}})
     for _ in range(3):
         with connect(server, f"PUT /v1/config HTTP/1.1\r\nContent-Length: {len(body)}") as client:
             client.sendall(body.encode())
             client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\1\0\0\0\0\0\0\0")
     assert server.put("/v1/config", body).status == 200
+
+
+def test_a_large_transaction_is_a_read_or_a_write_like_a_small_one(server):
+    def run(verb):
+        return server.put("/v1/txn", json.dumps([{"KV": {"Verb": verb, "Key": "large"}}]).ljust(200_000))
+
+    written, read = run("set"), run("get")
+    assert written.json()["Results"] == read.json()["Results"]
+    assert ["x-consul-knownleader" in each.headers for each in (written, read)] == [False, True]
+
+
+def test_bodies_share_a_budget_that_stalled_uploads_do_not_keep():
+    def large():
+        return made.put("/v1/session/create", "{}".ljust(15 * MIB))
+
+    with observed_agent() as made, contextlib.ExitStack() as open_ones:
+        head = f"PUT /v1/agent/check/update/a HTTP/1.1\r\nContent-Length: {64 * MIB}"
+        uploads = [open_ones.enter_context(connect(made, head)) for _ in range(4)]
+        assert large().status == 200, "announced bytes do not count"
+        # Four of these exceed what large bodies may hold, and three leave no room for another.
+        for upload in uploads:
+            upload.sendall(bytes(60 * MIB))
+        assert select.select(uploads, [], [], 30)[0]
+        assert made.put("/v1/kv/ordinary", bytes(MIB // 2)).status == 200
+        wait_for(lambda: large().status == 200 and len(select.select(uploads, [], [], 0)[0]) > 1, seconds=30, every=0.5)
+        for upload in select.select(uploads, [], [], 0)[0]:
+            response = http.client.HTTPResponse(upload)
+            response.begin()
+            assert (response.status, response.getheader("Retry-After")) == (503, "1")
+        assert reached(made)["buffered_bodies_bytes_max"] >= 2
 
 
 def filtered(path, expression):
@@ -123,3 +160,28 @@ def test_a_costly_filter_blocks_and_wakes_like_any_other(server):
         woken = pool.submit(server.get, f"{path}&index={index}")
         server.put("/v1/catalog/register", {"Node": "costly", "Address": "10.0.0.1"})
         assert [row["Node"] for row in woken.result().json()] == ["costly"]
+
+
+def test_a_slow_filter_stops_at_its_deadline_and_when_its_client_is_gone():
+    def threads():
+        return set(os.listdir(f"/proc/{made.process.pid}/task"))
+
+    # Each of the 40 expressions is too much for RE2's DFA, and 300 rows take minutes.
+    slow = " or ".join(f"Notes matches `a[ab]{{{900 + n}}}c`" for n in range(40))
+    notes = "".join(random.Random(1).choices("ab", k=4000))
+    checks = [{"id": f"c{n}", "name": "c", "notes": notes, "ttl": "1h"} for n in range(300)]
+    with observed_agent(checks=checks, performance={"rpc_hold_timeout": "100ms"}) as made:
+        wait_for(lambda: len(made.get("/v1/health/state/any").json()) > len(checks), seconds=30)
+        path = filtered("/v1/health/state/any", slow)
+        with counting(made) as limits:
+            before = threads()
+            with connect(made, f"GET {path} HTTP/1.1") as client:
+                worker = wait_for(lambda: threads() - before, what="the worker")
+                client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\1\0\0\0\0\0\0\0")
+            wait_for(lambda: not worker & threads(), seconds=30, what="the end of the worker")
+        assert "filter_timeout" not in limits
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            responses = list(pool.map(made.get, [path, filtered("/v1/agent/checks", slow)]))
+        assert [each.status for each in responses] == [500, 500]
+        wait_for(lambda: reached(made)["filter_timeout"] and threads() <= before, seconds=30, what="the end of the work")
+        assert len(made.get(filtered("/v1/agent/checks", "Name == c")).json()) == len(checks)

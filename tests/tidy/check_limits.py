@@ -20,6 +20,11 @@ CONSTANT_OF = {
     "exec_jobs_max": ("actors/agent/remote_exec/remote_executor.hpp", "jobs_max"),
     "exec_output_bytes_max": ("actors/agent/remote_exec/job_report.hpp", "output_bytes_max"),
     "intentions_bytes_max": ("messages/mesh/intention_limits.hpp", "entry_bytes_max"),
+    "identity_response_bytes_max": ("actors/net/http_client/outside_client.cpp", "fetch_bytes_max"),
+    "filter_timeout": ("messages/limits.hpp", "patience_default"),
+    "join_token_uses_max": ("actors/ca/enrollment_queries.cpp", "uses_max"),
+    "jwks_keys_max": ("messages/jwt/keys.cpp", "set_keys_max"),
+    "jwt_bytes_max": ("messages/jwt/jwt.cpp", "token_bytes_max"),
     "observed_sources_max": ("actors/mesh_proxy/audit_core.hpp", "sources_max"),
 }
 # Bounds of limits.hpp that the page leaves out: batch sizes, caches and backoffs, which refuse nothing, and sanity checks of

@@ -11,6 +11,8 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/filter_deadline.hpp"
+#include "actors/runtime/patience.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/filter/expression.hpp"
@@ -232,6 +234,7 @@ caf::result<m::LocalServices> local_registry_state::on_services(
       m::filter::expression::compile(query.filter(), *m::AgentService::descriptor());
   if (!filter)
     return to_caf(filter.error());
+  const filter_deadline deadline(patience_passed_on(patience_of(query)));
   m::LocalServices answer;
   for (const auto& [id, entry] : state_->services()) {
     if (!(*who)->may.allow(resource::service, entry.service.service(), access::read)) {
@@ -242,6 +245,8 @@ caf::result<m::LocalServices> local_registry_state::on_services(
     if (filter->matches(service))
       (*answer.mutable_services())[id] = std::move(service);
   }
+  if (deadline.has_stopped())
+    return to_caf(filter_timed_out());
   return answer;
 }
 
@@ -269,6 +274,7 @@ caf::result<m::LocalChecks> local_registry_state::on_checks(const m::LocalChecks
   const auto filter = m::filter::expression::compile(query.filter(), *m::HealthCheck::descriptor());
   if (!filter)
     return to_caf(filter.error());
+  const filter_deadline deadline(patience_passed_on(patience_of(query)));
   m::LocalChecks answer;
   for (const auto& [id, entry] : state_->checks()) {
     const bool of_service = !entry.shown.service_id().empty();
@@ -280,6 +286,8 @@ caf::result<m::LocalChecks> local_registry_state::on_checks(const m::LocalChecks
     else if (filter->matches(entry.shown))
       (*answer.mutable_checks())[id] = entry.shown;
   }
+  if (deadline.has_stopped())
+    return to_caf(filter_timed_out());
   return answer;
 }
 

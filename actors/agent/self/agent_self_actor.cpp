@@ -18,7 +18,9 @@
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/filter_deadline.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/patience.hpp"
 #include "actors/telemetry/host_facts.hpp"
 #include "actors/telemetry/host_gauges.hpp"
 #include "actors/telemetry/metrics_intervals.hpp"
@@ -190,8 +192,10 @@ class agent_self_state {
     if (!filter)
       return to_caf(filter.error());
     auto promise = self_->make_response_promise<m::Members>();
-    const auto show = [who = *found, filter = std::move(*filter),
+    const auto until = filter_deadline::clock::now() + patience_passed_on(patience_of(query));
+    const auto show = [who = *found, filter = std::move(*filter), until,
                        promise](const m::Members& all) mutable {
+      const filter_deadline deadline(until);
       m::Members answer;
       for (const auto& each : all.members()) {
         if (who && !who->may.allow(resource::node, each.name(), access::read))
@@ -199,7 +203,10 @@ class agent_self_state {
         else if (filter.matches(each))
           *answer.add_members() = each;
       }
-      promise.deliver(std::move(answer));
+      if (deadline.has_stopped())
+        promise.deliver(to_caf(filter_timed_out()));
+      else
+        promise.deliver(std::move(answer));
     };
     const auto& pool = query.wan() ? needs_.wan : needs_.lan;
     if (!pool) {

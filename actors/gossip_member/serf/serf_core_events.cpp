@@ -2,6 +2,7 @@
 
 #include "actors/gossip_member/serf/serf_core.hpp"
 #include "actors/gossip_member/serf/serf_core_state.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::serf {
@@ -38,16 +39,18 @@ result<lamport_time> serf_core::fire_event(std::string_view name, std::string_vi
                                            bool coalesce, time_point) {
   state& s = *state_;
   const std::size_t bytes_max = s.settings.user_event_bytes_max;
+  const auto too_large = [bytes_max](std::string_view when) {
+    messages::limit_reached<"user_event_bytes_max">();
+    return failure{errc::too_large,
+                   fmt::format("user event exceeds configured limit of {} bytes {} encoding",
+                               bytes_max, when)};
+  };
   if (name.size() + payload.size() > bytes_max)
-    return failure{
-        errc::too_large,
-        fmt::format("user event exceeds configured limit of {} bytes before encoding", bytes_max)};
+    return too_large("before");
   const wire::user_event event{s.events.clock().now().value, name, payload, coalesce};
   std::string encoded = wire::encode(event);
   if (encoded.size() > bytes_max)
-    return failure{
-        errc::too_large,
-        fmt::format("user event exceeds configured limit of {} bytes after encoding", bytes_max)};
+    return too_large("after");
   // A clock recovered from the snapshot may stand at the minimum, never before it.
   s.on_user_event(event);
   s.broadcast(s.event_queue, encoded);

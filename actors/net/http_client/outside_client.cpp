@@ -19,6 +19,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/target_url.hpp"
 #include "messages/jwt/json.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors {
 
@@ -125,8 +126,10 @@ class outside_fetch : public std::enable_shared_from_this<outside_fetch> {
       return finish(http_client::has_expired(deadline_) ? "no complete response in time"
                                                         : outcome.error().detail);
     response_ = *std::move(outcome);
-    if (body_.size() > fetch_bytes_max)
+    if (body_.size() > fetch_bytes_max) {
+      messages::limit_reached<"identity_response_bytes_max">();
       return finish("the response exceeds 1 MiB");
+    }
     const int code = response_.status;
     // After 301 to 303 a POST would become a GET, which cannot be a TokenReview.
     if (code == 307 || code == 308 || (code >= 301 && code <= 303 && request_.method() == "GET"))

@@ -4,6 +4,7 @@
 
 #include "actors/runtime/query_time.hpp"
 #include "messages/ensure.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::cache {
 
@@ -179,6 +180,7 @@ request_cache_core::entry* request_cache_core::find_or_make(const cache_request&
 bool request_cache_core::make_room() {
   if (entries_.size() < options_.entries_max)
     return true;
+  messages::limit_reached<"cache_entries_max">();
   if (by_use_.empty())
     return false;
   drop(entries_.at(by_use_.begin()->second));
@@ -224,8 +226,10 @@ void request_cache_core::drop(entry& kept) {
 // What is waited for stays, so waiters may hold more than bytes_max for a while: to be called
 // whenever one has left.
 void request_cache_core::shrink() {
-  while (bytes_ > options_.bytes_max && !by_use_.empty())
+  while (bytes_ > options_.bytes_max && !by_use_.empty()) {
+    messages::limit_reached<"cache_bytes_max">();
     drop(entries_.at(by_use_.begin()->second));
+  }
 }
 
 // -- fetches -----------------------------------------------------------------

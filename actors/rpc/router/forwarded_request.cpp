@@ -4,6 +4,7 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/failure_text.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::actors::router {
 
@@ -174,8 +175,10 @@ void forwarded_request::try_later(const messages::failure& why) {
   const bool waited = why.code == errc::no_leader;
   const auto pause =
       schedule_.on_failed(now, waited ? retry_schedule::since::sent : retry_schedule::since::now);
-  if (!pause || now + *pause >= until_)
+  if (!pause || now + *pause >= until_) {
+    messages::limit_reached<"rpc_hold_timeout">();
     return end(why);
+  }
   router_.post_after(router_.drawn(*pause), [self = shared_from_this()] { self->send(); });
 }
 

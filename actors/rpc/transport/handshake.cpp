@@ -51,11 +51,14 @@ class exchange : public std::enable_shared_from_this<exchange> {
   // To dial with; its owner makes a stream of it once it is connected.
   tcp::socket& socket() { return dialling_; }
 
-  void arm(std::chrono::nanoseconds time) {
+  void arm(std::chrono::nanoseconds time, bool is_inbound = false) {
     timer_.expires_after(time);
-    timer_.async_wait([self = shared_from_this()](const error_code& cancelled) {
-      if (!cancelled)
-        self->fail("i/o timeout");
+    timer_.async_wait([self = shared_from_this(), is_inbound](const error_code& cancelled) {
+      if (cancelled || self->over_)
+        return;
+      if (is_inbound)
+        messages::limit_reached<"link_handshake_timeout">();
+      self->fail("i/o timeout");
     });
   }
 
@@ -206,7 +209,7 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
         std::make_shared<exchange>(io, [self](const std::string&) { self->needs.on_refused(); });
     one->begin(std::move(stream));
     keep(one);
-    one->arm(needs.greeting_timeout);
+    one->arm(needs.greeting_timeout, true);
     one->receive([self, one](std::string_view body) {
       auto greeting = parse_greeting(body);
       if (!greeting)

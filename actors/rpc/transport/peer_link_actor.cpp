@@ -375,6 +375,7 @@ void peer_link::sweep() {
   const auto at = now();
   for (auto& [ticket, held] : window_.expire(at)) {
     ++counted_.timeouts;
+    messages::limit_reached<"link_request_timeout">();
     queries_.erase(held.query);
     held.promise.deliver(to_caf(no_answer()));
   }

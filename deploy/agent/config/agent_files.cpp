@@ -12,6 +12,7 @@
 
 #include "actors/runtime/text_file.hpp"
 #include "messages/hcl/config_text.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::agent {
@@ -41,6 +42,9 @@ result<Config> load_file(const std::string& path, const std::string& format,
                          const messages::hcl::secret_reader& read) {
   const auto text =
       actors::read_text_file(path, {.bytes_max = messages::limits::config_file_bytes_max});
+  if (std::error_code failed;
+      !text && fs::file_size(path, failed) > messages::limits::config_file_bytes_max && !failed)
+    messages::limit_reached<"config_file_bytes_max">();
   if (!text && text.error().code == errc::io)
     return cannot_open(path, text.error().detail);
   if (!text)
@@ -61,10 +65,12 @@ result<std::vector<std::string>> files_of(const fs::path& directory, const std::
       continue;
     if (!entry->is_directory(ignored) && has_format(entry->path(), format))
       files.push_back(entry->path().string());
-    if (files.size() > messages::limits::config_files_max)
+    if (files.size() > messages::limits::config_files_max) {
+      messages::limit_reached<"config_files_max">();
       return failure{errc::bad_request, directory.string() + " has more than " +
                                             std::to_string(messages::limits::config_files_max) +
                                             " files"};
+    }
   }
   if (why)
     return cannot_open(directory.string(), why.message());

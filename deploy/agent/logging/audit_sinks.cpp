@@ -13,6 +13,7 @@
 #include "actors/telemetry/metrics.hpp"
 #include "deploy/agent/logging/log_file.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/limit_reached.hpp"
 
 namespace troupe::agent {
 
@@ -99,8 +100,10 @@ messages::result<void> audit_sinks::open(const std::string& name, const log_file
 
 void audit_sinks::write(const std::string& line) {
   for (const auto& [name, each] : sinks_) {
-    if (!each->writer.push(line))
+    if (!each->writer.push(line)) {
+      messages::limit_reached<"audit_queue_bytes_max">();
       each->file->count_lost(1, "the write queue is full");
+    }
   }
 }
 

@@ -16,6 +16,7 @@
 #include "actors/telemetry/log_watch.hpp"
 #include "deploy/agent/config/agent_syslog.hpp"
 #include "deploy/agent/logging/log_file.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::agent {
@@ -96,6 +97,8 @@ class watched_sink : public spdlog::sinks::base_sink<std::mutex> {
     const auto level = static_cast<actors::log_level>(
         std::min<int>(cut.level, static_cast<int>(actors::log_level::error)));
     actors::process_log_watches().publish(level, [&](actors::log_form form) {
+      if (cut.payload.size() < line.payload.size())
+        messages::limit_reached<"log_watch_line_bytes_max">();
       spdlog::memory_buf_t out;
       (form == actors::log_form::json ? json_ : text_)->format(cut, out);
       return std::string(out.data(), out.size());

@@ -70,8 +70,8 @@ class proxy_process {
 };
 
 messages::result<void> proxy_process::run() {
-  actors::export_limit_metrics(
-      {"mesh_series_max", "observed_sources_max", "pending_handshakes_max"});
+  actors::export_limit_metrics({"mesh_series_max", "observed_sources_max", "pending_handshakes_max",
+                                "queued_access_bytes_max"});
   signal_events_.assign(signals_.descriptor());
   await_signal();
   serve_status(plan_.metrics_address);

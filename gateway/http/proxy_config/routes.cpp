@@ -3,6 +3,7 @@
 #include <string>
 
 #include "gateway/http/route_table.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/mesh/proxy_config.pb.h"
 #include "messages/mesh/xds_status.pb.h"
 
@@ -19,9 +20,11 @@ m::result<void> check_posted_proxy(const m::NodeService& record) {
   const auto& destination = record.proxy().destination_service_name();
   if (destination.empty() || destination == "*")
     return refuse("Proxy.DestinationServiceName must name a service");
-  if (record.proxy().upstreams_size() > posted_upstreams_max)
+  if (record.proxy().upstreams_size() > posted_upstreams_max) {
+    m::limit_reached<"posted_upstreams_max">();
     return refuse("a proxy can have at most " + std::to_string(posted_upstreams_max) +
                   " upstreams");
+  }
   for (const auto& upstream : record.proxy().upstreams()) {
     if (upstream.destination_name().empty())
       return refuse("every upstream needs a DestinationName");

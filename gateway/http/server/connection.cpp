@@ -32,8 +32,10 @@ constexpr std::size_t drained_bytes_max = 64 << 20;
 constexpr std::chrono::seconds drain_timeout{5};
 // Without one byte taken by the client for so long, the answer is dropped.
 constexpr std::chrono::seconds write_stall_timeout{60};
-// Whoever takes less than this between two sweeps, and does so again and again, makes room if other
-// answers need it.
+// A client may only have half-closed. It is taken for gone if its filter runs for longer than this.
+constexpr std::chrono::seconds half_closed_filter_timeout{2};
+// A client that reads or sends less than this between two sweeps, again and again, makes room if
+// other responses or bodies need it.
 constexpr std::size_t slow_bytes = std::size_t{64} * 1024;
 constexpr int slow_sweeps_max = 3;
 // A body up to this size is copied behind its head: cheaper than a second buffer.
@@ -44,6 +46,15 @@ constexpr std::size_t joined_shared_bytes_max = 512;
 constexpr std::size_t kept_bytes_max = std::size_t{64} * 1024;
 
 constexpr std::string_view crowded = "Too many responses are buffered for slow clients: try again";
+
+api_response too_many_bodies() {
+  messages::limit_reached<"buffered_bodies_bytes_max">();
+  auto response = text_response(503, "Too many request bodies are being received: try again");
+  response.header("Retry-After", "1");
+  response.of_the_api = true;
+  response.close = true;
+  return response;
+}
 
 void give_back(std::string& large) {
   if (large.capacity() > kept_bytes_max)
@@ -78,7 +89,7 @@ void connection::due_in(std::chrono::seconds delay) {
 
 void connection::begin_request() {
   request.clear();
-  give_back(request.body);
+  drop_body();
   give_back(out_);
   give_back(body_);
   shared_body_.reset();
@@ -133,10 +144,11 @@ void connection::on_readable(const boost::system::error_code& failed) {
 
 // A client may have closed its sending half and still wait for what it asked, and sent ahead.
 void connection::on_peer_gone(bool half) {
-  if (half && owes_answer())
-    has_all_ = true;
-  else
-    close();
+  if (!half || !owes_answer())
+    return close();
+  has_all_ = true;
+  if (phase_ == phase::answering && request.method == http_method::get && request.has("filter"))
+    due_in(half_closed_filter_timeout);
 }
 
 // Who waits for a change is owed nothing before there is one.
@@ -189,6 +201,9 @@ bool connection::parse_some() {
     on_header();
   if (phase_ == phase::body && stored_body && store_body())
     return false;
+  // A body that goes to the disk is in memory one bounded piece at a time.
+  if (phase_ == phase::body && !stored_body && !buffered_.try_resize(request.body.size()))
+    refuse_body();
   if (phase_ == phase::body && parser_->is_done())
     on_request();
   return phase_ == phase::body && buffer_.size() > 0;
@@ -236,6 +251,8 @@ void connection::on_header() {
   if (auto* log = home_->audit())
     log->begin(*this);
   const bool has_body = !parser_->is_done();
+  if (!start.early && !start.body_into && !process_body_budget().admits(request.body_bytes_told))
+    start.early = too_many_bodies();
   if (start.early && has_body &&
       (parser_->expects_continue() || start.early->close ||
        request.body_bytes_told > discarded_bytes_max)) {
@@ -254,6 +271,8 @@ void connection::on_header() {
   phase_ = phase::body;
   if (!has_body)
     return;
+  received_before_ = 0;
+  slow_sweeps_ = 0;
   due_in(home_->options().body_timeout);
   if (parser_->expects_continue() && buffer_.size() == 0) {
     // What is not taken at once goes before the answer: a client that never sees it sends its body
@@ -275,6 +294,19 @@ void connection::refuse_malformed(const boost::system::error_code& why) {
     response = text_response(501, "Unsupported transfer encoding");
   response.close = true;
   respond(std::move(response));
+}
+
+void connection::refuse_body() {
+  drop_body();
+  phase_ = phase::answering;
+  body_is_left_ = true;
+  respond(too_many_bodies());
+}
+
+void connection::drop_body() {
+  request.body.clear();
+  give_back(request.body);
+  buffered_.resize(0);
 }
 
 void connection::on_request() {
@@ -488,6 +520,7 @@ void connection::on_written(const boost::system::error_code& failed, std::size_t
 void connection::on_answered() {
   stream_.reset();
   if (close_after_ && body_is_left_ && !has_all_) {
+    drop_body();
     client_->end_writing();
     phase_ = phase::draining;
     due_in(drain_timeout);
@@ -537,10 +570,33 @@ void connection::make_room_if_slow() {
     close();
 }
 
+void connection::refuse_body_if_slow() {
+  if (phase_ != phase::body || buffered_.is_empty())
+    return;
+  const auto received = request.body.size();
+  const bool is_slow = received - std::exchange(received_before_, received) < slow_bytes;
+  slow_sweeps_ = is_slow ? slow_sweeps_ + 1 : 0;
+  const auto refusals = process_body_budget().refusals();
+  const bool is_needed = std::exchange(refusals_before_, refusals) != refusals;
+  if (slow_sweeps_ >= slow_sweeps_max && is_needed)
+    refuse_body();
+}
+
+// Closing an idle connection refuses nothing.
+void connection::count_timeout() const {
+  if (phase_ == phase::header && parser_->has_begun())
+    messages::limit_reached<"request_header_timeout">();
+  else if (phase_ == phase::body)
+    messages::limit_reached<"request_body_timeout">();
+}
+
 void connection::sweep() {
   make_room_if_slow();
-  if (phase_ != phase::closed && home_->tick() >= due_tick_)
+  refuse_body_if_slow();
+  if (phase_ != phase::closed && home_->tick() >= due_tick_) {
+    count_timeout();
     close();
+  }
   release_if_over();
 }
 

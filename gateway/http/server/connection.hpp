@@ -19,6 +19,7 @@
 #include "actors/rpc/interface.hpp"
 #include "gateway/http/exchange.hpp"
 #include "gateway/http/gateway_options.hpp"
+#include "gateway/http/server/body_budget.hpp"
 #include "gateway/http/server/request_parser.hpp"
 #include "gateway/http/server/unfetched_answers.hpp"
 
@@ -59,6 +60,8 @@ class connection final : public exchange {
   bool parse_some();
   void on_header();
   void refuse_malformed(const boost::system::error_code& why);
+  void refuse_body();
+  void drop_body();
   void on_request();
   bool store_body();
   void on_body_stored();
@@ -73,6 +76,8 @@ class connection final : public exchange {
   void on_written(const boost::system::error_code& failed, std::size_t bytes);
   void on_answered();
   void make_room_if_slow();
+  void refuse_body_if_slow();
+  void count_timeout() const;
   void drain(std::size_t bytes);
   void release_if_over();
   void due_in(std::chrono::seconds delay);
@@ -86,8 +91,11 @@ class connection final : public exchange {
   std::string_view owed_;  // to go next: of a "100 Continue", or a chunk's end
   std::string out_;        // head, and body if it is small
   std::string body_;       // a large one
-  std::shared_ptr<const std::string> shared_body_;  // or this
-  unfetched_answers::share held_;                   // of either
+  std::shared_ptr<const std::string> shared_body_;      // or this
+  unfetched_answers::share held_;                       // of either
+  body_budget::share buffered_{process_body_budget()};  // of the request's body
+  std::size_t received_before_ = 0;                     // of that body, at the last sweep
+  std::uint64_t refusals_before_ = 0;                   // of the budget, likewise
   std::size_t written_ = 0;
   std::size_t written_before_ = 0;  // at the last sweep
   int slow_sweeps_ = 0;

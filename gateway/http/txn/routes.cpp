@@ -6,8 +6,20 @@ namespace troupe::gateway::routing {
 
 namespace {
 
+// Choosing between the two parses the body, so that belongs on the worker too.
+constexpr body_parser either_txn = {
+    [](api_request& http) {
+      return (is_read_only_txn(http) ? parser_of<txn_read> : parser_of<txn_write>).parse(http);
+    },
+    [](gateway& self, exchange& what, google::protobuf::Message& message) {
+      const bool reads = message.GetDescriptor() == txn_read::message::descriptor();
+      (reads ? parser_of<txn_read> : parser_of<txn_write>).serve(self, what, message);
+    }};
+
 void run_txn(gateway& self, exchange& what) {
-  if (is_read_only_txn(what.request))
+  if (what.parse_elsewhere != nullptr)
+    what.parse_elsewhere(self, what, either_txn);
+  else if (is_read_only_txn(what.request))
     serve<txn_read>(self, what);
   else
     serve<txn_write>(self, what);

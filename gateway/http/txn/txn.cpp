@@ -74,7 +74,7 @@ result<m::TxnOps> parse_ops(const api_request& http, bool is_preview = false) {
   for (const auto& op : all) {
     const auto value_bytes = op.kv().value().size();
     if (value_bytes > http.kv_value_bytes_max && !is_preview)
-      messages::limit_reached<"request_body_bytes_max">();
+      messages::limit_reached<"kv_value_bytes_max">();
     if (value_bytes > http.kv_value_bytes_max)
       return failure{errc::too_large, "Value for key " + m::go_quote(op.kv().key()) +
                                           " is too large (" + std::to_string(value_bytes) + " > " +

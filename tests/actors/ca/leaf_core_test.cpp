@@ -4,6 +4,7 @@
 
 #include "actors/runtime/signing_limit.hpp"
 #include "messages/limits.hpp"
+#include "tests/support/counted_limits.hpp"
 
 namespace troupe::actors::leaves {
 namespace {
@@ -177,6 +178,7 @@ TEST_F(leaf_core_test, a_wait_ends_with_what_there_is) {
 }
 
 TEST_F(leaf_core_test, a_full_cache_evicts_what_nobody_waits_for_or_refuses) {
+  tests::counted_limits reached;
   token.assign(m::limits::leaf_cache_bytes_max / 4, 't');  // three fit
   for (const auto* service : {"watched", "old", "recent", "new"}) {
     pass(1s);
@@ -191,6 +193,7 @@ TEST_F(leaf_core_test, a_full_cache_evicts_what_nobody_waits_for_or_refuses) {
   EXPECT_EQ(told(), texts{});
   ask("old");
   EXPECT_EQ(told(), texts{"8: too many services have certificates of this agent"});
+  EXPECT_TRUE(reached.has_only("leaf_cache_bytes_max"));
 }
 
 TEST_F(leaf_core_test, holds_a_limited_number_of_certificates) {
@@ -206,6 +209,7 @@ TEST_F(leaf_core_test, holds_a_limited_number_of_certificates) {
 }
 
 TEST_F(leaf_core_test, a_burst_is_queued_ahead_of_renewals_and_a_flood_is_refused) {
+  tests::counted_limits reached;
   constexpr auto in_flight = m::limits::leaf_requests_in_flight_max;
   ask("renewed");
   ordered();
@@ -222,6 +226,7 @@ TEST_F(leaf_core_test, a_burst_is_queued_ahead_of_renewals_and_a_flood_is_refuse
   EXPECT_EQ(told().size(), m::limits::leaf_requests_queued_max);
   sign("s1");
   EXPECT_EQ(ordered(), texts{"t0"});
+  EXPECT_TRUE(reached.has_only("leaf_requests_queued_max", m::limits::leaf_requests_queued_max));
 }
 
 TEST(signing_limit, spaces_requests_and_refuses_those_that_would_wait_too_long) {

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/counted_limits.hpp"
+
 namespace troupe::actors::mesh_proxy {
 namespace {
 
@@ -55,6 +57,13 @@ TEST_F(audit_core_test, splits_many_sources_into_several_reports) {
     core.observe(std::to_string(at), "dc1", true);
   EXPECT_EQ(due(), audit_core::report_size_max);
   EXPECT_EQ(due(), 1);
+}
+
+TEST_F(audit_core_test, counts_a_source_beyond_its_limit) {
+  tests::counted_limits reached;
+  for (std::size_t i = 0; i <= audit_core::sources_max; ++i)
+    ASSERT_EQ(core.observe("s" + std::to_string(i), "dc1", true), i < audit_core::sources_max);
+  EXPECT_TRUE(reached.has_only("observed_sources_max"));
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include "messages/version.hpp"
 #include "storage/log/memory_raft_log.hpp"
 #include "tests/actors/raft_peer/raft_script.hpp"
+#include "tests/support/counted_limits.hpp"
 #include "tests/support/transcript.hpp"
 
 namespace troupe::actors::raft::raft_core_cases {
@@ -470,6 +471,37 @@ INSTANTIATE_TEST_SUITE_P(files, raft_transcript,
                                          "reads", "persistence", "lone_server", "non_voters",
                                          "first_election", "lost_disks"),
                          [](const auto& one) { return std::string(one.param); });
+
+TEST(raft_core, counts_what_it_refuses_at_a_limit) {
+  namespace limits = messages::limits;
+  tests::counted_limits reached;
+  lone_leader one;
+  EXPECT_FALSE(one.core->propose(std::string(limits::log_entry_bytes_max + 1, 'x'), 0));
+  EXPECT_TRUE(reached.has_only("log_entry_bytes_max"));
+  messages::RaftServer server;
+  server.set_non_voter(true);
+  for (std::size_t count = 2; count <= limits::raft_servers_max + 1; ++count) {
+    server.set_id("s" + std::to_string(count));
+    ASSERT_EQ(static_cast<bool>(one.core->add_server(server, one.now)),
+              count <= limits::raft_servers_max);
+    one.settle();
+  }
+  EXPECT_TRUE(reached.has_only("raft_servers_max"));
+
+  // With a second voter that stays silent, no read is confirmed.
+  lone_leader other;
+  server.set_id("b");
+  server.set_non_voter(false);
+  ASSERT_TRUE(other.core->add_server(server, other.now));
+  for (int round = 0; round < 3; ++round) {
+    other.settle();
+    other.answer("b", other.core->status().last.index.value);
+  }
+  for (std::uint64_t i = 0; i <= limits::raft_reads_waiting_max; ++i)
+    ASSERT_EQ(static_cast<bool>(other.core->read_index({i}, true, other.now)),
+              i < limits::raft_reads_waiting_max);
+  EXPECT_TRUE(reached.has_only("raft_reads_waiting_max"));
+}
 
 }  // namespace
 }  // namespace troupe::actors::raft::raft_core_cases

@@ -6,6 +6,7 @@
 
 #include "messages/config_entry/entry_text.hpp"
 #include "messages/json/json_codec.hpp"
+#include "tests/support/counted_limits.hpp"
 
 namespace troupe::messages::config_entries::chain_cases {
 namespace {
@@ -150,10 +151,13 @@ TEST_F(discovery_chain_test, bounds_what_nested_splitters_expand_to) {
     for (const std::string prefix : {"a", "b"})
       splitter(prefix + std::to_string(i), to("a", "50") + ", " + to("b", "50"));
   }
+  tests::counted_limits reached;
   EXPECT_TRUE(compile("deep8"));
   EXPECT_EQ(ways("deep7"), R"(discovery chain "deep7" nests more than 32 splitters)");
+  EXPECT_TRUE(reached.has_only("splitter_depth_max"));
   EXPECT_TRUE(compile("a32"));
   EXPECT_TRUE(ways("a10").starts_with(R"(discovery chain "a10" is too large)"));
+  EXPECT_TRUE(reached.has_only("flattened_splits_max"));
 }
 
 // Ten million steps if each datacenter took the path on its own.

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "tests/support/counted_limits.hpp"
+
 namespace troupe::actors::events {
 namespace {
 
@@ -92,12 +94,14 @@ TEST(kept_events, know_whose_time_is_over) {
 }
 
 TEST(kept_events, let_only_so_many_wait) {
+  tests::counted_limits reached;
   kept_events kept;
   for (std::size_t i = 0; i < messages::limits::waiting_event_lists_max; ++i)
     ASSERT_TRUE(kept.wait({.name = "", .index = 1, .ticket = 0, .deadline = {}}));
   const auto refused = kept.wait({.name = "", .index = 1, .ticket = 0, .deadline = {}});
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, messages::errc::too_many_requests);
+  EXPECT_TRUE(reached.has_only("waiting_event_lists_max"));
 }
 
 }  // namespace

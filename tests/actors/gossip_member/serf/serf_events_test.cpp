@@ -7,8 +7,11 @@
 #include <gtest/gtest.h>
 
 #include "actors/gossip_member/serf/key_operations.hpp"
+#include "actors/gossip_member/serf/open_questions.hpp"
+#include "actors/gossip_member/serf/recent_intents.hpp"
 #include "messages/limits.hpp"
 #include "tests/actors/gossip_member/serf/serf_fixture.hpp"
+#include "tests/support/counted_limits.hpp"
 
 namespace troupe::actors::gossip::serf::serf_events_cases {
 namespace {
@@ -69,6 +72,7 @@ TEST(serf_events, the_sender_hears_its_own) {
 }
 
 TEST(serf_events, one_too_large_is_refused_before_and_after_encoding) {
+  tests::counted_limits reached;
   one_core core;
   const auto before = core->fire_event("e", std::string(512, 'x'), false, core.now());
   ASSERT_FALSE(before);
@@ -80,13 +84,16 @@ TEST(serf_events, one_too_large_is_refused_before_and_after_encoding) {
             "user event exceeds configured limit of 512 bytes after encoding");
   EXPECT_EQ(after.error().code, errc::too_large);
   EXPECT_TRUE(core->fire_event("e", std::string(450, 'x'), false, core.now()));
+  EXPECT_TRUE(reached.has_only("user_event_bytes_max", 2));
 }
 
 TEST(serf_events, a_flood_is_bounded) {
+  tests::counted_limits reached;
   one_core core;
   for (int i = 0; i < 10'000; ++i)
     core.hear(wire::user_event{5, "e", std::to_string(i), false});
   EXPECT_THAT(core.out().user_events, SizeIs(limits::events_per_slot_max));
+  EXPECT_TRUE(reached.has_only("events_per_slot_max", 10'000 - limits::events_per_slot_max));
   one_core other;
   for (std::uint64_t i = 1; i < 10'000; ++i)
     other.hear(wire::user_event{i, "e", "", false});
@@ -285,6 +292,7 @@ TEST(serf_queries, acks_and_answers_count_once_a_member_until_the_end) {
 }
 
 TEST(serf_queries, what_cannot_be_asked_is_refused) {
+  tests::counted_limits reached;
   one_core core;
   query_request request;
   request.name = std::string(1024, 'x');
@@ -300,6 +308,7 @@ TEST(serf_queries, what_cannot_be_asked_is_refused) {
   for (std::size_t i = 0; i < limits::own_queries_max; ++i)
     ASSERT_TRUE(core->ask(request, core.now()));
   EXPECT_EQ(core->ask(request, core.now()).error().code, errc::too_many_requests);
+  EXPECT_TRUE(reached.has_only("own_queries_max"));
 }
 
 TEST(serf_queries, forged_answers_are_bounded) {
@@ -556,6 +565,19 @@ TEST(serf_name_conflict, others_are_told_whom_this_member_knows) {
   EXPECT_EQ(answer("m1"), std::nullopt);
   EXPECT_EQ(answer("m3")->where, where_of(3));
   EXPECT_EQ(answer("unknown")->name, "");
+}
+
+TEST(serf_limits, what_a_full_table_drops_is_counted) {
+  tests::counted_limits reached;
+  open_questions questions;
+  for (std::size_t i = 0; i <= limits::open_questions_max; ++i)
+    questions.add({});
+  EXPECT_EQ(questions.size(), limits::open_questions_max);
+  EXPECT_TRUE(reached.has_only("open_questions_max"));
+  recent_intents intents;
+  for (std::size_t i = 0; i <= limits::buffered_intents_max; ++i)
+    ASSERT_EQ(intents.keep(std::to_string(i), {}), i < limits::buffered_intents_max);
+  EXPECT_TRUE(reached.has_only("buffered_intents_max"));
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include "actors/gossip_member/swim/probe_order.hpp"
 #include "actors/gossip_member/swim/suspicion_timers.hpp"
 #include "actors/gossip_member/swim/swim_settings.hpp"
+#include "tests/support/counted_limits.hpp"
 
 namespace troupe::actors::gossip::swim::parts_cases {
 namespace {
@@ -242,8 +243,10 @@ TEST(member_directory, makes_no_new_identity_of_the_same_words) {
 }
 
 TEST(member_directory, refuses_a_name_that_no_packet_could_carry) {
+  tests::counted_limits reached;
   member_directory directory;
   EXPECT_EQ(directory.intern(std::string(5000, 'x')).error().code, messages::errc::too_large);
+  EXPECT_TRUE(reached.has_only("gossip_name_bytes_max"));
 }
 
 // -- member_table ---------------------------------------------------------------------

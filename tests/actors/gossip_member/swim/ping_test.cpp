@@ -5,6 +5,7 @@
 #include "actors/gossip_member/swim/encoded_size.hpp"
 #include "messages/limits.hpp"
 #include "tests/actors/gossip_member/swim/one_core.hpp"
+#include "tests/support/counted_limits.hpp"
 
 namespace troupe::actors::gossip::swim::ping_cases {
 namespace {
@@ -80,6 +81,7 @@ TEST(indirect_ping, is_nacked_early_in_the_paper_and_an_ack_may_still_follow) {
 }
 
 TEST(indirect_ping, is_shed_beyond_a_bound_that_frees_itself) {
+  tests::counted_limits reached;
   one_core pool;
   constexpr auto most = messages::limits::gossip_forwards_max;
   for (std::size_t i = 0; i < most + 10; ++i)
@@ -91,6 +93,7 @@ TEST(indirect_ping, is_shed_beyond_a_bound_that_frees_itself) {
   pool.core.on_indirect_ping(request_by(pool, 1), pool.now);
   pool.take_output();
   EXPECT_EQ(pool.sent<ping>().size(), 1U);
+  EXPECT_TRUE(reached.has_only("gossip_forwards_max", 10));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "messages/limits.hpp"
+#include "tests/support/counted_limits.hpp"
 
 namespace troupe::actors::gossip::keyring_cases {
 namespace {
@@ -56,10 +57,12 @@ TEST(keyring, keeps_its_primary_and_forgets_others) {
 }
 
 TEST(keyring, holds_a_bounded_number_of_keys) {
+  tests::counted_limits reached;
   keyring ring;
   for (std::size_t i = 0; i < messages::limits::keyring_keys_max; ++i)
     EXPECT_TRUE(ring.install(std::string(16, static_cast<char>(i))));
   EXPECT_EQ(ring.install(second).error().code, errc::too_large);
+  EXPECT_TRUE(reached.has_only("keyring_keys_max"));
 }
 
 TEST(keyring, seals_to_the_size_it_said) {

@@ -12,6 +12,7 @@
 #include "actors/gossip_member/wire/push_pull.hpp"
 #include "messages/limits.hpp"
 #include "tests/actors/gossip_member/wire/vectors.hpp"
+#include "tests/support/counted_limits.hpp"
 
 namespace troupe::actors::gossip::wire::packet_cases {
 namespace {
@@ -223,6 +224,7 @@ TEST(packet, with_a_wrong_checksum_is_dropped) {
 }
 
 TEST(packet, takes_layers_within_layers_up_to_a_bound) {
+  tests::counted_limits reached;
   packet_reader reader{frame_settings{}, nullptr};
   std::string nested = "\x08payload";
   for (int depth = 0; depth <= limits::gossip_layers_max + 1; ++depth) {
@@ -239,9 +241,11 @@ TEST(packet, takes_layers_within_layers_up_to_a_bound) {
     }
     nested = outer;
   }
+  EXPECT_TRUE(reached.has_only("gossip_packet_unpacked_bytes_max"));
 }
 
 TEST(packet, that_unpacks_to_too_much_is_dropped) {
+  tests::counted_limits reached;
   packet_reader reader{frame_settings{}, nullptr};
   std::string bomb;
   ASSERT_TRUE(pack_compressed(std::string(3 << 20, 'a'), 60'000, bomb));
@@ -254,6 +258,7 @@ TEST(packet, that_unpacks_to_too_much_is_dropped) {
   EXPECT_EQ(found.why, frame_error::none);
   EXPECT_EQ(found.dropped, 4U);
   EXPECT_EQ(found.first_drop, frame_error::too_large);
+  EXPECT_TRUE(reached.has_only("gossip_packet_unpacked_bytes_max", 4));
 }
 
 TEST(packet, of_too_many_parts_gives_the_first_ones) {

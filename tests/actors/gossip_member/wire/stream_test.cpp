@@ -8,6 +8,7 @@
 #include "actors/gossip_member/wire/stream_frame.hpp"
 #include "messages/limits.hpp"
 #include "tests/actors/gossip_member/wire/vectors.hpp"
+#include "tests/support/counted_limits.hpp"
 
 namespace troupe::actors::gossip::wire::stream_cases {
 namespace {
@@ -72,10 +73,12 @@ TEST(stream, cut_off_anywhere_is_truncated) {
 }
 
 TEST(stream, that_says_it_is_too_large_is_refused_at_its_head) {
+  tests::counted_limits reached;
   keyring ring = *keyring::make({std::string(16, 'k')});
   stream_reader sealed{frame_settings{}, &ring, stream_side::dialler};
   EXPECT_EQ(sealed.feed(from_hex("0a01400001")), progress::failed);
   EXPECT_EQ(sealed.why(), frame_error::too_large);
+  EXPECT_TRUE(reached.has_only("gossip_stream_bytes_max"));
   // 200,001 records.
   stream_reader crowd{frame_settings{}, nullptr, stream_side::dialler};
   EXPECT_EQ(crowd.feed(from_hex("0681a54e6f646573ce00030d41")), progress::failed);
