@@ -87,6 +87,8 @@ m::result<m::ProxyConfig> build_config(const m::NodeService& proxy, const agent_
   *config.mutable_service() = proxy;
   config.set_datacenter(agent.datacenter);
   config.set_default_allow(agent.default_allow);
+  if (!proxy.proxy().expose().paths().empty())
+    config.set_agent_address(agent.address);
   const auto missing = add_security(identity_of(proxy), watches, config);
   if (missing && missing->code == m::errc::forbidden)
     return *missing;

@@ -14,6 +14,7 @@ struct agent_facts {
   std::string node;
   bool default_allow = false;                 // for a connection that no intention matches
   std::vector<std::string> dns_domains = {};  // for an ingress gateway's certificate
+  std::string address = {};                   // advertised
 };
 
 // The service whose certificate the proxy presents.

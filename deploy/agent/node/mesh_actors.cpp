@@ -42,6 +42,7 @@ void node::parts::start_mesh() {
                                                 {.datacenter = config.datacenter,
                                                  .node = config.node_name,
                                                  .dns_domains = {config.domain, config.alt_domain},
+                                                 .address = config.addresses.advertise,
                                                  .default_allow = configured_default_allow(config),
                                                  .router = routers.front(),
                                                  .cache = cache,
