@@ -51,6 +51,15 @@ troupe_test(gateway_cli_test FOLDER gateway/cli RECURSE LINK troupe_gateway)
 troupe_test(gateway_grpc_test FOLDER gateway/grpc LINK troupe_gateway)
 troupe_test(gateway_http_test FOLDER gateway/http RECURSE LINK troupe_gateway)
 troupe_test(gateway_xds_test FOLDER gateway/xds RECURSE LINK troupe_gateway)
+# envoy_subset_test reads the subset from a file, because the linker drops unused generated code.
+file(GLOB envoy_protos CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/messages/envoy/*.proto)
+add_custom_command(
+  OUTPUT envoy_subset.pb
+  COMMAND ${Protobuf_PROTOC_EXECUTABLE} --proto_path=${CMAKE_SOURCE_DIR} --include_imports
+          --descriptor_set_out=envoy_subset.pb ${envoy_protos}
+  DEPENDS ${envoy_protos})
+add_custom_target(envoy_subset DEPENDS envoy_subset.pb)
+add_dependencies(gateway_xds_test envoy_subset)
 troupe_test(agent_config_test FOLDER deploy RECURSE LINK troupe_agent)
 troupe_test(gossip_live_test FOLDER bench/gossip_scale/live LINK troupe_gossip_live_parts)
 troupe_test(gossip_scale_test FOLDER bench/gossip_scale/simulated LINK troupe_gossip_sim)

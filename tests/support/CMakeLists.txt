@@ -3,6 +3,7 @@
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/tests/paths.hpp CONTENT [[
 #pragma once
 #define TROUPE_SOURCE_DIR "@CMAKE_SOURCE_DIR@"
+#define ENVOY_SUBSET "@CMAKE_BINARY_DIR@/tests/envoy_subset.pb"
 #define LINK_NODE "@CMAKE_BINARY_DIR@/tests/link_node"
 ]] @ONLY)
 troupe_library(troupe_test_support)

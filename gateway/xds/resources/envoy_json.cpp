@@ -1,7 +1,6 @@
 #include "gateway/xds/resources/envoy_json.hpp"
 
 #include <memory>
-#include <mutex>
 #include <unordered_map>
 
 #include <google/protobuf/any.pb.h>
@@ -39,23 +38,7 @@ class envoy_api {
 
   const protobuf::DescriptorPool& pool() const { return pool_; }
 
-  converted_json convert(const std::string& json) {
-    const std::scoped_lock lock(mutex_);
-    if (const auto known = cache_.find(json); known != cache_.end())
-      return known->second;
-    cached_bytes_ += json.size() + entry_bytes;
-    if (cached_bytes_ > cache_bytes) {
-      cache_.clear();
-      cached_bytes_ = json.size() + entry_bytes;
-    }
-    return cache_.emplace(json, convert_anew(json)).first->second;
-  }
-
- private:
-  static constexpr std::size_t cache_bytes = std::size_t{4} << 20;
-  static constexpr std::size_t entry_bytes = 256;
-
-  converted_json convert_anew(const std::string& json) const {
+  converted_json convert(const std::string& json) const {
     std::string binary;
     const auto status = protobuf::util::JsonToBinaryString(
         resolver_.get(), "type.googleapis.com/google.protobuf.Any", json, &binary);
@@ -67,24 +50,38 @@ class envoy_api {
     return messages::failure{messages::errc::bad_request, why.substr(0, why.find('\n'))};
   }
 
+ private:
   protobuf::EncodedDescriptorDatabase files_;
   protobuf::DescriptorPool pool_{&files_};
   std::unique_ptr<protobuf::util::TypeResolver> resolver_{
       protobuf::util::NewTypeResolverForDescriptorPool("type.googleapis.com", &pool_)};
-  std::mutex mutex_;
-  std::unordered_map<std::string, converted_json> cache_;
-  std::size_t cached_bytes_ = 0;
 };
 
-envoy_api& loaded_envoy_api() {
-  static envoy_api api;
+const envoy_api& loaded_envoy_api() {
+  static const envoy_api api;
   return api;
+}
+
+// Each change of an endpoint rebuilds a proxy's resources, with the same escape hatches.
+converted_json cached_conversion(const std::string& json) {
+  constexpr std::size_t cache_bytes = std::size_t{4} << 20;
+  constexpr std::size_t entry_bytes = 256;
+  thread_local std::unordered_map<std::string, converted_json> cache;
+  thread_local std::size_t cached_bytes = 0;
+  if (const auto known = cache.find(json); known != cache.end())
+    return known->second;
+  if (cached_bytes > cache_bytes) {
+    cache.clear();
+    cached_bytes = 0;
+  }
+  cached_bytes += json.size() + entry_bytes;
+  return cache.emplace(json, loaded_envoy_api().convert(json)).first->second;
 }
 
 }  // namespace
 
 messages::result<void> parse_envoy_json(const std::string& json, protobuf::Message& into) {
-  const auto any = loaded_envoy_api().convert(json);
+  const auto any = cached_conversion(json);
   if (!any)
     return any.error();
   const auto type = "type.googleapis.com/" + into.GetTypeName();

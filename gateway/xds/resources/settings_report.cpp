@@ -29,6 +29,7 @@ constexpr config_key common_keys[] = {
     {"max_request_headers_kb", value_kind::number, largest_headers_kb},
     {"xds_fetch_timeout_ms", value_kind::number},
     {"envoy_listener_tracing_json", value_kind::text},
+    {"audit_connections"},  // reported with the intentions
     // `connect envoy` reads these for the bootstrap.
     {"envoy_bootstrap_json_tpl"},
     {"envoy_dogstatsd_url"},
