@@ -1,0 +1,204 @@
+#include <map>
+#include <memory>
+#include <string>
+#include <variant>
+
+#include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
+#include <gtest/gtest.h>
+
+#include "actors/proxy_config/config_builder.hpp"
+#include "messages/ca/ingress_names.hpp"
+
+namespace troupe::actors::proxy_config {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+template <class Message>
+Message from_text(const std::string& text) {
+  Message message;
+  EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &message)) << text;
+  return message;
+}
+
+// Responses by a short name of their request, such as "leaf/db". Any other is on its way.
+class given_inputs final : public watch_source {
+ public:
+  given_inputs() {
+    set<m::CaRoots>("roots", "trust_domain: 't.consul' roots { root_cert: 'root' }");
+    set<m::ConfigEntries>("mesh/", "");
+    grant("own");
+  }
+
+  template <class Response>
+  void set(const std::string& name, const std::string& text) {
+    responses_[name] = std::make_unique<Response>(from_text<Response>(text));
+  }
+  void fail(const std::string& name, m::errc code) {
+    responses_.erase(name);
+    failures_[name] = {code, "it failed"};
+  }
+  void grant(const std::string& service) {
+    set<m::LeafCertificate>("leaf/" + service, "private_key_pem: 'key'");
+    set<m::IntentionMatches>("intentions/" + service, "matches {}");
+    set<m::ServiceConfigEntries>("defaults/" + service, "");
+    set<m::ConfigEntries>("service-resolver/" + service, "");
+  }
+  void set_upstream(const std::string& name, const std::string& instances) {
+    set<m::DiscoveryChains>(
+        "chain/" + name,
+        "chain { start_node: 'r' nodes { key: 'r' value { resolver { target: 't' } } } "
+        "targets { key: 't' value { datacenter: 'dc1' service: '" +
+            name + "' } } }");
+    set<m::ServiceHealth>("health/" + name, instances);
+  }
+
+  m::result<m::ProxyConfig> build(const std::string& record,
+                                  const m::ProxyConfig* previous = nullptr) {
+    return build_config(from_text<m::NodeService>("service: 'own' " + record),
+                        {"dc1", "n1", false, {"corp.", ""}}, previous, *this);
+  }
+
+  m::IngressLeafQuery ingress_leaf;
+
+ private:
+  static std::string name_of(const m::CaRootsQuery& /*query*/) { return "roots"; }
+  static std::string name_of(const m::LeafQuery& query) { return "leaf/" + query.service(); }
+  static std::string name_of(const m::IntentionMatchQuery& query) {
+    return "intentions/" + query.names(0);
+  }
+  static std::string name_of(const m::ConfigEntriesQuery& query) {
+    return query.kind() + "/" + query.name();
+  }
+  static std::string name_of(const m::ServiceConfigQuery& query) {
+    return "defaults/" + query.service();
+  }
+  static std::string name_of(const m::DiscoveryChainQuery& query) {
+    return "chain/" + query.service();
+  }
+  static std::string name_of(const m::ServiceHealthQuery& query) {
+    return "health/" + query.selection().service() + query.options().filter();
+  }
+  static std::string name_of(const google::protobuf::Message& query) {
+    return query.GetDescriptor()->name();
+  }
+
+  watched<google::protobuf::Message> look_up(watch_request request) override {
+    if (const auto* query = std::get_if<m::IngressLeafQuery>(&request))
+      ingress_leaf = *query;
+    const auto name = std::visit([](const auto& query) { return name_of(query); }, request);
+    return {responses_[name].get(), failures_.contains(name) ? &failures_[name] : nullptr};
+  }
+
+  std::map<std::string, std::unique_ptr<google::protobuf::Message>> responses_;
+  std::map<std::string, m::failure> failures_;
+};
+
+constexpr auto terminating_record = "kind: 'terminating-gateway'";
+constexpr auto ingress_record = "kind: 'ingress-gateway'";
+constexpr auto transparent_record =
+    "kind: 'connect-proxy' proxy { destination_service_name: 'own' mode: 'transparent' }";
+
+TEST(terminating_inputs, a_new_service_delays_no_deny_and_a_denied_one_loses_its_key) {
+  given_inputs inputs;
+  inputs.set<m::ConfigEntries>("terminating-gateway/own",
+                               "entries { terminating_gateway { services { name: 'a' } } }");
+  inputs.grant("a");
+  EXPECT_FALSE(inputs.build(terminating_record)) << "the first configuration waits for instances";
+  inputs.set<m::ServiceHealth>("health/a", "instances { service { address: '10.0.0.1' port: 1 } }");
+  const auto first = *inputs.build(terminating_record);
+
+  inputs.set<m::ConfigEntries>(
+      "terminating-gateway/own",
+      "entries { terminating_gateway { services { name: 'a' } services { name: 'b' } } }");
+  inputs.set<m::IntentionMatches>("intentions/a", "matches { intentions { action: 'deny' } }");
+  inputs.set<m::ConfigEntries>("service-resolver/a",
+                               "entries { service_resolver { default_subset: 'v1' subsets { key: "
+                               "'v1' value { filter: '?v1' } } } }");
+  const auto second = *inputs.build(terminating_record, &first);
+  EXPECT_EQ(second.terminated(0).intentions_size(), 1);
+  EXPECT_EQ(second.terminated(0).subsets().at("").endpoints_size(), 1);
+  EXPECT_EQ(second.terminated(0).subsets().at("v1").sni(), "v1.a.default.dc1.internal.t.consul");
+  EXPECT_THAT(second.terminated(1).problem(), HasSubstr("waiting"));
+
+  inputs.fail("intentions/a", m::errc::forbidden);
+  const auto third = *inputs.build(terminating_record, &second);
+  EXPECT_THAT(third.terminated(0).problem(), HasSubstr("it failed"));
+  EXPECT_FALSE(third.terminated(0).has_leaf());
+}
+
+TEST(terminating_inputs, the_first_configuration_waits_out_a_rate_limit_but_not_a_denial) {
+  given_inputs inputs;
+  inputs.set<m::ConfigEntries>("terminating-gateway/own",
+                               "entries { terminating_gateway { services { name: 'a' } } }");
+  inputs.grant("a");
+  inputs.fail("leaf/a", m::errc::too_many_requests);
+  EXPECT_FALSE(inputs.build(terminating_record));
+  inputs.fail("leaf/a", m::errc::forbidden);
+  EXPECT_TRUE(inputs.build(terminating_record));
+}
+
+TEST(ingress_inputs, the_certificate_has_the_hosts_of_tls_listeners_and_no_name_of_a_node) {
+  given_inputs inputs;
+  inputs.set<m::ConfigEntries>("ingress-gateway/own", R"(entries { ingress_gateway {
+      listeners { port: 1 services { name: 'a' hosts: 'plain.example' } }
+      listeners { port: 2 tls { enabled: true } services { name: 'a' hosts: [
+          'A.example:2', 'server.example.com', '10.0.0.1', 'localhost', 'Server.dc2.corp.', '*.dc2.corp',
+          'n1.client.dc2.corp', '*.server.dc2.consul', 'server.dc1.other'] } } } })");
+  inputs.set_upstream("a", "");
+  inputs.set<m::LeafCertificate>("IngressLeafQuery", "serial_number: '1'");
+  const auto first = *inputs.build(ingress_record);
+  EXPECT_THAT(inputs.ingress_leaf.names(), ElementsAre("*.ingress.corp", "*.ingress.dc1.corp",
+                                                       "a.example", "server.example.com"));
+  EXPECT_EQ(first.upstreams_size(), 1);
+
+  inputs.fail("IngressLeafQuery", m::errc::no_leader);
+  EXPECT_EQ(inputs.build(ingress_record, &first)->ingress_leaf().serial_number(), "1");
+}
+
+TEST(ingress_names, a_server_grants_only_what_the_entry_has) {
+  using m::certificates::check_ingress_names;
+  auto gateway = from_text<m::IngressGateway>("listeners { services { hosts: 'a.example' } }");
+  EXPECT_FALSE(check_ingress_names(gateway, {"*.ingress.consul"}));
+  gateway.mutable_tls()->set_enabled(true);
+  EXPECT_TRUE(check_ingress_names(gateway, {"*.ingress.consul", "a.example"}));
+  EXPECT_FALSE(check_ingress_names(gateway, {"*.ingress.consul", "b.example"}));
+  EXPECT_FALSE(check_ingress_names(gateway, {"*.ingress.consul:1"}));
+  EXPECT_TRUE(m::certificates::is_node_name("*.ingress.consul", {"consul"}, {"dc1", "ingress"}));
+}
+
+TEST(transparent_inputs, each_address_has_one_upstream) {
+  given_inputs inputs;
+  inputs.set<m::ImpliedUpstreams>("ImpliedUpstreamsQuery",
+                                  "upstreams { name: 'a' } upstreams { name: 'b' "
+                                  "virtual_addresses: ['240.0.0.2', '10.1.0.1'] }");
+  const auto instance = [](int index, const std::string& tagged) {
+    return "instances { service { address: '10.0.0.1' port: 1 modify_index: " +
+           std::to_string(index) +
+           " proxy { transparent_proxy { dialed_directly: true } } "
+           "tagged_addresses { key: 'virtual' value { address: '" +
+           tagged + "' } } } }";
+  };
+  inputs.set_upstream("a",
+                      instance(9, "10.1.0.1") + instance(1, "240.0.0.9") + instance(1, "10.2.0.1"));
+  inputs.set_upstream("b", instance(5, "::ffff:10.2.0.1"));
+  const auto config = *inputs.build(transparent_record);
+  EXPECT_THAT(config.upstreams(0).virtual_addresses(), ElementsAre("10.2.0.1"));
+  EXPECT_THAT(config.upstreams(1).virtual_addresses(), ElementsAre("240.0.0.2", "10.1.0.1"));
+  EXPECT_EQ(config.upstreams(0).targets().at("t").dialed_directly_size(), 1);
+  EXPECT_THAT(config.upstreams(1).targets().at("t").dialed_directly(), IsEmpty());
+  EXPECT_EQ(config.warnings_size(), 2);
+}
+
+TEST(transparent_inputs, older_servers_are_reported) {
+  given_inputs inputs;
+  EXPECT_FALSE(inputs.build(transparent_record));
+  inputs.fail("ImpliedUpstreamsQuery", m::errc::unknown_request);
+  EXPECT_THAT(inputs.build(transparent_record)->warnings(), ElementsAre(HasSubstr("0.10.0")));
+}
+
+}  // namespace
+}  // namespace troupe::actors::proxy_config

@@ -1,0 +1,168 @@
+"""Envoy as a transparent proxy. nftables redirects the connections from one source address to it."""
+
+import contextlib
+import http.client
+import json
+import shutil
+import socket
+import ssl
+import subprocess
+
+import pytest
+
+from support.access import DENY, token_for
+from support.agent import wait_for
+from support.certificates import certificate
+from support.envoy_mesh import Web, xds_agent
+from support.mesh_traffic import HOST, Application, Mesh, api, entry, greeting, intentions
+from support.ports import free_port
+
+SOURCE = "127.77.0.2"
+
+
+@pytest.fixture
+def outbound_port():
+    if [name for _, name in socket.if_nameindex()] != ["lo"] or not shutil.which("nft"):
+        pytest.skip("needs nft and a network namespace of its own")
+    port = free_port()
+    table = (
+        f"table ip mesh {{ chain out {{ type nat hook output priority -100; ip saddr {SOURCE} meta l4proto tcp redirect to :{port}; }}; }}"
+    )
+    if subprocess.run(["nft", table], check=False).returncode != 0:
+        pytest.skip("nft cannot redirect here")
+    subprocess.run(["ip", "route", "replace", "240.0.0.0/4", "dev", "lo"], check=True)
+    yield port
+    subprocess.run(["ip", "route", "delete", "240.0.0.0/4"], check=True)
+    subprocess.run(["nft", "delete table ip mesh"], check=True)
+
+
+def greeted(address, port, tls=None):
+    with contextlib.suppress(OSError), socket.create_connection((address, port), 20, (SOURCE, 0)) as connection:
+        return greeting(tls(connection) if tls else connection)
+    return None
+
+
+def answered(address, port, host):
+    with contextlib.closing(http.client.HTTPConnection(address, port, 20, (SOURCE, 0))) as connection:
+        with contextlib.suppress(OSError, http.client.HTTPException, ValueError):
+            connection.request("GET", "/", headers={"Host": host})
+            return json.loads(connection.getresponse().read())["app"]
+    return None
+
+
+def leads_to(application, probe, *arguments):
+    wanted = application and application.id
+    wait_for(lambda: probe(*arguments) == wanted, seconds=30, what=f"{arguments} leading to {wanted}")
+
+
+def virtual_ip(agent, name):
+    def tagged():
+        return [each["ServiceTaggedAddresses"]["consul-virtual"]["Address"] for each in api(agent, "GET", f"catalog/connect/{name}")]
+
+    return wait_for(tagged, what="a virtual IP")[0]
+
+
+def unmeshed(envoys, name, handler=None):
+    envoys.applications.append(Application(name))
+    if handler:
+        envoys.applications[-1].RequestHandlerClass = handler
+    return envoys.applications[-1]
+
+
+def builtin(envoys, agent, name, **more):
+    application = envoys.service(agent, name, start=False, **more)
+    Mesh.sidecar(envoys, agent, application)
+    return application
+
+
+def transparent(port):
+    return {"Mode": "transparent", "TransparentProxy": {"OutboundListenerPort": port}}
+
+
+def test_intentions_imply_upstreams(agents, envoys, outbound_port):
+    agent = xds_agent(agents, config=DENY)
+    db, hidden, other = builtin(envoys, agent, "db"), builtin(envoys, agent, "hidden"), builtin(envoys, agent, "other")
+    pod = builtin(envoys, agent, "pod", Address="127.77.1.1", proxy={"TransparentProxy": {"DialedDirectly": True}})
+    for name in ("db", "hidden", "pod"):
+        intentions(agent, name, {"front": "allow"})
+    upstreams = {"Defaults": {"Limits": {"MaxConnections": 21}}, "Overrides": [{"Name": "db", "Limits": {"MaxConnections": 22}}]}
+    entry(agent, "service-defaults", "front", UpstreamConfig=upstreams)
+    rules = """service_prefix "front" { policy = "write" }  service_prefix "" { policy = "read" }
+        service "hidden" { policy = "deny" }  node_prefix "" { policy = "read" }"""
+    envoys.service(agent, "front", token=token_for(agent, rules)["SecretID"], proxy=transparent(outbound_port))
+
+    leads_to(db, greeted, virtual_ip(agent, "db"), 80)
+    leads_to(pod, greeted, "127.77.1.1", pod.public)
+
+    def limits():
+        dumped = json.loads(envoys.admin("front", "/config_dump?resource=dynamic_active_clusters"))["configs"]
+        clusters = [each["cluster"] for each in dumped if each["cluster"].get("type") == "EDS"]
+        return {each["name"].split(".")[0]: each["circuit_breakers"]["thresholds"][0]["max_connections"] for each in clusters}
+
+    assert limits() == {"db": 22, "pod": 21}
+    intentions(agent, "other", {"*": "allow"})
+    leads_to(other, greeted, virtual_ip(agent, "other"), 80)
+    api(agent, "PUT", "internal/service-virtual-ip", {"ServiceName": "db", "ManualVIPs": ["127.77.2.1"]})
+    leads_to(db, greeted, "127.77.2.1", 5432)
+
+    internet = unmeshed(envoys, "internet")
+    assert greeted(HOST, internet.port) == "internet"
+    passed = envoys.admin("front", counter := "/stats?filter=original-destination.upstream_cx_total")
+    assert greeted(HOST, outbound_port) is None
+    assert passed and envoys.admin("front", counter) == passed, "the listener dialed itself"
+    api(agent, "PUT", "config", {"Kind": "mesh", "TransparentProxy": {"MeshDestinationsOnly": True}})
+    leads_to(None, greeted, HOST, internet.port)
+    intentions(agent, "db", {"front": "deny"})
+    wait_for(lambda: set(limits()) == {"other", "pod"}, seconds=30, what="the removal of a denied upstream")
+    assert greeted(virtual_ip(agent, "hidden"), 80) is None
+    assert hidden.hits == 0
+
+
+def test_destinations_behind_a_terminating_gateway(agents, envoys, outbound_port, tmp_path):
+    agent = xds_agent(agents)
+    (tmp_path / "pki").mkdir()
+    own = certificate(tmp_path / "pki", "vault", "subjectAltName=DNS:localhost")
+    server, client = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH), ssl.create_default_context(cafile=own.file)
+    server.load_cert_chain(own.file, own.key)
+    queue, site, rest, vault, legacy = (unmeshed(envoys, name) for name in ("queue", "site", "rest", "vault", "legacy"))
+    site.RequestHandlerClass = rest.RequestHandlerClass = Web
+
+    class Secure(vault.RequestHandlerClass):
+        def setup(self):
+            self.request = server.wrap_socket(self.request, server_side=True)
+
+    vault.RequestHandlerClass = Secure
+    for application, protocol, address in (
+        (queue, "tcp", HOST),
+        (rest, "http", HOST),
+        (site, "http", "localhost"),
+        (vault, "tcp", "localhost"),
+    ):
+        entry(agent, "service-defaults", application.id, Protocol=protocol, Destination={"Addresses": [address], "Port": application.port})
+    entry(agent, "service-defaults", "twin", Destination={"Addresses": [HOST], "Port": queue.port})
+    api(agent, "PUT", "catalog/register", {"Node": "outside", "Address": HOST, "Service": {"Service": "legacy", "Port": legacy.port}})
+    entry(agent, "terminating-gateway", "exit", Services=[{"Name": "*"}, {"Name": "legacy"}])
+    envoys.gateway(agent, "terminating", "exit")
+    envoys.service(agent, "front", proxy=transparent(outbound_port))
+
+    def tls(connection):
+        return client.wrap_socket(connection, server_hostname="localhost")
+
+    # Nothing listens on this address, so only a match by name leads anywhere.
+    leads_to(site, answered, "127.77.3.1", site.port, f"localhost:{site.port}")
+    leads_to(vault, greeted, "127.77.3.1", vault.port, tls)
+    assert answered(HOST, site.port, "elsewhere.example") == "site", "other hosts pass through"
+    # From here on, what arrives has come through the gateway.
+    api(agent, "PUT", "config", {"Kind": "mesh", "TransparentProxy": {"MeshDestinationsOnly": True}})
+    leads_to(None, answered, HOST, site.port, "elsewhere.example")
+    leads_to(queue, greeted, HOST, queue.port)
+    leads_to(rest, answered, HOST, rest.port, "any.example")
+    assert "is invalid or already in use" in agent.log_text()
+
+    db = builtin(envoys, agent, "db")
+    leads_to(db, greeted, virtual_ip(agent, "db"), 80)
+    assert greeted(virtual_ip(agent, "db"), queue.port) == "db", "a destination's port hides no virtual IP"
+    gateway = api(agent, "GET", "catalog/service/exit")[0]
+    leads_to(legacy, greeted, gateway["ServiceTaggedAddresses"]["consul-virtual:legacy"]["Address"], 80)
+    intentions(agent, "vault", {"front": "deny"})
+    leads_to(None, greeted, "127.77.3.1", vault.port, tls)
