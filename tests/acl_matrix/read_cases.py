@@ -88,6 +88,7 @@ MESH = [
     *gets("discovery-chain/db?cached"),
     *gets("agent/connect/proxy/unknown", in_consul=False, compare_names=False),
     Case("POST /v1/agent/connect/proxy", {"Kind": "connect-proxy", "Proxy": {"DestinationServiceName": "web"}}, in_consul=False),
+    *gets("agent/connect/xds", in_consul=False),
     Case("POST /v1/discovery-chain/db", {"OverrideProtocol": "http"}),
     Case("POST /v1/agent/connect/authorize", {"Target": "web", "ClientCertURI": "spiffe://$unknown.consul/ns/default/dc/dc1/svc/db"}),
     *gets("connect/intentions connect/intentions/$unknown connect/intentions/match?by=destination&name=web"),

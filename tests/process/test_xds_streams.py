@@ -58,7 +58,10 @@ def start_envoy(envoys, agent, name, proxy_id, token=ROOT, api_type="DELTA_GRPC"
     options = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions"
     cluster = {
         "name": "local_agent",
-        "load_assignment": {"cluster_name": "a", "endpoints": [{"lb_endpoints": [{"endpoint": {"address": address(agent.ports["grpc"])}}]}]},
+        "load_assignment": {
+            "cluster_name": "a",
+            "endpoints": [{"lb_endpoints": [{"endpoint": {"address": address(agent.ports["grpc"])}}]}],
+        },
         "typed_extension_protocol_options": {
             options: {"@type": f"type.googleapis.com/{options}", "explicit_http_config": {"http2_protocol_options": {}}}
         },
@@ -127,6 +130,7 @@ def test_a_stream_needs_a_proxy_and_a_token_for_as_long_as_it_lasts(agents, stre
 
 
 @pytest.mark.safety
+@pytest.mark.long
 def test_a_stream_ends_when_its_token_expires(agents, streams):
     agent = xds_agent(agents, config=DENY)
     register_proxy(agent, "web", 1001)
@@ -230,6 +234,7 @@ def test_envoy_by_state_of_the_world_and_from_the_catalog(agents, envoys, stream
 
 
 @pytest.mark.safety
+@pytest.mark.long
 def test_envoy_follows_a_lost_leader_a_restart_a_restore_and_a_revocation(agents, envoys, streams):
     acl = {**DENY["acl"], "down_policy": "deny", "token_ttl": "1s", "tokens": {"initial_management": ROOT, "agent": ROOT}}
     dc1 = site(agents, "dc1")

@@ -14,9 +14,7 @@ from envoy.service.discovery.v3.discovery_pb2 import DeltaDiscoveryRequest
 from support.agent import wait_for
 from support.mesh_traffic import HOST, api
 
-CLUSTERS, ENDPOINTS, LISTENERS = (
-    f"type.googleapis.com/{each.DESCRIPTOR.full_name}" for each in (Cluster, ClusterLoadAssignment, Listener)
-)
+CLUSTERS, ENDPOINTS, LISTENERS = (f"type.googleapis.com/{each.DESCRIPTOR.full_name}" for each in (Cluster, ClusterLoadAssignment, Listener))
 
 
 def streams_of(agent, proxy_id="", **more):

@@ -15,7 +15,7 @@ namespace {
 
 namespace discovery_v3 = envoy::service::discovery::v3;
 
-constexpr std::size_t node_text_bytes = 1024;
+constexpr std::size_t xds_node_text_bytes_max = 1024;
 constexpr std::size_t software_bytes = 64;
 constexpr std::size_t error_bytes = 2048;
 
@@ -67,9 +67,9 @@ messages::result<void> read_node(const envoy::config::core::v3::Node& node, clie
   };
   if (out.id.empty() && !out.is_proxyless)
     return refuse("the first request must have node.id, the service ID of the proxy");
-  if (std::max({out.id.size(), out.node_name.size(), out.token.size()}) > node_text_bytes)
+  if (std::max({out.id.size(), out.node_name.size(), out.token.size()}) > xds_node_text_bytes_max)
     return refuse(fmt::format("node.id or a value of node.metadata is longer than {} bytes",
-                              node_text_bytes));
+                              xds_node_text_bytes_max));
   for (const char* key : {"namespace", "partition"}) {
     if (const auto value = metadata(key); !value.empty() && value != "default")
       return refuse(fmt::format("node.metadata.{} must be \"default\"", key));

@@ -235,6 +235,7 @@ ROUTES = {
         "Target": f.word(), "ClientCertURI": f.text(b"spiffe://a.consul/ns/default/dc/dc1/svc/web"), "ClientCertSerial": f.word()}),
     "/v1/agent/connect/proxy": route(POST=lambda f: {"Kind": f.word(b"connect-proxy"), "Service": f.word(), "Proxy": bodies.proxy(f)}),
     "/v1/agent/connect/proxy/": route(name, "wait"),
+    "/v1/agent/connect/xds": route(None, "proxy"),
     "/v1/connect/intentions": route(None, READ, POST=intention),
     "/v1/connect/intentions/": route(name, READ, PUT=intention),
     "/v1/connect/intentions/exact": route(None, "source destination", PUT=intention),
