@@ -6,6 +6,7 @@
 
 #include <caf/actor_system.hpp>
 
+#include "actors/health_prober/probes/exposed_probe.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/next_tick.hpp"
 
@@ -74,7 +75,10 @@ health_prober::behavior_type health_prober::make_behavior() {
     if (asks_for_alias_)
       follow_alias();
   } else if (options_.plan.kind != check_kind::ttl) {
-    if (auto made = make_probe(options_.plan, *needs_.probes))
+    auto made = options_.rerouted ? make_exposed_probe(options_.plan, *options_.rerouted,
+                                                       options_.exposed_address, *needs_.probes)
+                                  : make_probe(options_.plan, *needs_.probes);
+    if (made)
       probe_ = std::move(*made);
     else
       report({check_status::critical, made.error().detail});

@@ -42,6 +42,9 @@ struct health_prober_options {
   // For an alias of another node. The next one is tried when those before it do not find the
   // target.
   std::vector<messages::RequestContext> alias_readers = {messages::RequestContext()};
+  // See make_exposed_probe().
+  std::string exposed_address = {};
+  std::optional<messages::CheckDefinition> rerouted = std::nullopt;
 };
 
 class health_prober : public io_actor<health_prober_actor> {

@@ -69,6 +69,7 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
                  random_);
   core_.emplace(settings_.anti_entropy, random_, now());
   central_.emplace(random_);
+  exposed_.emplace(settings_.expose_ports);
   reap_due_ = now() + settings_.reap_interval;
   subscribe_to_acl_changes();
   restore_services();

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,7 @@ struct local_registry_settings {
   bool central_service_config = false;
   bool hosted_sidecars = true;
   port_range sidecar_ports = {};
+  port_range expose_ports = {21500, 21755};
 };
 
 // What a prober starts from.
@@ -49,6 +51,9 @@ struct prober_order {
   local_registry_actor registry;  // is sent the CheckUpdates
   std::vector<m::RequestContext> alias_readers =
       {};  // for an alias of another node, tried in order
+  // With Expose.Checks: the host:port of the proxy's listener, and `definition` aimed at it.
+  std::string exposed_address = {};
+  std::optional<m::CheckDefinition> rerouted = std::nullopt;
 };
 
 struct local_registry_needs {

@@ -56,6 +56,7 @@ void local_registry_state::apply(const service_plan& plan, definition_origin ori
 void local_registry_state::apply(const planned_service& planned, definition_origin origin,
                                  token_fallback fallback, bool sidecar) {
   state_->put_service(planned, origin, sidecar, fallback);
+  exposed_->note_service(planned.service.id());
   if (origin == definition_origin::configuration)
     forget_file(&registry_store::remove_service, planned.service.id());
   for (const auto& check : planned.checks)
@@ -69,6 +70,8 @@ void local_registry_state::apply(const planned_check& planned, const sync_creden
   const auto& id = planned.shown.check_id();
   const bool is_new = state_->find_check(id) == nullptr;
   state_->put_check(planned, credential.token, origin, credential.fallback);
+  state_->set_exposed_port(id, exposed_->port_of(id));
+  exposed_->note_check(id, planned.shown.service_id());
   if (origin == definition_origin::configuration)
     forget_file(&registry_store::remove_definition, id);
   const auto* check = state_->find_check(id);
@@ -100,8 +103,10 @@ void local_registry_state::drop_service(const std::string& id, const std::string
     forget_file(&registry_store::remove_check, check);
     stop_prober(check);
   }
-  for (const auto& service : gone.services)
+  for (const auto& service : gone.services) {
+    exposed_->note_service(service);
     tell_aliases(service);
+  }
   answer_waiters();
 }
 
@@ -111,6 +116,7 @@ void local_registry_state::drop_check(const std::string& id, const std::string& 
     return;
   const std::string service = check->shown.service_id();
   state_->remove_check(id, token);
+  exposed_->note_service(service);
   forget_file(&registry_store::remove_check, id);
   stop_prober(id);
   tell_aliases(service);
@@ -152,7 +158,9 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
        .status = check.shown.status(),
        .output = check.shown.output(),
        .registry = self_,
-       .alias_readers = state_->aliases().contains(id) ? alias_readers(check) : contexts()});
+       .alias_readers = state_->aliases().contains(id) ? alias_readers(check) : contexts(),
+       .exposed_address = exposed_->address_of(id),
+       .rerouted = exposed_->rerouted(check.definition)});
   probers_.insert_or_assign(id, prober{std::move(handle), now()});
   if (is_alias_of_this_node(check.definition, settings_.node.node()))
     tell_alias(check);

@@ -23,6 +23,7 @@ bool same_message(const google::protobuf::Message& a, const google::protobuf::Me
 void local_registry_state::follow_proxies() {
   for (const auto& id : state_->take_changed_proxies()) {
     unreported_.insert(id);
+    exposed_->note_proxy(id);
     if (!state_->proxies().contains(id)) {
       central_->forget(id);
       sync_contexts_.erase(id);
@@ -40,7 +41,26 @@ void local_registry_state::follow_proxies() {
   }
   for (auto& query : output.queries)
     query_central_config(std::move(query));
+  expose_checks();
   report_proxies();
+}
+
+void local_registry_state::expose_checks() {
+  const auto changes = exposed_->settle(*state_);
+  for (const auto& id : changes.checks) {
+    if (const auto* check = state_->find_check(id)) {
+      state_->set_exposed_port(id, exposed_->port_of(id));
+      start_prober(*check);
+    }
+  }
+  for (const auto& id : changes.without_port)
+    log::warn(
+        "agent: No port is free from ports.expose_min_port to ports.expose_max_port; probing the "
+        "check directly: check={}",
+        id);
+  unreported_.insert(changes.proxies.begin(), changes.proxies.end());
+  if (!changes.checks.empty())
+    core_->on_local_change();
 }
 
 // The router answers in any case.
@@ -79,6 +99,7 @@ void local_registry_state::on_central_config(const std::string& id, bool is_chan
   }
   if (is_changed) {
     unreported_.insert(id);
+    exposed_->note_proxy(id);
     answer_waiters();
   }
   if (is_changed || is_released)
@@ -100,6 +121,7 @@ void local_registry_state::note_sync_context(const sync_step& step,
 m::LocalProxy local_registry_state::local_proxy(const std::string& id) const {
   m::LocalProxy proxy;
   *proxy.mutable_service() = *state_->find_service(id);
+  exposed_->add_paths(*proxy.mutable_service());
   const auto candidates = contexts_for(state_->credential_of(id));
   *proxy.mutable_caller() = candidates.front();
   const auto accepted = sync_contexts_.find(id);

@@ -21,6 +21,7 @@
 
 #include "actors/agent/registry/catalog_diff.hpp"
 #include "actors/agent/registry/central_config_core.hpp"
+#include "actors/agent/registry/exposed_checks.hpp"
 #include "actors/agent/registry/joined_steps.hpp"
 #include "actors/agent/registry/local_registry_actor.hpp"
 #include "actors/agent/registry/local_state.hpp"
@@ -190,6 +191,7 @@ class local_registry_state {
   // -- proxies and gateways ----------------------------------------------------------
 
   void follow_proxies();
+  void expose_checks();
   void query_central_config(m::ServiceConfigQuery query);
   // Its query was answered or has failed.
   void on_central_config(const std::string& id, bool is_changed);
@@ -234,6 +236,7 @@ class local_registry_state {
   std::optional<local_state> state_;
   std::optional<anti_entropy_core> core_;
   std::optional<central_config_core> central_;
+  std::optional<exposed_checks> exposed_;
   std::set<std::string> unreported_;               // proxies that may differ from `reported_`
   std::map<std::string, m::LocalProxy> reported_;  // to on_proxies
   std::map<std::string, m::RequestContext> sync_contexts_;  // by proxy: what the catalog accepted

@@ -184,6 +184,7 @@ void local_state::put_check(const planned_check& planned, std::string token,
   const auto status = entry.shown.status();
   const auto output = entry.shown.output();
   entry.shown = planned.shown;
+  entry.shown.set_exposed_port(before.shown.exposed_port());
   if (!status.empty()) {
     entry.shown.set_status(status);
     entry.shown.set_output(output);
@@ -273,6 +274,14 @@ bool local_state::update_check(const std::string& id, const std::string& status,
     plan_output(id, entry, now + std::chrono::nanoseconds{interval / 2 + stagger(*random_)});
   }
   return true;
+}
+
+void local_state::set_exposed_port(const std::string& id, int port) {
+  auto& entry = checks_.at(id);
+  if (entry.shown.exposed_port() == port)
+    return;
+  entry.shown.set_exposed_port(port);
+  change(id, entry);
 }
 
 bool local_state::tick(time_point now) {

@@ -96,6 +96,8 @@ class local_state {
   // Whether anything that a client sees changed. Unknown checks are passed over.
   bool update_check(const std::string& id, const std::string& status, const std::string& output,
                     time_point now);
+  // The check must exist.
+  void set_exposed_port(const std::string& id, int port);
   // Outputs whose time has come are out of sync from now on. Whether there were any.
   bool tick(time_point now);
 

@@ -96,6 +96,8 @@ void put_listeners(const agent_config& config, setting_values& to) {
   to.put("ports.serf_wan", config.ports.serf_wan);
   to.put("ports.sidecar_min_port", sidecar_ports_of(config.source).min);
   to.put("ports.sidecar_max_port", sidecar_ports_of(config.source).max);
+  to.put("ports.expose_min_port", config.ports.expose_min);
+  to.put("ports.expose_max_port", config.ports.expose_max);
   to.put("unix_sockets.user", config.unix_sockets.user);
   to.put("unix_sockets.group", config.unix_sockets.group);
   to.put("unix_sockets.mode", config.unix_sockets.mode);

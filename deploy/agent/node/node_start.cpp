@@ -389,6 +389,7 @@ result<void> node::parts::start_registry() {
   settings_of_it.central_service_config = config.central_service_config;
   settings_of_it.hosted_sidecars = config.hosted_sidecars;
   settings_of_it.sidecar_ports = sidecar_ports_of(config.source);
+  settings_of_it.expose_ports = {config.ports.expose_min, config.ports.expose_max};
   probers = std::make_unique<prober_factory>(*system, threads, cache, config, tls.checks);
   actors::local_registry_needs needs;
   needs.router = own_routers.front();

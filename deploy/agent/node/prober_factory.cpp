@@ -74,6 +74,8 @@ actors::health_prober_actor prober_factory::start(const actors::prober_order& or
       actors::parse_check_status(order.status).value_or(actors::check_status::critical),
       order.output};
   options.alias_readers = order.alias_readers;
+  options.exposed_address = order.exposed_address;
+  options.rerouted = order.rerouted;
   actors::health_prober_needs needs;
   needs.registry = order.registry;
   needs.cache = cache_;
