@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/commands/mesh_commands.hpp"
 #include "gateway/cli/help.hpp"
 
 namespace troupe::gateway::cli {
@@ -25,7 +26,8 @@ std::vector<command> all_commands(std::vector<command> own) {
                       authority_commands(),   tls_commands(),          timeline_commands(),
                       lock_commands(),        watch_commands(),        session_commands(),
                       acl_token_commands(),   acl_template_commands(), acl_node_commands(),
-                      replication_commands(), intention_commands(),    services_update_commands()})
+                      replication_commands(), intention_commands(),    services_update_commands(),
+                      expose_commands(),      redirect_commands(),     troubleshoot_commands()})
     own.insert(own.end(), group.begin(), group.end());
   std::sort(own.begin(), own.end(),
             [](const command& a, const command& b) { return a.name < b.name; });

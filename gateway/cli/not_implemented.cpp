@@ -8,11 +8,6 @@ constexpr std::string_view enterprise_only = "It is a Consul Enterprise feature.
 
 constexpr missing_command missing_command_rows[] = {
     {"acl translate-rules", "Legacy ACL rules are not supported."},
-    {"connect expose",
-     "Write the ingress-gateway config entry with `$0 config write`, and allow the traffic with "
-     "`$0 intention create`."},
-    {"connect redirect-traffic",
-     "Transparent proxying is not supported. Declare explicit upstreams."},
     {"license", enterprise_only},
     {"namespace", enterprise_only},
     {"operator area", enterprise_only},
@@ -23,8 +18,8 @@ constexpr missing_command missing_command_rows[] = {
      "federate` or `$0 join -wan`."},
     {"resource", "The v2 resource API is not supported."},
     {"services imported-services", "Cluster peering is not supported."},
-    {"troubleshoot",
-     "To diagnose a mesh connection, use `$0 intention why` and the proxy's access log."},
+    {"troubleshoot ports",
+     "`$0 members` and `$0 operator raft list-peers` show which agents reach each other."},
 };
 
 }  // namespace

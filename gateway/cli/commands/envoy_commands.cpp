@@ -11,6 +11,7 @@
 #include "gateway/cli/environment.hpp"
 #include "gateway/xds/bootstrap/bootstrap_config.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -54,7 +55,7 @@ class envoy_setup {
     input_.admin = *std::move(admin);
     if (given_.ready_port != 0) {
       auto ready = resolve_address(
-          host_port_text(given_.ready_address, static_cast<int>(given_.ready_port)));
+          messages::host_port(given_.ready_address, std::to_string(given_.ready_port)));
       if (!ready)
         return messages::failure{ready.error().code,
                                  "Invalid -envoy-ready-bind-address: " + ready.error().detail};
@@ -164,7 +165,7 @@ class envoy_setup {
     auto address = parse_gateway_address(given_.address, host_);
     if (address)
       address = resolve_address(
-          host_port_text(address->ip.empty() ? "127.0.0.1" : address->ip, address->port));
+          messages::host_port(address->ip.empty() ? "127.0.0.1" : address->ip, address->port));
     if (!address)
       return address.error();
     input_.ready = *std::move(address);

@@ -8,6 +8,7 @@
 #include "actors/runtime/target_url.hpp"
 #include "gateway/xds/bootstrap/bootstrap_config.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -55,11 +56,6 @@ messages::result<boost::json::object> gateway_bind_config(const envoy_flags& giv
 }
 
 }  // namespace
-
-std::string host_port_text(const std::string& host, int port) {
-  return host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port)
-                                             : fmt::format("[{}]:{}", host, port);
-}
 
 messages::result<xds::bootstrap_address> parse_gateway_address(const std::string& text,
                                                                const host_network& host) {
@@ -114,7 +110,7 @@ messages::result<boost::json::object> gateway_registration(const envoy_flags& gi
   if (given.gateway != "api")
     service["Check"] = boost::json::object{
         {"Name", given.gateway_kind() + " listening"},
-        {"TCP", host_port_text(lan->ip.empty() ? "127.0.0.1" : lan->ip, lan->port)},
+        {"TCP", messages::host_port(lan->ip.empty() ? "127.0.0.1" : lan->ip, lan->port)},
         {"Interval", "10s"},
         {"DeregisterCriticalServiceAfter", given.deregister_after}};
   return service;

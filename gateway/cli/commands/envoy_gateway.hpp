@@ -18,7 +18,4 @@ messages::result<boost::json::object> gateway_registration(const envoy_flags& gi
                                                            const std::string& id,
                                                            const host_network& host);
 
-// "host:port", with brackets around an IPv6 address.
-std::string host_port_text(const std::string& host, int port);
-
 }  // namespace troupe::gateway::cli

@@ -10,13 +10,11 @@
 
 #include "gateway/cli/commands/system_program.hpp"
 #include "gateway/cli/environment.hpp"
+#include "gateway/grpc/envoy_versions.hpp"
 
 namespace troupe::gateway::cli {
 
 namespace {
-
-// Of Envoy 1.x. Older ones cannot discover a network filter's configuration, which intentions need.
-constexpr int oldest_envoy_minor = 28;
 
 // From "envoy  version: HASH/1.40.2/Clean/RELEASE/BoringSSL".
 std::optional<int> envoy_minor_version(const std::string& text) {
@@ -57,6 +55,8 @@ messages::result<std::string> find_envoy(const envoy_flags& given) {
   if (!output)
     return messages::failure{errc::io, "Couldn't get Envoy's version: " + output.error().detail};
   const auto minor = envoy_minor_version(*output);
+  const int oldest_envoy_minor =
+      envoy_minor_version(fmt::format("version: /{}", grpc::envoy_versions.back())).value_or(0);
   if (minor && *minor >= oldest_envoy_minor)
     return binary;
   return messages::failure{

@@ -8,9 +8,9 @@
 
 #include "actors/net/pem_files.hpp"
 #include "actors/runtime/name_lookup.hpp"
-#include "gateway/cli/commands/envoy_gateway.hpp"
 #include "gateway/cli/commands/proxy_lookup.hpp"
 #include "gateway/xds/bootstrap/bootstrap_config.hpp"
+#include "messages/network/host_port.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::cli {
@@ -37,7 +37,7 @@ std::string listener_url(const std::vector<std::string>& bound, const std::strin
     return split && (split->host == host || split->host == "0.0.0.0" || split->host == "::");
   };
   if (bound.empty() || std::ranges::any_of(bound, serves_host))
-    return scheme + host_port_text(host, port);
+    return scheme + messages::host_port(host, std::to_string(port));
   return bound.front().starts_with(tcp) ? scheme + bound.front().substr(tcp.size()) : bound.front();
 }
 
@@ -48,13 +48,13 @@ struct grpc_choice {
 
 messages::result<grpc_choice> ask_for_listener(const api_client& client, const std::string& host,
                                                bool has_ca, std::vector<std::string>& warnings) {
-  constexpr int usual_port = 8502;
+  constexpr std::uint16_t usual_port = 8502;
   const auto answer = client.expect("GET", "/v1/agent/self", {}, {}, {200, 403});
   if (!answer)
     return messages::failure{answer.error().code,
                              "Error asking the agent for its gRPC port: " + answer.error().detail};
   if (answer->status == 403) {
-    const auto url = host_port_text(host, usual_port);
+    const auto url = messages::host_port(host, usual_port);
     warnings.push_back(
         fmt::format("The token lacks agent:read, so the agent's gRPC address is "
                     "assumed to be {}. Set -grpc-addr or CONSUL_GRPC_ADDR.",

@@ -6,15 +6,13 @@
 #include <memory>
 
 #include <fmt/format.h>
-#include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
-#include <sys/un.h>
-#include <unistd.h>
 
 #include "actors/net/tls_verify.hpp"
 #include "gateway/cli/commands/grpc_listener.hpp"
+#include "gateway/cli/commands/trial_socket.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -30,51 +28,8 @@ bool is_settings_frame(const frame_header& header) {
   return header[0] == 0 && header[3] == 4;
 }
 
-class trial_socket {
- public:
-  explicit trial_socket(const xds::bootstrap_address& address) {
-    if (!address.socket_path.empty()) {
-      sockaddr_un local{};
-      local.sun_family = AF_UNIX;
-      address.socket_path.copy(local.sun_path, sizeof local.sun_path - 1);
-      connect_to(reinterpret_cast<const sockaddr*>(&local), sizeof local);
-      return;
-    }
-    addrinfo hints{};
-    hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
-    addrinfo* found = nullptr;
-    if (::getaddrinfo(address.ip.c_str(), std::to_string(address.port).c_str(), &hints, &found) ==
-        0) {
-      connect_to(found->ai_addr, found->ai_addrlen);
-      ::freeaddrinfo(found);
-    }
-  }
-  ~trial_socket() {
-    if (descriptor_ >= 0)
-      ::close(descriptor_);
-  }
-  trial_socket(const trial_socket&) = delete;
-  trial_socket& operator=(const trial_socket&) = delete;
-
-  int descriptor() const { return descriptor_; }
-  int error() const { return error_; }
-
- private:
-  void connect_to(const sockaddr* address, socklen_t size) {
-    descriptor_ = ::socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const timeval timeout{.tv_sec = 2, .tv_usec = 0};
-    ::setsockopt(descriptor_, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-    ::setsockopt(descriptor_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-    error_ = ::connect(descriptor_, address, size) == 0 ? 0 : errno;
-  }
-
-  int descriptor_ = -1;
-  int error_ = EINVAL;
-};
-
 messages::failure trial_unreachable(int number) {
-  const bool timed_out = number == EAGAIN || number == EINPROGRESS;
-  return {messages::errc::unavailable, std::strerror(timed_out ? ETIMEDOUT : number)};
+  return {messages::errc::unavailable, std::strerror(number)};
 }
 
 messages::result<void> try_plaintext(const xds::bootstrap_address& address) {
@@ -84,7 +39,7 @@ messages::result<void> try_plaintext(const xds::bootstrap_address& address) {
   frame_header header{};
   ::send(socket.descriptor(), http2_preface.data(), http2_preface.size(), MSG_NOSIGNAL);
   if (::recv(socket.descriptor(), header.data(), header.size(), MSG_WAITALL) < 0 && errno == EAGAIN)
-    return trial_unreachable(errno);
+    return trial_unreachable(ETIMEDOUT);
   if (is_settings_frame(header))
     return {};
   return messages::failure{messages::errc::failed, "it does not speak gRPC. Is it the HTTP port?"};
@@ -94,7 +49,7 @@ messages::result<void> try_plaintext(const xds::bootstrap_address& address) {
 messages::failure tls_trial_failure(const SSL* connection, int returned) {
   const int kind = SSL_get_error(connection, returned);
   if (kind == SSL_ERROR_WANT_READ || kind == SSL_ERROR_WANT_WRITE)
-    return trial_unreachable(EAGAIN);
+    return trial_unreachable(ETIMEDOUT);
   if (const auto why = actors::net::verification_error(connection); !why.empty())
     return {messages::errc::forbidden,
             fmt::format("its certificate was rejected: {}. Check -grpc-ca-file and "

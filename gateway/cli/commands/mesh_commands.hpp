@@ -19,5 +19,8 @@ struct host_network {
 };
 
 std::vector<command> envoy_commands(const host_network& host);
+std::vector<command> expose_commands();
+std::vector<command> redirect_commands();
+std::vector<command> troubleshoot_commands();
 
 }  // namespace troupe::gateway::cli

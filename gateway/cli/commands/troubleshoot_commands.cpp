@@ -1,0 +1,150 @@
+// troubleshoot proxy and troubleshoot upstreams.
+#include <csignal>
+
+#include "actors/runtime/outside.hpp"
+#include "gateway/cli/commands/mesh_commands.hpp"
+#include "gateway/cli/commands/proxy_lookup.hpp"
+#include "gateway/cli/environment.hpp"
+#include "gateway/cli/troubleshoot/agent_checks.hpp"
+#include "gateway/cli/troubleshoot/envoy_checks.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+// Which proxy, and who is asked about it: the agent, Envoy, or both.
+struct examined_proxy {
+  std::string admin_endpoint = "localhost:19000";
+  std::string proxy_id;
+  std::string sidecar_for;
+  api_client client;
+  messages::go_flags flags;
+
+  std::optional<int> read(const command& self, const std::vector<std::string>& args,
+                          const terminal& with) {
+    flags
+        .add("envoy-admin-endpoint", &admin_endpoint, "Address of Envoy's admin API, as host:port.")
+        .add("proxy-id", &proxy_id, "Ask the agent about the proxy with this service ID.")
+        .add("sidecar-for", &sidecar_for, "Ask the agent about the sidecar of this service ID.")
+        .variable("ENVOY_ADMIN_ENDPOINT", "Default for -envoy-admin-endpoint.");
+    admin_endpoint = from_environment("ENVOY_ADMIN_ENDPOINT", admin_endpoint);
+    client.add_flags(flags);
+    if (const auto done = read_flags(self, flags, args, with))
+      return done;
+    if (!flags.rest().empty())
+      return wrong_words(self, flags, "Should have no non-flag arguments.", with);
+    if (!proxy_id.empty() && !sidecar_for.empty())
+      return wrong_words(self, flags, "Give only one of -proxy-id and -sidecar-for.", with);
+    return std::nullopt;
+  }
+
+  bool asks_agent() const { return !proxy_id.empty() || !sidecar_for.empty(); }
+  bool asks_envoy() const { return !asks_agent() || flags.given("envoy-admin-endpoint"); }
+
+  messages::result<messages::ProxyConfig> config() const {
+    const auto id = proxy_id.empty() ? find_sidecar_id(client, sidecar_for) : proxy_id;
+    return id ? read_proxy_config(client, *id) : id.error();
+  }
+};
+
+void diagnose_by_agent(const examined_proxy& proxy, const std::string& upstream, diagnosis& to) {
+  const auto config = proxy.config();
+  to.begin_section("Proxy " +
+                   (config ? config->service().id() : proxy.proxy_id + proxy.sidecar_for));
+  if (config) {
+    check_proxy(proxy.client, *config, to);
+    check_upstreams(proxy.client, *config, upstream, to);
+  } else if (config.error().code == messages::errc::forbidden) {
+    to.skip("All checks through the agent: " + config.error().detail,
+            "Use a token with service:write on the service, such as the proxy's own. If this is "
+            "that token, the proxy is denied its configuration too.");
+  } else {
+    to.fail("The agent has no configuration for it: " + excerpt(config.error().detail),
+            "Ask the agent with which the proxy is registered. It needs a server and the CA.");
+  }
+}
+
+int troubleshoot_proxy(const command& self, const std::vector<std::string>& args,
+                       const terminal& with) {
+  std::string upstream;
+  std::string envoy_id;
+  std::string ip;
+  examined_proxy proxy;
+  proxy.flags.add("upstream", &upstream, "Name of the upstream to check. Default: all.")
+      .add("upstream-envoy-id", &envoy_id,
+           "Envoy's name of an explicit upstream, as `troubleshoot upstreams` lists it.")
+      .add("upstream-ip", &ip, "Address that the application dials, for a transparent proxy.");
+  if (const auto done = proxy.read(self, args, with))
+    return *done;
+  if (!envoy_id.empty() && !ip.empty())
+    return wrong_words(self, proxy.flags, "Give only one of -upstream-envoy-id and -upstream-ip.",
+                       with);
+  std::signal(SIGPIPE, SIG_IGN);  // a sidecar closes the trial connection
+  diagnosis found;
+  if (proxy.asks_agent())
+    diagnose_by_agent(proxy, upstream.empty() ? envoy_id : upstream, found);
+  if (proxy.asks_envoy() || !ip.empty()) {
+    if (const auto envoy = read_envoy_state(proxy.admin_endpoint)) {
+      check_envoy(*envoy, actors::unix_now_ns() / 1'000'000'000, found);
+      if (!proxy.asks_agent())
+        found.note("Envoy cannot see the destination's intentions. To check them, add -proxy-id=" +
+                   envoy->proxy_id);
+      // The agent has covered -upstream, which a transparent proxy has no listener for.
+      if (!proxy.asks_agent() || upstream.empty() || !envoy_id.empty() || !ip.empty())
+        check_envoy_upstreams(*envoy, envoy_id.empty() && ip.empty() ? upstream : envoy_id, ip,
+                              found);
+    } else {
+      found.begin_section("Envoy");
+      found.skip(
+          "All checks through Envoy's admin API: " + envoy.error().detail,
+          "Set -envoy-admin-endpoint to Envoy's -admin-bind, or ask the agent with -sidecar-for.");
+    }
+  }
+  with.out(found.text());
+  return found.is_clean() ? 0 : 1;
+}
+
+int troubleshoot_upstreams(const command& self, const std::vector<std::string>& args,
+                           const terminal& with) {
+  examined_proxy proxy;
+  if (const auto done = proxy.read(self, args, with))
+    return *done;
+  if (proxy.asks_agent()) {
+    const auto config = proxy.config();
+    if (!config)
+      return failed_request(with, "Error reading the proxy's configuration", config.error());
+    with.out(list_upstreams(*config));
+  }
+  if (proxy.asks_envoy()) {
+    const auto envoy = read_envoy_state(proxy.admin_endpoint);
+    if (!envoy)
+      return failed_request(with, "Error reading Envoy's admin API", envoy.error());
+    with.out(list_envoy_upstreams(*envoy));
+  }
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> troubleshoot_commands() {
+  return {
+      {"troubleshoot proxy", "Find out why a proxy cannot reach an upstream", "[options]",
+       "Checks a proxy and its upstreams, and prints a remedy for each fault. Exits with 0 only if "
+       "every check ran and passed.\n\n"
+       "With -sidecar-for or -proxy-id it asks the agent, for Envoy and the built-in proxy alike: "
+       "the xDS stream, rejected updates, settings without effect, intentions, health checks, and "
+       "the certificates of the upstream's sidecars. That needs service:write on the service. "
+       "Otherwise it asks Envoy's admin API.",
+       "$0 troubleshoot proxy -sidecar-for=web -upstream=db\n"
+       "$0 troubleshoot proxy -envoy-admin-endpoint=localhost:19000 -upstream-ip=240.0.0.3",
+       troubleshoot_proxy},
+      {"troubleshoot upstreams", "List a proxy's upstreams", "[options]",
+       "Lists the upstreams that Envoy's admin API reports. With -sidecar-for or -proxy-id it asks "
+       "the agent instead, and shows how many instances of each are healthy.",
+       "$0 troubleshoot upstreams -sidecar-for=web\n"
+       "$0 troubleshoot upstreams -envoy-admin-endpoint=localhost:19000",
+       troubleshoot_upstreams},
+  };
+}
+
+}  // namespace troupe::gateway::cli

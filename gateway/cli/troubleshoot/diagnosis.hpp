@@ -1,0 +1,32 @@
+// The results of troubleshooting's checks.
+#pragma once
+
+#include <string>
+
+namespace troupe::gateway::cli {
+
+class diagnosis {
+ public:
+  void begin_section(const std::string& title);
+  void pass(const std::string& text);
+  void note(const std::string& text);  // worth knowing, but no fault
+  void fail(const std::string& text, const std::string& remedy);
+  // The check could not run.
+  void skip(const std::string& text, const std::string& remedy);
+
+  bool is_clean() const { return failed_ == 0 && skipped_ == 0; }
+  // With a closing summary.
+  std::string text() const;
+
+ private:
+  void add(const char* mark, const std::string& text);
+
+  std::string lines_;
+  int failed_ = 0;
+  int skipped_ = 0;
+};
+
+// One line of bounded length, for text that a peer or a check has produced.
+std::string excerpt(const std::string& text);
+
+}  // namespace troupe::gateway::cli

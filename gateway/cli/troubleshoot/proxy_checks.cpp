@@ -1,0 +1,166 @@
+// The proxy itself, as its agent sees it.
+#include <fmt/format.h>
+
+#include "actors/mesh_proxy/settings_core.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/troubleshoot/agent_checks.hpp"
+#include "gateway/cli/troubleshoot/sidecar_trial.hpp"
+#include "messages/ca/parts.hpp"
+#include "messages/json/json_codec.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+void report_unused_settings(const std::vector<std::string>& warnings, diagnosis& to) {
+  for (const auto& warning : warnings)
+    to.fail("A setting has no effect: " + excerpt(warning),
+            "Correct or remove it, in the registration or in the config entry that supplies it.");
+  if (warnings.empty())
+    to.pass("Every setting has an effect");
+}
+
+void check_stream(const boost::json::object& stream, diagnosis& to) {
+  to.pass(fmt::format("{} is connected to the agent since {}", excerpt(text_at(stream, "Client")),
+                      text_at(stream, "ConnectedAt")));
+  const auto problem = text_at(stream, "Problem");
+  if (!problem.empty())
+    to.fail("The proxy gets no update: " + excerpt(problem),
+            "Correct what it names. The agent's log has more.");
+  const auto rejections = objects_in(stream, "Rejections");
+  for (const auto& each : rejections)
+    to.fail(
+        fmt::format("Envoy rejected a {} update: {}", text_at(each, "Type"),
+                    excerpt(text_at(each, "Message"))),
+        "Correct the setting that it names. Until then Envoy keeps its previous configuration.");
+  if (bool_at(stream, "InSync"))
+    to.pass("It has accepted its whole configuration");
+  else if (problem.empty() && rejections.empty())
+    to.fail("It has not acknowledged the latest update",
+            "Run this again. If that lasts, see Envoy's log.");
+  report_unused_settings(strings_in(stream, "Warnings"), to);
+}
+
+void check_built_in_settings(const messages::ProxyConfig& config, diagnosis& to) {
+  const auto& fields = config.service().proxy().config().fields();
+  const auto hosted = fields.find("hosted");
+  const auto settings = actors::mesh_proxy::read_settings(
+      config, hosted != fields.end() && hosted->second.bool_value());
+  const auto report_refusal = [&to](const std::string& listener, const std::string& why) {
+    if (!why.empty())
+      to.fail(fmt::format("The built-in proxy keeps {} closed: {}", listener, why),
+              "Correct that setting, or run Envoy.");
+  };
+  report_refusal("its public listener", settings.inbound.refusal);
+  for (const auto& upstream : settings.upstreams)
+    report_refusal("the listener of upstream " + upstream.name, upstream.refusal);
+  report_unused_settings(settings.warnings, to);
+}
+
+// A proxy without a stream is the built-in one, or an Envoy that has lost it, or does not run.
+void check_without_stream(const messages::ProxyConfig& config, diagnosis& to) {
+  const auto& service = config.service();
+  const std::string stream_remedy =
+      "Envoy's log says why it has no stream: its token must exist and have service:write on " +
+      config.leaf().service() + ", and it must reach the agent's gRPC listener.";
+  if (service.kind() != "connect-proxy")
+    return to.fail(
+        "No Envoy is connected to the agent as this gateway",
+        "Start it with `connect envoy -proxy-id=" + service.id() + "`. " + stream_remedy);
+  const auto bind = actors::mesh_proxy::read_settings(config, false).inbound.bind;
+  if (!bind) {
+    to.skip("Whether the proxy runs: it has no xDS stream and no public port",
+            "If it is Envoy, add -envoy-admin-endpoint.");
+    return check_built_in_settings(config, to);
+  }
+  const auto reachable = [](const std::string& host) {
+    return !host.empty() && host != "0.0.0.0" && host != "::";
+  };
+  auto host = reachable(bind->host) ? bind->host : service.address();
+  if (!reachable(host))
+    host = "127.0.0.1";
+  messages::ProxyTarget own;
+  own.set_spiffe_id(config.leaf().service_uri());
+  const auto trial = try_sidecar(host, bind->port, config, own);
+  const auto place = messages::host_port(host, bind->port);
+  if (trial.is_envoy)
+    return to.fail("Envoy listens on " + place + " but has no xDS stream, so it gets no updates",
+                   stream_remedy);
+  if (trial.fault == sidecar_fault::unreachable)
+    to.fail(fmt::format("No proxy runs: there is no xDS stream, and no listener on {} ({})", place,
+                        trial.detail),
+            "Start `connect proxy` or `connect envoy` with -proxy-id=" + service.id() + ". " +
+                stream_remedy);
+  else if (trial.fault == sidecar_fault::no_tls)
+    to.fail(fmt::format("The listener on {} does not speak TLS ({})", place, trial.detail),
+            "Another program has the sidecar's port. Stop it, or register another port.");
+  else if (trial.fault != sidecar_fault::none)
+    to.fail(fmt::format("The certificate that {} presents {}", place, trial.detail),
+            "Check that this is the service's own proxy, and its log for errors of its token.");
+  else
+    to.pass("The built-in proxy listens on " + place);
+  if (trial.fault == sidecar_fault::none ||
+      !actors::mesh_proxy::read_settings(config, false).inbound.refusal.empty())
+    check_built_in_settings(config, to);
+}
+
+void check_leaf(const messages::ProxyConfig& config, diagnosis& to) {
+  namespace certificates = messages::certificates;
+  if (config.leaf().cert_pem().empty())  // a terminating gateway presents those of its services
+    return;
+  const auto trial = verify_own_leaf(config);
+  if (trial.fault == sidecar_fault::none)
+    to.pass("Its certificate is valid until " +
+            certificates::utc_text(config.leaf().valid_before() / certificates::ns_a_second));
+  else
+    to.fail(
+        "Its certificate " + trial.detail,
+        "Check the clocks of this host and the servers, and the agent's log for errors of the CA.");
+}
+
+}  // namespace
+
+messages::result<messages::ProxyConfig> read_proxy_config(const api_client& client,
+                                                          const std::string& proxy_id) {
+  const auto answer = client.request("GET", "/v1/agent/connect/proxy/" + escape(proxy_id, false),
+                                     {{"wait", "10s"}});
+  if (!answer)
+    return answer.error();
+  if (answer->status != 200)
+    return messages::failure{
+        answer->status == 403 ? messages::errc::forbidden : messages::errc::failed,
+        excerpt(answer->body)};
+  messages::ProxyConfig config;
+  if (const auto read = messages::from_json(answer->body, config, {.ignore_unknown = true}); !read)
+    return read.error();
+  config.mutable_leaf()->clear_private_key_pem();
+  config.clear_api_gateway();
+  for (auto& each : *config.mutable_terminated())
+    each.clear_leaf();
+  return config;
+}
+
+void check_proxy(const api_client& client, const messages::ProxyConfig& config, diagnosis& to) {
+  const auto& id = config.service().id();
+  // An agent without a gRPC listener may not have the route.
+  const auto answer =
+      client.expect("GET", "/v1/agent/connect/xds", {{"proxy", id}}, {}, {200, 404});
+  const auto streams = elements(answer ? answer->body : "");
+  if (!answer)
+    to.skip("The proxy's xDS stream: " + excerpt(answer.error().detail),
+            "Use a token with service:read on the proxy and its service.");
+  else if (streams.empty())
+    check_without_stream(config, to);
+  for (const auto& stream : streams) {
+    if (stream.is_object())
+      check_stream(stream.as_object(), to);
+  }
+  check_leaf(config, to);
+  for (const auto& each : config.terminated()) {
+    if (!each.problem().empty())
+      to.fail(fmt::format("The gateway does not serve {}: {}", each.link().name(), each.problem()),
+              "Correct what it names, in the terminating-gateway config entry or the token.");
+  }
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,310 @@
+// Why a proxy cannot reach an upstream: intentions, instances, health checks and their sidecars.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/commands/intention_text.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/table.hpp"
+#include "gateway/cli/troubleshoot/agent_checks.hpp"
+#include "gateway/cli/troubleshoot/sidecar_trial.hpp"
+#include "messages/json/json_codec.hpp"
+#include "messages/network/host_port.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+// Of one target, so that the report stays readable and quick.
+constexpr int instances_examined = 8;
+
+int healthy_count(const messages::ProxyTarget& target) {
+  return static_cast<int>(
+      std::ranges::count_if(target.endpoints(), [](const auto& each) { return each.healthy(); }));
+}
+
+// Each list is a target that routes or splits lead to, followed by its failover targets.
+std::set<std::vector<std::string>> failover_lists(const messages::ProxyUpstream& upstream) {
+  std::set<std::vector<std::string>> lists;
+  for (const auto& [name, node] : upstream.chain().nodes()) {
+    if (!node.has_resolver())
+      continue;
+    std::vector list{node.resolver().target()};
+    const auto& others = node.resolver().failover().targets();
+    list.insert(list.end(), others.begin(), others.end());
+    std::erase_if(list, [&upstream](const auto& id) { return upstream.targets().count(id) == 0; });
+    if (!list.empty())
+      lists.insert(std::move(list));
+  }
+  if (!upstream.has_chain()) {
+    for (const auto& [id, target] : upstream.targets())
+      lists.insert(std::vector{id});
+  }
+  return lists;
+}
+
+const messages::ChainTarget& chain_target(const messages::ProxyUpstream& upstream,
+                                          const std::string& id) {
+  const auto found = upstream.chain().targets().find(id);
+  return found == upstream.chain().targets().end() ? messages::ChainTarget::default_instance()
+                                                   : found->second;
+}
+
+std::string target_label(const messages::ProxyTarget& target, const messages::ChainTarget& chain) {
+  const auto& subset = chain.service_subset();
+  return fmt::format("{}{} in {}", subset.empty() ? "" : "subset " + subset + " of ",
+                     target.service(), target.datacenter());
+}
+
+const char* sidecar_remedy(sidecar_fault fault) {
+  switch (fault) {
+    case sidecar_fault::unreachable:
+      return "Start that sidecar, and check that no firewall blocks its port from this host.";
+    case sidecar_fault::dates:
+      return "Check both hosts' clocks, and troubleshoot that proxy: it may get no updates.";
+    case sidecar_fault::roots:
+      return "That proxy belongs to another cluster, or missed a CA rotation. Troubleshoot it.";
+    default:
+      return "Something else listens at the registered address. Correct the registration.";
+  }
+}
+
+class upstream_checker {
+ public:
+  upstream_checker(const api_client& client, const messages::ProxyConfig& config, diagnosis& to)
+      : client_(client), config_(config), to_(to) {}
+
+  void check(const messages::ProxyUpstream& upstream) {
+    to_.begin_section("Upstream " + upstream.name());
+    if (!upstream.problem().empty())
+      to_.fail("It cannot be resolved: " + excerpt(upstream.problem()),
+               "Correct the upstream, its config entries or the token's permissions.");
+    std::set<std::string> services;
+    for (const auto& [id, target] : upstream.targets()) {
+      if (!chain_target(upstream, id).external())
+        services.insert(upstream.has_destination() ? upstream.definition().destination_name()
+                                                   : target.service());
+    }
+    for (const auto& service : services)
+      check_intention(service);
+    for (const auto& list : failover_lists(upstream))
+      check_targets(upstream, list);
+  }
+
+  void check_intention(const std::string& destination) {
+    const auto& proxy = config_.service().proxy();
+    const auto& source = proxy.destination_service_name().empty()
+                             ? config_.service().service()
+                             : proxy.destination_service_name();
+    const auto pair = source + " => " + destination;
+    const auto answer =
+        client_.expect("GET", "/v1/connect/intentions/check",
+                       {{"source", source}, {"destination", destination}, {"explain", ""}});
+    messages::IntentionCheck checked;
+    const auto read = answer ? messages::from_json(answer->body, checked, {.ignore_unknown = true})
+                             : answer.error();
+    if (!read)
+      return to_.skip("The intentions for " + pair + ": " + excerpt(read.error().detail),
+                      "Use a token with intention:read on " + destination + ".");
+    const auto remedy =
+        fmt::format("To allow it: `intention create -allow -replace {} {}`.", source, destination);
+    if (checked.intentions().empty()) {
+      if (checked.allowed())
+        return to_.pass("The default policy allows " + pair);
+      return to_.fail("No intention matches " + pair + ", and the default policy denies", remedy);
+    }
+    const auto& rule = checked.intentions(0);
+    const auto named = "The intention " + intention_summary(rule);
+    const auto allows = [](const auto& permission) { return permission.action() == "allow"; };
+    if (checked.allowed())
+      to_.pass(named + " allows " + pair);
+    else if (rule.permissions().empty())
+      to_.fail(named + " denies " + pair, remedy);
+    else if (config_.default_allow() || std::ranges::any_of(rule.permissions(), allows))
+      to_.note(named +
+               " decides for each request: Envoy responds to a denied one with 403, and "
+               "the built-in proxy denies all");
+    else
+      to_.fail(named + " allows no request",
+               "Add a permission that allows it to the service-intentions entry of " + destination +
+                   ".");
+    if (!rule.jwt().providers().empty())
+      to_.note(named + " requires a JWT");
+  }
+
+ private:
+  void check_targets(const messages::ProxyUpstream& upstream,
+                     const std::vector<std::string>& list) {
+    const auto& targets = upstream.targets();
+    const auto serving = std::ranges::find_if(
+        list, [&targets](const std::string& id) { return healthy_count(targets.at(id)) > 0; });
+    if (serving == list.end()) {
+      for (const auto& id : list)
+        explain_outage(targets.at(id), chain_target(upstream, id));
+      return;
+    }
+    const auto& target = targets.at(*serving);
+    const auto label = target_label(target, chain_target(upstream, *serving));
+    if (serving != list.begin())
+      to_.note(fmt::format(
+          "{} has no healthy instance, so traffic fails over",
+          target_label(targets.at(list.front()), chain_target(upstream, list.front()))));
+    to_.pass(fmt::format("{} has {} healthy of {} instances", label, healthy_count(target),
+                         target.endpoints_size()));
+    if (!target.external())
+      check_sidecars(target);
+  }
+
+  void check_sidecars(const messages::ProxyTarget& target) {
+    int tried = 0;
+    int good = 0;
+    for (const auto& endpoint : target.endpoints()) {
+      if (!endpoint.healthy() || tried == instances_examined)
+        continue;
+      ++tried;
+      const auto trial = try_sidecar(endpoint.address(), endpoint.port(), config_, target);
+      const auto place =
+          messages::host_port(endpoint.address(), static_cast<std::uint16_t>(endpoint.port()));
+      const auto detail = excerpt(trial.detail);
+      if (trial.fault == sidecar_fault::none)
+        ++good;
+      else if (trial.fault == sidecar_fault::unreachable)
+        to_.fail(fmt::format("Cannot connect to its sidecar at {}: {}", place, detail),
+                 sidecar_remedy(trial.fault));
+      else if (trial.fault == sidecar_fault::no_tls)
+        to_.fail(fmt::format("The TLS handshake with its sidecar at {} failed: {}", place, detail),
+                 sidecar_remedy(trial.fault));
+      else
+        to_.fail(fmt::format("The certificate of its sidecar at {} {}", place, detail),
+                 sidecar_remedy(trial.fault));
+    }
+    if (good == tried)
+      to_.pass(fmt::format("Its sidecars present valid certificates ({} tried)", tried));
+  }
+
+  messages::result<std::vector<boost::json::value>> instances(
+      const char* view, const messages::ProxyTarget& target, const std::string& filter = {}) const {
+    api_client::parameters query{{"dc", target.datacenter()}};
+    if (!filter.empty())
+      query.emplace_back("filter", filter);
+    const auto answer = client_.expect(
+        "GET", fmt::format("/v1/health/{}/{}", view, escape(target.service(), false)),
+        std::move(query));
+    if (!answer)
+      return answer.error();
+    return elements(answer->body);
+  }
+
+  void explain_outage(const messages::ProxyTarget& target, const messages::ChainTarget& chain) {
+    const auto label = target_label(target, chain);
+    if (target.problem().find("lacks") != std::string::npos)
+      return to_.skip("The instances of " + label + ": " + target.problem(),
+                      "Give this token, and the proxy's, service:read on " + target.service() +
+                          " and node:read on its nodes. A service identity has both.");
+    if (!target.problem().empty())
+      return to_.fail("The instances of " + label + " are not known: " + excerpt(target.problem()),
+                      "Correct what it names.");
+    const auto& filter = chain.subset().filter();
+    const auto selected = instances("connect", target, filter);
+    const auto in_mesh = selected ? instances("connect", target) : selected.error();
+    const auto all = in_mesh ? instances("service", target) : in_mesh.error();
+    if (!all)
+      to_.fail(label + " has no healthy instance, and the cause is not known: " +
+                   excerpt(all.error().detail),
+               "Check that the datacenter is reachable.");
+    else if (!selected->empty())
+      report_failing_checks(label, *selected);
+    else if (!in_mesh->empty())
+      to_.fail(
+          fmt::format("No instance matches {}: {}", label, filter),
+          "Correct the filter in the service-resolver, or the tags and metadata of the sidecars.");
+    else if (!all->empty())
+      to_.fail(fmt::format("{} has {} instances, but none has a sidecar", label, all->size()),
+               "Register it with connect.sidecar_service, or link it to a terminating gateway.");
+    else
+      to_.fail(
+          label + " has no instance",
+          "Register the service, or correct its name. ACLs hide instances from a token without "
+          "service:read and node:read.");
+  }
+
+  void report_failing_checks(const std::string& label,
+                             const std::vector<boost::json::value>& found) {
+    to_.fail(fmt::format("{} has no healthy instance, of {}", label, found.size()),
+             "Make these checks pass:");
+    for (std::size_t i = 0; i < found.size() && i < instances_examined; ++i) {
+      const auto instance = found[i].is_object() ? found[i].as_object() : boost::json::object();
+      for (const auto& check : objects_in(instance, "Checks")) {
+        if (text_at(check, "Status") == "passing")
+          continue;
+        const auto output = text_at(check, "Output");
+        to_.note(fmt::format("Check {} on node {} is {}: {}", text_at(check, "CheckID"),
+                             text_at(check, "Node"), text_at(check, "Status"),
+                             excerpt(output.empty() ? text_at(check, "Notes") : output)));
+      }
+    }
+  }
+
+  const api_client& client_;
+  const messages::ProxyConfig& config_;
+  diagnosis& to_;
+};
+
+std::string local_address_of(const messages::ProxyUpstream& upstream) {
+  const auto& definition = upstream.definition();
+  if (definition.local_bind_port() != 0)
+    return messages::host_port(
+        definition.local_bind_address().empty() ? "127.0.0.1" : definition.local_bind_address(),
+        static_cast<std::uint16_t>(definition.local_bind_port()));
+  if (!definition.local_bind_socket_path().empty())
+    return definition.local_bind_socket_path();
+  const auto& addresses = upstream.virtual_addresses();
+  return addresses.empty() ? "-" : fmt::format("{}", fmt::join(addresses, ","));
+}
+
+}  // namespace
+
+void check_upstreams(const api_client& client, const messages::ProxyConfig& config,
+                     const std::string& name, diagnosis& to) {
+  upstream_checker checker(client, config, to);
+  bool is_found = name.empty();
+  for (const auto& upstream : config.upstreams()) {
+    if (name.empty() || upstream.name() == name ||
+        upstream.definition().destination_name() == name) {
+      is_found = true;
+      checker.check(upstream);
+    }
+  }
+  if (is_found)
+    return;
+  to.begin_section("Upstream " + name);
+  const char* remedy = "Add it to the upstreams in the proxy's registration.";
+  if (config.service().kind() != "connect-proxy")
+    remedy = "Add it to the gateway's config entry or routes.";
+  else if (config.service().proxy().mode() == "transparent")
+    remedy = "A transparent proxy gets the registered services that intentions allow it.";
+  to.fail("The proxy has no upstream " + name, remedy);
+  checker.check_intention(name);
+}
+
+std::string list_upstreams(const messages::ProxyConfig& config) {
+  std::vector<std::vector<std::string>> rows{
+      {"Upstream", "Address", "Target", "Healthy", "Problem"}};
+  for (const auto& upstream : config.upstreams()) {
+    const auto name = printable_name(upstream.name());
+    const auto address = printable_name(local_address_of(upstream));
+    if (upstream.targets().empty())
+      rows.push_back({name, address, "-", "-", excerpt(upstream.problem())});
+    const std::map<std::string, messages::ProxyTarget> sorted(upstream.targets().begin(),
+                                                              upstream.targets().end());
+    for (const auto& [id, target] : sorted)
+      rows.push_back({name, address, printable_name(id),
+                      fmt::format("{}/{}", healthy_count(target), target.endpoints_size()),
+                      excerpt(target.problem())});
+  }
+  return table(rows);
+}
+
+}  // namespace troupe::gateway::cli
