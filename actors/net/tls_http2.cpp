@@ -9,6 +9,7 @@ namespace troupe::actors::net {
 namespace {
 
 // Not called for a client that offers nothing, as Envoy does with Consul's bootstrap.
+// NOLINTNEXTLINE(readability-function-size): OpenSSL's signature
 int choose_http2(SSL* /*of*/, const unsigned char** out, unsigned char* out_size,
                  const unsigned char* offered, unsigned offered_size, void* /*unused*/) {
   static constexpr std::array<unsigned char, 3> http2 = {2, 'h', '2'};

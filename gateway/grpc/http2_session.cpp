@@ -76,6 +76,7 @@ struct http2_session::callbacks {
     return 0;
   }
 
+  // NOLINTNEXTLINE(readability-function-size): nghttp2's signature
   static int on_header(nghttp2_session* /*native*/, const nghttp2_frame* frame, nghttp2_rcbuf* name,
                        nghttp2_rcbuf* value, std::uint8_t /*flags*/, void* self) {
     const auto text = [](nghttp2_rcbuf* buffer) {
@@ -88,6 +89,7 @@ struct http2_session::callbacks {
   }
 
   // Otherwise a token with a control character would be dropped, and the call be anonymous.
+  // NOLINTNEXTLINE(readability-function-size): nghttp2's signature
   static int on_invalid_header(nghttp2_session* /*native*/, const nghttp2_frame* /*frame*/,
                                nghttp2_rcbuf* /*name*/, nghttp2_rcbuf* /*value*/,
                                std::uint8_t /*flags*/, void* /*self*/) {
@@ -120,6 +122,7 @@ struct http2_session::callbacks {
     return 0;
   }
 
+  // NOLINTNEXTLINE(readability-function-size): nghttp2's signature
   static int on_data(nghttp2_session* /*native*/, std::uint8_t /*flags*/, std::int32_t id,
                      const std::uint8_t* data, std::size_t size, void* self) {
     if (auto* found = of(self).find(id))
@@ -172,6 +175,7 @@ struct http2_session::callbacks {
                : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   }
 
+  // NOLINTNEXTLINE(readability-function-size): nghttp2's signature
   static int write_data(nghttp2_session* /*native*/, nghttp2_frame* /*frame*/,
                         const std::uint8_t* head, std::size_t size, nghttp2_data_source* source,
                         void* self) {

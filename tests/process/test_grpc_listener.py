@@ -5,6 +5,7 @@ import json
 import pathlib
 import re
 import resource
+import select
 import socket
 import ssl
 import stat
@@ -94,7 +95,7 @@ def test_listeners_are_reported_and_stop_gracefully(agents, root, tmp_path):
     with Http2Client(plain) as client:
         client.send(request(1, WATCH_ROOTS))
         client.next(h2.DATA)
-        node.stop()
+        assert node.stop() == 1  # a server does not leave on SIGTERM
         last = list(client.frames())
     assert [each.payload[4:] for each in last if each.kind == h2.GOAWAY] == [bytes(4)]
     assert [h2.decode_headers(each.payload)["grpc-status"] for each in last if each.kind == h2.HEADERS] == ["14"]
@@ -130,6 +131,17 @@ def test_mutual_tls_and_reload(agents, root, tmp_path):
     own.file.write_text("damaged")
     assert node.put("/v1/agent/reload").status == 500
     assert call(target, credentials(other)) == "OK"
+
+
+def test_a_client_agent_presents_its_enrolled_certificate(agents, root):
+    tls = {"defaults": {**root.issue("leaf", LOCAL).settings(root), "verify_outgoing": True}}
+    server = wait_for_ca(agents(**settings({}, tls=tls, auto_encrypt={"allow_tls": True})))
+    port, join = free_port(), [f"127.0.0.1:{server.ports['serf_lan']}"]
+    more = {"tls": {"defaults": {"ca_file": str(root.file)}}, "auto_encrypt": {"tls": True}, "retry_join": join}
+    agents("-node=n2", server=False, **settings({"grpc_tls": port, "server": server.ports["server"]}, **more))
+    mesh_ca = server.get("/v1/connect/ca/roots").json()["Roots"][0]["RootCert"].encode()
+    # Only servers have this method.
+    wait_for(lambda: call(f"127.0.0.1:{port}", grpc.ssl_channel_credentials(mesh_ca)) == "UNIMPLEMENTED", what="the certificate")
 
 
 def test_validate_explains_listeners_that_stay_closed_or_cannot_open(root, tmp_path):
@@ -206,6 +218,17 @@ def test_responses_wait_for_the_flow_control_window(node):
         client.send(frame(h2.WINDOW_UPDATE, 0, 1, (60000).to_bytes(4)))
         rest = client.next(h2.DATA).payload
         assert len(first + rest) == 5 + int.from_bytes(first[1:5]) and b"BEGIN CERTIFICATE" in rest
+
+
+def test_a_client_that_does_not_read_is_not_read_from(node):
+    path, sent = "/" + "Z" * 2000, 0  # the response repeats it
+    with Http2Client(node.ports["grpc"]) as client:
+        while select.select([], [client.socket], [], 1)[1]:
+            client.send(request_headers(2 * sent + 1, path, flags=h2.END_HEADERS | h2.END_STREAM))
+            sent += 1
+            assert sent < 50_000
+        assert call(f"127.0.0.1:{node.ports['grpc']}") == "OK"
+        assert [client.next(h2.HEADERS).stream for _ in range(sent)] == list(range(1, 2 * sent, 2))
 
 
 def test_size_and_rate_limits(node):

@@ -71,8 +71,8 @@ def request(stream, path, more=None, data=b"\0\0\0\0\0"):
 
 
 class Http2Client:
-    def __init__(self, port, settings=b"", tls=None, source="127.0.0.1"):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=60, source_address=(source, 0))
+    def __init__(self, port, settings=b"", tls=None):
+        self.socket = socket.create_connection(("127.0.0.1", port), timeout=60)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
         self.send(PREFACE + frame(SETTINGS, 0, 0, settings))

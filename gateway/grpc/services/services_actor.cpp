@@ -36,7 +36,7 @@ services_actor::services_actor(caf::actor_config& config, actors::io_thread& hom
 
 caf::behavior services_actor::make_behavior() {
   // It gets only responses, but an actor without a handler would exit.
-  return {[](caf::unit_t) {}};
+  return {[](const caf::unit_t&) {}};
 }
 
 void services_actor::on_exit() {

@@ -70,6 +70,8 @@ api_response agent_self::render(m::AgentSelf& answer, const api_request& http) {
                [&](const m::Stats& stats) { write_sorted(out, stats.values(), text); });
   out.key("Meta");
   write_sorted(out, answer.meta(), text);
+  if (answer.has_xds())
+    out.key("xDS").message(answer.xds());
   out.end_object();
   return response;
 }

@@ -243,7 +243,7 @@ func testConnectCA(t *testing.T, s *grpcServer) {
 
 	_, err = sign(id + "2")
 	expectCode(t, err, codes.PermissionDenied)
-	for _, change := range [][2]string{{"dc1", "dc2"}, {roots.TrustDomain, "other.consul"}, {"default", "a"}, {"/ns/default", "/agent/client"}} {
+	for _, change := range [][2]string{{"dc1", "dc2"}, {roots.TrustDomain, "other.consul"}, {"default", "a"}, {"ns/default", "agent/client"}} {
 		_, err = sign(strings.Replace(id, "/"+change[0], "/"+change[1], 1))
 		expectCode(t, err, codes.InvalidArgument)
 	}
