@@ -9,6 +9,7 @@ import urllib.parse
 
 import pytest
 
+from support.agent import wait_for
 from support.limits import counting, observed_agent, reached
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "deploy/docs/limits.md"
@@ -91,15 +92,20 @@ def test_one_more_than_the_limit_is_refused_and_counted(server, label, limit, se
 
 
 def test_acl_objects_that_are_slow_to_compile_are_refused():
+    root = {"X-Consul-Token": "root"}
+
     def policy(size, name="p"):
-        return made.put("/v1/acl/policy", {"Name": name, "Rules": 'key "a" { policy = "deny" }'.ljust(size)})
+        return made.put("/v1/acl/policy", {"Name": name, "Rules": 'key "a" { policy = "deny" }'.ljust(size)}, headers=root)
 
     def token(count):
         return made.put(
-            "/v1/acl/token", {"Policies": [{"Name": "p"}], "ServiceIdentities": [{"ServiceName": f"s{n}"} for n in range(count)]}
+            "/v1/acl/token",
+            {"Policies": [{"Name": "p"}], "ServiceIdentities": [{"ServiceName": f"s{n}"} for n in range(count)]},
+            headers=root,
         )
 
-    with observed_agent(acl={"enabled": True, "tokens": {"initial_management": "root", "default": "root"}}) as made:
+    with observed_agent(acl={"enabled": True, "tokens": {"initial_management": "root"}}) as made:
+        wait_for(lambda: made.get("/v1/acl/token/self", headers=root).status == 200, what="the management token")
         with counting(made) as limits:
             assert [policy(512 << 10).status, policy((512 << 10) + 1, "q").status, policy(0, "n" * 129).status] == [200, 413, 500]
             assert token(2049).status == 413

@@ -6,6 +6,7 @@ import gzip
 import http.client
 import json
 import os
+import pathlib
 import random
 import select
 import socket
@@ -163,25 +164,35 @@ def test_a_costly_filter_blocks_and_wakes_like_any_other(server):
 
 
 def test_a_slow_filter_stops_at_its_deadline_and_when_its_client_is_gone():
-    def threads():
-        return set(os.listdir(f"/proc/{made.process.pid}/task"))
+    def cpu_seconds():
+        fields = pathlib.Path(f"/proc/{made.process.pid}/stat").read_text().rpartition(")")[2].split()
+        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+    def wait_until_idle():
+        samples = []
+        wait_for(
+            lambda: samples.append(cpu_seconds()) or (len(samples) > 5 and samples[-1] - samples[-6] < 0.03),
+            seconds=30,
+            every=0.1,
+            what="an idle agent",
+        )
 
     # Each of the 40 expressions is too much for RE2's DFA, and 300 rows take minutes.
     slow = " or ".join(f"Notes matches `a[ab]{{{900 + n}}}c`" for n in range(40))
     notes = "".join(random.Random(1).choices("ab", k=4000))
     checks = [{"id": f"c{n}", "name": "c", "notes": notes, "ttl": "1h"} for n in range(300)]
-    with observed_agent(checks=checks, performance={"rpc_hold_timeout": "100ms"}) as made:
+    with observed_agent(checks=checks, performance={"rpc_hold_timeout": "2s"}) as made:
         wait_for(lambda: len(made.get("/v1/health/state/any").json()) > len(checks), seconds=30)
         path = filtered("/v1/health/state/any", slow)
         with counting(made) as limits:
-            before = threads()
-            with connect(made, f"GET {path} HTTP/1.1") as client:
-                worker = wait_for(lambda: threads() - before, what="the worker")
-                client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\1\0\0\0\0\0\0\0")
-            wait_for(lambda: not worker & threads(), seconds=30, what="the end of the worker")
+            before = cpu_seconds()
+            with connect(made, f"GET {path} HTTP/1.1"):
+                wait_for(lambda: cpu_seconds() > before + 0.2, what="the filter's work")
+            wait_until_idle()
         assert "filter_timeout" not in limits
         with concurrent.futures.ThreadPoolExecutor() as pool:
             responses = list(pool.map(made.get, [path, filtered("/v1/agent/checks", slow)]))
         assert [each.status for each in responses] == [500, 500]
-        wait_for(lambda: reached(made)["filter_timeout"] and threads() <= before, seconds=30, what="the end of the work")
+        wait_for(lambda: reached(made)["filter_timeout"] == 2, what="both counts")
+        wait_until_idle()
         assert len(made.get(filtered("/v1/agent/checks", "Name == c")).json()) == len(checks)
