@@ -17,6 +17,7 @@
 #include "storage/ca/tables.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/change_set.hpp"
+#include "storage/config_entry/api_gateway_reader.hpp"
 #include "storage/config_entry/read_config_entry.hpp"
 #include "storage/config_entry/tables.hpp"
 #include "storage/read_indexes.hpp"
@@ -36,6 +37,15 @@ std::optional<messages::ConfigEntry> stored_chain_entry(const storage::read_tran
   return txn.get<storage::config_entry_table>(storage::config_entry_table::key(kind, name));
 }
 
+// Replication reads all kinds at once, and compares entries as they are stored.
+bool wants_status(const ConfigEntriesQuery& request) {
+  return !request.has_page() && storage::has_entry_status(request.kind());
+}
+
+bool has_hidden_key(const messages::ConfigEntry& entry) {
+  return entry.inline_certificate().private_key() == hidden_secret;
+}
+
 }  // namespace
 
 // What it is about depends on the kind, so the filter is compiled here; whoever took the request
@@ -50,9 +60,15 @@ std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& tx
                          : storage::read_config_entries(txn, request.kind(), request.name(), out);
   const auto stored = out.entries_size();
   view.filter(out);
-  if (request.has_page() && out.entries_size() < stored) {
+  if (request.has_page() &&
+      (out.entries_size() < stored || std::ranges::any_of(out.entries(), has_hidden_key))) {
     out.set_incomplete(true);
     out.clear_last();  // it may name a hidden entry
+  }
+  if (wants_status(request)) {
+    storage::api_gateway_reader gateways(txn);
+    for (auto& entry : *out.mutable_entries())
+      gateways.add_status(entry);
   }
   const auto filter =
       config_entries::entry_filter::compile(request.kind(), request.options().filter());
@@ -61,14 +77,23 @@ std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& tx
   return index;
 }
 
-watch_interest query<ConfigEntriesQuery>::interest(const storage::read_transaction&,
+watch_interest query<ConfigEntriesQuery>::interest(const storage::read_transaction& txn,
                                                    const ConfigEntriesQuery& request) {
   if (request.kind().empty() || request.has_page())
     return {.topics = {storage::topics::config_entries}, .prefixes = {}};
-  if (request.name().empty())
-    return {.topics = {storage::topics::config_entries_of(request.kind())}, .prefixes = {}};
-  return {.topics = {storage::topics::config_entry(request.kind(), request.name())},
-          .prefixes = {}};
+  std::set<std::string> topics{request.name().empty()
+                                   ? storage::topics::config_entries_of(request.kind())
+                                   : storage::topics::config_entry(request.kind(), request.name())};
+  if (wants_status(request)) {
+    messages::ConfigEntries found;
+    storage::read_config_entries(txn, request.kind(), request.name(), found);
+    storage::api_gateway_reader gateways(txn);
+    for (auto& entry : *found.mutable_entries())
+      gateways.add_status(entry);
+    for (auto& topic : gateways.topics())
+      topics.insert(std::move(topic));
+  }
+  return {.topics = {topics.begin(), topics.end()}, .prefixes = {}};
 }
 
 std::uint64_t query<DiscoveryChainQuery>::run(const storage::read_transaction& txn,

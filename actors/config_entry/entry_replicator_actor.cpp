@@ -13,11 +13,11 @@ namespace {
 class entry_replicator final : public replicator {
  public:
   explicit entry_replicator(replicator_needs given)
-      : replicator(
-            std::move(given),
-            {.kind = "config-entries",
-             .gauges = {"config-entries"},
-             .permissions = "service:read and intention:read on all services, and mesh:read"}) {}
+      : replicator(std::move(given),
+                   {.kind = "config-entries",
+                    .gauges = {"config-entries"},
+                    .permissions = "service:read and intention:read on all services, and mesh:read "
+                                   "(mesh:write for inline certificates)"}) {}
 
  private:
   void reset() override { seen_ = 0; }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/request_rule.hpp"
+#include "messages/config_entry/api_gateway_query.pb.h"
 #include "messages/config_entry/config_entry.pb.h"
 #include "messages/config_entry/discovery_chain.pb.h"
 #include "messages/config_entry/gateway_services.pb.h"
@@ -38,9 +39,14 @@ struct rule<m::GatewayServicesQuery>
   static bool varies_by_caller(const m::GatewayServicesQuery& /*request*/) { return true; }
 };
 
+template <>
+struct rule<m::ApiGatewayQuery> : answered<m::ApiGatewayEntries, answerer::state_reader> {
+  static m::result<void> permit(const m::ApiGatewayQuery& request, const asking& who);
+};
+
 using config_entry_requests =
     request_list<m::ConfigEntriesQuery, m::DiscoveryChainQuery, m::ExportedServicesQuery,
-                 m::ServiceConfigQuery, m::GatewayServicesQuery>;
+                 m::ServiceConfigQuery, m::GatewayServicesQuery, m::ApiGatewayQuery>;
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::ConfigEntries& answer);
@@ -50,6 +56,9 @@ inline bool leave_visible(const caller& /*who*/, m::DiscoveryChains& /*answer*/)
   return false;
 }
 inline bool leave_visible(const caller& /*who*/, m::ServiceConfigEntries& /*answer*/) {
+  return false;
+}
+inline bool leave_visible(const caller& /*who*/, m::ApiGatewayEntries& /*answer*/) {
   return false;
 }
 inline bool leave_visible(const caller& /*who*/, m::ResolvedExports& /*answer*/) {

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "actors/proxy_config/api_gateway_builder.hpp"
 #include "actors/proxy_config/gateway_builders.hpp"
 #include "actors/proxy_config/jwt_inputs.hpp"
 #include "actors/proxy_config/missing_input.hpp"
@@ -69,6 +70,8 @@ std::optional<m::failure> add_for_kind(const agent_facts& agent, const m::ProxyC
     return add_ingress_inputs(agent, previous, watches, config);
   if (config.service().kind() == "terminating-gateway")
     return add_terminating_inputs(previous, watches, config);
+  if (config.service().kind() == "api-gateway")
+    return add_api_gateway_inputs(agent, previous, watches, config);
   if (!add_upstreams(agent, previous, watches, config))
     return m::failure{m::errc::unavailable, "waiting for the instances of its upstreams"};
   return std::nullopt;

@@ -10,9 +10,6 @@ bool add_jwt_providers(watch_source& watches, m::ProxyConfig& config) {
   add_provider_names(config.intentions(), names);
   for (const auto& service : config.terminated())
     add_provider_names(service.intentions(), names);
-  add_provider_names(config.api_gateway().gateway(), names);
-  for (const auto& route : config.api_gateway().http_routes())
-    add_provider_names(route, names);
   // No name would ask for all providers.
   names.erase("");
 

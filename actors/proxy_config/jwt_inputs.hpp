@@ -6,7 +6,7 @@
 
 namespace troupe::actors::proxy_config {
 
-// Adds those that its intentions, terminated services and API gateway name. One that is missing or
+// Adds those that its intentions and terminated services name. One that is missing or
 // cannot be read is left out, which denies. False: one is still being looked up.
 bool add_jwt_providers(watch_source& watches, m::ProxyConfig& config);
 

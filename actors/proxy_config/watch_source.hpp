@@ -7,6 +7,7 @@
 #include "messages/ca/connect.pb.h"
 #include "messages/ca/ingress_leaf.pb.h"
 #include "messages/catalog/catalog.pb.h"
+#include "messages/config_entry/api_gateway_query.pb.h"
 #include "messages/config_entry/config_entry.pb.h"
 #include "messages/config_entry/discovery_chain.pb.h"
 #include "messages/config_entry/gateway_services.pb.h"
@@ -24,7 +25,7 @@ using watch_request =
     std::variant<m::CaRootsQuery, m::LeafQuery, m::IntentionMatchQuery, m::ConfigEntriesQuery,
                  m::DiscoveryChainQuery, m::ServiceHealthQuery, m::PreparedQueryExecute,
                  m::IngressLeafQuery, m::GatewayServicesQuery, m::ServiceConfigQuery,
-                 m::ImpliedUpstreamsQuery>;
+                 m::ImpliedUpstreamsQuery, m::ApiGatewayQuery>;
 
 // With neither member, the first response has not arrived. A response outlasts later failures, but
 // not a denial.

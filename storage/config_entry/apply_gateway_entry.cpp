@@ -7,10 +7,12 @@
 
 #include <google/protobuf/util/message_differencer.h>
 
+#include "messages/config_entry/route_binding.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/catalog/virtual_ips.hpp"
 #include "storage/config_entry/gateway_links.hpp"
+#include "storage/config_entry/tables.hpp"
 
 namespace troupe::storage {
 
@@ -35,10 +37,19 @@ void retag_gateway_instances(apply_context& batch, const messages::TerminatingGa
   }
 }
 
+void touch_parent_gateways(apply_context& batch, const messages::ConfigEntry* route) {
+  if (route == nullptr)
+    return;
+  for (const auto& gateway : messages::config_entries::parent_gateways(*route))
+    batch.touch(topics::gateway_routes(gateway));
+}
+
 }  // namespace
 
 void apply_gateway_entry(apply_context& batch, const messages::ConfigEntry* before,
                          const messages::ConfigEntry* after) {
+  touch_parent_gateways(batch, before);
+  touch_parent_gateways(batch, after);
   const auto& either = after != nullptr ? *after : *before;
   if (either.has_ingress_gateway() || either.has_terminating_gateway())
     batch.bump(index_names::gateway_entries);

@@ -1,4 +1,4 @@
-// What follows in the state when the config entry of a gateway is written or deleted.
+// What follows in the state when the config entry of a gateway or route is written or deleted.
 #pragma once
 
 #include "messages/config_entry/config_entry.pb.h"

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/route_binding.hpp"
 #include "storage/config_entry/tables.hpp"
 
 namespace troupe::storage {
@@ -17,6 +18,8 @@ std::vector<std::string> link_keys(const messages::ConfigEntry& entry) {
   const auto kind = config_entries::kind_of(entry);
   const auto name = config_entries::name_of(entry);
   auto keys = config_entries::linked_services(entry);
+  for (auto& gateway : config_entries::parent_gateways(entry))
+    keys.push_back(std::move(gateway));
   for (auto& service : keys)
     service = config_link_table::key(service, kind, name);
   return keys;

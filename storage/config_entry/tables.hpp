@@ -26,7 +26,8 @@ struct config_entry_table {
   static std::string of_kind(std::string_view kind) { return key_prefix({kind}); }
 };
 
-// Which routers, splitters, resolvers and ingress gateways lead to a service: entry_links.hpp.
+// Which routers, splitters, resolvers and ingress gateways lead to a service, and which routes name
+// an API gateway: entry_links.hpp.
 struct config_link_table {
   static constexpr const char* name = "config_links";
   static constexpr std::size_t slot = 48;
@@ -58,6 +59,10 @@ inline std::string config_entries_of(std::string_view kind) {
 }
 inline std::string config_entry(std::string_view kind, std::string_view name) {
   return config_entries_of(kind) + "/" + folded(name);
+}
+// The routes that name an API gateway as their parent.
+inline std::string gateway_routes(std::string_view gateway) {
+  return "gateway_routes/" + folded(gateway);
 }
 
 }  // namespace topics

@@ -6,6 +6,8 @@
 // Only declared: a change to these does not rebuild all that holds a handle of the cache.
 namespace troupe::messages {
 // NOLINTBEGIN(readability-identifier-naming): Protobuf's names
+class ApiGatewayEntries;
+class ApiGatewayQuery;
 class DiscoveryChainQuery;
 class DiscoveryChains;
 class IntentionMatchQuery;
@@ -29,6 +31,7 @@ using request_cache_actor =
                      caf::replies_to<m::AclRightsQuery>::with<m::AclRights>,
                      caf::replies_to<m::DatacentersQuery>::with<m::Datacenters>,
                      caf::replies_to<m::ConfigEntriesQuery>::with<m::ConfigEntries>,
+                     caf::replies_to<m::ApiGatewayQuery>::with<m::ApiGatewayEntries>,
                      caf::replies_to<m::DiscoveryChainQuery>::with<m::DiscoveryChains>,
                      caf::replies_to<m::ServiceConfigQuery>::with<m::ServiceConfigEntries>,
                      caf::replies_to<m::IntentionMatchQuery>::with<m::IntentionMatches>,

@@ -34,8 +34,8 @@ namespace troupe::actors::cache {
 using cached_requests =
     request_list<m::ServicesQuery, m::ServiceNodesQuery, m::ServiceHealthQuery,
                  m::NodeServicesQuery, m::NodeChecksQuery, m::CaRootsQuery, m::AclRightsQuery,
-                 m::DatacentersQuery, m::ConfigEntriesQuery, m::DiscoveryChainQuery,
-                 m::ServiceConfigQuery, m::IntentionMatchQuery>;
+                 m::DatacentersQuery, m::ConfigEntriesQuery, m::ApiGatewayQuery,
+                 m::DiscoveryChainQuery, m::ServiceConfigQuery, m::IntentionMatchQuery>;
 
 struct request_cache_needs {
   router_actor router;     // of the same io_thread

@@ -212,7 +212,9 @@ std::vector<command> config_commands() {
       {"config write", "Create or update a config entry", "[options] FILE",
        "Writes the config entry in an HCL or JSON file; - reads standard input. Supported kinds: "
        "service-defaults, proxy-defaults, service-router, service-splitter, service-resolver, "
-       "service-intentions, ingress-gateway, terminating-gateway, exported-services and mesh.",
+       "service-intentions, ingress-gateway, terminating-gateway, api-gateway, http-route, "
+       "tcp-route, inline-certificate, file-system-certificate, jwt-provider, exported-services "
+       "and mesh.",
        "$0 config write web.hcl\n$0 config write -cas -modify-index=123 web.hcl", write_entry},
       {"config delete", "Delete a config entry", "[options]",
        "Deletes the config entry given by -kind and -name, or by -filename.",

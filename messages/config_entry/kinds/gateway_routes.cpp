@@ -1,6 +1,7 @@
 #include "messages/config_entry/kinds/gateway_routes.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <initializer_list>
 #include <limits>
@@ -63,8 +64,10 @@ std::string validate_match_regex(const std::string& pattern) {
 
 std::string validate_named_match(const HttpNamedMatch& match,
                                  std::initializer_list<std::string_view> types) {
-  if (match.name().empty() || has_space_or_control(match.name()))
-    return "Name is required, without spaces or control characters";
+  constexpr std::size_t envoy_name_bytes_max = 1024;
+  if (match.name().empty() || match.name().size() > envoy_name_bytes_max ||
+      has_space_or_control(match.name()))
+    return "Name is required: at most 1024 bytes, without spaces or control characters";
   if (match.match().empty())
     return fmt::format("Match is required: one of {}", fmt::join(types, ", "));
   if (match.value().empty() && (match.match() == "prefix" || match.match() == "suffix"))

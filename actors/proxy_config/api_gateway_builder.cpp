@@ -1,0 +1,119 @@
+#include "actors/proxy_config/api_gateway_builder.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "actors/proxy_config/upstream_builder.hpp"
+#include "messages/config_entry/route_binding.hpp"
+#include "messages/failure_text.hpp"
+
+namespace troupe::actors::proxy_config {
+
+namespace {
+
+// The services that a gateway's routes lead to, each built once.
+class route_backends {
+ public:
+  route_backends(const upstream_origin& origin, const m::ProxyConfig& previous,
+                 const m::NodeService& gateway, watch_source& watches)
+      : origin_(origin), previous_(previous), gateway_(gateway), watches_(watches) {}
+
+  // Replaces each route that is not ready by its previous version, if any. False: there was one.
+  template <class Routes>
+  bool keep_ready(Routes& routes, const Routes& before) {
+    bool is_complete = true;
+    Routes ready;
+    for (auto& route : routes) {
+      if (use_backends_of(route)) {
+        *ready.Add() = std::move(route);
+        continue;
+      }
+      is_complete = false;
+      const auto old = std::ranges::find_if(
+          before, [&](const auto& each) { return each.name() == route.name(); });
+      if (old != before.end() && use_backends_of(*old))
+        *ready.Add() = *old;
+    }
+    routes.Swap(&ready);
+    return is_complete;
+  }
+
+  void move_into(m::ProxyConfig& config) {
+    for (auto& [name, upstream] : built_) {
+      if (upstream && used_.contains(name))
+        *config.add_upstreams() = *std::move(upstream);
+    }
+  }
+
+ private:
+  template <class Route>
+  bool use_backends_of(const Route& route) {
+    const auto services = m::config_entries::backends_of(route);
+    bool is_ready = true;
+    for (const auto& service : services)
+      is_ready = build(service) && is_ready;  // all lookups start at once
+    if (is_ready)
+      used_.insert(services.begin(), services.end());
+    return is_ready;
+  }
+
+  bool build(const std::string& service) {
+    const auto [slot, is_new] = built_.try_emplace(service);
+    auto& upstream = slot->second;
+    if (!is_new)
+      return upstream.has_value();
+    m::Upstream definition;
+    definition.set_destination_name(service);
+    *definition.mutable_mesh_gateway() = gateway_.proxy().mesh_gateway();
+    if (build_upstream(definition, origin_, watches_, upstream.emplace()))
+      return true;
+    const auto& before = previous_.upstreams();
+    const auto kept = std::ranges::find(before, service, &m::ProxyUpstream::name);
+    upstream = kept == before.end() ? std::nullopt : std::optional(*kept);
+    return upstream.has_value();
+  }
+
+  const upstream_origin& origin_;
+  const m::ProxyConfig& previous_;
+  const m::NodeService& gateway_;
+  watch_source& watches_;
+  std::map<std::string, std::optional<m::ProxyUpstream>> built_;  // unset: still being looked up
+  std::set<std::string> used_;
+};
+
+}  // namespace
+
+std::optional<m::failure> add_api_gateway_inputs(const agent_facts& agent,
+                                                 const m::ProxyConfig* previous,
+                                                 watch_source& watches, m::ProxyConfig& config) {
+  m::ApiGatewayQuery query;
+  query.set_gateway(config.service().service());
+  const auto [found, failure] = watches.get<m::ApiGatewayEntries>(std::move(query));
+  if (found == nullptr) {
+    if (failure != nullptr && failure->code == m::errc::forbidden)
+      return *failure;
+    return m::failure{m::errc::unavailable,
+                      "waiting for its config entries" +
+                          (failure != nullptr ? ": " + m::text_of(*failure) : std::string())};
+  }
+  m::config_entries::add_gateway_entries(found->entries(), config);
+
+  const auto& before = previous != nullptr ? *previous : m::ProxyConfig::default_instance();
+  const upstream_origin origin{agent.datacenter, agent.node, config.trust_domain()};
+  route_backends backends(origin, before, config.service(), watches);
+  auto& own = *config.mutable_api_gateway();
+  const bool has_http =
+      backends.keep_ready(*own.mutable_http_routes(), before.api_gateway().http_routes());
+  const bool has_tcp =
+      backends.keep_ready(*own.mutable_tcp_routes(), before.api_gateway().tcp_routes());
+  if (previous == nullptr && !(has_http && has_tcp))
+    return m::failure{m::errc::unavailable, "waiting for the services of its routes"};
+  backends.move_into(config);
+  return std::nullopt;
+}
+
+}  // namespace troupe::actors::proxy_config
