@@ -66,7 +66,7 @@ class other_names {
       if (!next.ends_with(name[depth]))
         next += name[depth];
     }
-    alternatives all{R"([^\x00- /\x7f-\x{10ffff})", 5 + (2 * next.size())};
+    alternatives all{"[^[:^graph:]/", 5 + (2 * next.size())};
     for (const char c : next)
       all.pattern += fmt::format("\\x{:02x}\\x{:02x}", int{c}, int{upper_case_of(c)});
     all.pattern += is_name ? "]" : "]|$";

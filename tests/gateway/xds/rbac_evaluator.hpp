@@ -25,7 +25,8 @@ struct request {
 
 inline const RE2& compiled(const std::string& pattern) {
   static std::map<std::string, RE2> cache;
-  return cache.try_emplace(pattern, pattern).first->second;
+  // Envoy 1.40 compiles patterns as Latin-1, older versions as UTF-8.
+  return cache.try_emplace(pattern, pattern, RE2::Latin1).first->second;
 }
 
 inline bool matches(const string_matcher& matcher, const std::string& given) {
