@@ -2,6 +2,7 @@
 
 import collections
 import concurrent.futures
+import contextlib
 import json
 import socket
 import threading
@@ -75,6 +76,7 @@ def test_a_router_matches_rewrites_retries_and_times_out(envoys, agents):
     reply = reaches(port, admin, "/admin/users?all=1", headers={"x-set": "old", "x-drop": "1"})
     assert (reply.path, reply.headers["x-by"], reply.received["x-set"]) == ("/users?all=1", "a", "100% HTTP/1.1")
     assert reply.received["x-add"] == "b" and "x-drop" not in reply.received
+    wait_for(lambda: "does not accept this change of the header" in agent.log_text(), what="a warning about Host")
     for application, request in [
         (back, ("/administration",)),
         (admin, ("/exact", "PUT")),
@@ -231,10 +233,17 @@ def test_grpc_calls_and_streams_outlast_a_timeout_that_a_route_turns_off(envoys,
     entry(agent, "service-router", "back", Routes=[route({"PathRegex": "/test.Api/(Watch|Echo|Fail)"}, RequestTimeout="-1s")])
     envoys.service(agent, "back", proxy={"LocalServicePort": local, "Config": {"local_request_timeout_ms": 0}})
     port = envoys.service(agent, "front", ["back"]).to["back"]
-    answered_with(415, port)  # the gRPC server's response to plain HTTP
+
+    def echoed():
+        with contextlib.suppress(grpc.RpcError):
+            return list(channel.stream_stream("/test.Api/Echo")(iter([b"a", b"b"]), timeout=30, wait_for_ready=True))
+        return None
+
     try:
-        with grpc.insecure_channel(f"{HOST}:{port}", [("grpc.enable_http_proxy", 0)]) as channel:
-            assert list(channel.stream_stream("/test.Api/Echo")(iter([b"a", b"b"]), timeout=30)) == [b"a", b"b"]
+        with grpc.insecure_channel(
+            f"{HOST}:{port}", [("grpc.enable_http_proxy", 0), ("grpc.initial_reconnect_backoff_ms", 100)]
+        ) as channel:
+            assert wait_for(echoed, seconds=30, what="a gRPC call") == [b"a", b"b"]
             with pytest.raises(grpc.RpcError, match="in the trailers"):
                 channel.unary_unary("/test.Api/Fail")(b"", timeout=30)
             stream = channel.unary_stream("/test.Api/Watch")(b"now", timeout=60)

@@ -130,6 +130,7 @@ class EnvoyMesh(Mesh):
         path = self.folder / f"{name}.bootstrap.json"
         path.write_text(bootstrap)
         command = [ENVOY, "-c", path, "--concurrency", "1", "--disable-hot-restart", "--drain-time-s", "1", "-l", "warn"]
+        command += ["--file-flush-interval-msec", "100"]
         with open(self.folder / f"{name}.log", "ab") as log:
             self.processes.append(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
         return self.processes[-1]

@@ -6,6 +6,7 @@
 #include "gateway/xds/bootstrap/bootstrap_template.hpp"
 #include "gateway/xds/bootstrap/static_resources.hpp"
 #include "gateway/xds/bootstrap/stats_tags.hpp"
+#include "gateway/xds/resources/envoy_values.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -35,6 +36,19 @@ array all_stats_sinks(const bootstrap_config& config) {
   return sinks;
 }
 
+// A stray % would keep Envoy from starting.
+void escape_format_strings(boost::json::value& format) {
+  if (auto* text = format.if_string()) {
+    *text = values::escape_stray_percents(std::string(*text));
+  } else if (auto* members = format.if_object()) {
+    for (auto& member : *members)
+      escape_format_strings(member.value());
+  } else if (auto* items = format.if_array()) {
+    for (auto& item : *items)
+      escape_format_strings(item);
+  }
+}
+
 // -admin-access-log-path, or else the proxy's AccessLogs.
 messages::result<array> admin_access_logs(const bootstrap_input& input) {
   const auto setting = [&input](const char* name) {
@@ -57,8 +71,10 @@ messages::result<array> admin_access_logs(const bootstrap_input& input) {
     if (!parsed)
       return messages::failure{parsed.error().code,
                                "Invalid AccessLogs.JSONFormat: " + parsed.error().detail};
+    escape_format_strings(*parsed);
     fields["log_format"] = member_json("json_format", *std::move(parsed));
-  } else if (const auto text = setting("TextFormat"); !text.empty()) {
+  } else if (const auto text = values::escape_stray_percents(setting("TextFormat"));
+             !text.empty()) {
     const boost::json::string line(text.ends_with('\n') ? text : text + '\n');
     fields["log_format"] = member_json("text_format_source", member_json("inline_string", line));
   }
