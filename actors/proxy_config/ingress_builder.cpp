@@ -25,7 +25,7 @@ bool expand_wildcard(watch_source& watches, m::IngressListener& listener, m::Pro
   const auto found = std::ranges::find(services, "*", &m::IngressService::name);
   if (found == services.end())
     return true;
-  const auto wildcard = *found;
+  const auto wildcard = std::move(*found);
   services.erase(found);
   const auto [links, failure] = watch_links(config.service().service(), watches);
   if (links == nullptr) {

@@ -1,16 +1,16 @@
 #include "gateway/xds/resources/gateway_addresses.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <cmath>
 #include <cstdint>
-#include <optional>
 #include <set>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
 #include <fmt/core.h>
 
+#include "gateway/xds/resources/envoy_values.hpp"
+#include "gateway/xds/resources/opaque_config.hpp"
 #include "messages/go_compat/go_flags.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/network/ip_address.hpp"
@@ -23,62 +23,25 @@ namespace {
 using google::protobuf::Struct;
 using google::protobuf::Value;
 
-// As Consul reads them: keys without case, numbers and booleans also in quotes.
-class gateway_options {
- public:
-  gateway_options(const Struct& config, resource_set& out) : config_(config), out_(out) {}
+// Each key "envoy_gateway_..." also has an older name.
+const Value* find_gateway_key(const opaque_config& options, std::string_view suffix) {
+  const auto* value = options.find(fmt::format("envoy_gateway_{}", suffix));
+  return value != nullptr ? value : options.find(fmt::format("envoy_mesh_gateway_{}", suffix));
+}
 
-  const Value* find(const std::string& key) const {
-    const std::string prefix = "envoy_gateway_";
-    const auto alias =
-        key.starts_with(prefix) ? "envoy_mesh_gateway_" + key.substr(prefix.size()) : key;
-    for (const auto& wanted : {key, alias}) {
-      for (const auto& [name, value] : config_.fields()) {
-        if (m::folded(name) == wanted && !value.has_null_value())
-          return &value;
-      }
-    }
-    return nullptr;
-  }
-
-  std::string text(const std::string& key) const {
-    const auto* value = find(key);
-    return value == nullptr ? std::string() : value->string_value();
-  }
-
-  bool flag(const std::string& key, bool if_invalid) const {
-    const auto* value = find(key);
-    if (value == nullptr || value->has_bool_value())
-      return value != nullptr && value->bool_value();
-    if (value->has_number_value())
-      return value->number_value() != 0;
-    const auto parsed = m::parse_go_bool(value->string_value());
-    if (!parsed)
-      out_.warn(fmt::format("Config.{} must be true or false; it counts as {}", key, if_invalid));
-    return parsed.value_or(if_invalid);
-  }
-
-  // 0: not set.
-  std::uint32_t number(const std::string& key) const {
-    const auto* value = find(key);
-    if (value == nullptr)
-      return 0;
-    const double given = value->number_value();
-    if (value->has_number_value() && given >= 0 && given <= INT32_MAX && given == std::floor(given))
-      return static_cast<std::uint32_t>(given);
-    const auto& digits = value->string_value();
-    std::int32_t parsed = 0;
-    const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), parsed);
-    if (read.ec == std::errc{} && read.ptr == digits.data() + digits.size() && parsed >= 0)
-      return static_cast<std::uint32_t>(parsed);
-    out_.warn(fmt::format("Config: {} must be a whole number; it is ignored", key));
-    return 0;
-  }
-
- private:
-  const Struct& config_;
-  resource_set& out_;
-};
+bool gateway_flag(const opaque_config& options, std::string_view suffix, bool if_invalid,
+                  resource_set& out) {
+  const auto* value = find_gateway_key(options, suffix);
+  if (value == nullptr || value->has_bool_value())
+    return value != nullptr && value->bool_value();
+  if (value->has_number_value())
+    return value->number_value() != 0;
+  const auto parsed = m::parse_go_bool(value->string_value());
+  if (!parsed)
+    out.warn(fmt::format("Config key \"envoy_gateway_{}\" must be true or false; it counts as {}",
+                         suffix, if_invalid));
+  return parsed.value_or(if_invalid);
+}
 
 // HCL blocks arrive as lists of objects.
 Struct merged_blocks(const Value& value) {
@@ -89,18 +52,18 @@ Struct merged_blocks(const Value& value) {
 }
 
 std::vector<gateway_address> wanted_addresses(const m::NodeService& service, resource_set& out) {
-  const gateway_options options(service.proxy().config(), out);
+  const opaque_config options(service.proxy().config());
   std::vector<gateway_address> all;
-  if (!options.flag("envoy_gateway_no_default_bind", true))
+  if (!gateway_flag(options, "no_default_bind", true, out))
     all.push_back(
         {"default", service.address().empty() ? "0.0.0.0" : service.address(), service.port()});
-  if (options.flag("envoy_gateway_bind_tagged_addresses", false)) {
+  if (gateway_flag(options, "bind_tagged_addresses", false, out)) {
     for (const auto& [name, tagged] : service.tagged_addresses()) {
       if (!name.starts_with("consul-virtual"))
         all.push_back({name, tagged.address(), tagged.port()});
     }
   }
-  const auto* more = options.find("envoy_gateway_bind_addresses");
+  const auto* more = find_gateway_key(options, "bind_addresses");
   if (more == nullptr)
     return all;
   if (!more->has_struct_value() && !more->has_list_value())
@@ -108,15 +71,14 @@ std::vector<gateway_address> wanted_addresses(const m::NodeService& service, res
   const auto named = merged_blocks(*more);
   for (const auto& [name, value] : named.fields()) {
     const auto fields = merged_blocks(value);
-    const gateway_options one(fields, out);
-    all.push_back({name, one.text("address"), static_cast<int>(one.number("port"))});
+    const opaque_config one(fields);
+    all.push_back({name, one.text("address"), static_cast<int>(one.number("port").value_or(0))});
   }
   return all;
 }
 
 // Envoy's logical DNS takes exactly one host name.
-void set_dns_discovery(const gateway_options& options, cluster_message& cluster,
-                       resource_set& out) {
+void set_dns_discovery(const opaque_config& options, cluster_message& cluster, resource_set& out) {
   const auto wanted = m::folded(options.text("envoy_dns_discovery_type"));
   if (!wanted.empty() && wanted != "logical_dns" && wanted != "strict_dns")
     out.warn("Config.envoy_dns_discovery_type must be logical_dns or strict_dns; it is ignored");
@@ -129,15 +91,17 @@ void set_dns_discovery(const gateway_options& options, cluster_message& cluster,
                                                     : cluster_message::STRICT_DNS);
 }
 
-void set_gateway_keepalive(const gateway_options& options, cluster_message& cluster) {
-  if (!options.flag("envoy_gateway_remote_tcp_enable_keepalive", false))
+void set_gateway_keepalive(const opaque_config& options, cluster_message& cluster,
+                           resource_set& out) {
+  if (!gateway_flag(options, "remote_tcp_enable_keepalive", false, out))
     return;
   auto& keepalive = *cluster.mutable_upstream_connection_options()->mutable_tcp_keepalive();
-  if (const auto time = options.number("envoy_gateway_remote_tcp_keepalive_time"))
+  if (const auto time = options.number("envoy_gateway_remote_tcp_keepalive_time").value_or(0))
     keepalive.mutable_keepalive_time()->set_value(time);
-  if (const auto interval = options.number("envoy_gateway_remote_tcp_keepalive_interval"))
+  if (const auto interval =
+          options.number("envoy_gateway_remote_tcp_keepalive_interval").value_or(0))
     keepalive.mutable_keepalive_interval()->set_value(interval);
-  if (const auto probes = options.number("envoy_gateway_remote_tcp_keepalive_probes"))
+  if (const auto probes = options.number("envoy_gateway_remote_tcp_keepalive_probes").value_or(0))
     keepalive.mutable_keepalive_probes()->set_value(probes);
 }
 
@@ -174,16 +138,13 @@ std::vector<std::string> bind_hosts_of(const m::ProxyConfig& config, resource_se
 cluster_message make_gateway_cluster(const m::ProxyConfig& config, const std::string& name,
                                      const m::ProxyTarget& target, const std::string& protocol,
                                      resource_set& out) {
-  const gateway_options options(config.service().proxy().config(), out);
+  const opaque_config options(config.service().proxy().config());
   auto cluster = make_cluster(name, target, protocol, out);
-  if (target.connect_timeout() <= 0) {
-    const auto given = options.number("connect_timeout_ms");
-    const auto ms = given > 0 ? given : 5'000;
-    cluster.mutable_connect_timeout()->set_seconds(ms / 1'000);
-    cluster.mutable_connect_timeout()->set_nanos(static_cast<std::int32_t>(ms % 1'000 * 1'000'000));
-  }
+  if (const auto ms = options.number("connect_timeout_ms").value_or(0);
+      ms > 0 && target.connect_timeout() <= 0)
+    values::set_duration(ms * values::ns_per_ms, *cluster.mutable_connect_timeout());
   set_dns_discovery(options, cluster, out);
-  set_gateway_keepalive(options, cluster);
+  set_gateway_keepalive(options, cluster, out);
   return cluster;
 }
 
