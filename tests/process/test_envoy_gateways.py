@@ -62,7 +62,8 @@ def test_ingress_gateway(agents, envoys):
     web, shop, hidden = (behind_builtin(envoys, agent, name) for name in ("web", "shop", "hidden"))
     db = behind_builtin(envoys, agent, "db", "tcp")
     intentions(agent, "*", {"edge": "allow"})
-    token = token_for(agent, rules(write=["edge"], read=["web", "shop", "db"]))["SecretID"]
+    readable = [name + suffix for name in ("web", "shop", "db") for suffix in ("", "-sidecar-proxy")]
+    token = token_for(agent, rules(write=["edge"], read=readable))["SecretID"]
     more = {"envoy_gateway_bind_addresses": {"second": {"address": "127.0.0.2", "port": 1}}}
     envoys.gateway(agent, "ingress", "edge", token, Proxy={"Config": more})
     wait_for(lambda: "LIVE" in envoys.admin("edge", "/ready"), seconds=30, what="a start without an entry")

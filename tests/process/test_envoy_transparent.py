@@ -102,7 +102,7 @@ def test_intentions_imply_upstreams(agents, envoys, outbound_port):
     assert limits() == {"db": 22, "pod": 21}
     intentions(agent, "other", {"*": "allow"})
     leads_to(other, greeted, virtual_ip(agent, "other"), 80)
-    api(agent, "PUT", "internal/service-virtual-ip", {"ServiceName": "db", "ManualVIPs": ["127.77.2.1"]})
+    api(agent, "PUT", "internal/service-virtual-ip", {"Service": "db", "ManualVIPs": ["127.77.2.1"]})
     leads_to(db, greeted, "127.77.2.1", 5432)
 
     internet = unmeshed(envoys, "internet")
