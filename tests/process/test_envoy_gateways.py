@@ -177,6 +177,20 @@ def test_ingress_certificates_from_an_sds_server(agents, envoys, tmp_path):
         server.stop(0)
 
 
+def test_external_sni_needs_envoy(agents, envoys):
+    agent, port = xds_agent(agents), free_port()
+    db = behind_builtin(envoys, agent, "db", "tcp")
+    entry(agent, "service-defaults", "db", ExternalSNI="db.example")
+    entry(agent, "ingress-gateway", "edge", Listeners=[{"Port": port, "Services": [{"Name": "db"}]}])
+    envoys.gateway(agent, "ingress", "edge")
+    small = behind_builtin(envoys, agent, "small", "tcp", to=["db"])
+    served_by(port, db)
+    assert dumped_clusters(envoys, "edge")[0]["cluster"]["transport_socket"]["typed_config"]["sni"] == "db.example"
+    wait_for(lambda: "ready to serve" in envoys.log_of(small), what="the built-in proxy")
+    refused(small.to["db"], db)
+    assert "ExternalSNI, which needs Envoy" in envoys.log_of(small)
+
+
 def outside(envoys, agent, name, handler=None, address=HOST, **fields):
     """An application without a sidecar."""
     application = Application(fields.pop("ID", name))
