@@ -36,7 +36,7 @@ def all_jobs(slots, with_tidy):
     half, quarter = max(1, slots // 2), max(1, slots // 4)
     fault_workers = max(1, slots * 3 // 8)
     faults = {"section": "faults", "arguments": [TESTS / "faults"], "as_root": True}
-    process = {"section": "process", "needs": ("python", "seaweedfs")}
+    process = {"section": "process", "needs": ("python", "seaweedfs", "kubernetes")}
     official = ["python3", TESTS / "clients/official/run.py", os.environ["TROUPE"], f"--jobs={quarter}"]
     plugged_path = {"PATH": f"{BUILD / 'plugged'}:{os.environ['PATH']}"}
     return [
