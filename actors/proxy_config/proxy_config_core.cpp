@@ -8,6 +8,8 @@
 #include "actors/rpc/cache/request_key.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/mesh/proxy_targets.hpp"
+#include "messages/mesh/proxy_update.pb.h"
 #include "messages/mesh/proxyless.hpp"
 
 namespace troupe::actors::proxy_config {
@@ -19,6 +21,10 @@ std::string sized(const std::string& part) {
 }
 
 }  // namespace
+
+bool have_same_shape(std::string_view version, std::string_view other) {
+  return version.substr(0, version.rfind('-')) == other.substr(0, other.rfind('-'));
+}
 
 m::failure unknown_proxy(const std::string& proxy_id) {
   return {m::errc::not_found,
@@ -155,10 +161,8 @@ void proxy_config_core::rebuild(subscriber_id id, time_point now) {
   if (!built) {
     entry.config = nullptr;
     entry.missing = built.error();
-  } else if (auto content = cache::request_key(*built); !entry.config || content != entry.content) {
-    built->set_version(fmt::format("{}-{}", epoch_, builds_));
-    entry.config = std::make_shared<const m::ProxyConfig>(*std::move(built));
-    entry.content = std::move(content);
+  } else {
+    keep_if_changed(entry, *std::move(built));
   }
   const bool is_refused = !entry.config && entry.missing.code != m::errc::unavailable;
   for (const auto waiting : std::set(entry.waiters)) {
@@ -168,6 +172,37 @@ void proxy_config_core::rebuild(subscriber_id id, time_point now) {
   // The next query starts afresh: its token may have been granted what it lacked.
   if (is_refused)
     drop(id);
+}
+
+void proxy_config_core::keep_if_changed(proxy& entry, m::ProxyConfig built) {
+  const auto targets = m::targets_in_order(built);
+  m::ProxyUpdate apart;
+  const auto swap_endpoints = [&] {
+    int at = 0;
+    for (const auto& each : targets) {
+      auto& other = at < apart.targets_size() ? *apart.mutable_targets(at) : *apart.add_targets();
+      ++at;
+      built.mutable_upstreams(each.upstream)
+          ->mutable_targets()
+          ->at(*each.id)
+          .mutable_endpoints()
+          ->Swap(other.mutable_endpoints());
+    }
+  };
+  swap_endpoints();
+  auto shape = cache::request_key(built);
+  auto endpoints = apart.SerializeAsString();
+  swap_endpoints();
+  if (!entry.config || shape != entry.shape) {
+    entry.shape = std::move(shape);
+    entry.shape.shrink_to_fit();
+    entry.shape_build = builds_;
+  } else if (endpoints == entry.endpoints) {
+    return;
+  }
+  entry.endpoints = std::move(endpoints);
+  built.set_version(fmt::format("{}-{}-{}", epoch_, entry.shape_build, builds_));
+  entry.config = std::make_shared<const m::ProxyConfig>(std::move(built));
 }
 
 void proxy_config_core::keep_watches(subscriber_id id, std::set<watch_id> wanted) {

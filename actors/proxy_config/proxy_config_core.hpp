@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -71,7 +72,9 @@ class proxy_config_core {
     std::optional<m::NodeService> record;
     std::set<watch_id> watches;
     config_ptr config;
-    std::string content;  // of `config`, without its version
+    std::string shape;  // `config` without its version and its upstreams' endpoints
+    std::string endpoints;
+    std::uint64_t shape_build = 0;
     m::failure missing{m::errc::unavailable, "waiting for the proxy's registration"};
     std::set<query_id> waiters;
     time_point expires;  // without waiters
@@ -84,6 +87,7 @@ class proxy_config_core {
   class recording_source;
 
   void rebuild(subscriber_id id, time_point now);
+  void keep_if_changed(proxy& entry, m::ProxyConfig built);
   void keep_watches(subscriber_id id, std::set<watch_id> wanted);
   void respond(query_id id, time_point now);
   void end_wait(query_id id, time_point now);
@@ -104,6 +108,9 @@ class proxy_config_core {
   subscriber_id last_built_ = 0;
   std::uint64_t builds_ = 0;
 };
+
+// Whether the configurations of these versions differ in their upstreams' endpoints at most.
+bool have_same_shape(std::string_view version, std::string_view other);
 
 m::failure unknown_proxy(const std::string& proxy_id);
 

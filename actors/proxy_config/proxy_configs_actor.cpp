@@ -29,6 +29,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/telemetry/metrics.hpp"
+#include "messages/mesh/proxy_targets.hpp"
 #include "messages/mesh/proxyless.hpp"
 
 namespace troupe::actors::proxy_config {
@@ -67,6 +68,18 @@ watch_response to_watch_response(Response& response) {
   return {std::make_shared<const Response>(std::move(response)), index};
 }
 
+m::ProxyUpdate update_since(const std::string& version, const m::ProxyConfig& config) {
+  m::ProxyUpdate update;
+  update.set_version(config.version());
+  if (!have_same_shape(version, config.version())) {
+    *update.mutable_config() = config;
+    return update;
+  }
+  for (const auto& each : m::targets_in_order(config))
+    *update.add_targets()->mutable_endpoints() = each.target->endpoints();
+  return update;
+}
+
 class proxy_configs final : public io_actor<proxy_configs_actor> {
  public:
   proxy_configs(caf::actor_config& config, io_thread& thread, proxy_configs_needs needs)
@@ -81,6 +94,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     return {
         // From the gateway, and from the hosted sidecars.
         [this](m::ProxyConfigQuery& query) { return on_query(query); },
+        // From the xDS streams.
+        [this](m::ProxyUpdateQuery& query) { return on_update_query(query); },
         [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
         // From the local registry.
         [this](const m::LocalProxies& changes) {
@@ -99,7 +114,25 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   }
 
  private:
-  using promise = caf::typed_response_promise<m::ProxyConfigs>;
+  struct promise {
+    std::variant<caf::typed_response_promise<m::ProxyConfigs>,
+                 caf::typed_response_promise<m::ProxyUpdate>>
+        to;
+    std::string patchable_version = {};  // empty: the whole configuration is wanted
+
+    void deliver(const caf::error& why) {
+      std::visit([&why](auto& each) { each.deliver(why); }, to);
+    }
+    void deliver(const m::ProxyConfig& config) {
+      if (to.index() == 1) {
+        std::get<1>(to).deliver(update_since(patchable_version, config));
+        return;
+      }
+      m::ProxyConfigs reply;
+      *reply.mutable_config() = config;
+      std::get<0>(to).deliver(std::move(reply));
+    }
+  };
   struct open_query {
     promise response;
     m::RequestContext caller;
@@ -107,13 +140,24 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
 
   caf::result<m::ProxyConfigs> on_query(m::ProxyConfigQuery& query) {
     auto response = make_response_promise<m::ProxyConfigs>();
+    find_record(query, {response});
+    return response;
+  }
+
+  caf::result<m::ProxyUpdate> on_update_query(m::ProxyUpdateQuery& update) {
+    auto response = make_response_promise<m::ProxyUpdate>();
+    find_record(*update.mutable_query(),
+                {response, update.takes_endpoints() ? update.query().hash() : std::string()});
+    return response;
+  }
+
+  void find_record(m::ProxyConfigQuery& query, promise response) {
     const auto* record =
         query.has_service() ? &query.service() : core_.find_local(query.proxy_id());
     if (record != nullptr)
       admit(query, *record, response);
     else
-      ask_registry(query, response);
-    return response;
+      ask_registry(query, std::move(response));
   }
 
   // The registry reports a new proxy only with its central configuration, so it may be on its way.
@@ -126,7 +170,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     lookup.set_service_id(query.proxy_id());
     request(needs_.registry, caf::infinite, std::move(lookup))
         .then(
-            [this, query, response](const m::LocalService& found) mutable {
+            [this, query = query, response](const m::LocalService& found) mutable {
               const auto& kind = found.service().kind();
               m::NodeService record;
               record.set_kind(kind);
@@ -152,7 +196,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     return allowed ? allowed : unless_outage(allowed.error());
   }
 
-  void admit(const m::ProxyConfigQuery& query, const m::NodeService& proxy, promise& response) {
+  void admit(m::ProxyConfigQuery& query, const m::NodeService& proxy, promise& response) {
     const auto& caller = query.context();
     if (const auto allowed = may_act_for(caller, proxy); !allowed) {
       response.deliver(to_caf(allowed.error()));
@@ -166,7 +210,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     core_.ask({.id = id,
                .token = caller.token(),
                .proxy_id = query.proxy_id(),
-               .record = query.has_service() ? std::optional(query.service()) : std::nullopt,
+               .record = query.has_service() ? std::optional(std::move(*query.mutable_service()))
+                                             : std::nullopt,
                .version = query.hash(),
                .deadline = now() + until_expiry(needs_.access, caller, wait)},
               now());
@@ -213,9 +258,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
       response.deliver(to_caf(allowed.error()));
       return;
     }
-    m::ProxyConfigs reply;
-    *reply.mutable_config() = **config;
-    response.deliver(std::move(reply));
+    response.deliver(**config);
   }
 
   void carry_out() {

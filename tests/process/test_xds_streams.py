@@ -154,6 +154,20 @@ def test_a_stream_is_sent_only_what_has_changed(agents, streams):
     assert {each.type_url for each in stream.responses} == {ENDPOINTS}
     assert agent.log_text().count("no_such_key") == 1
 
+    # Only endpoints are rebuilt then, with the result of a full build. But a host name changes the cluster.
+    entry(agent, "service-resolver", "db", Failover={"*": {"Service": "spare"}})
+    wait_for(lambda: len(stream.has[CLUSTERS]) == 4)
+    register_proxy(agent, "spare", 1004)
+    wait_for(lambda: stream.ports() == {1003, 1004})
+    fresh = streams(agent, "web-proxy")
+    wait_for(lambda: fresh.versions(ENDPOINTS).items() <= stream.versions(ENDPOINTS).items() and fresh.ports() == {1003, 1004})
+    api(agent, "PUT", "agent/service/register", {"Name": "spare-proxy", "Address": "localhost", **proxy_record("spare", 1004)})
+    wait_for(lambda: any(b"localhost" in row.resource.value for row in stream.has[CLUSTERS].values()))
+    api(agent, "DELETE", "config/service-resolver/db")
+    wait_for(lambda: len(stream.has[CLUSTERS]) == 2 and len(stream.has[ENDPOINTS]) == 1)
+    fresh.close()
+    in_sync(agent, "web-proxy")
+
     agent.kill()
     agent.start()
     again = streams(agent, "web-proxy", known=stream.has)

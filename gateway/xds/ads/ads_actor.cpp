@@ -142,7 +142,7 @@ class ads final : public actors::io_actor<ads_handle> {
   struct due_build {
     stream_id id = 0;
     std::uint64_t ticket = 0;
-    m::ProxyConfigs found;
+    m::ProxyUpdate found;
   };
 
   caf::result<m::XdsStatus> on_status(const m::XdsStatusQuery& query) {
@@ -377,7 +377,9 @@ class ads final : public actors::io_actor<ads_handle> {
       cancel(needs_.configs, entry.ticket);
     entry.phase = stage::following;
     entry.ticket = ++last_ticket_;
-    m::ProxyConfigQuery query;
+    m::ProxyUpdateQuery update;
+    update.set_takes_endpoints(entry.stream.takes_endpoints());
+    auto& query = *update.mutable_query();
     query.mutable_context()->set_token(entry.token);
     query.mutable_context()->set_ticket(entry.ticket);
     query.set_hash(entry.version);
@@ -385,9 +387,9 @@ class ads final : public actors::io_actor<ads_handle> {
       *query.mutable_service() = *entry.record;
     else
       query.set_proxy_id(entry.stream.client().id);
-    request(needs_.configs, caf::infinite, std::move(query))
+    request(needs_.configs, caf::infinite, std::move(update))
         .then(
-            [this, id, ticket = entry.ticket](m::ProxyConfigs& found) {
+            [this, id, ticket = entry.ticket](m::ProxyUpdate& found) {
               builds_.push_back({id, ticket, std::move(found)});
               once(is_build_due_, 0s, &ads::build_some);
             },
@@ -406,10 +408,13 @@ class ads final : public actors::io_actor<ads_handle> {
 
   void build_some() {
     for (std::size_t built = 0; built < builds_per_turn && !builds_.empty(); ++built) {
-      const auto due = std::move(builds_.front());
+      auto due = std::move(builds_.front());
       builds_.pop_front();
-      if (auto* entry = take_query(due.id, due.ticket))
+      auto* entry = take_query(due.id, due.ticket);
+      if (entry != nullptr && due.found.has_config())
         on_config(due.id, *entry, due.found.config());
+      else if (entry != nullptr)
+        on_endpoints(due.id, *entry, due.found);
     }
     if (!builds_.empty())
       once(is_build_due_, 0s, &ads::build_some);
@@ -425,6 +430,12 @@ class ads final : public actors::io_actor<ads_handle> {
     if (std::exchange(entry.version, config.version()) != config.version())
       entry.stream.apply(config, pool_);
     entry.awaits_services = false;
+    poll(id, entry);
+    flush(id);
+  }
+
+  void on_endpoints(stream_id id, served& entry, m::ProxyUpdate& update) {
+    entry.version = entry.stream.apply_endpoints(update, pool_) ? update.version() : std::string();
     poll(id, entry);
     flush(id);
   }

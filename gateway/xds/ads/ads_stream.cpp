@@ -168,12 +168,22 @@ void ads_stream::apply(const messages::ProxyConfig& config, resource_pool& pool)
       actors::log::warn("xds: {:?}: {:?}", client_.id, warning);
   }
   warnings_ = built.resources.warnings();
+  endpoint_plan_.reset();
+  if (built.problem.empty() && !client_.is_proxyless)
+    endpoint_plan_ = plan_endpoint_updates(config, built.resources);
   if (!built.problem.empty()) {
     xds_metrics().failures.add();
     built.problem = "its inbound listeners are removed: " + built.problem;
   }
   set_problem(std::move(built.problem), true);
   core_.set_store(resource_store(std::move(built.resources), pool));
+}
+
+bool ads_stream::apply_endpoints(messages::ProxyUpdate& update, resource_pool& pool) {
+  auto endpoints = endpoint_plan_ ? build_endpoints(*endpoint_plan_, update) : std::nullopt;
+  if (endpoints)
+    core_.set_endpoints(*std::move(endpoints), pool);
+  return endpoints.has_value();
 }
 
 void ads_stream::on_no_config(const messages::failure& why, resource_pool& pool) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -10,7 +11,7 @@
 #include "actors/runtime/authorize.hpp"
 #include "gateway/grpc/call.hpp"
 #include "gateway/xds/ads/stream_core.hpp"
-#include "messages/mesh/proxy_config.pb.h"
+#include "gateway/xds/resources/endpoint_updates.hpp"
 #include "messages/mesh/xds_status.pb.h"
 
 namespace troupe::gateway::xds {
@@ -43,6 +44,9 @@ class ads_stream {
   bool is_admitted() const { return is_admitted_; }
 
   void apply(const messages::ProxyConfig& config, resource_pool& pool);
+  bool takes_endpoints() const { return endpoint_plan_.has_value(); }
+  // False: it needs the whole configuration after all.
+  bool apply_endpoints(messages::ProxyUpdate& update, resource_pool& pool);
   // The proxy keeps what it has, except its inbound listeners unless the cause is temporary.
   void on_no_config(const messages::failure& why, resource_pool& pool);
   // Sends what is due. True: something waits for an ACK, so call it again later.
@@ -57,6 +61,7 @@ class ads_stream {
 
   grpc::call& call_;
   stream_core core_;
+  std::optional<endpoint_plan> endpoint_plan_;
   client_node client_;
   std::string service_;  // empty: not known yet, or a proxyless client
   std::string problem_;

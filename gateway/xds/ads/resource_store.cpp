@@ -72,12 +72,18 @@ resource_ptr resource_pool::share(const std::string& name, resource content) {
 }
 
 resource_store::resource_store(resource_set built, resource_pool& pool) {
-  for (const auto type : all_resource_types) {
-    auto& stored = all_[static_cast<std::size_t>(type)];
-    stored.reserve(built.of(type).size());
-    for (auto& [name, content] : built.of(type))
-      stored.push_back(pool.share(name, std::move(content)));
-  }
+  for (const auto type : all_resource_types)
+    replace(type, std::move(built.of(type)), pool);
+}
+
+bool resource_store::replace(resource_type type, resource_set::by_name resources,
+                             resource_pool& pool) {
+  std::vector<resource_ptr> stored;
+  stored.reserve(resources.size());
+  for (auto& [name, content] : resources)
+    stored.push_back(pool.share(name, std::move(content)));
+  all_[static_cast<std::size_t>(type)].swap(stored);
+  return stored != of(type);
 }
 
 bool resource_store::has(resource_type type, std::string_view name) const {

@@ -51,6 +51,9 @@ class resource_store {
   resource_store() = default;
   resource_store(resource_set built, resource_pool& pool);
 
+  // False: they are the same as before.
+  bool replace(resource_type type, resource_set::by_name resources, resource_pool& pool);
+
   // Sorted by name.
   const std::vector<resource_ptr>& of(resource_type type) const {
     return all_[static_cast<std::size_t>(type)];

@@ -32,6 +32,13 @@ void stream_core::set_store(resource_store store) {
   }
 }
 
+void stream_core::set_endpoints(resource_set::by_name endpoints, resource_pool& pool) {
+  if (!store_.replace(resource_type::endpoints, std::move(endpoints), pool))
+    return;
+  of(resource_type::endpoints).is_dirty = true;
+  prune(resource_type::endpoints);
+}
+
 bool stream_core::is_full_state(resource_type type) const {
   return variant_ == protocol_variant::sotw && is_root_type(type);
 }
@@ -323,6 +330,8 @@ discovery_response stream_core::send(resource_type type, changes due) {
     note(each->name, each);
     owe_children(type, *each);
   }
+  // After a whole state that was not accepted, any resource may be new to the client.
+  const bool is_uncertain = !state.rejected.empty() || state.unacked_nonce != 0;
   state.owes_response = false;
   state.unacked_nonce = ++last_nonce_;
   discovery_response response{type, std::to_string(last_nonce_), std::move(due.updated),
@@ -332,8 +341,11 @@ discovery_response stream_core::send(resource_type type, changes due) {
   response.resources.clear();
   response.removed.clear();
   for (const auto& [name, known] : state.entries) {
-    if (known.sent)
-      response.resources.push_back(known.sent);
+    if (!known.sent)
+      continue;
+    response.resources.push_back(known.sent);
+    if (is_uncertain)
+      owe_children(type, *known.sent);
   }
   return response;
 }

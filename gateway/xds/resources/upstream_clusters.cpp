@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/endpoint_updates.hpp"
 #include "gateway/xds/resources/envoy_json.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/opaque_config.hpp"
@@ -43,16 +44,6 @@ std::string default_target_id(const m::ProxyUpstream& upstream) {
   if (const auto start = nodes.find(upstream.chain().start_node()); start != nodes.end())
     return start->second.resolver().target();
   return upstream.targets().size() == 1 ? upstream.targets().begin()->first : std::string();
-}
-
-std::string target_cluster_name(const m::ProxyUpstream& upstream, const std::string& id) {
-  const auto& chain = upstream.chain();
-  const auto found = chain.targets().find(id);
-  if (found == chain.targets().end())
-    return target_of(upstream, id).sni();
-  // A target in a peer has no name.
-  const auto& name = found->second.name().empty() ? id : found->second.name();
-  return chain.customization_hash().empty() ? name : chain.customization_hash() + "~" + name;
 }
 
 class upstream_cluster_builder {
@@ -133,6 +124,16 @@ class upstream_cluster_builder {
 };
 
 }  // namespace
+
+std::string target_cluster_name(const m::ProxyUpstream& upstream, const std::string& id) {
+  const auto& chain = upstream.chain();
+  const auto found = chain.targets().find(id);
+  if (found == chain.targets().end())
+    return target_of(upstream, id).sni();
+  // A target in a peer has no name.
+  const auto& name = found->second.name().empty() ? id : found->second.name();
+  return chain.customization_hash().empty() ? name : chain.customization_hash() + "~" + name;
+}
 
 std::string cluster_name_of(const m::ProxyUpstream& upstream, const std::string& node) {
   const auto& nodes = upstream.chain().nodes();

@@ -156,7 +156,8 @@ class convergence_run {
     for (const auto type : all_resource_types)
       check(type);
     if (!has_invalid(resource_type::cluster)) {
-      EXPECT_TRUE(client_.warming.empty());
+      for (const auto& each : core_.store().of(resource_type::cluster))
+        EXPECT_FALSE(client_.warming.contains(each->name)) << each->name;
     }
     if (std::ranges::none_of(all_resource_types, [this](auto type) { return has_invalid(type); })) {
       EXPECT_TRUE(core_.is_in_sync());

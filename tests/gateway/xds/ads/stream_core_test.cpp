@@ -192,9 +192,8 @@ TEST_F(stream_core_test, subscriptions_are_answered_ended_and_bounded) {
   request(listener);
   EXPECT_FALSE(core.next_response(now));
   request(endpoints, {"unknown"});
-  EXPECT_EQ(sent(), texts{"endpoints -unknown"});
+  EXPECT_EQ(sent(), (texts{"endpoints -unknown", "listener"}));
   acknowledge(endpoints);
-  EXPECT_EQ(sent(), texts{"listener"});
 
   discovery_request made;
   made.type = endpoints;
