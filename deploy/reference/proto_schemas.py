@@ -79,7 +79,8 @@ class Messages:
         self.messages: dict[str, Node] = {}
         self.enums: dict[str, list[str]] = {}
         for file in read_descriptors(root)["file"]:
-            self.collect(file, "")
+            if file["package"] == [PACKAGE[1:]]:  # Envoy has messages of the same names
+                self.collect(file, "")
         # Transactions write an empty list as null.
         self.with_null_lists = self.reachable("TxnResult")
 
