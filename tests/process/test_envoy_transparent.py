@@ -57,7 +57,8 @@ def leads_to(application, probe, *arguments):
 
 def virtual_ip(agent, name):
     def tagged():
-        return [each["ServiceTaggedAddresses"]["consul-virtual"]["Address"] for each in api(agent, "GET", f"catalog/connect/{name}")]
+        sidecars = api(agent, "GET", f"catalog/service/{name}-sidecar-proxy")
+        return [each["ServiceTaggedAddresses"]["consul-virtual"]["Address"] for each in sidecars]
 
     return wait_for(tagged, what="a virtual IP")[0]
 
