@@ -2,6 +2,7 @@
 
 import base64
 import json
+import socket
 import time
 
 import pytest
@@ -10,7 +11,7 @@ from support.access import DENY, ROOT, token_for
 from support.agent import wait_for
 from support.envoy_mesh import answered_with, call, reaches, xds_agent
 from support.identity_provider import identity_provider, signing_key
-from support.mesh_traffic import api, dial, echoes, entry, intentions, opened, refused, served_by
+from support.mesh_traffic import HOST, api, dial, echoes, entry, intentions, opened, refused, served_by
 
 pytestmark = pytest.mark.safety
 
@@ -65,6 +66,12 @@ def test_connections_follow_intentions_and_outlive_their_changes(agents, envoys)
     intentions(agent, "db", {"web": "allow"})
     admitted("api", "web")
     served_by(port, db)
+    # The application is dialled after the handshake; data and a half-close before that are kept.
+    for sent in (b"", b"early" * 5000):
+        with socket.create_connection((HOST, port), 20) as hasty:
+            hasty.sendall(sent)
+            hasty.shutdown(socket.SHUT_WR)
+            assert hasty.makefile("rb").read() == b"db\n" + sent + b"end"
     before = listener_changes(envoys, "db")
     with opened(port) as connection:
         intentions(agent, "db", {"web": "allow", "*": "deny"})
@@ -207,7 +214,7 @@ def test_tokens_are_verified_by_the_provider_that_an_intention_names(agents, env
         reaches(port, back, "/remote", headers=bearer(other_key))
         assert statuses(port, "/stranger", "/misnamed", headers=bearer(other_key)) == [403, 403]
         for name, cause in (("stranger", "error"), ("misnamed", "san")):
-            assert not envoys.admin("back", f"/stats?filter=jwks_cluster_{name}.ssl.fail_verify_{cause}").endswith(": 0\n")
+            assert int(envoys.admin("back", f"/stats?filter=jwks_cluster_{name}.ssl.fail_verify_{cause}").split()[1]) > 0
         provider("remote", local(key))
         answered_with(403, port, "/remote", headers=bearer(other_key))
         reaches(port, back, "/remote", headers=bearer())
