@@ -71,7 +71,7 @@ def test_status_follows_other_entries_and_is_never_stored(agents):
             gauges = api(agent, "GET", "agent/metrics")["Gauges"]
             return sum(each["Value"] for each in gauges if each["Name"].endswith("rpc.queries_blocking"))
 
-        index, before = ask(agent, "GET", f"/v1/config/{path}", ROOT).headers["X-Consul-Index"], blocked()
+        index, before = ask(agent, "GET", f"/v1/config/{path}", ROOT).headers["x-consul-index"], blocked()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             began, waiting = time.monotonic(), pool.submit(api, agent, "GET", f"config/{path}?index={index}&wait=25s")
             wait_for(lambda: blocked() > before, what="a blocking query")
