@@ -18,6 +18,8 @@ from support.envoy_mesh import Web, answered_with, call, reaches, xds_agent
 from support.identity_provider import signing_key
 from support.mesh_traffic import HOST, api, caller_of, echoes, entry, greeting, intentions, wait_for_ca
 from support.ports import free_port
+from support.replication import wait_for_state
+from support.sites import site, wan_address
 
 PARENTS = [{"Name": "edge"}]
 
@@ -128,6 +130,26 @@ def test_private_keys_are_checked_and_hidden(agents, tmp_path):
     guess = "?filter=PrivateKey+contains+BEGIN"
     assert (len(read('mesh = "write"', guess).json()), len(read('mesh = "read"', guess).json())) == (1, 0)
     assert secret not in agent.log_text()
+
+
+def test_replication_copies_keys_but_no_status(agents, tmp_path):
+    primary = wait_for_ca(site(agents, "dc1").server(config={"primary_datacenter": "dc1", **DENY}))
+    pair = pair_for(tmp_path, "a.test")
+    write_pair(primary, "a", pair)
+    entry(primary, "api-gateway", "edge", Listeners=[{"Name": "raw", "Port": 1, "TLS": {"Certificates": [{"Name": "a"}]}}])
+    entry(primary, "tcp-route", "db", Parents=PARENTS, Services=[{"Name": "db"}])
+    reader = token_for(primary, 'mesh = "read" service_prefix "" { policy = "read" intentions = "read" }')["SecretID"]
+    config = {"primary_datacenter": "dc1", "acl": {**DENY["acl"], "tokens": {"replication": reader}}}
+    secondary = site(agents, "dc2").server(f"-retry-join-wan={wan_address(primary)}", config=config)
+    wait_for(lambda: "some config entries are hidden" in secondary.log_text(), seconds=40, what="a refusal to copy a hidden key")
+    wait_for(lambda: ask(secondary, "PUT", "/v1/agent/token/replication", ROOT, {"Token": ROOT}).status == 200, what="a new token")
+    wait_for_state(secondary, "ok", ["config-entries"])
+    assert api(secondary, "GET", "config/inline-certificate/a")["PrivateKey"] == pair.key.read_text()
+    assert reasons(secondary, "tcp-route/db") == ["Accepted", "Bound"]
+    written = api(secondary, "GET", "config/tcp-route/db")["ModifyIndex"]
+    api(primary, "DELETE", "config/api-gateway/edge")
+    wait_for(lambda: reasons(secondary, "tcp-route/db") == ["Accepted", "GatewayNotFound"], seconds=30, what="the delete")
+    assert api(secondary, "GET", "config/tcp-route/db")["ModifyIndex"] == written
 
 
 class Moody(Web):

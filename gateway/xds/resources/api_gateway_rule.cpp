@@ -127,10 +127,10 @@ void apply_request_filters(const m::HttpRequestFilters& filters, route_v3::Route
 void prepend_header_filters(const google::protobuf::RepeatedPtrField<m::HeaderModifiers>& filters,
                             header_additions& additions,
                             google::protobuf::RepeatedPtrField<std::string>& removals) {
-  for (auto filter = filters.rbegin(); filter != filters.rend(); ++filter) {
+  for (int place = filters.size() - 1; place >= 0; --place) {
     header_additions earlier;
     google::protobuf::RepeatedPtrField<std::string> removed;
-    add_header_changes(*filter, earlier, removed);
+    add_header_changes(filters[place], earlier, removed);
     const auto is_removed_later = [&](const auto& addition) {
       return std::ranges::count(removals, m::folded(addition.header().key()), m::folded) > 0;
     };
