@@ -242,7 +242,9 @@ def test_a_gateway_is_registered_and_a_service_exposed_through_it(agents, envoys
     assert bootstrap(agent, "-gateway=ingress")["node"]["id"] == "edge"
     assert "registered as ingress-gateway" in refusal(agent, "-gateway=api", "-proxy-id=edge")
     assert "not on an interface" in refusal(agent, "-gateway=terminating", "-register", "-address=192.0.2.1")
-    loopback = '{{ GetAllInterfaces | include "address" "^127.0.0.1$" | attr "address" }}'
+    loopback = '{{ GetAllInterfaces | include "flags" "loopback" | include "type" "IPv4" | attr "address" }}'
+    nowhere = '{{ GetAllInterfaces | include "name" "^none$" | attr "address" }}'
+    assert "matches no address" in refusal(agent, "-gateway=api", "-register", f"-address={nowhere}:1")
     bootstrap(agent, "-gateway=terminating", "-register", "-address=192.0.2.1", f"-bind-address=a={loopback}:9000")
     bound = api(agent, "GET", "agent/service/terminating-gateway")["Proxy"]["Config"]["envoy_gateway_bind_addresses"]
     assert bound == {"a": {"Address": HOST, "Port": 9000}}

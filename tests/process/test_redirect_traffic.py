@@ -152,7 +152,7 @@ def test_envoy_under_its_own_user_carries_an_applications_traffic(networks, agen
             assert b"server: envoy" in connection.recv(1000)
         with greeters(pod, {80: "front"}), socket.create_connection((POD, 80), 10) as connection:
             connection.sendall(b"no TLS\n")
-            assert not connection.recv(100).startswith(b"front"), "the application is reachable without mTLS"
+            assert greeting(connection) != "front", "the application is reachable without mTLS"
         with pod.entered():
             assert fetch(19000, "/ready")[0] == 200
             found = subprocess.run(

@@ -30,8 +30,8 @@ def reports(agent, pattern, *flags, code=1, token=ROOT):
 
     try:
         wait_for(matches, seconds=30, every=0.2, what=pattern)
-    finally:
-        print(runs[-1].stdout, runs[-1].stderr)
+    except AssertionError as error:
+        raise AssertionError(f"{error}\n{runs[-1].stdout}{runs[-1].stderr}") from None
     text = runs[-1].stdout
     assert "PRIVATE KEY" not in text and token not in text
     assert len(re.findall("^ *(FAILED|NOT RUN) ", text, re.M)) == len(re.findall("^ *-> ", text, re.M))
@@ -102,7 +102,10 @@ def test_each_cause_is_found_from_the_agent_alone(agents, envoys, tmp_path):
 
     reader = token_for(agent, 'service_prefix "" { policy = "read" }')["SecretID"]
     reports(agent, "NOT RUN All checks through the agent", *to_back, token=reader)
-    narrow = token_for(agent, 'service_prefix "front" { policy = "write" }')["SecretID"]
+    own_rules = 'service_prefix "front" { policy = "write" }'
+    narrow = token_for(agent, own_rules)["SecretID"]
+    assert "FAILED" not in reports(agent, "NOT RUN Its routes and instances: Permission denied", *to_back, token=narrow)
+    narrow = token_for(agent, own_rules + ' service "back" { policy = "read" intentions = "deny" }')["SecretID"]
     assert "FAILED" not in reports(agent, r"NOT RUN The intentions for front => back(.|\n)*NOT RUN The instances", *to_back, token=narrow)
     own = made(agent, "token", ServiceIdentities=[{"ServiceName": "front"}])["SecretID"]
     reports(agent, "All checks passed", *to_back, token=own, code=0)
@@ -141,7 +144,7 @@ def test_envoy_is_diagnosed_by_its_admin_api_and_by_its_stream(agents, envoys):
     reports(agent, "All checks passed", *by_agent, code=0)
 
     api(agent, "DELETE", f"acl/token/{token['AccessorID']}")
-    reports(agent, "FAILED Envoy listens on .* but has no xDS stream|FAILED No proxy runs", *by_agent)
+    reports(agent, "FAILED Envoy listens on .* but has no xDS stream", *by_agent)
     reports(agent, "FAILED Envoy has no xDS stream: the agent refuses it", *by_envoy)
 
 

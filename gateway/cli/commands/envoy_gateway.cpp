@@ -67,6 +67,8 @@ messages::result<xds::bootstrap_address> parse_gateway_address(const std::string
   const auto expanded = host.expand(text);
   if (!expanded)
     return invalid(expanded.error().detail);
+  if (text.starts_with("{{") && (expanded->empty() || expanded->rfind(':') == 0))
+    return invalid("the template matches no address of this host");
   if (text.empty() || xds::is_ip_literal(*expanded))
     return xds::bootstrap_address{*expanded, default_gateway_port};
   const auto split = actors::split_host_port(*expanded);

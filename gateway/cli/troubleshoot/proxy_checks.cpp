@@ -12,7 +12,19 @@ namespace troupe::gateway::cli {
 
 namespace {
 
-void report_unused_settings(const std::vector<std::string>& warnings, diagnosis& to) {
+void report_unused_settings(const messages::ProxyConfig& config, std::vector<std::string> warnings,
+                            diagnosis& to) {
+  // A proxy also warns of its upstreams' problems, which have their own checks.
+  const auto drop = [&warnings](const std::string& problem) {
+    if (!problem.empty())
+      std::erase_if(warnings,
+                    [&](const auto& each) { return each.find(problem) != std::string::npos; });
+  };
+  for (const auto& upstream : config.upstreams()) {
+    drop(upstream.problem());
+    for (const auto& [id, target] : upstream.targets())
+      drop(target.problem());
+  }
   for (const auto& warning : warnings)
     to.fail("A setting has no effect: " + excerpt(warning),
             "Correct or remove it, in the registration or in the config entry that supplies it.");
@@ -20,7 +32,8 @@ void report_unused_settings(const std::vector<std::string>& warnings, diagnosis&
     to.pass("Every setting has an effect");
 }
 
-void check_stream(const boost::json::object& stream, diagnosis& to) {
+void check_stream(const messages::ProxyConfig& config, const boost::json::object& stream,
+                  diagnosis& to) {
   to.pass(fmt::format("{} is connected to the agent since {}", excerpt(text_at(stream, "Client")),
                       text_at(stream, "ConnectedAt")));
   const auto problem = text_at(stream, "Problem");
@@ -38,7 +51,7 @@ void check_stream(const boost::json::object& stream, diagnosis& to) {
   else if (problem.empty() && rejections.empty())
     to.fail("It has not acknowledged the latest update",
             "Run this again. If that lasts, see Envoy's log.");
-  report_unused_settings(strings_in(stream, "Warnings"), to);
+  report_unused_settings(config, strings_in(stream, "Warnings"), to);
 }
 
 void check_built_in_settings(const messages::ProxyConfig& config, diagnosis& to) {
@@ -54,7 +67,7 @@ void check_built_in_settings(const messages::ProxyConfig& config, diagnosis& to)
   report_refusal("its public listener", settings.inbound.refusal);
   for (const auto& upstream : settings.upstreams)
     report_refusal("the listener of upstream " + upstream.name, upstream.refusal);
-  report_unused_settings(settings.warnings, to);
+  report_unused_settings(config, settings.warnings, to);
 }
 
 // A proxy without a stream is the built-in one, or an Envoy that has lost it, or does not run.
@@ -153,7 +166,7 @@ void check_proxy(const api_client& client, const messages::ProxyConfig& config, 
     check_without_stream(config, to);
   for (const auto& stream : streams) {
     if (stream.is_object())
-      check_stream(stream.as_object(), to);
+      check_stream(config, stream.as_object(), to);
   }
   check_leaf(config, to);
   for (const auto& each : config.terminated()) {

@@ -58,6 +58,16 @@ std::string target_label(const messages::ProxyTarget& target, const messages::Ch
                      target.service(), target.datacenter());
 }
 
+// The configuration is computed with the caller's token, which need not be the proxy's.
+bool is_denial(const std::string& problem) {
+  return problem.starts_with("Permission denied") || problem.starts_with("the token lacks");
+}
+
+std::string read_remedy(const std::string& service) {
+  return "Give this token, and the proxy's, service:read on " + service +
+         " and node:read on its nodes. A service identity has both.";
+}
+
 const char* sidecar_remedy(sidecar_fault fault) {
   switch (fault) {
     case sidecar_fault::unreachable:
@@ -78,9 +88,12 @@ class upstream_checker {
 
   void check(const messages::ProxyUpstream& upstream) {
     to_.begin_section("Upstream " + upstream.name());
-    if (!upstream.problem().empty())
+    if (is_denial(upstream.problem()))
+      to_.skip("Its routes and instances: " + excerpt(upstream.problem()),
+               read_remedy(upstream.definition().destination_name()));
+    else if (!upstream.problem().empty())
       to_.fail("It cannot be resolved: " + excerpt(upstream.problem()),
-               "Correct the upstream, its config entries or the token's permissions.");
+               "Correct the upstream or its config entries.");
     std::set<std::string> services;
     for (const auto& [id, target] : upstream.targets()) {
       if (!chain_target(upstream, id).external())
@@ -199,10 +212,9 @@ class upstream_checker {
 
   void explain_outage(const messages::ProxyTarget& target, const messages::ChainTarget& chain) {
     const auto label = target_label(target, chain);
-    if (target.problem().find("lacks") != std::string::npos)
-      return to_.skip("The instances of " + label + ": " + target.problem(),
-                      "Give this token, and the proxy's, service:read on " + target.service() +
-                          " and node:read on its nodes. A service identity has both.");
+    if (is_denial(target.problem()))
+      return to_.skip("The instances of " + label + ": " + excerpt(target.problem()),
+                      read_remedy(target.service()));
     if (!target.problem().empty())
       return to_.fail("The instances of " + label + " are not known: " + excerpt(target.problem()),
                       "Correct what it names.");

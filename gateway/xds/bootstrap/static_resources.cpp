@@ -95,7 +95,7 @@ object metrics_transport() {
       {"tls_certificate_sds_secret_configs", element_json(text_json("name", "prometheus_cert"))},
       {"validation_context_sds_secret_config", text_json("name", "prometheus_validation_context")}};
   return extension_json("tls", "extensions.transport_sockets.tls.v3.DownstreamTlsContext",
-                        member_json("common_tls_context", common));
+                        {{"common_tls_context", common}, {"require_client_certificate", false}});
 }
 
 array metrics_secrets(const bootstrap_prometheus& tls) {
