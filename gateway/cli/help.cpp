@@ -40,6 +40,7 @@ const std::map<std::string_view, group> groups{
     {"catalog", {"List datacenters, nodes and services", "catalog services -tags"}},
     {"services",
      {"Manage service registrations and exports", "services register -name=web -port=8080"}},
+    {"migrate", {"Check and verify a migration from Consul", "migrate check"}},
     {"snapshot", {"Save, restore and inspect snapshots", "snapshot save backup.snap"}},
     {"session", {"Manage sessions for locks", "session list"}},
     {"operator", {"Manage Raft, Autopilot and replication", "operator raft list-peers"}},

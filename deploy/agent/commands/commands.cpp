@@ -222,7 +222,7 @@ std::vector<command> commands() {
        "$0 validate /etc/troupe", validate},
   };
   for (auto& group : {secure_commands(), snapshot_commands(), debug_commands(), data_dir_commands(),
-                      proxy_commands()})
+                      proxy_commands(), migrate_commands()})
     all.insert(all.end(), group.begin(), group.end());
   return all;
 }

@@ -1,5 +1,5 @@
 // The commands that need the agent's own code or that of its storage: agent, validate, secure,
-// snapshot, debug, data-dir, connect proxy.
+// snapshot, debug, data-dir, connect proxy, migrate.
 #pragma once
 
 #include <vector>
@@ -14,5 +14,6 @@ std::vector<gateway::cli::command> snapshot_commands();  // another one
 std::vector<gateway::cli::command> debug_commands();     // and another
 std::vector<gateway::cli::command> data_dir_commands();
 std::vector<gateway::cli::command> proxy_commands();
+std::vector<gateway::cli::command> migrate_commands();
 
 }  // namespace troupe::agent

@@ -83,10 +83,6 @@ result<void> preflight_paths(agent_config& config) {
     return messages::failure{
         messages::errc::bad_request,
         "data_dir " + messages::go_quote(config.data_dir) + " is not a directory"};
-  if (config.server) {
-    if (auto empty = refuse_consuls_state(config.data_dir); !empty)
-      return empty;
-  }
   if (fs::is_directory(config.pid_file, ignored))
     return messages::failure{messages::errc::bad_request,
                              "Could not write pid file " + config.pid_file + ": it is a directory"};
@@ -157,7 +153,8 @@ result<void> preflight_ca(agent_config& config) {
 
 }  // namespace
 
-result<agent_config> preflight(const std::vector<std::string>& paths, const std::string& format) {
+result<agent_config> preflight(const std::vector<std::string>& paths, const std::string& format,
+                               consul_state found) {
   std::vector<std::string> skipped;
   auto given = load_config_files(paths, format, skipped, actors::read_secret);
   if (!given)
@@ -174,6 +171,10 @@ result<agent_config> preflight(const std::vector<std::string>& paths, const std:
        {config->validate(), dns_front::check(*config), gossip_pools::check(*config)}) {
     if (!valid)
       return valid.error();
+  }
+  if (config->server && found == consul_state::refused) {
+    if (const auto empty = refuse_consuls_state(config->data_dir); !empty)
+      return empty.error();
   }
   for (const auto step : {preflight_definitions, preflight_paths, preflight_socket_owner,
                           preflight_enrollment, preflight_snapshots, preflight_ca}) {

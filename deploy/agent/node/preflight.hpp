@@ -8,9 +8,13 @@
 
 namespace troupe::agent {
 
+// In the data directory. Before a migration, it is still there.
+enum class consul_state : bool { refused, allowed };
+
 // It may run before the host is set up, so what depends on the host is only a warning: TLS files,
 // directories, users and groups. Secrets must be readable, for their values are checked.
 messages::result<agent_config> preflight(const std::vector<std::string>& paths,
-                                         const std::string& format);
+                                         const std::string& format,
+                                         consul_state found = consul_state::refused);
 
 }  // namespace troupe::agent

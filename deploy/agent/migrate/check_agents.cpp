@@ -1,0 +1,204 @@
+// `migrate check`: the running agents, and an agent's configuration files.
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "deploy/agent/migrate/findings.hpp"
+#include "deploy/agent/node/preflight.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/grpc/envoy_versions.hpp"
+#include "messages/version.hpp"
+
+namespace troupe::agent::migrate {
+
+namespace {
+
+using boost::json::object;
+using gateway::cli::api_client;
+using gateway::cli::bool_at;
+using gateway::cli::object_at;
+using gateway::cli::text_at;
+
+// Major and minor; zero where there is no number.
+std::pair<int, int> release_of(std::string_view version) {
+  std::pair<int, int> release;
+  const auto* end = version.data() + version.size();
+  const auto* dot = std::from_chars(version.data(), end, release.first).ptr;
+  if (dot != end)
+    std::from_chars(dot + 1, end, release.second);
+  return release;
+}
+
+void check_version(const std::string& version, const std::string& node, findings& found) {
+  const auto release = release_of(version);
+  if (release < std::pair(1, 9))
+    found.add({severity::blocker, "version",
+               "Consul before 1.9 stores ACLs and intentions in formats that are not imported.",
+               "Upgrade Consul to 1.14 first."},
+              node);
+  else if (release < std::pair(1, 14) || release > release_of(messages::consul_version))
+    found.add({severity::warning, "version",
+               fmt::format("Consul {}.{} is outside the range of 1.14 to {}.", release.first,
+                           release.second, messages::consul_version),
+               "Rehearse the restore on a test server, and run `troupe migrate verify`."},
+              node);
+}
+
+void check_datacenters(const api_client& client, const object& settings, findings& found) {
+  const auto listed = client.expect("GET", "/v1/catalog/datacenters");
+  if (!listed)
+    return found.add({severity::unchecked, "datacenters", listed.error().detail,
+                      "Run the check again when the agent reaches a server."});
+  const auto primary = text_at(settings, "PrimaryDatacenter");
+  std::vector<std::string> order;
+  for (const auto& each : gateway::cli::elements(listed->body)) {
+    if (each.is_string())
+      order.emplace_back(each.get_string());
+  }
+  std::ranges::stable_partition(order, [&](const auto& name) { return name == primary; });
+  if (order.size() > 1)
+    found.add({severity::warning, "datacenters",
+               "Consul and troupe cannot federate. Requests and replication between datacenters "
+               "stop until both have moved.",
+               fmt::format("Run this check in each, and move them in this order: {}.",
+                           fmt::join(order, ", "))});
+}
+
+void check_envoy(const object& self, findings& found) {
+  const auto supported =
+      gateway::cli::strings_in(object_at(object_at(self, "xDS"), "SupportedProxies"), "envoy");
+  const auto oldest = gateway::grpc::envoy_versions.back();
+  if (std::ranges::any_of(supported,
+                          [&](const auto& each) { return release_of(each) < release_of(oldest); }))
+    found.add({severity::warning, "envoy",
+               fmt::format("This Consul supports Envoy {}; troupe needs {} or later. The API does "
+                           "not show which versions run.",
+                           fmt::join(supported, ", "), oldest),
+               "Read /server_info on each Envoy's admin port. Upgrade older ones before or with "
+               "their agent."});
+}
+
+void check_settings(const object& settings, findings& found) {
+  if (text_at(settings, "VersionMetadata").starts_with("ent"))
+    found.add({severity::warning, "enterprise",
+               "This is Consul Enterprise. Namespaces, partitions, segments, network areas, "
+               "redundancy zones and Sentinel policies are not supported.",
+               "Stop using them. Data in a namespace or partition is reported as a blocker."});
+  if (bool_at(settings, "ConnectMeshGatewayWANFederationEnabled"))
+    found.add({severity::blocker, "mesh-gateways",
+               "WAN federation through mesh gateways is not supported.",
+               "Let the servers of all datacenters reach each other's RPC and WAN gossip ports."});
+  if (bool_at(settings, "AutoEncryptAllowTLS") || bool_at(settings, "AutoEncryptTLS"))
+    found.add({severity::note, "certificates",
+               "Clients with auto_encrypt request a new certificate when troupe first starts.",
+               "Switch them after the restore. With ACLs, each needs an agent token with "
+               "node:write."});
+  const auto auto_config = object_at(settings, "AutoConfig");
+  if (bool_at(auto_config, "Enabled") || bool_at(object_at(auto_config, "Authorizer"), "Enabled"))
+    found.add({severity::warning, "certificates",
+               "Clients with auto_config enroll again when troupe first starts.",
+               "Give each an intro token that has not expired, and a ca_file."});
+}
+
+void check_member(const object& member, bool servers_have_acls, findings& found) {
+  const auto name = text_at(member, "Name");
+  const auto tags = object_at(member, "Tags");
+  if (text_at(tags, "role") == "consul")
+    check_version(text_at(tags, "build"), name, found);
+  if (const auto partition = text_at(tags, "ap");
+      !text_at(tags, "segment").empty() || (!partition.empty() && partition != "default"))
+    found.add({severity::blocker, "enterprise", "Segments and partitions are not supported.",
+               "Move these agents to the default segment and partition."},
+              name);
+  if (servers_have_acls && text_at(tags, "acls") == "0")
+    found.add({severity::warning, "tokens",
+               "These agents have ACLs off. Under troupe, they enforce their servers' ACLs.",
+               "Give each an agent token, and give tokens to the programs that use its API."},
+              name);
+  if (gateway::cli::number_at(member, "Status") == "4")
+    found.add({severity::warning, "members", "These agents have failed, and may return as Consul.",
+               "Switch them too, or remove them with `consul force-leave`."},
+              name);
+}
+
+}  // namespace
+
+messages::result<void> check_agent(const api_client& client, findings& found) {
+  const auto response = client.expect("GET", "/v1/agent/self", {}, {}, {200, 403});
+  if (!response)
+    return response.error();
+  const auto self = gateway::cli::object_of(response->body);
+  const auto settings = object_at(self, "DebugConfig");
+  if (settings.empty())
+    found.add({severity::unchecked, "agent",
+               "The agent's edition, federation, TLS and Envoy settings were not checked: " +
+                   (response->status == 403 ? response->body : "the response has no DebugConfig"),
+               "Use a token with agent:read and operator:read."});
+  else if (!client.datacenter().empty() && client.datacenter() != text_at(settings, "Datacenter"))
+    found.add({severity::unchecked, "agent",
+               "The agents of " + client.datacenter() + " were not checked.",
+               "Run the check against an agent of that datacenter."});
+  check_settings(settings, found);
+  check_datacenters(client, settings, found);
+  if (bool_at(settings, "ConnectEnabled") || self.contains("xDS"))
+    check_envoy(self, found);
+  return {};
+}
+
+void check_members(const api_client& client, std::set<std::string> expected, findings& found) {
+  const auto response = client.expect("GET", "/v1/agent/members", {{"segment", "_all"}});
+  const auto members = gateway::cli::elements(response ? response->body : "");
+  const bool servers_have_acls = std::ranges::any_of(members, [](const auto& each) {
+    const auto tags = each.is_object() ? object_at(each.get_object(), "Tags") : object();
+    return text_at(tags, "role") == "consul" && text_at(tags, "acls") == "1";
+  });
+  for (const auto& each : members) {
+    if (const auto* member = each.if_object()) {
+      check_member(*member, servers_have_acls, found);
+      expected.erase(text_at(*member, "Name"));
+    }
+  }
+  // ACLs hide members without an error.
+  const finding hidden{severity::unchecked, "members",
+                       "Agents and their versions were not checked: " +
+                           (response ? "the member list is incomplete" : response.error().detail),
+                       "Use a token with node:read on all nodes."};
+  if (members.empty())
+    found.add(hidden);
+  for (const auto& node : expected)
+    found.add(hidden, node);
+}
+
+void check_configuration(const std::vector<std::string>& paths, findings& found) {
+  if (paths.empty())
+    return found.add({severity::note, "configuration", "No configuration files were given.",
+                      "Run the check with -config-dir on each kind of host."});
+  const auto config = preflight(paths, {}, consul_state::allowed);
+  if (!config)
+    return found.add({severity::blocker, "configuration", config.error().detail,
+                      "Correct it and check again. Put settings that the agent gets as flags into "
+                      "one more -config-file."});
+  for (const auto& warning : config->warnings)
+    found.add({severity::warning, "configuration", warning,
+               "Remove or correct the setting, unless nothing depends on it."});
+  if (config->leave_on_terminate)
+    found.add({severity::note, "configuration",
+               "This agent leaves on SIGTERM, which ends the sessions of its node.",
+               "Stop it with SIGKILL for the cut-over."});
+  if (!config->server && config->acl.enabled && config->acl.agent_token.empty() &&
+      config->acl.default_token.empty() && !config->enrollment.by_token &&
+      !config->acl.keeps_tokens)
+    found.add({severity::warning, "tokens",
+               "This client has no agent token in its configuration, and one that was set through "
+               "the API is lost at a restart.",
+               "Set acl.tokens.agent."});
+  if (config->server && !config->watches.empty())
+    found.add({severity::warning, "configuration",
+               "This server's watches would see an empty datacenter until the restore.",
+               "Remove them for the first start."});
+}
+
+}  // namespace troupe::agent::migrate

@@ -1,0 +1,181 @@
+// `migrate check`: the stored data, as a restore would import it.
+#include <algorithm>
+
+#include <boost/json.hpp>
+
+#include "deploy/agent/migrate/findings.hpp"
+#include "deploy/agent/migrate/saved_state.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "messages/config_entry/definition.hpp"
+#include "messages/json/json_codec.hpp"
+#include "storage/acl/tables.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/config_entry/tables.hpp"
+#include "storage/session/tables.hpp"
+
+namespace troupe::agent::migrate {
+
+namespace {
+
+namespace json = boost::json;
+using gateway::cli::object_at;
+using gateway::cli::text_at;
+
+constexpr const char* peering_remedy =
+    "Replace the peering with WAN federation or an ingress gateway, and delete it.";
+
+std::string remedy_of_loss(const std::string& loss) {
+  const auto says = [&](const char* text) { return loss.find(text) != std::string::npos; };
+  if (loss.starts_with("the CA's private key"))
+    return "Switch Consul to the built-in CA (`consul connect ca set-config`), and wait until "
+           "every proxy has a new certificate.";
+  if (loss.starts_with("legacy"))
+    return "Upgrade it in Consul, or replace it and delete it.";
+  if (says("Enterprise"))
+    return "Move it to the default namespace and partition.";
+  return "Remove it in Consul, or accept the loss with `snapshot restore -allow-incomplete`.";
+}
+
+void check_conversion(const storage::consul::conversion_report& report, findings& found) {
+  for (const auto& loss : report.blockers)
+    found.add({severity::blocker, "snapshot", loss, remedy_of_loss(loss)});
+  for (const auto& change : report.warnings) {
+    if (change.starts_with("unsupported record type Peering ("))
+      found.add({severity::blocker, "peering", "Cluster peering is not supported: " + change,
+                 peering_remedy});
+    else
+      found.add({severity::warning, "snapshot", change,
+                 "Correct it in Consul, or make sure that nothing depends on it."});
+  }
+}
+
+void check_extension(const json::object& extension, const std::string& subject, findings& found) {
+  const auto name = text_at(extension, "Name");
+  const auto arguments = object_at(extension, "Arguments");
+  const bool is_outbound = text_at(arguments, "Listener") == "outbound" ||
+                           text_at(arguments, "ListenerType") == "outbound";
+  if (gateway::cli::bool_at(extension, "Required") || name == "builtin/ext-authz" ||
+      ((name == "builtin/lua" || name == "builtin/wasm") && !is_outbound))
+    found.add({severity::blocker, "envoy-extensions",
+               "Envoy extensions are not applied, so a proxy with a required or protective one "
+               "gets no configuration.",
+               "Replace the extension, as with L7 intentions or JWT requirements, and remove it."},
+              subject);
+  else
+    found.add({severity::warning, "envoy-extensions", "Envoy extensions are not applied.",
+               "Make sure that the service works without the extension."},
+              subject);
+}
+
+// These fields mean the same wherever they are in a config entry or a proxy registration.
+void check_mesh_fields(const json::value& value, const std::string& subject, findings& found) {
+  if (const auto* items = value.if_array()) {
+    for (const auto& item : *items)
+      check_mesh_fields(item, subject, found);
+  }
+  const auto* fields = value.if_object();
+  if (fields == nullptr)
+    return;
+  if (!text_at(*fields, "Peer").empty() || !text_at(*fields, "DestinationPeer").empty() ||
+      !gateway::cli::strings_in(*fields, "Peers").empty())
+    found.add({severity::warning, "peering", "References to a peer are kept, but lead nowhere.",
+               peering_remedy},
+              subject);
+  if (const auto mode = text_at(object_at(*fields, "MeshGateway"), "Mode");
+      mode == "local" || mode == "remote")
+    found.add({severity::warning, "mesh-gateways",
+               "With a mesh gateway mode, connections to other datacenters fail.",
+               "Set MeshGateway.Mode to \"none\", and let the proxies reach each other directly."},
+              subject);
+  for (const auto& extension : gateway::cli::objects_in(*fields, "EnvoyExtensions"))
+    check_extension(extension, subject, found);
+  for (const auto& [name, field] : *fields) {
+    const bool has_free_keys =
+        name == "Meta" || name == "Config" || name == "Arguments" || name == "Add" || name == "Set";
+    if (!has_free_keys)
+      check_mesh_fields(field, subject, found);
+  }
+}
+
+void check_service(const messages::NodeService& service, findings& found) {
+  const auto subject = service.node() + "/" + service.id();
+  if (service.kind() == "mesh-gateway")
+    found.add({severity::blocker, "mesh-gateways", "Mesh gateways are not supported.",
+               "Route traffic between the datacenters directly, and deregister the gateways."},
+              subject);
+  if (!service.kind().empty())
+    check_mesh_fields(gateway::cli::object_of(messages::to_json(service.proxy())), subject, found);
+}
+
+void check_health_check(const messages::HealthCheck& check, findings& found) {
+  const auto subject = check.node() + "/" + check.check_id();
+  if (check.type() == "os_service")
+    found.add({severity::blocker, "checks", "os_service checks are not supported.",
+               "Use a script check, such as `systemctl is-active NAME`."},
+              subject);
+  if (check.type() == "script" || check.type() == "docker")
+    found.add({severity::note, "checks",
+               "Script and Docker checks work, but troupe's systemd unit runs them in a sandbox.",
+               "With that unit, allow the paths and sockets that they need in a drop-in."},
+              subject);
+}
+
+template <class Table>
+std::optional<typename Table::value> row_of(const saved_state& state) {
+  if (state.where().first != Table::slot)
+    return std::nullopt;
+  typename Table::value row;
+  state.read(row);
+  return row;
+}
+
+void check_record(const saved_state& state, std::set<std::string>& agents, findings& found) {
+  if (const auto service = row_of<storage::service_table>(state))
+    check_service(*service, found);
+  if (const auto check = row_of<storage::check_table>(state)) {
+    check_health_check(*check, found);
+    if (check->check_id() == "serfHealth" && check->status() == "passing")
+      agents.insert(check->node());
+  }
+  if (const auto entry = row_of<storage::config_entry_table>(state)) {
+    namespace entries = messages::config_entries;
+    entries::with_definition(*entry, [&](const auto& definition) {
+      check_mesh_fields(gateway::cli::object_of(messages::to_json(definition)),
+                        entries::kind_of(*entry) + "/" + entries::name_of(*entry), found);
+    });
+  }
+  if (const auto method = row_of<storage::acl_auth_method_table>(state);
+      method && method->type() != "jwt" && method->type() != "kubernetes")
+    found.add({severity::blocker, "auth-methods",
+               "Auth methods of the type " + method->type() + " are not supported.",
+               "Move their logins to a jwt or kubernetes method, and delete them."},
+              method->name());
+  if (const auto session = row_of<storage::session_table>(state);
+      session && !session->ttl().empty())
+    found.add({severity::note, "sessions",
+               "Sessions with a TTL cannot be renewed during the cut-over. Their holders may give "
+               "up their locks.",
+               "Pause what fails over on a lost lock, such as Patroni."},
+              session->node() + "/" + session->name());
+}
+
+}  // namespace
+
+std::set<std::string> check_stored_data(const gateway::cli::api_client& client, findings& found,
+                                        const gateway::cli::terminal& with) {
+  std::set<std::string> agents;
+  auto state = saved_state::download(client, with);
+  auto read = state ? messages::result<void>() : state.error();
+  if (state && state->conversion())
+    check_conversion(*state->conversion(), found);
+  for (; read && !state->at_end(); read = state->advance())
+    check_record(*state, agents, found);
+  if (!read)
+    found.add({severity::unchecked, "snapshot",
+               "The catalog, config entries, ACLs, peerings and the CA were not checked: " +
+                   read.error().detail,
+               "Run the check again with a management token, while the servers have a leader."});
+  return agents;
+}
+
+}  // namespace troupe::agent::migrate

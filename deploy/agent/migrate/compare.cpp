@@ -1,0 +1,213 @@
+#include "deploy/agent/migrate/compare.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <google/protobuf/util/message_differencer.h>
+
+#include "actors/runtime/outside.hpp"
+#include "messages/config_entry/definition.hpp"
+#include "storage/acl/tables.hpp"
+#include "storage/ca/tables.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/cluster/tables.hpp"
+#include "storage/config_entry/tables.hpp"
+#include "storage/kv/tables.hpp"
+#include "storage/prepared_query/tables.hpp"
+#include "storage/session/tables.hpp"
+
+namespace troupe::agent::migrate {
+
+namespace {
+
+namespace protobuf = google::protobuf;
+using field_names = std::set<std::string>;
+
+struct record {
+  std::unique_ptr<protobuf::Message> content;
+  std::string kind;
+  std::string name;
+  field_names volatile_fields = {};  // change in normal operation
+  std::string may_vanish = {};       // why its absence is no loss
+};
+
+// The ID of a session or a query grants access to it, so only its start is shown.
+std::string short_id(const std::string& id, const std::string& name) {
+  return id.substr(0, 8) + (name.empty() ? "" : " " + name);
+}
+
+template <class Message>
+record make_record(const Message& content, std::string kind, std::string name) {
+  return {std::make_unique<Message>(content), std::move(kind), std::move(name)};
+}
+
+record describe(const messages::KvEntry& row) {
+  return make_record(row, "key", row.key());
+}
+
+record describe(const messages::Session& row) {
+  return make_record(row, "session", short_id(row.id(), row.name()));
+}
+
+record describe(messages::Node row) {
+  for (const char* name : {"consul-version", "consul-network-segment"})
+    row.mutable_meta()->erase(name);
+  return make_record(row, "node", row.node());
+}
+
+record describe(const messages::NodeService& row) {
+  auto made = make_record(row, "service", row.node() + "/" + row.id());
+  if (row.id() == "consul") {
+    made.volatile_fields = {"Meta", "Weights"};
+    made.may_vanish = "a server";
+  }
+  return made;
+}
+
+record describe(const messages::HealthCheck& row) {
+  auto made = make_record(row, "check", row.node() + "/" + row.check_id());
+  made.volatile_fields = {"Status", "Output"};
+  return made;
+}
+
+record describe(const messages::PreparedQuery& row) {
+  return make_record(row, "prepared query", short_id(row.id(), row.name()));
+}
+
+record describe(const messages::AclToken& row) {
+  auto made = make_record(row, "ACL token", row.accessor_id());
+  if (row.expiration_time() != 0 && row.expiration_time() <= actors::unix_now_ns())
+    made.may_vanish = "expired";
+  return made;
+}
+
+record describe(const messages::AclPolicy& row) {
+  return make_record(row, "ACL policy", row.name());
+}
+
+record describe(const messages::AclRole& row) {
+  return make_record(row, "ACL role", row.name());
+}
+
+record describe(const messages::AclAuthMethod& row) {
+  return make_record(row, "auth method", row.name());
+}
+
+record describe(const messages::AclBindingRule& row) {
+  return make_record(row, "binding rule", row.id());
+}
+
+record describe(const messages::ConfigEntry& row) {
+  namespace entries = messages::config_entries;
+  const auto kind = entries::kind_of(row);
+  const auto name = entries::name_of(row);
+  auto made = make_record(row, "config entry", kind + "/" + name);
+  entries::with_definition(row, [&](const auto& definition) {
+    made = kind == "service-intentions" ? make_record(definition, "intentions", name)
+                                        : make_record(definition, made.kind, made.name);
+  });
+  return made;
+}
+
+record describe(const messages::CaRootSet& row) {
+  auto root = row.root();
+  root.clear_kept_until();  // depends on the time of the conversion
+  root.set_external_trust_domain(row.cluster_id());
+  auto made = make_record(root, "CA root", root.id());
+  if (!root.active() && row.root().kept_until() <= actors::unix_now_ns())
+    made.may_vanish = "retired";
+  return made;
+}
+
+record describe(const messages::CaConfiguration& row) {
+  return make_record(row, "configuration", "CA");
+}
+
+record describe(const messages::AutopilotConfiguration& row) {
+  return make_record(row, "configuration", "autopilot");
+}
+
+template <class... Tables>
+std::optional<record> read_record_of(const saved_state& state) {
+  std::optional<record> found;
+  const auto try_table = [&]<class Table>() {
+    if (state.where().first != Table::slot)
+      return;
+    typename Table::value row;
+    state.read(row);
+    found = describe(row);
+  };
+  (try_table.template operator()<Tables>(), ...);
+  return found;
+}
+
+// Unset for indexes, counters and other derived tables.
+std::optional<record> read_record(const saved_state& state) {
+  using namespace storage;
+  return read_record_of<kv_table, session_table, node_table, service_table, check_table,
+                        prepared_query_table, acl_token_table, acl_policy_table, acl_role_table,
+                        acl_auth_method_table, acl_binding_rule_table, config_entry_table,
+                        ca_root_table, ca_configuration_table, autopilot_table>(state);
+}
+
+field_names differing_fields(const protobuf::Message& before, const protobuf::Message& after) {
+  field_names names;
+  const auto* type = before.GetDescriptor();
+  protobuf::util::MessageDifferencer differencer;
+  differencer.set_message_field_comparison(protobuf::util::MessageDifferencer::EQUIVALENT);
+  for (int i = 0; i < type->field_count(); ++i) {
+    const auto* field = type->field(i);
+    const bool is_bookkeeping = field->name() == "create_index" ||
+                                field->name() == "modify_index" || field->name() == "hash";
+    if (!is_bookkeeping && !differencer.CompareWithFields(before, after, {field}, {field}))
+      names.insert(field->json_name());
+  }
+  return names;
+}
+
+// The change, and its detail.
+std::pair<std::string, std::string> judge(const record& before, const record& after) {
+  const auto fields = differing_fields(*before.content, *after.content);
+  if (fields.empty())
+    return {"same", ""};
+  return {std::ranges::includes(before.volatile_fields, fields) ? "expected" : "changed",
+          fmt::format("{}", fmt::join(fields, ", "))};
+}
+
+}  // namespace
+
+messages::result<comparison> compare(saved_state& before, saved_state& after,
+                                     std::uint64_t listed_max) {
+  comparison all;
+  const auto note = [&](const record& of, const std::string& change, const std::string& detail) {
+    auto& kind = all[of.kind];
+    if (++kind.counts[change] <= listed_max && change != "same")
+      kind.listed.push_back({of.name, change, detail});
+  };
+  while (!before.at_end() || !after.at_end()) {
+    const bool in_before = !before.at_end() && (after.at_end() || before.where() <= after.where());
+    const bool in_after = !after.at_end() && (before.at_end() || after.where() <= before.where());
+    const auto old_one = in_before ? read_record(before) : std::nullopt;
+    const bool is_identical = in_before && in_after && before.bytes() == after.bytes();
+    const auto new_one = in_after && !is_identical ? read_record(after) : std::nullopt;
+    if (old_one && is_identical) {
+      note(*old_one, "same", "");
+    } else if (old_one && new_one) {
+      const auto [change, detail] = judge(*old_one, *new_one);
+      note(*old_one, change, detail);
+    } else if (old_one) {
+      note(*old_one, old_one->may_vanish.empty() ? "missing" : "expected", old_one->may_vanish);
+    } else if (new_one) {
+      note(*new_one, "added", "");
+    }
+    auto moved = in_before ? before.advance() : messages::result<void>();
+    if (moved && in_after)
+      moved = after.advance();
+    if (!moved)
+      return moved.error();
+  }
+  return all;
+}
+
+}  // namespace troupe::agent::migrate

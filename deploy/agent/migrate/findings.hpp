@@ -1,0 +1,55 @@
+// What `migrate check` reports, and the checks that find it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+
+namespace troupe::agent::migrate {
+
+enum class severity : std::uint8_t { blocker, unchecked, warning, note };
+
+struct finding {
+  severity level = severity::note;
+  std::string topic;
+  std::string text;
+  std::string remedy;
+
+  bool operator<(const finding& other) const {
+    return std::tie(level, topic, text) < std::tie(other.level, other.topic, other.text);
+  }
+};
+
+class findings {
+ public:
+  // `subject` names what it applies to. Equal findings are merged.
+  void add(const finding& what, const std::string& subject = {});
+  // Nothing blocks, and every check ran.
+  bool is_ready() const;
+  void print(bool as_json, const gateway::cli::terminal& with) const;
+
+ private:
+  struct subjects {
+    std::vector<std::string> first;
+    std::size_t count = 0;
+  };
+  std::map<finding, subjects> all_;
+};
+
+// Returns the nodes whose agents are alive according to the catalog.
+std::set<std::string> check_stored_data(const gateway::cli::api_client& client, findings& found,
+                                        const gateway::cli::terminal& with);
+// Fails only if the agent cannot be reached.
+messages::result<void> check_agent(const gateway::cli::api_client& client, findings& found);
+void check_members(const gateway::cli::api_client& client, std::set<std::string> expected,
+                   findings& found);
+void check_configuration(const std::vector<std::string>& paths, findings& found);
+
+}  // namespace troupe::agent::migrate

@@ -1,0 +1,194 @@
+// migrate check, migrate verify.
+#include <algorithm>
+#include <array>
+#include <map>
+
+#include <boost/json.hpp>
+#include <fmt/format.h>
+
+#include "deploy/agent/commands/commands.hpp"
+#include "deploy/agent/migrate/compare.hpp"
+#include "deploy/agent/migrate/findings.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "messages/go_compat/go_quote.hpp"
+
+namespace troupe::agent {
+
+namespace migrate {
+
+namespace {
+
+namespace cli = gateway::cli;
+
+constexpr int exit_with_findings = 2;
+constexpr const char* scratch_help = "Directory for temporary copies of the snapshots.";
+
+int run_check(const cli::command& self, const std::vector<std::string>& args,
+              const cli::terminal& with) {
+  cli::api_client client;
+  cli::output_format format;
+  std::vector<std::string> paths;
+  messages::go_flags flags;
+  flags.add("config-dir", &paths, "Directory of an agent's configuration files. May be repeated.")
+      .add("config-file", &paths, "Configuration file of an agent. May be repeated.")
+      .variable("TMPDIR", scratch_help);
+  format.add_flag(flags);
+  client.add_flags(flags);
+  if (const auto done = format.read_flags(self, flags, args, with))
+    return *done;
+  if (!flags.rest().empty())
+    return cli::wrong_words(self, flags, "This command takes no arguments.", with);
+  findings found;
+  if (const auto reached = check_agent(client, found); !reached)
+    return cli::failed_request(with, "Error querying Consul", reached.error());
+  check_members(client, check_stored_data(client, found, with), found);
+  check_configuration(paths, found);
+  found.print(format.is_json(), with);
+  return found.is_ready() ? 0 : exit_with_findings;
+}
+
+// The flags of a second API client, named -consul-*.
+class consul_flags {
+ public:
+  void add_to(messages::go_flags& flags) {
+    flags.heading("Consul API Options");
+    for (const char* name : {"http-addr", "token", "token-file", "ca-file", "ca-path",
+                             "client-cert", "client-key", "tls-server-name"})
+      flags.add(std::string("consul-") + name, &values_[name],
+                fmt::format("As -{}, for the Consul agent.", name));
+  }
+
+  bool has_address() const { return values_.at("http-addr").has_value(); }
+
+  messages::result<saved_state> download(const std::string& datacenter,
+                                         const cli::terminal& with) const {
+    std::vector<std::string> args{"-datacenter=" + datacenter};
+    if (values_.at("token"))
+      args.emplace_back("-token-file=");  // the environment's would take precedence
+    for (const auto& [name, value] : values_) {
+      if (value)
+        args.push_back(fmt::format("-{}={}", name, *value));
+    }
+    cli::api_client client;
+    messages::go_flags flags;
+    client.add_flags(flags);
+    const auto parsed = flags.parse(args);
+    return parsed ? saved_state::download(client, with) : parsed.error();
+  }
+
+ private:
+  std::map<std::string, std::optional<std::string>> values_;
+};
+
+// Returns whether nothing is lost.
+bool print_comparison(comparison& kinds, const std::vector<std::string>& not_imported, bool as_json,
+                      const cli::terminal& with) {
+  namespace json = boost::json;
+  constexpr auto row = "{:<16}{:>10}{:>10}{:>10}{:>10}{:>10}\n";
+  auto table = fmt::format(row, "Kind", "Same", "Missing", "Changed", "Added", "Expected");
+  std::string lines;
+  json::object counts;
+  json::array differences;
+  std::uint64_t losses = not_imported.size();
+  for (auto& [kind, of] : kinds) {
+    auto& n = of.counts;
+    losses += n["missing"] + n["changed"];
+    table +=
+        fmt::format(row, kind, n["same"], n["missing"], n["changed"], n["added"], n["expected"]);
+    counts[kind] = json::value_from(n);
+    for (const auto& [name, change, detail] : of.listed) {
+      differences.push_back(
+          json::object{{"Kind", kind}, {"Name", name}, {"Change", change}, {"Detail", detail}});
+      lines += fmt::format("{}: {} {}{}\n", change, kind, messages::go_quote(name),
+                           detail.empty() ? "" : " (" + detail + ")");
+    }
+  }
+  for (const auto& each : not_imported)
+    lines += "not imported: " + each + "\n";
+  if (as_json)
+    cli::show_json(json::value(json::object{{"Verified", losses == 0},
+                                            {"Counts", counts},
+                                            {"Differences", differences},
+                                            {"NotImported", json::value_from(not_imported)}}),
+                   with);
+  else
+    with.out(fmt::format("{}\n{}{}\n", table, lines,
+                         losses == 0
+                             ? "Verified: nothing is missing or changed"
+                             : fmt::format("Not verified. Missing or changed: {}", losses)));
+  return losses == 0;
+}
+
+// What never reached the converted state, and so cannot show in a comparison with it.
+std::vector<std::string> left_out_of(const saved_state& state) {
+  const auto& report = state.conversion();
+  if (!report)
+    return {};
+  auto all = report->blockers;
+  std::ranges::copy_if(report->warnings, std::back_inserter(all), [](const std::string& text) {
+    return text.find("left out") != std::string::npos || text.starts_with('~');
+  });
+  return all;
+}
+
+int run_verify(const cli::command& self, const std::vector<std::string>& args,
+               const cli::terminal& with) {
+  cli::api_client client;
+  cli::output_format format;
+  consul_flags consul;
+  std::string file;
+  std::uint64_t listed_max = 20;
+  messages::go_flags flags;
+  flags.add("snapshot", &file, "Consul snapshot file to compare with.")
+      .add("list", &listed_max, "Differences to list of each kind and change. All are counted.")
+      .variable("TMPDIR", scratch_help);
+  format.add_flag(flags);
+  consul.add_to(flags);
+  client.add_flags(flags);
+  if (const auto done = format.read_flags(self, flags, args, with))
+    return *done;
+  if (!flags.rest().empty() || file.empty() != consul.has_address())
+    return cli::wrong_words(self, flags, "Give either -snapshot or -consul-http-addr.", with);
+  auto before =
+      file.empty() ? consul.download(client.datacenter(), with) : saved_state::open(file, with);
+  if (!before)
+    return cli::failed_request(with, "Not verified: error reading Consul's data", before.error());
+  auto after = saved_state::download(client, with);
+  if (after && after->conversion())
+    return cli::wrong_usage(with, "-http-addr is a Consul agent; it must name a troupe agent");
+  if (!after)
+    return cli::failed_request(with, "Not verified: error reading troupe's data", after.error());
+  auto kinds = compare(*before, *after, listed_max);
+  if (!kinds)
+    return cli::failed_request(with, "Not verified: error reading a snapshot", kinds.error());
+  return print_comparison(*kinds, left_out_of(*before), format.is_json(), with)
+             ? 0
+             : exit_with_findings;
+}
+
+}  // namespace
+
+}  // namespace migrate
+
+std::vector<gateway::cli::command> migrate_commands() {
+  return {
+      {"migrate check", "Report what would not carry over from Consul", "[options]",
+       "Reads a running Consul's settings, members and a snapshot, and optionally an agent's "
+       "configuration files. Reports what troupe does not support, each with a remedy. It changes "
+       "nothing, but the snapshot needs a management token.\n\nExits with 0 if nothing blocks the "
+       "migration and every check ran, with 2 if not, and with 1 on an error.",
+       "$0 migrate check -config-dir=/etc/consul.d\n$0 migrate check -format=json",
+       migrate::run_check},
+      {"migrate verify", "Compare troupe's data with Consul's", "[options]",
+       "Compares a datacenter of troupe with a Consul snapshot or a running Consul, and lists the "
+       "differences by kind and name, without values or secrets. It needs a management token. "
+       "The environment variables apply to both sides.\n\nExits with 0 if nothing is missing or "
+       "changed, with 2 if something is, and with 1 on an error.",
+       "$0 migrate verify -snapshot=consul.snap\n"
+       "$0 migrate verify -consul-http-addr=10.0.0.1:8500 -consul-token-file=consul.token",
+       migrate::run_verify},
+  };
+}
+
+}  // namespace troupe::agent
