@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "messages/catalog/coordinate_distance.hpp"
+#include "messages/cluster/consul_member.hpp"
 #include "messages/cluster/server_tags.hpp"
 #include "messages/network/host_port.hpp"
 
@@ -108,6 +109,7 @@ messages::KnownServers distant_servers(const seen_pools& seen) {
     one.set_datacenter(tags->datacenter);
     one.set_address(member.addr());
     one.set_port(tags->port);
+    one.set_runs_consul(messages::runs_consul(member));
   }
   return known;
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "messages/cluster/consul_member.hpp"
 #include "messages/cluster/server_tags.hpp"
 #include "messages/network/host_port.hpp"
 
@@ -33,6 +34,7 @@ std::optional<server_member> read_server(const messages::Member& member,
   server.expect = number_in_tag(member, "expect").value_or(0);
   server.bootstrap = tag_of(member, "bootstrap") == "1";
   server.non_voter = tag_of(member, "read_replica") == "1" || tag_of(member, "nonvoter") == "1";
+  server.runs_consul = messages::runs_consul(member);
   return server;
 }
 
@@ -104,6 +106,7 @@ messages::KnownServers server_list::known(const std::string& source) const {
     one.set_datacenter(datacenter_);
     one.set_address(server.address);
     one.set_port(server.port);
+    one.set_runs_consul(server.runs_consul);
   }
   return all;
 }

@@ -26,6 +26,7 @@ struct server_member {
   int expect = 0;          // -bootstrap-expect; 0: it waits to be added
   bool bootstrap = false;  // it elects itself alone
   bool non_voter = false;
+  bool runs_consul = false;
   bool is_alive = false;  // else it failed, and may come back
 
   messages::RaftServer as_raft_server() const;

@@ -5,6 +5,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/frame_channel.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 
@@ -50,6 +51,12 @@ result<Enrolled> enroll_at(dial_plan plan, const messages::EnrollRequest& reques
   plan.own.set_process(plan.own.node_id() + "/enrolls");
   plan.own.set_enrolls(true);
   dial(io, plan, [&](result<connected> made) {
+    // Without gossip, the peer's program is unknown. Consul ends a TLS handshake like this.
+    if (!made && (made.error().detail == "EOF" || made.error().detail.ends_with("reset by peer") ||
+                  made.error().detail.ends_with("no application protocol") ||
+                  made.error().detail.ends_with("certificate required")))
+      return end(failure{errc::io, made.error().detail + " (does this server run Consul? " +
+                                       std::string(consul_is_incompatible) + ")"});
     if (!made)
       return end(made.error());
     channel =

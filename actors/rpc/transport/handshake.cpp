@@ -10,11 +10,14 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <netinet/tcp.h>
+#include <sys/socket.h>
 
 #include "actors/net/async_stream.hpp"
 #include "actors/net/listener.hpp"
+#include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/runtime/go_words.hpp"
+#include "actors/telemetry/log.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/network/host_port.hpp"
 
@@ -92,6 +95,23 @@ class exchange : public std::enable_shared_from_this<exchange> {
                          return self->fail(length.error().detail);
                        self->receive_body(*length, std::move(then));
                      });
+  }
+
+  // Looks at the first byte on the socket, which precedes Consul's TLS handshake too.
+  void reject_consul(std::function<void()> otherwise) {
+    stream_->wait_to_read(
+        [self = shared_from_this(), otherwise = std::move(otherwise)](const error_code& why) {
+          if (why || self->over_)
+            return self->fail(go_words(why));
+          char first = 0;
+          if (::recv((*self->stream_)->descriptor(), &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1 ||
+              !is_consul_connection_type(first))
+            return otherwise();
+          if (may_log_consul_peer(true))
+            log::warn("rpc: rejected a connection from a Consul agent at {}: {}",
+                      self->peer().text(), consul_is_incompatible);
+          self->fail("the peer runs Consul");
+        });
   }
 
   void fail(std::string why) {
@@ -210,7 +230,11 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
     one->begin(std::move(stream));
     keep(one);
     one->arm(needs.greeting_timeout, true);
-    one->receive([self, one](std::string_view body) {
+    one->reject_consul([self, one] { self->receive_greeting(one); });
+  }
+
+  void receive_greeting(const std::shared_ptr<exchange>& one) {
+    one->receive([self = shared_from_this(), one](std::string_view body) {
       auto greeting = parse_greeting(body);
       if (!greeting)
         return one->fail(greeting.error().detail);

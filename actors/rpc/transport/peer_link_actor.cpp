@@ -9,11 +9,14 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/make_message.hpp>
 
+#include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::actors::link {
@@ -302,7 +305,14 @@ void peer_link::dial_peer() {
 
 void peer_link::on_dialled(result<connected>&& outcome) {
   if (!outcome) {
-    lose(outcome.error().detail);
+    auto why = outcome.error().detail;
+    if (needs_.server.runs_consul() && is_handshake_rejection(why)) {
+      why = fmt::format("server {} runs Consul: {}", m::go_quote(needs_.server.node()),
+                        consul_is_incompatible);
+      if (may_log_consul_peer(false))
+        log::warn("rpc: {}", why);
+    }
+    lose(why);
     return carry_out();
   }
   if (outcome->peer.node_id() != needs_.server.id()) {

@@ -1,0 +1,40 @@
+// Consul's agents share the gossip pool and the RPC port's number, but not the RPC protocol.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <optional>
+#include <string_view>
+
+#include "actors/runtime/elapsed_clock.hpp"
+
+namespace troupe::actors::link {
+
+inline constexpr std::string_view consul_is_incompatible =
+    "Consul and troupe agents cannot share a datacenter or federate; see \"Migrating from Consul\" "
+    "in the manual";
+
+// Consul opens a connection with one byte for its type: Raft, TLS, multiplexed, snapshot, TLS for
+// auto_encrypt, or gRPC.
+inline bool is_consul_connection_type(char first) {
+  return std::string_view("\x01\x03\x04\x05\x07\x08").find(first) != std::string_view::npos;
+}
+
+// Whether a dial that failed like this reached a peer that did not understand it.
+inline bool is_handshake_rejection(std::string_view why) {
+  return !why.starts_with("connect: ") && !why.starts_with("bind: ") &&
+         !why.starts_with("refused: ") && why != "i/o timeout";
+}
+
+// Both sides retry for as long as a migration takes, so each thread logs once in 10 seconds.
+inline bool may_log_consul_peer(bool inbound) {
+  thread_local std::array<std::optional<elapsed_clock::time_point>, 2> logged;
+  auto& last = logged.at(inbound ? 1 : 0);
+  const auto now = elapsed_clock::now();
+  if (last && now - *last < std::chrono::seconds{10})
+    return false;
+  last = now;
+  return true;
+}
+
+}  // namespace troupe::actors::link
