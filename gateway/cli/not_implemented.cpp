@@ -19,7 +19,7 @@ constexpr missing_command missing_command_rows[] = {
     {"resource", "The v2 resource API is not supported."},
     {"services imported-services", "Cluster peering is not supported."},
     {"troubleshoot ports",
-     "`$0 members` and `$0 operator raft list-peers` show which agents reach each other."},
+     "Use `$0 members` and `$0 operator raft list-peers` to see which agents reach each other."},
 };
 
 }  // namespace

@@ -40,7 +40,7 @@ void declare_proxy_flags(envoy_flags& to, messages::go_flags& flags) {
 }
 
 void declare_grpc_flags(envoy_flags& to, messages::go_flags& flags) {
-  flags.heading("gRPC Options")
+  flags
       .add("grpc-addr", &to.grpc_addr,
            "Address of the agent's gRPC listener: host:port, an http:// or https:// URL, or "
            "unix://path. Default: what the agent reports, or port 8502 without agent:read.")
@@ -69,8 +69,7 @@ void declare_grpc_flags(envoy_flags& to, messages::go_flags& flags) {
 }
 
 void declare_gateway_flags(envoy_flags& to, messages::go_flags& flags) {
-  flags.heading("Gateway Options")
-      .add("gateway", &to.gateway, "Run as a gateway: api, ingress or terminating.")
+  flags.add("gateway", &to.gateway, "Run as a gateway: api, ingress or terminating.")
       .add("register", &to.registers, "Register the gateway with the agent first.")
       .add("service", &to.service, "Service name of the gateway. Default: its kind.")
       .add("address", &to.address,
@@ -87,7 +86,7 @@ void declare_gateway_flags(envoy_flags& to, messages::go_flags& flags) {
 }
 
 void declare_metrics_flags(envoy_flags& to, messages::go_flags& flags) {
-  flags.heading("Metrics Options")
+  flags
       .add("omit-deprecated-tags", &to.omit_deprecated_tags,
            "Omit the tags consul.service, consul.datacenter and the like, which repeat "
            "consul.destination.*.")

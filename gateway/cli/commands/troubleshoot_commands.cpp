@@ -12,7 +12,7 @@ namespace troupe::gateway::cli {
 
 namespace {
 
-// Which proxy, and who is asked about it: the agent, Envoy, or both.
+// Which proxy, and what is queried about it: the agent, Envoy, or both.
 struct examined_proxy {
   std::string admin_endpoint = "localhost:19000";
   std::string proxy_id;
@@ -24,8 +24,8 @@ struct examined_proxy {
                           const terminal& with) {
     flags
         .add("envoy-admin-endpoint", &admin_endpoint, "Address of Envoy's admin API, as host:port.")
-        .add("proxy-id", &proxy_id, "Ask the agent about the proxy with this service ID.")
-        .add("sidecar-for", &sidecar_for, "Ask the agent about the sidecar of this service ID.")
+        .add("proxy-id", &proxy_id, "Query the agent about the proxy with this service ID.")
+        .add("sidecar-for", &sidecar_for, "Query the agent about the sidecar of this service ID.")
         .variable("ENVOY_ADMIN_ENDPOINT", "Default for -envoy-admin-endpoint.");
     admin_endpoint = from_environment("ENVOY_ADMIN_ENDPOINT", admin_endpoint);
     client.add_flags(flags);
@@ -60,7 +60,7 @@ void diagnose_by_agent(const examined_proxy& proxy, const std::string& upstream,
             "that token, the proxy is denied its configuration too.");
   } else {
     to.fail("The agent has no configuration for it: " + excerpt(config.error().detail),
-            "Ask the agent with which the proxy is registered. It needs a server and the CA.");
+            "Query the agent with which the proxy is registered. It needs a server and the CA.");
   }
 }
 
@@ -95,9 +95,9 @@ int troubleshoot_proxy(const command& self, const std::vector<std::string>& args
                               found);
     } else {
       found.begin_section("Envoy");
-      found.skip(
-          "All checks through Envoy's admin API: " + envoy.error().detail,
-          "Set -envoy-admin-endpoint to Envoy's -admin-bind, or ask the agent with -sidecar-for.");
+      found.skip("All checks through Envoy's admin API: " + envoy.error().detail,
+                 "Set -envoy-admin-endpoint to Envoy's -admin-bind, or query the agent with "
+                 "-sidecar-for.");
     }
   }
   with.out(found.text());
@@ -131,15 +131,17 @@ std::vector<command> troubleshoot_commands() {
       {"troubleshoot proxy", "Find out why a proxy cannot reach an upstream", "[options]",
        "Checks a proxy and its upstreams, and prints a remedy for each fault. Exits with 0 only if "
        "every check ran and passed.\n\n"
-       "With -sidecar-for or -proxy-id it asks the agent, for Envoy and the built-in proxy alike: "
+       "With -sidecar-for or -proxy-id it queries the agent, for Envoy and the built-in proxy "
+       "alike: "
        "the xDS stream, rejected updates, settings without effect, intentions, health checks, and "
        "the certificates of the upstream's sidecars. That needs service:write on the service. "
-       "Otherwise it asks Envoy's admin API.",
+       "Otherwise it queries Envoy's admin API.",
        "$0 troubleshoot proxy -sidecar-for=web -upstream=db\n"
        "$0 troubleshoot proxy -envoy-admin-endpoint=localhost:19000 -upstream-ip=240.0.0.3",
        troubleshoot_proxy},
       {"troubleshoot upstreams", "List a proxy's upstreams", "[options]",
-       "Lists the upstreams that Envoy's admin API reports. With -sidecar-for or -proxy-id it asks "
+       "Lists the upstreams that Envoy's admin API reports. With -sidecar-for or -proxy-id it "
+       "queries "
        "the agent instead, and shows how many instances of each are healthy.",
        "$0 troubleshoot upstreams -sidecar-for=web\n"
        "$0 troubleshoot upstreams -envoy-admin-endpoint=localhost:19000",
