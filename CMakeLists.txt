@@ -31,6 +31,7 @@ find_package(nghttp2 REQUIRED)
 find_package(jose REQUIRED)
 find_package(CURL 7.87 REQUIRED)
 find_package(pugixml REQUIRED)
+find_package(yaml REQUIRED)
 find_package(Threads REQUIRED)
 # Only tests and some benchmarks need these.
 find_package(GTest QUIET)

@@ -1,5 +1,5 @@
 troupe_library(troupe_agent RECURSE EXCLUDE "/main\\.cpp$")
-target_link_libraries(troupe_agent PUBLIC troupe_gateway)
+target_link_libraries(troupe_agent PUBLIC troupe_gateway yaml::yaml)
 
 add_executable(troupe main.cpp)
 target_link_libraries(troupe PRIVATE troupe_warnings troupe_allocator troupe_agent)

@@ -45,7 +45,7 @@ def test_a_program_that_never_ends_does_not_hold_up_the_agent(agents, tmp_path):
     assert subprocess.run(["kill", "-0", pid], stderr=subprocess.DEVNULL).returncode != 0, "it goes on"
 
 
-@pytest.mark.parametrize("entry, named", [("provider=aws tag_key=x", "provider=aws is not available"),
+@pytest.mark.parametrize("entry, named", [("provider=linode tag_name=x", "provider=linode is not supported"),
                                           ("exce=/bin/true", '"exce=" is not known')])
 def test_what_cannot_be_asked_is_refused_at_the_start(tmp_path, entry, named):
     ended = subprocess.run([BINARY, "agent", "-bind=127.0.0.1", f"-data-dir={tmp_path}", f"-retry-join={entry}"],

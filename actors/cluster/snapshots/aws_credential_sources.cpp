@@ -61,15 +61,6 @@ result<std::string> container_url(const environment_lookup& variable) {
                  "the ECS or EKS agent"};
 }
 
-std::string instance_endpoint(const environment_lookup& variable) {
-  const bool is_ipv6 = folded(variable("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE")) == "ipv6";
-  auto endpoint = value_or(variable("AWS_EC2_METADATA_SERVICE_ENDPOINT"),
-                           is_ipv6 ? "http://[fd00:ec2::254]" : "http://169.254.169.254");
-  if (endpoint.ends_with('/'))
-    endpoint.pop_back();
-  return endpoint;
-}
-
 // The shared file, then the container or the instance.
 result<source_list> ambient_sources(const environment_lookup& variable) {
   const auto path = variable("AWS_SHARED_CREDENTIALS_FILE");
@@ -152,6 +143,15 @@ std::optional<s3_credentials> profile_credentials(std::string_view text, std::st
       found->session_token = value;
   }
   return found;
+}
+
+std::string instance_endpoint(const environment_lookup& variable) {
+  const bool is_ipv6 = folded(variable("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE")) == "ipv6";
+  auto endpoint = value_or(variable("AWS_EC2_METADATA_SERVICE_ENDPOINT"),
+                           is_ipv6 ? "http://[fd00:ec2::254]" : "http://169.254.169.254");
+  if (endpoint.ends_with('/'))
+    endpoint.pop_back();
+  return endpoint;
 }
 
 std::string aws_endpoint(std::string_view service, std::string_view region) {

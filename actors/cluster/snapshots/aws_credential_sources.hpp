@@ -51,7 +51,10 @@ messages::result<std::vector<credential_source>> credential_sources(
 // Of a shared credentials file. Unset: it has no such profile.
 std::optional<s3_credentials> profile_credentials(std::string_view text, std::string_view profile);
 
-// Amazon's regional endpoint of "s3" or "sts".
+// Of the instance metadata service.
+std::string instance_endpoint(const environment_lookup& variable);
+
+// Amazon's regional endpoint of a service such as "s3" or "sts".
 std::string aws_endpoint(std::string_view service, std::string_view region);
 
 }  // namespace troupe::actors::snapshots

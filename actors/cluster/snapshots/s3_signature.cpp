@@ -52,7 +52,7 @@ std::string s3_query(const std::map<std::string, std::string>& query) {
 }
 
 void sign(s3_request& request, const s3_credentials& by, std::string_view region,
-          std::int64_t unix_now_s) {
+          std::int64_t unix_now_s, std::string_view service) {
   const auto now = time_text(unix_now_s);
   const auto day = now.substr(0, now.find('T'));
   auto& headers = request.headers;
@@ -70,8 +70,8 @@ void sign(s3_request& request, const s3_credentials& by, std::string_view region
   }
   const auto whole = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, request.path,
                                  s3_query(request.query), lines, signed_names, request.body_sha256);
-  const auto scope = fmt::format("{}/{}/s3/aws4_request", day, region);
-  const auto key = hmac(hmac(hmac(hmac("AWS4" + by.secret, day), region), "s3"), "aws4_request");
+  const auto scope = fmt::format("{}/{}/{}/aws4_request", day, region, service);
+  const auto key = hmac(hmac(hmac(hmac("AWS4" + by.secret, day), region), service), "aws4_request");
   const auto signature = messages::to_hex(
       hmac(key, fmt::format("{}\n{}\n{}\n{}", algorithm, now, scope, hex_sha256(whole))));
   headers["authorization"] = fmt::format("{} Credential={}/{},SignedHeaders={},Signature={}",

@@ -24,6 +24,6 @@ std::string s3_query(const std::map<std::string, std::string>& query);
 
 // Adds what belongs to the signature, and the signature itself, to the request's headers.
 void sign(s3_request& request, const s3_credentials& by, std::string_view region,
-          std::int64_t unix_now_s);
+          std::int64_t unix_now_s, std::string_view service = "s3");
 
 }  // namespace troupe::actors::snapshots

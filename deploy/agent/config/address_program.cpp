@@ -5,11 +5,11 @@
 #include <cerrno>
 #include <chrono>
 #include <string_view>
+#include <utility>
 
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "actors/gossip_member/endpoint.hpp"
@@ -48,25 +48,22 @@ struct outcome {
   bool was_ended = false;
 };
 
-outcome wait_for(const actors::child_process& child, int stopped) {
+outcome wait_for(const actors::child_process& child, const cancel_check& is_canceled) {
   outcome made;
   const auto deadline = actors::steady_now() + time_max;
-  std::array<pollfd, 4> any{{{child.exit_descriptor, POLLIN, 0},
-                             {stopped, POLLIN, 0},
+  std::array<pollfd, 3> any{{{child.exit_descriptor, POLLIN, 0},
                              {child.output_descriptor, POLLIN, 0},
                              {child.error_descriptor, POLLIN, 0}}};
-  auto& [exit, stop, output, errors] = any;
+  auto& [exit, output, errors] = any;
   for (const int each : {output.fd, errors.fd})
     ::fcntl(each, F_SETFL, O_NONBLOCK);
   while (exit.revents == 0) {
-    const auto left =
-        std::chrono::ceil<std::chrono::milliseconds>(deadline - actors::steady_now()).count();
-    if (left <= 0 || stop.revents != 0) {
+    if (actors::steady_now() >= deadline || is_canceled()) {
       made.was_ended = true;
       actors::kill_group(child.pid);
       break;
     }
-    ::poll(any.data(), any.size(), static_cast<int>(left));
+    ::poll(any.data(), any.size(), static_cast<int>(cancel_check_interval.count()));
     // poll() passes over negative descriptors: those of outputs that have ended.
     if (output.revents != 0 && !take_output(output.fd, made.output, output_bytes_max))
       output = {-1, POLLIN, 0};
@@ -85,40 +82,42 @@ outcome wait_for(const actors::child_process& child, int stopped) {
   return made;
 }
 
-bool is_address(const std::string& word) {
+}  // namespace
+
+bool is_ip_endpoint(const std::string& word) {
   constexpr std::uint16_t any_port = 1;
   const auto place = actors::gossip::parse_join_address(word, any_port);
   return place && actors::gossip::ip_address::parse(place->host).has_value();
 }
 
-}  // namespace
-
-address_program::address_program() : stopped_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
-
-address_program::~address_program() {
-  ::close(stopped_);
-}
-
-void address_program::stop() {
-  ::eventfd_write(stopped_, 1);
-}
-
-result<std::vector<std::string>> address_program::ask(const std::string& command) const {
-  const auto child = actors::start_child(words_of(command), {}, actors::child_output::errors_apart);
+result<std::string> program_output(const std::vector<std::string>& arguments,
+                                   std::vector<std::string> variables,
+                                   const cancel_check& is_canceled) {
+  actors::child_input input;
+  input.variables = std::move(variables);
+  const auto child = actors::start_child(arguments, input, actors::child_output::errors_apart);
   if (!child)
     return child.error();
-  const auto ended = wait_for(*child, stopped_);
+  const auto ended = wait_for(*child, is_canceled);
   if (ended.was_ended)
     return failure{errc::timed_out, "the program was terminated before it finished"};
   if (ended.code != 0)
     return failure{errc::failed, fmt::format("exit code {}: {}", ended.code,
                                              fmt::join(words_of(ended.errors), " "))};
-  auto addresses = words_of(ended.output);
+  return ended.output;
+}
+
+result<std::vector<std::string>> program_addresses(const std::string& command,
+                                                   const cancel_check& is_canceled) {
+  const auto output = program_output(words_of(command), {}, is_canceled);
+  if (!output)
+    return output.error();
+  auto addresses = words_of(*output);
   for (auto& each : addresses) {
     // The interface that a link-local address is of.
     if (const auto zone = each.find('%'); zone != std::string::npos && each.front() != '[')
       each.erase(zone);
-    if (!is_address(each))
+    if (!is_ip_endpoint(each))
       return failure{errc::failed, messages::go_quote(each) + " is not an IP address"};
   }
   return addresses;

@@ -1,8 +1,9 @@
-// A program that prints where there are others to join: exec=PROGRAM ARGUMENTS. It is run without a
-// shell, ends with 0, and prints IP addresses, ports behind them if need be, with blanks between
-// them; on its standard error it says why it can't.
+// Programs that help to find other agents. They run without a shell and have 30 s. That of
+// exec=PROGRAM ARGUMENTS prints IP addresses, optionally with ports, separated by blanks.
 #pragma once
 
+#include <chrono>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -10,21 +11,21 @@
 
 namespace troupe::agent {
 
-class address_program {
- public:
-  address_program();
-  ~address_program();
-  address_program(const address_program&) = delete;
-  address_program& operator=(const address_program&) = delete;
+// Polled by blocking work, on its thread. Once true, it stays true.
+using cancel_check = std::function<bool()>;
+inline constexpr std::chrono::milliseconds cancel_check_interval{100};
 
-  // Waits for the program, which is ended after half a minute. `command` without exec=.
-  messages::result<std::vector<std::string>> ask(const std::string& command) const;
+// Waits for the program and returns its standard output. Any exit code but 0 fails, with its
+// standard error. `variables` are NAME=value.
+messages::result<std::string> program_output(const std::vector<std::string>& arguments,
+                                             std::vector<std::string> variables,
+                                             const cancel_check& is_canceled);
 
-  // On any thread: whoever asks is answered at once, and the program killed.
-  void stop();
+// `command` is without exec=.
+messages::result<std::vector<std::string>> program_addresses(const std::string& command,
+                                                             const cancel_check& is_canceled);
 
- private:
-  int stopped_;  // an eventfd; readable for good after stop()
-};
+// An IP address, optionally with a port.
+bool is_ip_endpoint(const std::string& word);
 
 }  // namespace troupe::agent

@@ -6,6 +6,7 @@
 
 #include <net/if.h>
 
+#include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/config/address_template/address_template.hpp"
 #include "deploy/agent/config/address_template/set_apart.hpp"
 #include "deploy/agent/config/address_template/simple_templates.hpp"
@@ -97,9 +98,13 @@ result<std::vector<std::string>> expand_places(std::string_view key,
   std::vector<std::string> places;
   for (const auto& text : texts) {
     auto expanded = expand(key, text, from);
+    // The error would quote credentials.
+    if (!expanded && cloud_join::is_cloud_entry(text))
+      return wrong(key, ": cloud auto-join: invalid {{ template }}");
     if (!expanded)
       return expanded.error();
-    const bool is_whole = expanded->starts_with(asks_program);
+    const bool is_whole =
+        expanded->starts_with(asks_program) || cloud_join::is_cloud_entry(*expanded);
     for (auto& place : is_whole ? std::vector{*expanded} : words_of(*expanded)) {
       if (std::find(places.begin(), places.end(), place) == places.end())
         places.push_back(std::move(place));
@@ -108,14 +113,25 @@ result<std::vector<std::string>> expand_places(std::string_view key,
   return places;
 }
 
-result<void> check_joins(std::string_view key, const std::vector<std::string>& places) {
-  constexpr auto way_out = ": list addresses, or name a program that prints them: exec=PROGRAM";
-  // Other keys of a provider may stand before its name, and may be secret.
+result<void> check_cloud_entries(std::string_view key, const std::vector<std::string>& places,
+                                 std::vector<std::string>& warnings) {
   for (const auto& place : places) {
-    if (place.starts_with("provider="))
-      return wrong(key, ": " + place + " is not available in this version" + way_out);
+    if (!cloud_join::is_cloud_entry(place))
+      continue;
+    std::vector<std::string> notes;
+    if (const auto entry = cloud_join::parse_cloud_entry(place, notes); !entry)
+      return wrong(key, ": " + entry.error().detail);
+    for (const auto& note : notes)
+      warnings.push_back(std::string(key) + ": " + note);
   }
+  return {};
+}
+
+result<void> check_joins(std::string_view key, const std::vector<std::string>& places) {
+  constexpr auto way_out = ": use addresses, provider=NAME or exec=PROGRAM";
   for (const auto& place : places) {
+    if (cloud_join::is_cloud_entry(place))
+      continue;
     if (place.starts_with(asks_program)) {
       if (words_of(place.substr(asks_program.size())).empty())
         return wrong(key, ": exec= requires a program");

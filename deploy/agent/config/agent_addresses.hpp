@@ -26,7 +26,7 @@ messages::result<std::string> expand_address(std::string_view key, std::string_v
                                              const address_source& from);
 
 // Addresses of others, each of `texts` one or several: also names, and with ports. Each is kept
-// once. exec=PROGRAM ARGUMENTS stays whole.
+// once. exec=PROGRAM ARGUMENTS and provider=... stay whole.
 messages::result<std::vector<std::string>> expand_places(std::string_view key,
                                                          const std::vector<std::string>& texts,
                                                          const address_source& from);
@@ -34,6 +34,11 @@ messages::result<std::vector<std::string>> expand_places(std::string_view key,
 // Of what is to be joined: an entry for a way to find addresses that is not there is an error that
 // names it.
 messages::result<void> check_joins(std::string_view key, const std::vector<std::string>& places);
+
+// Checks the provider=... entries among `places`, without any I/O.
+messages::result<void> check_cloud_entries(std::string_view key,
+                                           const std::vector<std::string>& places,
+                                           std::vector<std::string>& warnings);
 
 // What others reach a node at that listens on `bind`: of 0.0.0.0 and ::, the one address that may
 // be meant.

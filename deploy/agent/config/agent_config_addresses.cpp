@@ -120,7 +120,13 @@ result<void> expand_all_places(const address_source& local, agent_config& to) {
     if (!places)
       return places.error();
     list = *std::move(places);
+    if (auto done = check_cloud_entries(key, list, *local.warnings); !done)
+      return done;
   }
+  if (auto done = check_cloud_entries("auto_config.server_addresses", to.enrollment.servers,
+                                      *local.warnings);
+      !done)
+    return done;
   if (auto done = check_joins("retry_join", to.retry_join.addresses); !done)
     return done;
   return check_joins("retry_join_wan", to.retry_join_wan.addresses);

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/network/host_port.hpp"
 #include "messages/text/ascii.hpp"
@@ -59,8 +60,10 @@ std::string tcp_address(const std::string& host, int port) {
   return "tcp://" + messages::host_port(host, std::to_string(port));
 }
 
-// "provider=aws secret_access_key=hidden"
+// "exec=/bin/find token=hidden"
 std::string without_secrets(std::string_view address) {
+  if (cloud_join::is_cloud_entry(address))
+    return cloud_join::redacted_entry(address);
   constexpr std::array<std::string_view, 4> secret = {"key", "secret", "token", "password"};
   std::string out;
   while (!address.empty()) {

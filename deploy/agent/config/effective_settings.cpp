@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/config/agent_config_mesh.hpp"
 #include "deploy/agent/config/agent_config_take.hpp"
 #include "messages/ca/authority.hpp"
@@ -31,6 +32,12 @@ struct setting_values {
 
 std::string space_separated(const std::vector<std::string>& words) {
   return fmt::format("{}", fmt::join(words, " "));
+}
+
+std::vector<std::string> redacted_entries(std::vector<std::string> entries) {
+  for (auto& each : entries)
+    each = cloud_join::redacted_entry(each);
+  return entries;
 }
 
 void put_node(const agent_config& config, setting_values& to) {
@@ -106,7 +113,7 @@ void put_listeners(const agent_config& config, setting_values& to) {
 void put_membership(const agent_config& config, setting_values& to) {
   for (const auto& [suffix, join] :
        {std::pair("", &config.retry_join), std::pair("_wan", &config.retry_join_wan)}) {
-    to.put(std::string("retry_join") + suffix, join->addresses);
+    to.put(std::string("retry_join") + suffix, redacted_entries(join->addresses));
     to.put(std::string("retry_interval") + suffix, join->interval);
     to.put(std::string("retry_max") + suffix, join->attempts_max);
   }
@@ -330,7 +337,7 @@ void put_tls(const agent_config& config, setting_values& to) {
   to.put("auto_config.enabled", enrollment.by_token);
   to.put("auto_config.intro_token", enrollment.intro_token);
   to.put("auto_config.intro_token_file", enrollment.intro_token_file);
-  to.put("auto_config.server_addresses", enrollment.servers);
+  to.put("auto_config.server_addresses", redacted_entries(enrollment.servers));
   to.put("auto_config.dns_sans", enrollment.by_token ? enrollment.names : none);
   to.put("auto_config.ip_sans", enrollment.by_token ? enrollment.addresses : none);
 }

@@ -83,7 +83,13 @@ result<bool> enroll_if_needed(const agent_config& config, const storage::data_di
   }
   if (!has_new_token)
     return false;
-  const auto enrolled = enroll_once(config);
+  bool is_stopped = false;
+  const auto enrolled = enroll_once(config, [&](std::chrono::milliseconds pause) {
+    is_stopped = !wait(pause);
+    return !is_stopped;
+  });
+  if (is_stopped)
+    return failure{errc::unavailable, "the agent was stopped while it enrolled"};
   if (!enrolled)
     actors::log::warn(
         "agent: failed to enroll with the new join token; keeping the current certificate until "

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -18,6 +19,8 @@
 #include "actors/runtime/target_url.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "actors/telemetry/log.hpp"
+#include "deploy/agent/cloud_join/cloud_entry.hpp"
+#include "deploy/agent/cloud_join/discovery.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/enrollment/local_ca.hpp"
@@ -90,7 +93,8 @@ std::string host_of(const std::string& place) {
 struct introduction {
   std::string token;
   std::optional<certificates::join_token> said;  // of the datacenter's own authority
-  std::vector<std::string> servers;
+  std::vector<std::string> servers;              // also cloud auto-join entries
+  bool is_from_retry_join = false;               // then discovered ports are those of gossip
 };
 
 result<introduction> introduction_of(const agent_config& config) {
@@ -111,10 +115,11 @@ result<introduction> introduction_of(const agent_config& config) {
   if (made.servers.empty() && made.said)
     made.servers = made.said->servers;
   // Where it would join, on the port that servers have here.
+  made.is_from_retry_join = made.servers.empty();
   for (const auto& each :
-       made.servers.empty() ? config.retry_join.addresses : std::vector<std::string>()) {
+       made.is_from_retry_join ? config.retry_join.addresses : std::vector<std::string>()) {
     if (!each.starts_with(asks_program))
-      made.servers.push_back(host_of(each));
+      made.servers.push_back(cloud_join::is_cloud_entry(each) ? each : host_of(each));
   }
   if (made.servers.empty())
     return failure{errc::bad_request,
@@ -175,11 +180,15 @@ result<net::stream_maker> stream_of(const agent_config& config, const introducti
 }
 
 // The first that answers.
-result<messages::Enrolled> ask_all(const agent_config& config, const introduction& by,
-                                   actors::link::dial_plan plan,
-                                   const messages::EnrollRequest& request) {
+result<messages::Enrolled> ask_each(const agent_config& config,
+                                    const std::vector<std::string>& servers,
+                                    actors::link::dial_plan plan,
+                                    const messages::EnrollRequest& request,
+                                    const cancel_check& is_canceled) {
   failure last{errc::io, "no server addresses"};
-  for (const auto& server : by.servers) {
+  for (const auto& server : servers) {
+    if (is_canceled())
+      break;
     const auto places = lookup(server, config.ports.server);
     if (!places) {
       last = places.error();
@@ -202,6 +211,36 @@ struct enrollment_attempt {
   messages::EnrollRequest request;
   std::string key;  // PEM
 };
+
+// Literal addresses come first, so that they do not wait for a cloud API.
+result<messages::Enrolled> ask_all(const agent_config& config, const enrollment_attempt& attempt,
+                                   const cancel_check& is_canceled) {
+  auto servers = attempt.by.servers;
+  std::erase_if(servers, cloud_join::is_cloud_entry);
+  auto enrolled = ask_each(config, servers, attempt.plan, attempt.request, is_canceled);
+  for (const auto& entry : attempt.by.servers) {
+    if (enrolled || !cloud_join::is_cloud_entry(entry) || is_canceled())
+      continue;
+    servers = cloud_join::discover(entry, "enrollment", is_canceled);
+    if (attempt.by.is_from_retry_join)
+      std::ranges::transform(servers, servers.begin(), host_of);
+    if (!servers.empty())
+      enrolled = ask_each(config, servers, attempt.plan, attempt.request, is_canceled);
+  }
+  return enrolled;
+}
+
+// `wait` reports a signal only once.
+cancel_check stop_request_of(const enrollment_pause& wait) {
+  return [&wait, is_stopped = std::make_shared<bool>(false)] {
+    *is_stopped = *is_stopped || !wait(1ms);
+    return *is_stopped;
+  };
+}
+
+failure stopped_before_enrollment() {
+  return {errc::unavailable, "the agent was stopped before it obtained a TLS certificate"};
+}
 
 // Fails where the configuration cannot work.
 result<enrollment_attempt> prepare_attempt(const agent_config& config) {
@@ -373,27 +412,29 @@ result<void> keep_credentials(const fs::path& data_dir,
 }
 
 result<void> enroll(const agent_config& config, const enrollment_pause& wait) {
+  const auto is_stopped = stop_request_of(wait);
   for (auto pause = pause_min;; pause = std::min(2 * pause, pause_max)) {
     const auto current = current_config(config);
     const auto attempt = prepare_attempt(current);
     if (!attempt)
       return attempt.error();
-    const auto enrolled = ask_all(current, attempt->by, attempt->plan, attempt->request);
+    const auto enrolled = ask_all(current, *attempt, is_stopped);
     if (enrolled)
       return keep_enrollment(current, *attempt, *enrolled);
+    if (is_stopped())
+      return stopped_before_enrollment();
     actors::log::error("agent: failed to obtain a TLS certificate from the servers; retrying: {}",
                        with_remedy(enrolled.error(), *attempt));
     if (!wait(pause))
-      return failure{errc::unavailable,
-                     "the agent was stopped before it obtained a TLS certificate"};
+      return stopped_before_enrollment();
   }
 }
 
-result<void> enroll_once(const agent_config& config) {
+result<void> enroll_once(const agent_config& config, const enrollment_pause& wait) {
   const auto attempt = prepare_attempt(config);
   if (!attempt)
     return attempt.error();
-  const auto enrolled = ask_all(config, attempt->by, attempt->plan, attempt->request);
+  const auto enrolled = ask_all(config, *attempt, stop_request_of(wait));
   if (!enrolled)
     return failure{enrolled.error().code, with_remedy(enrolled.error(), *attempt)};
   return keep_enrollment(config, *attempt, *enrolled);

@@ -37,7 +37,7 @@ messages::EnrollRequest enrollment_request(const agent_config& config);
 // Writes what it was given into the data directory, which the caller has locked. Fails with a line
 // for the operator if the configuration cannot work, or if `wait` says that the agent is to end.
 messages::result<void> enroll(const agent_config& config, const enrollment_pause& wait);
-messages::result<void> enroll_once(const agent_config& config);
+messages::result<void> enroll_once(const agent_config& config, const enrollment_pause& wait);
 
 messages::result<void> keep_credentials(const std::filesystem::path& data_dir,
                                         const messages::OwnCredentials& credentials);

@@ -1,7 +1,9 @@
 #include "deploy/agent/node/join_actor.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
+#include <random>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
@@ -11,10 +13,14 @@
 
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
+#include "deploy/agent/cloud_join/cloud_entry.hpp"
+#include "deploy/agent/cloud_join/discovery.hpp"
 #include "deploy/agent/config/address_program.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
+#include "messages/limits.hpp"
 
 namespace troupe::agent {
 
@@ -25,30 +31,53 @@ namespace m = messages;
 // Longer than the slowest address takes.
 constexpr std::chrono::minutes attempt_timeout{5};
 
-bool is_program(const std::string& address) {
-  return address.starts_with(asks_program);
+bool needs_discovery(const std::string& entry) {
+  return entry.starts_with(asks_program) || cloud_join::is_cloud_entry(entry);
 }
 
-// Each program's answer in its place. Waits for them.
-m::JoinPool ask_programs(const std::vector<std::string>& addresses, const std::string& pool_name,
-                         const address_program& programs) {
+std::vector<std::string> discover_entry(const std::string& entry, const std::string& pool_name,
+                                        const cancel_check& is_canceled) {
+  if (cloud_join::is_cloud_entry(entry))
+    return cloud_join::discover(entry, pool_name, is_canceled);
+  const auto command = entry.substr(asks_program.size());
+  auto printed = program_addresses(command, is_canceled);
+  if (printed)
+    return *std::move(printed);
+  // Its arguments may hold a secret.
+  actors::log::warn("agent: Cannot discover address: cluster={} program={} error={}", pool_name,
+                    command.substr(0, command.find(' ')), printed.error().detail);
+  return {};
+}
+
+m::JoinPool literal_addresses(const std::vector<std::string>& entries) {
   m::JoinPool request;
-  for (const auto& address : addresses) {
-    if (!is_program(address)) {
-      request.add_addresses(address);
-      continue;
-    }
-    const auto command = address.substr(asks_program.size());
-    const auto printed = programs.ask(command);
-    if (!printed) {
-      // Its arguments may hold a secret.
-      actors::log::warn("agent: Cannot discover address: cluster={} program={} error={}", pool_name,
-                        command.substr(0, command.find(' ')), printed.error().detail);
-      continue;
-    }
-    for (const auto& each : *printed)
-      request.add_addresses(each);
+  for (const auto& entry : entries) {
+    if (!needs_discovery(entry))
+      request.add_addresses(entry);
   }
+  return request;
+}
+
+// The literal addresses, then the discovered ones. Blocks.
+m::JoinPool all_addresses(const std::vector<std::string>& entries, const std::string& pool_name,
+                          const cancel_check& is_canceled) {
+  std::vector<std::string> found;
+  for (const auto& entry : entries) {
+    if (!needs_discovery(entry) || is_canceled())
+      continue;
+    const auto more = discover_entry(entry, pool_name, is_canceled);
+    found.insert(found.end(), more.begin(), more.end());
+  }
+  auto request = literal_addresses(entries);
+  constexpr auto most = m::limits::pool_join_addresses_max;
+  const auto room = most - std::min(most, static_cast<std::size_t>(request.addresses_size()));
+  if (found.size() > room) {
+    actors::log::warn("agent: Joining a random {} of {} discovered addresses: cluster={}", room,
+                      found.size(), pool_name);
+    std::shuffle(found.begin(), found.end(), std::mt19937_64(actors::random_seed()));
+    found.resize(room);
+  }
+  request.mutable_addresses()->Add(found.begin(), found.end());
   return request;
 }
 
@@ -64,28 +93,33 @@ class joining : public caf::event_based_actor {
     return {
         // From its own timer.
         [this](const m::GossipTick&) { attempt(); },
-        // From the programs that were asked.
+        // From discovery.
         [this](const m::JoinPool& found) { join(found); },
     };
   }
 
-  void on_exit() override { programs_->stop(); }
+  void on_exit() override { *has_exited_ = true; }
 
  private:
   void attempt() {
     const auto& addresses = order_.options.addresses;
     actors::log::info("agent: Joining cluster...: cluster={}", order_.pool_name);
-    if (std::any_of(addresses.begin(), addresses.end(), is_program))
-      return discover();
-    m::JoinPool request;
-    request.mutable_addresses()->Add(addresses.begin(), addresses.end());
-    join(std::move(request));
+    auto literal = literal_addresses(addresses);
+    if (std::ranges::none_of(addresses, needs_discovery))
+      return join(std::move(literal));
+    // A cloud API may take a minute to fail. The join that follows discovery reports the outcome.
+    if (!literal.addresses().empty() && std::ranges::any_of(addresses, cloud_join::is_cloud_entry))
+      request(order_.pool, attempt_timeout, actors::as_this_node(std::move(literal)))
+          .then([](const m::PoolJoined&) {}, [](const caf::error&) {});
+    discover();
   }
 
   void discover() {
     const auto found = std::make_shared<m::JoinPool>();
-    auto work = [found, programs = programs_, addresses = order_.options.addresses,
-                 pool = order_.pool_name] { *found = ask_programs(addresses, pool, *programs); };
+    auto work = [found, has_exited = has_exited_, addresses = order_.options.addresses,
+                 pool = order_.pool_name] {
+      *found = all_addresses(addresses, pool, [&has_exited] { return has_exited->load(); });
+    };
     auto tell = [found, self = caf::actor_cast<caf::actor>(this)] {
       caf::anon_send(self, std::move(*found));
     };
@@ -128,7 +162,7 @@ class joining : public caf::event_based_actor {
   }
 
   join_order order_;
-  std::shared_ptr<address_program> programs_ = std::make_shared<address_program>();
+  std::shared_ptr<std::atomic<bool>> has_exited_ = std::make_shared<std::atomic<bool>>(false);
   int attempts_ = 0;
 };
 

@@ -3,6 +3,7 @@
 
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
+#include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/enrollment/bootstrap_marker.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 #include "deploy/agent/enrollment/enrollment.hpp"
@@ -63,10 +64,18 @@ std::string shared_configuration(const agent_config& config, const std::string& 
   return text;
 }
 
+// What other nodes are told to join. A cloud auto-join entry is this node's own: it may hold
+// credentials, and others may lack the permission to use it.
+std::vector<std::string> shared_addresses(std::vector<std::string> configured,
+                                          const std::filesystem::path& remembered) {
+  std::erase_if(configured, cloud_join::is_cloud_entry);
+  return with_remembered_servers(std::move(configured), remembered);
+}
+
 // This server first.
 std::vector<std::string> lan_addresses(const agent_config& config, const credential_files& files) {
   const auto own = m::host_port(config.addresses.advertise, std::to_string(config.ports.serf_lan));
-  auto all = with_remembered_servers(config.retry_join.addresses, files.servers);
+  auto all = shared_addresses(config.retry_join.addresses, files.servers);
   std::erase(all, own);
   all.insert(all.begin(), own);
   return all;
@@ -154,7 +163,7 @@ m::EnrollmentTerms node::parts::enrollment_terms() const {
     secondary.set_replication_token(tokens->get(actors::agent_token::replication));
     secondary.set_token_replication(config.acl.token_replication.value_or(false));
     for (const auto& address :
-         with_remembered_servers(config.retry_join_wan.addresses, files.primary_servers))
+         shared_addresses(config.retry_join_wan.addresses, files.primary_servers))
       secondary.add_retry_join_wan(address);
   } else if (config.ports.serf_wan > 0) {
     auto& federation = *terms.mutable_federation();

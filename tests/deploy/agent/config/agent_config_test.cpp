@@ -375,9 +375,9 @@ TEST_F(addresses_test, of_others_may_be_names_and_programs) {
   EXPECT_EQ(places({"{{ GetPrivateIP }}:8301", "a.example b.example:1", "[::1]:2", "b.example:1"}),
             "{ \"10.1.2.3:8301\", \"a.example\", \"b.example:1\", \"[::1]:2\" }");
   EXPECT_EQ(places({"exec=/bin/find -x {{ GetPrivateIP }}"}), "{ \"exec=/bin/find -x 10.1.2.3\" }");
-  const std::string way_out = ": list addresses, or name a program that prints them: exec=PROGRAM";
-  EXPECT_EQ(places({"region=eu secret_access_key=s provider=aws tag_key=x"}),
-            "retry_join: provider=aws is not available in this version" + way_out);
+  const std::string way_out = ": use addresses, provider=NAME or exec=PROGRAM";
+  EXPECT_EQ(places({"region=eu provider=aws tag_key=x"}),
+            "{ \"region=eu provider=aws tag_key=x\" }");
   EXPECT_EQ(places({"exce=/bin/find"}), "retry_join: \"exce=\" is not known" + way_out);
   EXPECT_EQ(places({"exec= "}), "retry_join: exec= requires a program");
 }

@@ -1,0 +1,23 @@
+// Where the Kubernetes API server is and how to authenticate to it: by a kubeconfig file, or by the
+// pod's service account.
+#pragma once
+
+#include <string>
+
+#include "deploy/agent/cloud_join/api_session.hpp"
+#include "deploy/agent/cloud_join/cloud_entry.hpp"
+#include "messages/result.hpp"
+
+namespace troupe::agent::cloud_join {
+
+struct cluster_access {
+  std::string server;
+  std::string authorization;  // the header; empty: none
+  http::transfer_options options;
+};
+
+// Runs the user's exec credential plugin, if there is one.
+messages::result<cluster_access> find_cluster_access(const cloud_entry& entry,
+                                                     api_session& session);
+
+}  // namespace troupe::agent::cloud_join
