@@ -78,6 +78,7 @@ void stream_core::on_ack(const discovery_request& request, std::int64_t unix_ns)
     return;
   }
   state.unacked_nonce = 0;
+  const bool was_batch = std::exchange(state.unacked_count, 0) > 1 && !is_full_state(type);
   std::vector<std::string> names;
   for (auto& [name, known] : state.entries) {
     if (std::exchange(known.is_unacked, false))
@@ -86,7 +87,7 @@ void stream_core::on_ack(const discovery_request& request, std::int64_t unix_ns)
   if (is_full_state(type))
     names = {std::string()};
   // The client may have dropped the whole response, and with it a new deny.
-  if (std::exchange(state.had_late_nack, false) || (request.error && names.size() > 1)) {
+  if (std::exchange(state.had_late_nack, false) || (request.error && was_batch)) {
     for (const auto& name : names) {
       auto& known = state.entries.at(name);
       known.is_suspect = known.is_owed = state.is_dirty = true;
@@ -334,6 +335,7 @@ discovery_response stream_core::send(resource_type type, changes due) {
   const bool is_uncertain = !state.rejected.empty() || state.unacked_nonce != 0;
   state.owes_response = false;
   state.unacked_nonce = ++last_nonce_;
+  state.unacked_count += due.updated.size() + due.removed.size();
   discovery_response response{type, std::to_string(last_nonce_), std::move(due.updated),
                               std::move(due.removed)};
   if (!is_full_state(type))

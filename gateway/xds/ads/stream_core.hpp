@@ -66,6 +66,7 @@ class stream_core {
     std::map<std::string, entry, std::less<>> entries;
     std::vector<rejection> rejected;
     std::uint64_t unacked_nonce = 0;  // 0: none
+    std::size_t unacked_count = 0;  // of resources, also those that it has since unsubscribed from
     std::size_t bytes = 0;
     bool is_open = false;
     bool is_wildcard = false;
