@@ -181,9 +181,10 @@ void ads_stream::apply(const messages::ProxyConfig& config, resource_pool& pool)
 
 bool ads_stream::apply_endpoints(messages::ProxyUpdate& update, resource_pool& pool) {
   auto endpoints = endpoint_plan_ ? build_endpoints(*endpoint_plan_, update) : std::nullopt;
-  if (endpoints)
-    core_.set_endpoints(*std::move(endpoints), pool);
-  return endpoints.has_value();
+  if (!endpoints)
+    return false;
+  core_.set_endpoints(*std::move(endpoints), pool);
+  return true;
 }
 
 void ads_stream::on_no_config(const messages::failure& why, resource_pool& pool) {
