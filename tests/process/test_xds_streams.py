@@ -290,8 +290,10 @@ def test_envoy_follows_a_lost_leader_a_restart_a_restore_and_a_revocation(agents
 
         with steady_traffic(port):
             client.kill()
-            client.start()
-            in_sync(wait_for_ca(client), "back-sidecar-proxy")
+        client.start()  # the sidecars' checks start as critical
+        in_sync(wait_for_ca(client), "back-sidecar-proxy")
+        in_sync(client, "front-sidecar-proxy")
+        served_by(port, back)
         assert echoes(old)
     set_intention("deny")
     refused(port, back)
