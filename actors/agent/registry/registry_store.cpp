@@ -295,7 +295,12 @@ std::optional<stored_check_state> registry_store::load_state(std::string_view ch
     return std::nullopt;
   stored_check_state state{text_of(*document, "CheckID"), text_of(*document, "Status"),
                            text_of(*document, "Output"), 0};
-  const auto& expires = text_of(*document, "Expires");
+  // Consul writes a number of seconds.
+  const auto number = document->fields().find("Expires");
+  const auto seconds = number == document->fields().end() ? 0 : number->second.number_value();
+  const auto expires = seconds > 0 && seconds < 9e9
+                           ? std::to_string(static_cast<std::int64_t>(seconds) * 1'000'000'000)
+                           : text_of(*document, "Expires");
   const auto end = expires.data() + expires.size();
   const auto read = std::from_chars(expires.data(), end, state.expires_unix_ns);
   if (read.ec != std::errc{} || read.ptr != end || state.check_id != check_id)

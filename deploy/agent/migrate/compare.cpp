@@ -67,7 +67,8 @@ record describe(const messages::NodeService& row) {
 
 record describe(const messages::HealthCheck& row) {
   auto made = make_record(row, "check", row.node() + "/" + row.check_id());
-  made.volatile_fields = {"Status", "Output"};
+  // Agents of Consul 1.14 leave Interval and Timeout empty in places.
+  made.volatile_fields = {"Status", "Output", "Interval", "Timeout"};
   return made;
 }
 
