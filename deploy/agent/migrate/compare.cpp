@@ -53,7 +53,10 @@ record describe(const messages::Session& row) {
 record describe(messages::Node row) {
   for (const char* name : {"consul-version", "consul-network-segment"})
     row.mutable_meta()->erase(name);
-  return make_record(row, "node", row.node());
+  auto made = make_record(row, "node", row.node());
+  if (row.tagged_addresses().empty() && row.meta().empty())  // its agent had not synced yet
+    made.volatile_fields = {"TaggedAddresses", "Meta"};
+  return made;
 }
 
 record describe(const messages::NodeService& row) {

@@ -1,0 +1,369 @@
+"""Moves a live Consul datacenter to troupe and back, by deploy/docs/migration.md. $CONSUL names Consul's binary."""
+
+import collections
+import json
+import os
+import shutil
+import subprocess
+import threading
+import time
+import uuid
+
+import pytest
+
+from support.access import DENY, ROOT, ask, run
+from support.agent import BINARY, agent, wait_for
+from support.envoy_mesh import ENVOY, EnvoyMesh, Web, call, fetch, grpc_ports
+from support.mesh_traffic import HOST, Application, api, wait_for_ca
+from support.ports import free_port
+from test_consul_snapshots import openssl
+
+CONSUL = os.environ.get("CONSUL")
+pytestmark = pytest.mark.skipif(not CONSUL, reason="set CONSUL to a Consul binary")
+MIXED = "Consul and troupe agents cannot share a datacenter or federate"
+
+
+def eventually(condition, what):
+    return wait_for(condition, seconds=60, every=0.1, what=what)
+
+
+class Host(agent):
+    """One configuration and data directory, run by either program."""
+
+    def __init__(self, folder, name, config):
+        self.name, self.home, self.config, self.process, self.environment = name, folder / name, config, None, None
+        self.home.mkdir()
+        self.data_dir, self.ports = self.home / "data", grpc_ports()
+        config |= {"node_name": name, "data_dir": str(self.data_dir), "bind_addr": HOST, "ports": self.ports, "disable_update_check": True}
+
+    def run(self, binary, *flags, port=None):
+        (self.home / "agent.json").write_text(json.dumps(self.config))
+        self.port = port or self.ports["http"]
+        self.command = [binary, "agent", "-config-file", self.home / "agent.json", *flags]
+        self.start(wait=False)
+
+    def cli(self, binary, token, *words, exits=0):
+        environment = {**os.environ, "CONSUL_HTTP_ADDR": f"{HOST}:{self.port}", "CONSUL_HTTP_TOKEN": token}
+        done = subprocess.run([binary, *words], env=environment, capture_output=True, text=True, timeout=120, check=False)
+        assert done.returncode == exits, done.stdout + done.stderr
+        return done.stdout
+
+    def keep_consul_data(self):
+        shutil.copytree(self.data_dir, self.home / "data.consul")
+        shutil.rmtree(self.data_dir / "raft", ignore_errors=True)
+
+    def run_unlisted(self):
+        """A server's first start, which no application may reach."""
+        self.keep_consul_data()
+        port = free_port()
+        self.run(BINARY, "-hcl", f"ports {{ http = {port}, https = -1, dns = -1, grpc = -1, grpc_tls = -1 }}", port=port)
+
+    def return_consul_data(self):
+        self.data_dir.rename(self.home / "data.troupe")
+        (self.home / "data.consul").rename(self.data_dir)
+
+
+@pytest.fixture
+def hosts(tmp_path):
+    made = []
+
+    def make(name, config):
+        made.append(Host(tmp_path, name, config))
+        return made[-1]
+
+    yield make
+    for each in made:
+        if each.process:
+            each.kill()
+            print(f"-- {each.name}", *each.log_text().splitlines()[-25:], sep="\n")
+
+
+@pytest.fixture
+def mesh(tmp_path):
+    made = EnvoyMesh(tmp_path)
+    yield made
+    made.admin_ports.clear()  # Consul's configuration has deprecated fields, which close() refuses
+    made.close()
+
+
+def tls_of(folder):
+    """(settings of a server, of a client with auto_encrypt), with certificates made by Consul."""
+    for words in (["ca", "create"], ["cert", "create", "-server"]):
+        subprocess.run([CONSUL, "tls", *words], cwd=folder, check=True, capture_output=True)
+    rpc = {"ca_file": str(folder / "consul-agent-ca.pem"), "verify_outgoing": True, "verify_server_hostname": True}
+    own = {
+        "cert_file": str(folder / "dc1-server-consul-0.pem"),
+        "key_file": str(folder / "dc1-server-consul-0-key.pem"),
+        "verify_incoming": True,
+    }
+    return {"tls": {"internal_rpc": rpc | own}}, {"tls": {"internal_rpc": rpc}}
+
+
+class Traffic(threading.Thread):
+    """Counts the statuses of requests on new connections, by phase."""
+
+    def __init__(self, port):
+        super().__init__(daemon=True)
+        self.port, self.done, self.phase = port, threading.Event(), "Consul"
+        self.seen = collections.defaultdict(collections.Counter)
+        self.start()
+
+    def run(self):
+        while not self.done.wait(0.02):
+            phase = self.phase
+            status, _, body = fetch(self.port, "/")
+            self.seen[phase][status if status == 200 else f"{status} {body[:200]}"] += 1
+
+    def begin(self, phase):
+        self.phase = phase
+        eventually(lambda: self.seen[phase][200] >= 10, f"traffic in the phase {phase}")
+
+
+class Datacenter:
+    """Three servers and two clients, with ACLs, TLS, auto_encrypt and gossip encryption."""
+
+    def __init__(self, hosts, folder):
+        server_tls, client_tls = tls_of(folder)
+        self.folder, self.agent_token = folder, str(uuid.uuid4())
+        common = {
+            "encrypt": "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=",
+            "retry_interval": "1s",
+            "acl": {"enabled": True, "default_policy": "deny", "tokens": {"agent": self.agent_token}},
+        }
+        server = {"server": True, "bootstrap_expect": 3, "auto_encrypt": {"allow_tls": True}, "performance": {"raft_multiplier": 3}}
+        self.servers = [hosts(f"s{n}", common | server_tls | server | {"connect": {"enabled": True}}) for n in (1, 2, 3)]
+        self.clients = [hosts(f"c{n}", common | client_tls | {"auto_encrypt": {"tls": True}}) for n in (1, 2)]
+        for each in self.servers + self.clients:
+            each.config["retry_join"] = [f"{HOST}:{one.ports['serf_lan']}" for one in self.servers]
+        for each in self.clients:  # auto_encrypt dials its own server port
+            each.ports["server"] = self.servers[0].ports["server"]
+        self.first = self.servers[0]
+        for each in self.servers:
+            each.run(CONSUL)
+        self.root = self.bootstrap()
+        nodes = [{"NodeName": each.name, "Datacenter": "dc1"} for each in self.servers + self.clients]
+        self.token(SecretID=self.agent_token, NodeIdentities=nodes)
+        for each in self.clients:
+            each.run(CONSUL)
+        self.wait_until_whole()
+
+    def api(self, method, path, body=None):
+        return api(self.first, method, path, body, self.root)
+
+    def token(self, **fields):
+        """Consul's clients cache a follower's "ACL not found"."""
+        made = self.api("PUT", "acl/token", fields)
+        for each in self.servers:
+            path = f"/v1/acl/token/{made['AccessorID']}?stale"
+            eventually(lambda each=each, path=path: ask(each, "GET", path, self.root).status == 200, "the token's replication")
+        return made["SecretID"]
+
+    def bootstrap(self):
+        return eventually(lambda: (made := self.first.put("/v1/acl/bootstrap")).status == 200 and made.json()["SecretID"], "ACL bootstrap")
+
+    def wait_until_whole(self, token=None):
+        def is_whole(host):
+            found = ask(host, "GET", "/v1/health/state/passing", token or self.root)
+            return found.status == 200 and sum(each["CheckID"] == "serfHealth" for each in found.json()) == 5
+
+        for host in self.servers + ([] if token else self.clients):
+            eventually(lambda host=host: is_whole(host), f"five healthy nodes at {host.name}")
+
+    def switch_servers(self):
+        snapshot = self.folder / "consul.snap"
+        self.first.cli(CONSUL, self.root, "snapshot", "save", snapshot)
+        for each in self.servers:
+            each.kill()
+        for each in self.servers:
+            each.run_unlisted()
+        temporary = self.bootstrap()
+        self.wait_until_whole(temporary)
+        self.first.cli(BINARY, temporary, "snapshot", "restore", snapshot)
+        print(self.first.cli(BINARY, self.root, "migrate", "verify", "-snapshot", snapshot))
+        assert ask(self.first, "GET", "/v1/acl/token/self", temporary).status == 403
+        for each in self.servers:
+            each.stop(seconds=30)
+            each.run(BINARY)
+            eventually(lambda each=each: ask(each, "GET", "/v1/operator/autopilot/health", self.root).status == 200, "healthy servers")
+        return snapshot
+
+    def switch_client(self, client, binary, prepare):
+        client.kill()
+        prepare(client)
+        client.run(binary)
+        eventually(lambda: ask(client, "GET", "/v1/kv/lock", self.root).status == 200, f"{client.name} serving")
+
+
+def start_instance(dc, mesh, host, name, upstreams=()):
+    """With the default checks of a sidecar, Consul's bootstrap and Envoy's default drain time."""
+    token = dc.token(ServiceIdentities=[{"ServiceName": name}])
+    application = Application(f"{name}-{host.name}")
+    application.RequestHandlerClass = Web
+    mesh.applications.append(application)
+    sidecar = {"Port": application.public, "Proxy": {"Upstreams": list(upstreams)}}
+    service = {"Name": name, "ID": application.id, "Port": application.port, "Check": {"TTL": "1h"}, "Connect": {"SidecarService": sidecar}}
+    api(host, "PUT", "agent/service/register", service, token)
+    api(host, "PUT", f"agent/check/pass/service:{application.id}", token=token)
+    admin = mesh.admin_ports[application.id] = free_port()
+    flags = ["-sidecar-for", application.id, "-admin-bind", f"{HOST}:{admin}", "-grpc-addr", f"{HOST}:{host.ports['grpc']}"]
+    bootstrap = host.cli(CONSUL, token, "connect", "envoy", "-bootstrap", *flags)
+    with open(mesh.folder / f"{application.id}.log", "ab") as log:
+        command = [ENVOY, "--config-yaml", bootstrap, "--concurrency", "1", "--disable-hot-restart", "-l", "error"]
+        mesh.processes.append(subprocess.Popen(command, stdout=log, stderr=log))
+
+
+@pytest.mark.timeout(600)
+@pytest.mark.parametrize("protocol", ["http", "tcp"])
+def test_a_datacenter_moves_and_returns_while_its_mesh_serves(hosts, mesh, tmp_path, protocol):
+    dc = Datacenter(hosts, tmp_path)
+    intentions = {"Kind": "service-intentions", "Name": "api", "Sources": [{"Name": "web", "Action": "allow"}]}
+    dc.api("PUT", "config", {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": protocol}})
+    dc.api("PUT", "config", intentions)
+    port = free_port()
+    for each in dc.clients:
+        start_instance(dc, mesh, each, "api")
+    start_instance(dc, mesh, dc.clients[0], "web", [{"DestinationName": "api", "LocalBindPort": port}])
+    policy = dc.api("PUT", "acl/policy", {"Name": "lock", "Rules": 'key "lock" { policy = "write" } session "c1" { policy = "write" }'})
+    holder = dc.token(Policies=[{"ID": policy["ID"]}])
+    session = api(dc.clients[0], "PUT", "session/create", {"TTL": "300s"}, holder)["ID"]
+    assert api(dc.clients[0], "PUT", f"kv/lock?acquire={session}", "held", holder)
+    eventually(lambda: {call(port).app for _ in range(10)} == {"api-c1", "api-c2"}, "traffic under Consul")
+    root = dc.api("GET", "connect/ca/roots")["ActiveRootID"]
+
+    def assert_working():
+        dc.wait_until_whole()
+        assert api(dc.clients[0], "GET", "kv/lock", token=holder)[0]["Session"] == session
+        api(dc.clients[0], "PUT", f"session/renew/{session}", token=holder)
+        assert ask(dc.clients[0], "GET", "/v1/kv/lock").status == 403
+        assert dc.api("GET", "connect/ca/roots")["ActiveRootID"] == root
+
+    def assert_envoys_obey():
+        traffic.phase = "denied on purpose"
+        dc.api("DELETE", "config/service-intentions/api")
+        eventually(lambda: all(call(port).status != 200 for _ in range(10)), "the deny")
+        dc.api("PUT", "config", intentions)
+        eventually(lambda: all(call(port).status == 200 for _ in range(30)), "the allow")
+
+    def switch_clients(binary, prepare):
+        for host in dc.clients:
+            traffic.begin(f"{host.name} to {os.path.basename(binary)}")
+            updates = {name: mesh.stat(name, r"lds\.update_success") for name in mesh.admin_ports if name.endswith(host.name)}
+            dc.switch_client(host, binary, prepare)
+            eventually(lambda was=updates: all(mesh.stat(name, r"lds\.update_success") > was[name] for name in was), "Envoys reconnecting")
+            eventually(lambda host=host: is_passing(host), f"the checks of {host.name}")
+            eventually(lambda: {call(port).app for _ in range(10)} == {"api-c1", "api-c2"}, "traffic to both instances")
+
+    def is_passing(host):
+        checks = [*api(host, "GET", "agent/checks", token=dc.root).values(), *dc.api("GET", f"health/node/{host.name}")]
+        return all(each["Status"] == "passing" for each in checks)
+
+    for each in (dc.first, dc.clients[0]):
+        print(each.cli(BINARY, dc.root, "migrate", "check", "-config-file", each.home / "agent.json"))
+    traffic = Traffic(port)
+    try:
+        traffic.begin("servers")
+        began = time.monotonic()
+        snapshot = dc.switch_servers()
+        print(f"servers switched in {time.monotonic() - began:.0f} s")
+        assert any("rejected a connection from a Consul agent" in each.log_text() for each in dc.servers)
+        switch_clients(BINARY, Host.keep_consul_data)
+        assert_working()
+        print(dc.first.cli(BINARY, dc.root, "migrate", "verify", "-snapshot", snapshot))
+        assert_envoys_obey()
+        assert not any(mesh.stat(name, "update_rejected") for name in mesh.admin_ports)
+
+        traffic.begin("rollback")
+        for each in dc.servers:
+            each.kill()
+        for each in dc.servers:
+            each.return_consul_data()
+            each.run(CONSUL)
+        eventually(lambda: MIXED in ask(dc.clients[0], "GET", "/v1/kv/lock", holder).text, "the error naming Consul")
+        dc.wait_until_whole(dc.root)
+        switch_clients(CONSUL, Host.return_consul_data)
+        assert_working()
+        assert_envoys_obey()
+    finally:
+        traffic.done.set()
+        traffic.join()
+        print("requests by status:", {phase: dict(counts) for phase, counts in traffic.seen.items()})
+    assert all(set(counts) == {200} for phase, counts in traffic.seen.items() if phase != "denied on purpose")
+
+
+@pytest.mark.parametrize("tls", [False, True])
+def test_mixed_agents_name_the_cause(hosts, tmp_path, tls):
+    settings = tls_of(tmp_path)[0] if tls else {}
+    for server_binary, client_binary in ((CONSUL, BINARY), (BINARY, CONSUL)):
+        name = os.path.basename(server_binary)
+        server = hosts(f"{name}-server", settings | {"server": True, "bootstrap": True})
+        client = hosts(f"{name}-client", settings | {"retry_join": [f"{HOST}:{server.ports['serf_lan']}"], "retry_interval": "1s"})
+        server.run(server_binary)
+        client.run(client_binary)
+        if server_binary == CONSUL:
+            eventually(lambda client=client: f'"{name}-server" runs Consul: {MIXED}' in client.get("/v1/kv/a").text, "the error")
+        ours = client if server_binary == CONSUL else server
+        eventually(lambda ours=ours: MIXED in ours.log_text(), "the log line")
+        assert "non-TLS" not in ours.log_text()
+        server.kill()
+        client.kill()
+
+
+def test_check_and_verify_read_a_running_consul(hosts, agents, tmp_path):
+    consul = hosts("s1", DENY | {"server": True, "bootstrap": True, "peering": {"enabled": True}, "connect": {"enabled": True}})
+    consul.ports["grpc_tls"] = free_port()
+    consul.run(CONSUL)
+    eventually(lambda: ask(consul, "POST", "/v1/peering/token", ROOT, {"PeerName": "other"}).status == 200, "a peering")
+    api(
+        consul, "PUT", "acl/auth-method", {"Name": "iam", "Type": "aws-iam", "Config": {"BoundIAMPrincipalARNs": ["arn:aws:iam::1:role/a"]}}
+    )
+    api(
+        consul, "PUT", "catalog/register", {"Node": "far", "Address": HOST, "Service": {"Kind": "mesh-gateway", "Service": "gw", "Port": 1}}
+    )
+    found = json.loads(consul.cli(BINARY, ROOT, "migrate", "check", "-format=json", exits=2))["Findings"]
+    assert {each["Topic"] for each in found if each["Severity"] == "blocker"} == {"auth-methods", "mesh-gateways", "peering"}
+    found = json.loads(consul.cli(BINARY, "", "migrate", "check", "-format=json", exits=2))["Findings"]
+    assert {each["Topic"] for each in found if each["Severity"] == "unchecked"} == {"agent", "members", "snapshot"}
+
+    server = wait_for_ca(agents(config=DENY))
+    consul.cli(CONSUL, ROOT, "snapshot", "save", tmp_path / "consul.snap")
+    assert run(server, "snapshot restore", tmp_path / "consul.snap").returncode == 0
+    api(consul, "PUT", "kv/late", "x")
+    text = run(server, "migrate verify", f"-consul-http-addr={HOST}:{consul.port}").stdout
+    assert 'missing: key "late"' in text and "not imported: unsupported record type Peering" in text
+
+
+@pytest.mark.timeout(400)
+def test_federated_datacenters_move_one_after_the_other(hosts, tmp_path):
+    common = {"server": True, "bootstrap": True, "primary_datacenter": "dc1", "connect": {"enabled": True}, "retry_interval_wan": "1s"}
+    primary = hosts("s1", common | DENY)
+    acl = DENY["acl"] | {"enable_token_replication": True, "tokens": {"replication": ROOT}}
+    secondary = hosts("s2", common | {"datacenter": "dc2", "acl": acl, "retry_join_wan": [f"{HOST}:{primary.ports['serf_wan']}"]})
+    primary.run(CONSUL)
+    wait_for_ca(primary)
+    secondary.run(CONSUL)
+    eventually(lambda: ask(secondary, "GET", "/v1/agent/connect/ca/leaf/web", ROOT).status == 200, "the secondary's CA")
+    management = [{"Name": "global-management"}]
+    local = api(secondary, "PUT", "acl/token", {"Local": True, "Policies": management})["SecretID"]
+    api(secondary, "PUT", "kv/where", "dc2")
+    (tmp_path / "root.pem").write_text(api(primary, "GET", "connect/ca/roots")["Roots"][0]["RootCert"])
+    assert "in this order: dc1, dc2." in secondary.cli(BINARY, ROOT, "migrate", "check")
+
+    for each in (primary, secondary):
+        snapshot = tmp_path / f"{each.name}.snap"
+        each.cli(CONSUL, ROOT, "snapshot", "save", snapshot)
+        each.kill()
+        each.run_unlisted()
+        eventually(lambda each=each: ask(each, "GET", "/v1/acl/tokens", ROOT).status == 200, "the management token")
+        each.cli(BINARY, ROOT, "snapshot", "restore", snapshot)
+        print(each.cli(BINARY, ROOT, "migrate", "verify", "-snapshot", snapshot))
+        each.stop(seconds=30)
+        each.run(BINARY)
+        if each is primary:
+            eventually(lambda: MIXED in ask(primary, "GET", "/v1/kv/where?dc=dc2", ROOT).text, "the error naming Consul")
+
+    eventually(lambda: ask(primary, "GET", "/v1/kv/where?dc=dc2&raw", ROOT).text == "dc2", "a request to dc2")
+    assert ask(secondary, "GET", "/v1/kv/where", local).status == 200
+    policy = api(primary, "PUT", "acl/policy", {"Name": "later"})["ID"]
+    eventually(lambda: ask(secondary, "GET", f"/v1/acl/policy/{policy}", local).status == 200, "replication")
+    (tmp_path / "leaf.pem").write_text(api(secondary, "GET", "agent/connect/ca/leaf/db")["CertPEM"])
+    openssl("verify", "-CAfile", "root.pem", "-untrusted", "leaf.pem", "leaf.pem", folder=tmp_path)
