@@ -2,6 +2,8 @@
 import pathlib
 import re
 
+from package.containers import run
+from package.notices import assert_covered
 from support.agent import wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -16,6 +18,11 @@ def succeeds(machine, command, **more):
     done = machine.run(command, **more)
     assert done.returncode == 0, f"{command}:\n{done.stdout}"
     return done.stdout
+
+
+def test_every_linked_library_has_a_notice(package, tmp_path):
+    run("dpkg-deb", "--extract", package, tmp_path)
+    assert_covered(tmp_path / "usr/share/doc/troupe", re.findall(r"^\t(\S+) =>", run("ldd", tmp_path / "usr/bin/troupe"), re.M))
 
 
 def test_it_is_installed_works_and_goes(machine):
