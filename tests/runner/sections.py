@@ -47,7 +47,7 @@ def all_jobs(slots, with_tidy):
         GoTest(section="official", arguments=official, slots=quarter, needs=("official",)),
         lint(with_tidy),
         # mmdebstrap needs the network; the tests create their own namespaces.
-        Pytest(section="package", arguments=[TESTS / "package"], timeout=600, isolate=False),
+        Pytest(section="package", arguments=[TESTS / "package"], timeout=600, isolate=False, needs=("python", "kubernetes")),
         Pytest(section="acl", arguments=[TESTS / "acl_matrix"], timeout=600),
         Pytest(section="plugged", arguments=[TESTS / "plugged"], timeout=900, needs=("python", "plugged"), environment=plugged_path),
         Pytest(**process, detail="SEALED=1", arguments=process_files(SECURED), environment={"SEALED": "1"}),
