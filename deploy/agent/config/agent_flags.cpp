@@ -1,5 +1,6 @@
 #include "deploy/agent/config/agent_flags.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -7,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_flags.hpp"
@@ -103,7 +105,8 @@ constexpr flag_row rows[] = {
     {"retry-interval", "retry_interval", takes::text, "Time between join attempts."},
     {"retry-interval-wan", "retry_interval_wan", takes::text, "Time between WAN join attempts."},
     {"retry-join", "retry_join", takes::list,
-     "Address of an agent to join at startup, with retries. Can be repeated."},
+     "Address of an agent to join at startup, with retries, or provider=... for cloud auto-join. "
+     "Can be repeated."},
     {"retry-join-wan", "retry_join_wan", takes::list,
      "Address of a server in another datacenter to federate with, with retries. Can be repeated."},
     {"retry-max", "retry_max", takes::integer,
@@ -287,6 +290,11 @@ result<agent_flags> read_agent_flags(const std::vector<std::string>& args) {
   if (const auto parsed = in.flags.parse(args); !parsed)
     return parsed.error();
   if (!in.flags.rest().empty()) {
+    // They may be the credentials.
+    if (std::ranges::any_of(args, cloud_join::is_cloud_entry))
+      return messages::failure{
+          messages::errc::bad_request,
+          "Unexpected extra arguments: put provider=... and its keys in quotes, as one argument"};
     std::string extra;
     for (const auto& word : in.flags.rest())
       extra += (extra.empty() ? "" : " ") + word;

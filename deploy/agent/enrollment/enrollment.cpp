@@ -129,6 +129,9 @@ result<introduction> introduction_of(const agent_config& config) {
 }
 
 result<std::vector<actors::link::socket_address>> lookup(const std::string& server, int port) {
+  // A misspelt cloud auto-join entry, which may hold credentials.
+  if (server.find('=') != std::string::npos)
+    return failure{errc::bad_request, "a server address contains '=', but no provider="};
   const auto split = actors::split_host_port(server);
   const auto host = split ? split->host : server;
   const auto given = split ? actors::port_number(split->port) : static_cast<std::uint16_t>(port);
