@@ -156,7 +156,7 @@ def test_the_health_check_with_mutual_tls_and_a_data_dir_of_the_commands_own(ima
     running.kill()
 
     # A client without a server is alive but not ready; an agent without an API is neither.
-    running = docker_run(image, net, ["agent", "-hcl=performance { rpc_hold_timeout = \"10ms\" }"]).started()
+    running = docker_run(image, net, ["agent", '-hcl=performance { rpc_hold_timeout = "10ms" }']).started()
     assert is_healthy(image, running) and not is_healthy(image, running, "--leader")
     running.kill()
     assert not is_healthy(image, docker_run(image, net, ["-dev", "-http-port=-1"]).started())
