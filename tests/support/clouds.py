@@ -191,9 +191,10 @@ class azure(cloud_api):
     TOKEN = "hush-azure"
 
     def __init__(self, interfaces, scale_set):
+        group = "/subscriptions/sub/resourceGroups/my%20group"
         self.lists = {
             "/subscriptions/sub/providers/Microsoft.Network/networkInterfaces": interfaces,
-            "/subscriptions/sub/resourceGroups/my%20group/providers/Microsoft.Compute/virtualMachineScaleSets/servers/networkInterfaces": scale_set,
+            f"{group}/providers/Microsoft.Compute/virtualMachineScaleSets/servers/networkInterfaces": scale_set,
         }
         super().__init__()
 

@@ -18,11 +18,12 @@
 
 namespace troupe::agent::cloud_join {
 
+using namespace std::chrono_literals;
 namespace http = actors::http_client;
 
 using parameter_map = std::map<std::string, std::string>;
 
-inline constexpr std::chrono::seconds cloud_discovery_timeout{60};
+inline constexpr std::chrono::seconds cloud_discovery_timeout = 60s;
 inline constexpr std::size_t cloud_pages_max = 1000;
 inline constexpr std::size_t cloud_response_bytes_max = std::size_t{16} << 20;
 inline constexpr std::size_t cloud_credential_bytes_max = std::size_t{4} << 20;
