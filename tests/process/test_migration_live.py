@@ -128,7 +128,7 @@ class Datacenter:
         common = {
             "encrypt": "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=",
             "retry_interval": "1s",
-            "acl": {"enabled": True, "default_policy": "deny", "tokens": {"agent": self.agent_token}},
+            "acl": {"enabled": True, "default_policy": "deny", "enable_token_persistence": True, "tokens": {"agent": self.agent_token}},
         }
         server = {"server": True, "bootstrap_expect": 3, "auto_encrypt": {"allow_tls": True}, "performance": {"raft_multiplier": 3}}
         self.servers = [hosts(f"s{n}", common | server_tls | server | {"connect": {"enabled": True}}) for n in (1, 2, 3)]
@@ -146,6 +146,8 @@ class Datacenter:
         for each in self.clients:
             each.run(CONSUL)
         self.wait_until_whole()
+        api(self.clients[1], "PUT", "agent/token/agent", {"Token": self.agent_token}, self.root)
+        self.clients[1].config["acl"] = common["acl"] | {"tokens": {}}  # from now on, only the data directory has it
 
     def api(self, method, path, body=None):
         return api(self.first, method, path, body, self.root)
@@ -292,7 +294,7 @@ def test_a_datacenter_moves_and_returns_while_its_mesh_serves(hosts, mesh, tmp_p
 
 @pytest.mark.parametrize("tls", [False, True])
 def test_mixed_agents_name_the_cause(hosts, tmp_path, tls):
-    settings = tls_of(tmp_path)[0] if tls else {}
+    settings, client_tls = tls_of(tmp_path) if tls else ({}, {})
     for server_binary, client_binary in ((CONSUL, BINARY), (BINARY, CONSUL)):
         name = os.path.basename(server_binary)
         server = hosts(f"{name}-server", settings | {"server": True, "bootstrap": True})
@@ -304,6 +306,11 @@ def test_mixed_agents_name_the_cause(hosts, tmp_path, tls):
         ours = client if server_binary == CONSUL else server
         eventually(lambda ours=ours: MIXED in ours.log_text(), "the log line")
         assert "non-TLS" not in ours.log_text()
+        if tls and server_binary == CONSUL:
+            enrolling = hosts("enrolling", client_tls | {"auto_encrypt": {"tls": True}, "retry_join": [HOST]})
+            enrolling.ports["server"] = server.ports["server"]
+            enrolling.run(BINARY)
+            eventually(lambda enrolling=enrolling: MIXED in enrolling.log_text(), "the hint")
         server.kill()
         client.kill()
 
