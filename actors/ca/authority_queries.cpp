@@ -18,6 +18,9 @@ using storage::read_transaction;
 namespace {
 
 constexpr std::int64_t ns_a_second = 1'000'000'000;
+// More than an I/O thread grants a query. An RSA key takes seconds, and a server that misses its
+// pings for one second loses its RPC connections, and with them its leadership.
+constexpr std::size_t key_generation_rows = 1'000'000;
 
 std::string uri_of(const m::CaSign& request, const std::string& cluster_id) {
   return format_service_spiffe_id(cluster_id + ".consul", request.datacenter(), request.service());
@@ -64,9 +67,9 @@ std::uint64_t query<m::CaConfigure>::run(const read_transaction& txn, const m::C
                                          const expression&, m::CaConfigured& out) {
   m::CaConfiguration current;
   const auto index = storage::read_ca_configuration(txn, current);
+  m::CaRoots roots;
+  storage::read_ca_roots(txn, roots);
   if (request.prune_roots()) {
-    m::CaRoots roots;
-    storage::read_ca_roots(txn, roots);
     if (auto update =
             m::certificates::plan_pruning(roots, current, request.signs_nodes(), request.now_ns()))
       *out.mutable_update() = *std::move(update);
@@ -75,6 +78,8 @@ std::uint64_t query<m::CaConfigure>::run(const read_transaction& txn, const m::C
   if (request.only_first() && current.modify_index() != 0)
     return index;
   const auto root = storage::signing_root(txn);
+  if (txn.rows_left() == 0 || (!request.has_brought() && !txn.spend(key_generation_rows)))
+    return index;  // it runs again on a worker thread
   if (!root) {
     refuse(no_root, out);
     return index;
@@ -83,10 +88,12 @@ std::uint64_t query<m::CaConfigure>::run(const read_transaction& txn, const m::C
       request.has_brought()
           ? m::certificates::plan_brought_root(*root, current, request.brought(), request.now_ns())
           : m::certificates::plan_update(*root, current, request.wanted(), request.now_ns());
-  if (update)
-    *out.mutable_update() = *std::move(update);
-  else
+  if (!update) {
     refuse(update.error(), out);
+    return index;
+  }
+  m::certificates::keep_cross_signed(root->root(), roots, request.now_ns(), *update);
+  *out.mutable_update() = *std::move(update);
   return index;
 }
 

@@ -10,7 +10,10 @@ template <>
 struct command_rule<m::CaRootSet> : for_servers_only {};
 
 template <>
-struct command_rule<m::CaUpdate> : for_servers_only {};
+struct command_rule<m::CaUpdate> : for_servers_only {
+  // Logs a rotation on the leader.
+  static bool route(m::Propose& request, router::router_state& router);
+};
 
 template <>
 struct command_rule<m::JoinTokenUse> : for_servers_only {};

@@ -25,6 +25,9 @@ using boost::system::error_code;
 // Of a record: more are written one by one.
 constexpr std::size_t gathered_bytes_max = 16'384;
 constexpr char first_byte_of_tls = 0x16;
+constexpr const char* unknown_ca_remedy =
+    "; the client does not trust this agent's CA: update its CA file (Envoy: -grpc-ca-file) and "
+    "restart it. The built-in CA's roots are at /v1/connect/ca/roots?pem=true";
 
 // Why a peer is not believed, or what it said that is no TLS.
 class tls_errors final : public boost::system::error_category {
@@ -176,8 +179,9 @@ class tls_stream final : public byte_stream {
       outcome_of_it.why = {static_cast<int>(verified) + tls_errors::of_certificates, tls_category};
     if (side_ == tls_side::accepts && outcome_of_it.why != boost::asio::error::eof &&
         handshakes_told.may_tell())
-      log::warn("tls: handshake with {} failed: {}", peer().text(),
-                rejection.empty() ? outcome_of_it.why.message() : rejection);
+      log::warn("tls: handshake with {} failed: {}{}", peer().text(),
+                rejection.empty() ? outcome_of_it.why.message() : rejection,
+                reason == SSL_R_TLSV1_ALERT_UNKNOWN_CA ? unknown_ca_remedy : "");
     if (side_ == tls_side::accepts && reason == SSL_R_HTTP_REQUEST) {
       constexpr std::string_view answer =
           "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";

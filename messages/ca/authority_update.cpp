@@ -1,5 +1,6 @@
 #include "messages/ca/authority_update.hpp"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <string_view>
@@ -140,7 +141,34 @@ result<void> put_in_place(CaRootSet next, const CaRootSet& active, const CaConfi
   return {};
 }
 
+bool has_issued(const CaRoot& root, const std::string& pem) {
+  const auto issuer = read_certificate(root.root_cert());
+  const auto issued = read_certificate(pem);
+  return issuer && issued && X509_check_issued(issuer->get(), issued->get()) == X509_V_OK;
+}
+
 }  // namespace
+
+void keep_cross_signed(const CaRoot& active, const CaRoots& roots, std::int64_t now_ns,
+                       CaUpdate& update) {
+  // A secondary gets the whole chain from the primary.
+  const auto& next = update.root().root();
+  if (next.id() == active.id() || !next.signing_cert().empty() ||
+      next.intermediate_certs_size() != 1 || !has_issued(active, next.intermediate_certs(0)))
+    return;
+  auto& chain = *update.mutable_root()->mutable_root()->mutable_intermediate_certs();
+  int needed = chain.size();
+  for (const auto& link : active.intermediate_certs()) {
+    const auto end = end_of(link);
+    if (chain.size() == cross_signed_chain_max || !end || *end <= now_ns / ns_a_second)
+      break;
+    *chain.Add() = link;
+    if (std::ranges::any_of(roots.roots(),
+                            [&](const auto& root) { return has_issued(root, link); }))
+      needed = chain.size();
+  }
+  chain.DeleteSubrange(needed, chain.size() - needed);
+}
 
 result<CaUpdate> plan_brought_root(const CaRootSet& active, const CaConfiguration& current,
                                    CaRootSet next, std::int64_t now_ns) {

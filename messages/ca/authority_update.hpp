@@ -23,6 +23,15 @@ result<CaUpdate> plan_update(const CaRootSet& active, const CaConfiguration& cur
 result<CaUpdate> plan_brought_root(const CaRootSet& active, const CaConfiguration& current,
                                    CaRootSet next, std::int64_t now_ns);
 
+// Java accepts chains of 10 certificates, and a chain may also have a leaf, a secondary's
+// intermediate and roots.
+inline constexpr int cross_signed_chain_max = 5;
+
+// After a rotation, extends the new root's chain by the cross-signed certificates of `active`, back
+// to the oldest of `roots`. A client that has only that root then still verifies new certificates.
+void keep_cross_signed(const CaRoot& active, const CaRoots& roots, std::int64_t now_ns,
+                       CaUpdate& update);
+
 // Drops the retired roots that are no longer needed. Unset: there is none.
 std::optional<CaUpdate> plan_pruning(const CaRoots& roots, const CaConfiguration& current,
                                      bool signs_nodes, std::int64_t now_ns);
