@@ -23,7 +23,13 @@ check_core::check_core(const check_options& options, std::mt19937_64& random, ti
     std::uniform_int_distribution<std::chrono::nanoseconds::rep> part(0,
                                                                       options.interval.count() - 1);
     run_due_ = now + std::chrono::nanoseconds{part(random)};
+    if (options.early_run) {
+      early_due_ = now + *options.early_run;
+      early_pause_ = std::chrono::seconds{1};
+    }
   }
+  if (options.early_run)
+    published_.reset();
   if (options.ttl.count() > 0)
     expires_ = now + options.ttl;
 }
@@ -33,11 +39,19 @@ void check_core::tick(time_point now) {
     // Runs that were missed (a slow probe, a stopped process) are skipped, not made up for.
     const auto behind = (now - run_due_) / options_.interval;
     run_due_ += (behind + 1) * options_.interval;
-    running_ = true;
-    output_.run = true;
+    early_pause_ = {};
+    begin_run();
+  } else if (!running_ && now >= early_due_) {
+    begin_run();
   }
   if (now >= expires_)
     expire();
+}
+
+void check_core::begin_run() {
+  early_due_ = time_point::max();
+  running_ = true;
+  output_.run = true;
 }
 
 void check_core::expire() {
@@ -58,6 +72,10 @@ void check_core::on_result(check_result result, time_point now) {
     if (successes_ >= options_.success_before_passing)
       publish(std::move(result));
   } else {
+    if (early_pause_.count() > 0) {
+      early_due_ = now + early_pause_;
+      early_pause_ *= 2;
+    }
     successes_ = 0;
     if (failures_ < options_.failures_before_critical)
       ++failures_;
@@ -90,7 +108,7 @@ check_duties check_core::take_output() {
 }
 
 check_core::time_point check_core::next_deadline() const {
-  return std::min(running_ ? time_point::max() : run_due_, expires_);
+  return std::min(running_ ? time_point::max() : std::min(run_due_, early_due_), expires_);
 }
 
 }  // namespace troupe::actors

@@ -24,6 +24,10 @@ struct check_options {
   int failures_before_critical = 0;
   std::size_t output_bytes_max = messages::limits::check_output_bytes_max;
   check_result initial;  // what the registry holds at the start
+  // For a check that the agent starts with: an extra run after this time, repeated with backoff
+  // while it fails, until the schedule begins. The first result is reported even if it is
+  // `initial`.
+  std::optional<std::chrono::nanoseconds> early_run = std::nullopt;
 };
 
 // What the shell owes the core after an input.
@@ -59,15 +63,18 @@ class check_core {
   time_point next_deadline() const;
 
  private:
+  void begin_run();
   void expire();
   void publish(check_result result);
 
   check_options options_;
-  check_result published_;
+  std::optional<check_result> published_;
   int successes_;  // consecutive; passing and warning both count
   int failures_;   // consecutive
   time_point run_due_ =
       time_point::max();  // on the grid first run + n * interval, so it never drifts
+  time_point early_due_ = time_point::max();
+  std::chrono::seconds early_pause_{0};     // before the next early run; 0: there is none
   time_point expires_ = time_point::max();  // max(): no TTL, or it has expired already
   bool running_ = false;
   std::string last_report_;

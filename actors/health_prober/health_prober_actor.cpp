@@ -31,6 +31,7 @@ check_options core_options(const health_prober_options& options) {
   core.output_bytes_max = is_ttl ? std::numeric_limits<std::size_t>::max()
                                  : static_cast<std::size_t>(definition.output_max_size());
   core.initial = options.initial;
+  core.early_run = options.early_run;
   return core;
 }
 

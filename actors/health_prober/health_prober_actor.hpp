@@ -45,6 +45,7 @@ struct health_prober_options {
   // See make_exposed_probe().
   std::string exposed_address = {};
   std::optional<messages::CheckDefinition> rerouted = std::nullopt;
+  std::optional<std::chrono::nanoseconds> early_run = std::nullopt;  // see check_options
 };
 
 class health_prober : public io_actor<health_prober_actor> {

@@ -346,8 +346,9 @@ void local_registry_state::take_result(const local_state::check_entry& check,
   const auto& id = check.shown.check_id();
   // A check is critical until it has run: its first result is said, too.
   const bool is_first = status == "critical" && check.shown.output().empty();
-  const bool is_turned = is_first || check.shown.status() != status;
-  if (!state_->update_check(id, status, output, now()))
+  const bool was_awaited = awaited_.erase(id) > 0;
+  const bool is_turned = is_first || was_awaited || check.shown.status() != status;
+  if (!state_->update_check(id, status, output, now()) && !was_awaited)
     return;
   if (is_turned && status == "passing")
     log::info("agent: Check is now passing: check={}", id);
@@ -363,6 +364,7 @@ void local_registry_state::on_tick(const m::RegistryTick& tick) {
   if (state_->tick(now()))
     core_->on_local_change();
   reap();
+  end_startup_if_due();
   answer_waiters();
   answer_change_waiters();
   turn();
@@ -417,8 +419,8 @@ void local_registry_state::answer_waiters() {
 }
 
 local_registry_state::time_point local_registry_state::next_deadline() const {
-  auto next = std::min(
-      {core_->next_deadline(), state_->next_deadline(), central_->next_deadline(), reap_due_});
+  auto next = std::min({core_->next_deadline(), state_->next_deadline(), central_->next_deadline(),
+                        reap_due_, startup_ends_});
   for (const auto& waiter : waiters_)
     next = std::min({next, waiter.deadline, waiter.token_expires});
   for (const auto& waiter : change_waiters_)

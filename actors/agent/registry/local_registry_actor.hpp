@@ -54,6 +54,8 @@ struct prober_order {
   // With Expose.Checks: the host:port of the proxy's listener, and `definition` aimed at it.
   std::string exposed_address = {};
   std::optional<m::CheckDefinition> rerouted = std::nullopt;
+  // Of a check that the agent starts with: when to run it ahead of its schedule.
+  std::optional<std::chrono::nanoseconds> early_run = std::nullopt;
 };
 
 struct local_registry_needs {

@@ -102,7 +102,10 @@ void local_registry_state::turn() {
     state_->retry_denied();
   if (duties.read_catalog)
     read_catalog();
-  if (duties.send_changes)
+  // Checks without a result would go out as critical before they could adopt the catalog's status.
+  if (duties.send_changes && !has_read_catalog_ && !awaited_.empty())
+    core_->on_sent(send_outcome::failed, now());
+  else if (duties.send_changes)
     send_changes();
   if (duties.watch_catalog)
     watch_catalog();
@@ -125,8 +128,10 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
       .then(
           [this, checks = std::move(checks)](const m::NodeServices& services) {
             // Else they may be for another node, which lives under this name.
-            if (services.node().id() == settings_.node.id())
+            if (services.node().id() == settings_.node.id()) {
               carry_out_orders(checks);
+              adopt_statuses(checks);
+            }
             compare_with_catalog(*state_, settings_.node, services, checks);
             // An insufficient token should show now, not when a check first fails.
             const bool uses_acls = state_->acls_enabled() || !own_token(*needs_.tokens).empty();

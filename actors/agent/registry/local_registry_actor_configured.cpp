@@ -50,8 +50,10 @@ caf::result<m::Done> local_registry_state::on_configured(const m::ConfiguredDefi
     else
       log::error("agent: failed to register check {}: {}", check.name(), planned.error().detail);
   }
-  if (!std::exchange(is_configured_, true))
+  if (!std::exchange(is_configured_, true)) {
     restore_checks();
+    end_restoring();
+  }
   changed();
   return m::Done{};  // servers may be far away when the node starts
 }

@@ -77,6 +77,10 @@ void local_registry_state::apply(const planned_check& planned, const sync_creden
   const auto* check = state_->find_check(id);
   if (is_new && check->shown.type() == "ttl")
     restore_report(*check);
+  if (is_restoring_)
+    await_first_result(*check);
+  else if (check->shown.type() == "ttl")
+    forget_startup_check(id);
   start_prober(*check);
   tell_aliases(check->shown.service_id());
 }
@@ -102,6 +106,7 @@ void local_registry_state::drop_service(const std::string& id, const std::string
   for (const auto& check : gone.checks) {
     forget_file(&registry_store::remove_check, check);
     stop_prober(check);
+    forget_startup_check(check);
   }
   for (const auto& service : gone.services) {
     exposed_->note_service(service);
@@ -119,6 +124,7 @@ void local_registry_state::drop_check(const std::string& id, const std::string& 
   exposed_->note_service(service);
   forget_file(&registry_store::remove_check, id);
   stop_prober(id);
+  forget_startup_check(id);
   tell_aliases(service);
 }
 
@@ -160,7 +166,8 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
        .registry = self_,
        .alias_readers = state_->aliases().contains(id) ? alias_readers(check) : contexts(),
        .exposed_address = exposed_->address_of(id),
-       .rerouted = exposed_->rerouted(check.definition)});
+       .rerouted = exposed_->rerouted(check.definition),
+       .early_run = early_run_of(id)});
   probers_.insert_or_assign(id, prober{std::move(handle), now()});
   if (is_alias_of_this_node(check.definition, settings_.node.node()))
     tell_alias(check);
@@ -186,7 +193,7 @@ void local_registry_state::tell_aliases(const std::string& service_id) {
 
 void local_registry_state::tell_alias(const local_state::check_entry& alias) {
   const auto found = probers_.find(alias.shown.check_id());
-  if (found == probers_.end())
+  if (found == probers_.end() || alias_must_wait(alias))
     return;
   m::CheckStates states;
   const auto& target = alias.definition.alias_service();

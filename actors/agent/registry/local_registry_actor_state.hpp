@@ -2,7 +2,7 @@
 // local_registry_actor.cpp and carried out in local_registry_actor_duties.cpp, with the probers;
 // _files has what outlives the process, _catalog anti-entropy, _configured what the configuration
 // names, _orders what nodes tell each other to do, _acl permissions and tokens, _proxies central
-// configuration, _updates changes of tags and metadata.
+// configuration, _updates changes of tags and metadata, _startup the first results of checks.
 #pragma once
 
 #include <atomic>
@@ -188,6 +188,16 @@ class local_registry_state {
   void tell_aliases(const std::string& service_id);
   void tell_alias(const local_state::check_entry& alias);
 
+  // -- the first results after a start -------------------------------------------------
+
+  void await_first_result(const local_state::check_entry& check);
+  void end_restoring();
+  std::optional<std::chrono::nanoseconds> early_run_of(const std::string& check_id) const;
+  void forget_startup_check(const std::string& check_id);
+  void adopt_statuses(const m::HealthChecks& catalog);
+  bool alias_must_wait(const local_state::check_entry& alias) const;
+  void end_startup_if_due();
+
   // -- proxies and gateways ----------------------------------------------------------
 
   void follow_proxies();
@@ -245,6 +255,10 @@ class local_registry_state {
   std::optional<registry_store> store_;
   std::vector<m::KeptCheck> kept_checks_;  // until the configuration is known
   bool is_configured_ = false;
+  bool is_restoring_ = true;  // until the configured and the persisted checks are registered
+  std::map<std::string, time_point> early_runs_;  // of the checks that the agent started with
+  std::set<std::string> awaited_;                 // those of them that have no result yet
+  time_point startup_ends_ = time_point::max();   // both are cleared then
   order_book orders_;
   std::map<std::string, prober> probers_;  // by check
   std::vector<hash_waiter> waiters_;

@@ -76,6 +76,7 @@ actors::health_prober_actor prober_factory::start(const actors::prober_order& or
   options.alias_readers = order.alias_readers;
   options.exposed_address = order.exposed_address;
   options.rerouted = order.rerouted;
+  options.early_run = order.early_run;
   actors::health_prober_needs needs;
   needs.registry = order.registry;
   needs.cache = cache_;

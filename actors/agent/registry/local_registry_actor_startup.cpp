@@ -1,0 +1,92 @@
+// A restart of the agent must not take healthy instances out of service. So the checks that it
+// starts with run at once, and until then keep the status that the catalog has.
+#include <algorithm>
+#include <chrono>
+
+#include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "messages/catalog/check_ids.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+// So that thousands of checks do not open their sockets, or start their scripts, all together.
+constexpr std::chrono::milliseconds early_run_spacing{2};
+// Ends the wait of aliases that mirror each other.
+constexpr std::chrono::seconds startup_duration{30};
+
+}  // namespace
+
+// A TTL check has its persisted report, and one with `status` asks for that until its first run.
+void local_registry_state::await_first_result(const local_state::check_entry& check) {
+  const auto& id = check.shown.check_id();
+  if (check.shown.type() == "ttl" || m::is_maintenance(id) || check.shown.status() != "critical")
+    return;
+  early_runs_.emplace(id, now() + early_run_spacing * static_cast<int>(early_runs_.size()));
+  awaited_.insert(id);
+}
+
+void local_registry_state::end_restoring() {
+  is_restoring_ = false;
+  if (!early_runs_.empty())
+    startup_ends_ = now() + startup_duration;
+  tell_aliases({});
+}
+
+// Also for a prober that replaces the first one, as when the check is exposed through a proxy.
+std::optional<std::chrono::nanoseconds> local_registry_state::early_run_of(
+    const std::string& check_id) const {
+  const auto found = early_runs_.find(check_id);
+  if (found == early_runs_.end())
+    return std::nullopt;
+  return std::max<std::chrono::nanoseconds>(found->second - now(), {});
+}
+
+void local_registry_state::forget_startup_check(const std::string& check_id) {
+  early_runs_.erase(check_id);
+  awaited_.erase(check_id);
+}
+
+// The prober always reports its first result, which replaces the adopted status.
+void local_registry_state::adopt_statuses(const m::HealthChecks& catalog) {
+  for (const auto& row : catalog.checks()) {
+    if (!awaited_.contains(row.check_id()) ||
+        (row.status() != "passing" && row.status() != "warning"))
+      continue;
+    const auto& own = state_->find_check(row.check_id())->shown;
+    if (own.service_id() == row.service_id() && own.type() == row.type())
+      state_->update_check(row.check_id(), row.status(), row.output(), now());
+  }
+}
+
+// A check without a result says nothing about the target, but one that has failed decides.
+bool local_registry_state::alias_must_wait(const local_state::check_entry& alias) const {
+  if (is_restoring_ || awaited_.empty())
+    return is_restoring_;
+  const auto& target = alias.definition.alias_service();
+  if (!target.empty() && state_->find_service(target) == nullptr)
+    return false;
+  bool lacks_result = false;
+  for (const auto* check : state_->checks_about(target)) {
+    if (check == &alias)
+      continue;
+    if (awaited_.contains(check->shown.check_id()))
+      lacks_result = true;
+    else if (check->shown.status() == "critical")
+      return false;
+  }
+  return lacks_result;
+}
+
+void local_registry_state::end_startup_if_due() {
+  if (now() < startup_ends_)
+    return;
+  startup_ends_ = time_point::max();
+  early_runs_.clear();
+  if (awaited_.empty())
+    return;
+  awaited_.clear();
+  tell_aliases({});
+}
+
+}  // namespace troupe::actors
