@@ -30,6 +30,7 @@ constexpr std::size_t role_name_bytes_max = 256;
 // About 10,000 rules. Agents compile a token's policies on an I/O thread.
 constexpr std::size_t policy_rules_bytes_max = std::size_t{512} * 1024;
 constexpr int acl_identities_max = 2048;  // each is a small policy
+constexpr int acl_links_max = 256;
 
 failure acl_refusal(std::string why) {
   return {errc::failed, std::move(why)};
@@ -55,6 +56,14 @@ result<void> check_identity_name(std::string_view kind, const std::string& name)
       std::string(kind) + " identity \"" + name +
       "\" has an invalid name. Only lowercase alphanumeric characters, '-' and '_' are "
       "allowed");
+}
+
+result<void> check_link_count(int links, const std::string& holder, const std::string& linked) {
+  if (links <= acl_links_max)
+    return {};
+  messages::limit_reached<"acl_links_max">();
+  return failure{errc::too_large, "A " + holder + " can have at most " +
+                                      std::to_string(acl_links_max) + " " + linked};
 }
 
 // Of a token or a role, which `where` names.
@@ -121,6 +130,10 @@ result<void> settle_token(messages::AclTokenSet& set, const std::function<std::s
   auto& token = *set.mutable_token();
   if (!token.auth_method().empty() && !set.by_login())
     return acl_refusal("AuthMethod field is disallowed outside of login");
+  if (auto good = check_link_count(token.policies_size() + token.roles_size(), "token",
+                                   "policies and roles");
+      !good)
+    return good;
   if (auto good = check_identities(token, "token"); !good)
     return good;
   if (!set.create()) {
@@ -177,6 +190,8 @@ result<void> settle_role(messages::AclRoleSet& set, const std::function<std::str
         "Invalid Role: invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
   if (set.create() && role.id().empty())
     role.set_id(new_id());
+  if (auto good = check_link_count(role.policies_size(), "role", "policies"); !good)
+    return good;
   return check_identities(role, "role");
 }
 

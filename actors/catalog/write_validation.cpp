@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 
+#include "messages/catalog/tag_limit.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/uuid.hpp"
 
@@ -72,7 +73,7 @@ result<void> validate_service(messages::NodeService& service) {
     service.set_id(service.service());
   if (service.service().empty() && !service.id().empty())
     return refusal("Must provide service name (Service.Service) when service ID is provided");
-  return {};
+  return messages::check_tag_count(service);
 }
 
 void fill_check(messages::HealthCheck& check, const std::string& node) {

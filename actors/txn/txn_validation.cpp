@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "actors/catalog/write_validation.hpp"
+#include "messages/catalog/tag_limit.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/kv/kv_ttl.hpp"
 #include "messages/limit_reached.hpp"
@@ -67,7 +68,8 @@ std::string vet_service(m::TxnServiceOp& op) {
   clear_unset_weights(service);
   if ((op.verb() == "set" || op.verb() == "cas") && service.service().empty())
     return "Must provide service name (Service.Service) when service ID is provided";
-  return {};
+  const auto fits = m::check_tag_count(service);
+  return fits ? "" : fits.error().detail;
 }
 
 std::string vet_check(m::TxnCheckOp& op) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/agent/registry/service_validation.hpp"
+#include "messages/catalog/tag_limit.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::actors {
@@ -78,6 +79,8 @@ messages::result<messages::NodeService> updated_service(messages::NodeService se
   if (auto valid = validate_service_meta(service.meta()); !valid)
     return messages::failure{messages::errc::bad_request,
                              "Invalid Service Meta: " + valid.error().detail};
+  if (auto fits = messages::check_tag_count(service); !fits)
+    return fits.error();
   if (auto fits = validate_catalog_size("Service", service.id(), service.ByteSizeLong()); !fits)
     return fits.error();
   return service;

@@ -10,6 +10,7 @@
 #include <arpa/inet.h>
 
 #include "actors/agent/registry/sidecar.hpp"
+#include "messages/catalog/tag_limit.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -287,6 +288,9 @@ result<planned_service> plan_one(const ServiceDefinition& d, const service_plan_
     return valid.error();
   if (auto valid = validate_service_meta(planned.service.meta()); !valid)
     return refused("Invalid Service Meta: " + valid.error().detail);
+  if (auto fits = context.was_kept ? result<void>() : messages::check_tag_count(planned.service);
+      !fits)
+    return fits.error();
   if (auto valid = validate_nesting(planned.service); !valid)
     return valid.error();
   const auto bytes = planned.service.ByteSizeLong();
