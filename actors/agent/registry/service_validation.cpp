@@ -12,6 +12,7 @@
 #include "actors/agent/registry/sidecar.hpp"
 #include "messages/catalog/tag_limit.hpp"
 #include "messages/command.pb.h"
+#include "messages/config_entry/kinds/setting_rules.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
@@ -303,6 +304,11 @@ result<planned_service> plan_one(const ServiceDefinition& d, const service_plan_
     return refused("Validation failed: " + problems);
   if (auto valid = validate_hosting(planned.service, context); !valid)
     return valid.error();
+  // A registration from the agent's files stays; its proxy gets no inbound listener.
+  if (auto why =
+          messages::config_entries::settings::validate_registered_extensions(planned.service);
+      !why.empty() && !context.was_kept)
+    return refused(std::move(why));
   int number = 0;
   for (CheckDefinition check : checks) {
     ++number;

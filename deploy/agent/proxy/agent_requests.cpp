@@ -76,15 +76,27 @@ messages::result<std::string> agent_requests::find_sidecar(const std::string& se
                              fmt::format("Failed looking up sidecar proxy info for {}: {}",
                                          service_id, read.error().detail)};
   std::vector<std::string> ids;
+  std::vector<std::string> instances;  // of a service with this name
   for (const auto& [id, service] : services.fields()) {
     const auto& destination = member_of(member_of(service, "Proxy"), "DestinationServiceID");
     if (member_of(service, "Kind").string_value() == "connect-proxy" &&
         messages::folded(destination.string_value()) == messages::folded(service_id))
       ids.push_back(id);
+    const auto& name = member_of(member_of(service, "Proxy"), "DestinationServiceName");
+    if (!destination.string_value().empty() &&
+        messages::folded(name.string_value()) == messages::folded(service_id))
+      instances.push_back(destination.string_value());
   }
   if (ids.size() == 1)
     return ids.front();
   std::ranges::sort(ids);
+  std::ranges::sort(instances);
+  if (ids.empty() && !instances.empty())
+    return messages::failure{
+        messages::errc::forbidden,
+        fmt::format("No sidecar proxy registered for {}: that is a service's name.\n    Use "
+                    "-sidecar-for with one of these IDs: {}",
+                    service_id, fmt::join(instances, ", "))};
   return messages::failure{
       messages::errc::forbidden,
       ids.empty() ? "No sidecar proxy registered for " + service_id +

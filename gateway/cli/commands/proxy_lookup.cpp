@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <functional>
+#include <set>
 #include <vector>
 
 #include <fmt/format.h>
@@ -71,12 +72,24 @@ messages::result<boost::json::object> find_on_agent(const api_client& client,
 messages::result<std::string> find_sidecar_id(const api_client& client,
                                               const std::string& service_id) {
   const auto wanted = messages::folded(service_id);
-  return find_one_service(client, "sidecar proxy registered for " + service_id,
-                          [&](const boost::json::object& service) {
-                            return text_at(service, "Kind") == "connect-proxy" &&
-                                   messages::folded(text_at(object_at(service, "Proxy"),
-                                                            "DestinationServiceID")) == wanted;
-                          });
+  std::set<std::string> instances;  // of a service with this name
+  const auto matches = [&](const boost::json::object& service) {
+    if (text_at(service, "Kind") != "connect-proxy")
+      return false;
+    const auto proxy = object_at(service, "Proxy");
+    const auto id = text_at(proxy, "DestinationServiceID");
+    if (!id.empty() && messages::folded(text_at(proxy, "DestinationServiceName")) == wanted)
+      instances.insert(id);
+    return messages::folded(id) == wanted;
+  };
+  auto found = find_one_service(client, "sidecar proxy registered for " + service_id, matches);
+  if (found || found.error().code != messages::errc::not_found || instances.empty())
+    return found;
+  return messages::failure{
+      messages::errc::not_found,
+      fmt::format("No sidecar proxy registered for {}: that is a service's name.\n    Use "
+                  "-sidecar-for with one of these IDs: {}",
+                  service_id, fmt::join(instances, ", "))};
 }
 
 messages::result<std::string> find_gateway_id(const api_client& client, const std::string& kind,

@@ -6,6 +6,7 @@
 #include "gateway/cli/commands/proxy_lookup.hpp"
 #include "gateway/cli/environment.hpp"
 #include "gateway/cli/troubleshoot/agent_checks.hpp"
+#include "gateway/cli/troubleshoot/application_checks.hpp"
 #include "gateway/cli/troubleshoot/envoy_checks.hpp"
 
 namespace troupe::gateway::cli {
@@ -53,6 +54,8 @@ void diagnose_by_agent(const examined_proxy& proxy, const std::string& upstream,
                    (config ? config->service().id() : proxy.proxy_id + proxy.sidecar_for));
   if (config) {
     check_proxy(proxy.client, *config, to);
+    if (upstream.empty())
+      check_own_application(*config, to);
     check_upstreams(proxy.client, *config, upstream, to);
   } else if (config.error().code == messages::errc::forbidden) {
     to.skip("All checks through the agent: " + config.error().detail,

@@ -26,6 +26,11 @@ class diagnosis {
   int skipped_ = 0;
 };
 
+// For an update that Envoy has rejected.
+inline constexpr const char* rejection_remedy =
+    "Correct the setting that it names. Until then Envoy keeps the previous version of that "
+    "resource. A listener with a new address has none: its old address is closed.";
+
 // One line of bounded length, for text that a peer or a check has produced.
 std::string excerpt(const std::string& text);
 

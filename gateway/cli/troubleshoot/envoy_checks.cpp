@@ -77,9 +77,7 @@ void check_envoy_rejections(const envoy_state& envoy, diagnosis& to) {
       counters.push_back(fmt::format("{} {}", name, count));
   }
   for (const auto& error : envoy.errors)
-    to.fail(
-        "Envoy rejected an update of " + excerpt(error),
-        "Correct the setting that it names. Until then Envoy keeps its previous configuration.");
+    to.fail("Envoy rejected an update of " + excerpt(error), rejection_remedy);
   if (counters.empty() && envoy.errors.empty())
     to.pass("Envoy has rejected no update");
   else if (envoy.errors.empty())
@@ -112,6 +110,22 @@ void check_cluster_connections(const envoy_state& envoy, const std::string& name
   else
     to.fail(text,
             "Check that the destination's sidecar runs, and that no firewall blocks its port.");
+}
+
+void check_envoy_application(const envoy_state& envoy, diagnosis& to) {
+  if (!envoy.clusters.contains("local_app"))
+    return;
+  const auto failed = envoy.stat("cluster.local_app.upstream_cx_connect_fail");
+  const auto total = envoy.stat("cluster.local_app.upstream_cx_total");
+  const auto text = fmt::format("{} of {} connections to its application failed", failed, total);
+  if (total == 0)
+    to.note("Envoy has not connected to its application yet");
+  else if (failed == 0)
+    to.pass("Envoy reaches its application");
+  else if (failed < total)
+    to.note(text);
+  else
+    to.fail(text, "Start it, or correct the sidecar's local_service_port.");
 }
 
 void check_envoy_cluster(const envoy_state& envoy, const std::string& name, diagnosis& to) {
@@ -151,6 +165,7 @@ void check_envoy(const envoy_state& envoy, std::int64_t now_unix_s, diagnosis& t
   check_envoy_stream(envoy, to);
   check_envoy_certificates(envoy, messages::certificates::utc_text(now_unix_s), to);
   check_envoy_rejections(envoy, to);
+  check_envoy_application(envoy, to);
 }
 
 void check_envoy_upstreams(const envoy_state& envoy, const std::string& id, const std::string& ip,

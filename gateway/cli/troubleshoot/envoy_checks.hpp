@@ -9,7 +9,7 @@
 
 namespace troupe::gateway::cli {
 
-// Its stream, its certificates and the updates that it has rejected.
+// Its stream, its certificates, the updates that it has rejected, and its application.
 void check_envoy(const envoy_state& envoy, std::int64_t now_unix_s, diagnosis& to);
 
 // The upstream with this listener ID, or else this original destination; with neither, all.

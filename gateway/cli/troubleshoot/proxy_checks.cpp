@@ -5,6 +5,7 @@
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/troubleshoot/agent_checks.hpp"
 #include "gateway/cli/troubleshoot/sidecar_trial.hpp"
+#include "gateway/xds/resources/tls_report.hpp"
 #include "messages/ca/parts.hpp"
 #include "messages/json/json_codec.hpp"
 
@@ -25,9 +26,14 @@ void report_unused_settings(const messages::ProxyConfig& config, std::vector<std
     for (const auto& [id, target] : upstream.targets())
       drop(target.problem());
   }
-  for (const auto& warning : warnings)
-    to.fail("A setting has no effect: " + excerpt(warning),
-            "Correct or remove it, in the registration or in the config entry that supplies it.");
+  for (const auto& warning : warnings) {
+    if (warning.starts_with(xds::no_handshake))
+      to.fail("Connections fail: " + excerpt(warning),
+              "Correct the TLS versions or cipher suites in the config entry.");
+    else
+      to.fail("A setting has no effect: " + excerpt(warning),
+              "Correct or remove it, in the registration or in the config entry that supplies it.");
+  }
   if (warnings.empty())
     to.pass("Every setting has an effect");
 }
@@ -42,10 +48,9 @@ void check_stream(const messages::ProxyConfig& config, const boost::json::object
             "Correct what it names. The agent's log has more.");
   const auto rejections = objects_in(stream, "Rejections");
   for (const auto& each : rejections)
-    to.fail(
-        fmt::format("Envoy rejected a {} update: {}", text_at(each, "Type"),
-                    excerpt(text_at(each, "Message"))),
-        "Correct the setting that it names. Until then Envoy keeps its previous configuration.");
+    to.fail(fmt::format("Envoy rejected the {} update: {}", text_at(each, "Type"),
+                        excerpt(text_at(each, "Message"))),
+            rejection_remedy);
   if (bool_at(stream, "InSync"))
     to.pass("It has accepted its whole configuration");
   else if (problem.empty() && rejections.empty())

@@ -6,9 +6,11 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/commands/intention_text.hpp"
+#include "gateway/cli/commands/proxy_lookup.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/table.hpp"
 #include "gateway/cli/troubleshoot/agent_checks.hpp"
+#include "gateway/cli/troubleshoot/application_checks.hpp"
 #include "gateway/cli/troubleshoot/sidecar_trial.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/network/host_port.hpp"
@@ -173,6 +175,7 @@ class upstream_checker {
   void check_sidecars(const messages::ProxyTarget& target) {
     int tried = 0;
     int good = 0;
+    std::set<std::pair<std::string, int>> on_this_host;
     for (const auto& endpoint : target.endpoints()) {
       if (!endpoint.healthy() || tried == instances_examined)
         continue;
@@ -181,6 +184,8 @@ class upstream_checker {
       const auto place =
           messages::host_port(endpoint.address(), static_cast<std::uint16_t>(endpoint.port()));
       const auto detail = excerpt(trial.detail);
+      if (trial.fault == sidecar_fault::none && is_address_of_this_host(endpoint.address()))
+        on_this_host.emplace(endpoint.address(), endpoint.port());
       if (trial.fault == sidecar_fault::none)
         ++good;
       else if (trial.fault == sidecar_fault::unreachable)
@@ -195,6 +200,38 @@ class upstream_checker {
     }
     if (good == tried)
       to_.pass(fmt::format("Its sidecars present valid certificates ({} tried)", tried));
+    if (const int unchecked = good - check_applications(target, on_this_host); unchecked > 0)
+      to_.note(fmt::format(
+          "Not checked: whether the applications of {} instances listen. Run this on their hosts",
+          unchecked));
+  }
+
+  // Of the sidecars with these addresses and ports. Returns how many it has found.
+  int check_applications(const messages::ProxyTarget& target,
+                         const std::set<std::pair<std::string, int>>& sidecars) {
+    if (sidecars.empty())
+      return 0;
+    const auto answer =
+        client_.expect("GET", "/v1/health/connect/" + escape(target.service(), false),
+                       {{"dc", target.datacenter()}, {"merge-central-config", ""}});
+    int found = 0;
+    for (const auto& each : elements(answer ? answer->body : "")) {
+      const auto instance = each.is_object() ? each.as_object() : boost::json::object();
+      const auto service = object_at(instance, "Service");
+      auto address = text_at(service, "Address");
+      if (address.empty())
+        address = text_at(object_at(instance, "Node"), "Address");
+      if (!sidecars.contains({address, port_at(service, "Port")}))
+        continue;
+      ++found;
+      // A native service or a terminating gateway has no application behind it.
+      messages::ServiceProxy proxy;
+      if (text_at(service, "Kind") == "connect-proxy" &&
+          messages::from_json(boost::json::serialize(object_at(service, "Proxy")), proxy,
+                              {.ignore_unknown = true}))
+        check_application(proxy, to_);
+    }
+    return found;
   }
 
   messages::result<std::vector<boost::json::value>> instances(

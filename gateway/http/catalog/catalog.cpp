@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "gateway/http/streams/list_changes.hpp"
+#include "messages/config_entry/kinds/setting_rules.hpp"
 
 namespace troupe::gateway {
 
@@ -63,6 +64,10 @@ result<m::Propose> catalog_register::parse(api_request& http) {
   m::RegisterRequest body;
   if (auto bad = decode_body(http, body); !bad)
     return bad.error();
+  // Here and not on the servers, so that agents still sync the registrations that they have.
+  if (auto why = m::config_entries::settings::validate_registered_extensions(body.service());
+      !why.empty())
+    return m::failure{errc::bad_request, std::move(why)};
   auto propose = propose_to(http, body.datacenter());
   if (propose)
     *propose->mutable_command()->mutable_register_() = std::move(body);

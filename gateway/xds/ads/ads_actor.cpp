@@ -99,7 +99,7 @@ class ads final : public actors::io_actor<ads_handle> {
     auto* entry = find(id);
     if (entry == nullptr || entry->awaits_services)
       return;
-    if (entry->stream.flush(now()))
+    if (entry->stream.flush(now(), pool_))
       waiting_.insert(id);
   }
 
@@ -428,7 +428,7 @@ class ads final : public actors::io_actor<ads_handle> {
     if (!entry.stream.is_admitted() && !is_authorized(id, caller_with_token(entry.token)))
       return retry_later(id);
     if (std::exchange(entry.version, config.version()) != config.version())
-      entry.stream.apply(config, pool_);
+      entry.stream.apply(config, pool_, now());
     entry.awaits_services = false;
     poll(id, entry);
     flush(id);
@@ -500,7 +500,7 @@ class ads final : public actors::io_actor<ads_handle> {
   std::unordered_map<std::string, token_use> tokens_;
   std::deque<due_build> builds_;
   std::set<stream_id> retrying_;
-  std::set<stream_id> waiting_;  // for an ACK
+  std::set<stream_id> waiting_;  // for an ACK or a time
   std::vector<std::uint64_t> cancelled_;
   stream_id last_id_ = 0;
   std::uint64_t last_ticket_ = ads_tickets;

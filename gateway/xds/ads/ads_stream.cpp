@@ -161,13 +161,12 @@ messages::result<void> ads_stream::admit(const actors::caller* who) {
   return {};
 }
 
-void ads_stream::apply(const messages::ProxyConfig& config, resource_pool& pool) {
+void ads_stream::apply(const messages::ProxyConfig& config, resource_pool& pool, time_point now) {
   auto built = resources_for(config, core_.store());
-  for (const auto& warning : built.resources.warnings()) {
-    if (!warnings_.contains(warning))
-      actors::log::warn("xds: {:?}: {:?}", client_.id, warning);
-  }
-  warnings_ = built.resources.warnings();
+  const auto& current = built.resources.warnings();
+  std::erase_if(warnings_, [&current](const auto& each) { return !current.contains(each.first); });
+  for (const auto& warning : current)
+    warnings_.try_emplace(warning, now + warning_delay);
   endpoint_plan_.reset();
   if (built.problem.empty() && !client_.is_proxyless)
     endpoint_plan_ = plan_endpoint_updates(config, built.resources);
@@ -176,6 +175,9 @@ void ads_stream::apply(const messages::ProxyConfig& config, resource_pool& pool)
     built.problem = "its inbound listeners are removed: " + built.problem;
   }
   set_problem(std::move(built.problem), true);
+  // What a gateway no longer offers must be unreachable at once.
+  if (!is_gateway_ && !client_.is_proxyless)
+    draining_.carry_over(core_.store(), built.resources, now);
   core_.set_store(resource_store(std::move(built.resources), pool));
 }
 
@@ -183,6 +185,7 @@ bool ads_stream::apply_endpoints(messages::ProxyUpdate& update, resource_pool& p
   auto endpoints = endpoint_plan_ ? build_endpoints(*endpoint_plan_, update) : std::nullopt;
   if (!endpoints)
     return false;
+  draining_.add_endpoints(*endpoints);
   core_.set_endpoints(*std::move(endpoints), pool);
   return true;
 }
@@ -207,15 +210,33 @@ void ads_stream::set_problem(std::string problem, bool is_logged) {
   problem_ = std::move(problem);
 }
 
-bool ads_stream::flush(time_point now) {
+bool ads_stream::log_warnings(time_point now) {
+  bool has_more = false;
+  for (auto& [text, due] : warnings_) {
+    if (due && *due <= now) {
+      actors::log::warn("xds: {:?}: {:?}", client_.id, text);
+      due.reset();
+    }
+    has_more = has_more || due.has_value();
+  }
+  return has_more;
+}
+
+bool ads_stream::flush(time_point now, resource_pool& pool) {
+  if (draining_.has_expired(now)) {
+    auto resources = core_.store().to_set();
+    draining_.remove_expired(resources, now);
+    core_.set_store(resource_store(std::move(resources), pool));
+  }
+  const bool has_timers = log_warnings(now) || !draining_.is_empty();
   while (call_.is_writable()) {
     const auto response = core_.next_response(now);
     if (!response)
-      return core_.is_waiting();
+      return has_timers || core_.is_waiting();
     xds_metrics().updates[static_cast<std::size_t>(response->type)]->add();
     call_.send(encode_response(core_.variant(), *response));
   }
-  return false;
+  return has_timers;
 }
 
 void ads_stream::finish(const messages::failure& why) {
@@ -255,7 +276,7 @@ messages::XdsStreamStatus ads_stream::status(const std::string& own_node) const 
     shown.set_message(each.message);
     shown.set_time(each.unix_ns);
   }
-  for (const auto& warning : warnings_)
+  for (const auto& [warning, due] : warnings_)
     out.add_warnings(warning);
   return out;
 }

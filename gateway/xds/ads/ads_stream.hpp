@@ -1,15 +1,17 @@
 // One xDS stream: its call, its protocol state, and what is reported of it.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "actors/runtime/authorize.hpp"
 #include "gateway/grpc/call.hpp"
+#include "gateway/xds/ads/draining_clusters.hpp"
 #include "gateway/xds/ads/stream_core.hpp"
 #include "gateway/xds/resources/endpoint_updates.hpp"
 #include "messages/mesh/xds_status.pb.h"
@@ -23,6 +25,8 @@ class ads_stream {
  public:
   using time_point = stream_core::time_point;
   static constexpr std::size_t proxyless_services_max = 1024;
+  // A warning is logged once it has lasted this long. Many end when a lookup completes.
+  static constexpr std::chrono::seconds warning_delay{3};
 
   ads_stream(grpc::call& call, protocol_variant variant);
   ~ads_stream();
@@ -43,14 +47,14 @@ class ads_stream {
   messages::result<void> admit(const actors::caller* who);
   bool is_admitted() const { return is_admitted_; }
 
-  void apply(const messages::ProxyConfig& config, resource_pool& pool);
+  void apply(const messages::ProxyConfig& config, resource_pool& pool, time_point now);
   bool takes_endpoints() const { return endpoint_plan_.has_value(); }
   // False: it needs the whole configuration after all.
   bool apply_endpoints(messages::ProxyUpdate& update, resource_pool& pool);
   // The proxy keeps what it has, except its inbound listeners unless the cause is temporary.
   void on_no_config(const messages::failure& why, resource_pool& pool);
-  // Sends what is due. True: something waits for an ACK, so call it again later.
-  bool flush(time_point now);
+  // Sends what is due. True: something waits for an ACK or for its time, so call it again later.
+  bool flush(time_point now, resource_pool& pool);
   void finish(const messages::failure& why);
 
   bool is_visible_to(const actors::caller& who) const;
@@ -58,6 +62,8 @@ class ads_stream {
 
  private:
   void set_problem(std::string problem, bool is_logged);
+  // True: some are not due yet.
+  bool log_warnings(time_point now);
 
   grpc::call& call_;
   stream_core core_;
@@ -65,7 +71,8 @@ class ads_stream {
   client_node client_;
   std::string service_;  // empty: not known yet, or a proxyless client
   std::string problem_;
-  std::set<std::string> warnings_;
+  std::map<std::string, std::optional<time_point>> warnings_;  // with the time to log it
+  draining_clusters draining_;
   std::int64_t connected_at_;
   bool has_client_ = false;
   bool is_gateway_ = false;

@@ -256,6 +256,9 @@ class inbound_builder {
       return "it needs an IP address in bind_address";
     if (!path.path().starts_with('/'))
       return "its Path must start with /";
+    if (const auto protocol = m::folded(path.protocol());
+        !protocol.empty() && protocol != "http" && !values::is_http2(protocol))
+      return "its Protocol must be http or http2";
     if (!values::is_port(path.listener_port()))
       return "it has no valid ListenerPort";
     if (used_ports_.contains(path.listener_port()))

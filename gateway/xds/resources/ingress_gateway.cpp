@@ -14,6 +14,7 @@
 #include "gateway/xds/resources/listeners.hpp"
 #include "gateway/xds/resources/routes.hpp"
 #include "gateway/xds/resources/tls.hpp"
+#include "gateway/xds/resources/tls_report.hpp"
 #include "messages/ca/ingress_names.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
@@ -188,10 +189,12 @@ class ingress_chains {
     if (auto set = set_tls_parameters(parameters, *common.mutable_tls_params()); !set)
       return set;
     auto& certificate = *common.add_tls_certificate_sds_secret_configs();
-    if (sds.cert_resource().empty())
+    if (sds.cert_resource().empty()) {
       refer_to_secret(add_ingress_secret(), certificate);
-    else
+      report_listener_tls(fmt::format("port {}", wanted_.port()), parameters, config_.leaf(), out_);
+    } else {
       refer_to_own_sds(sds, certificate);
+    }
     if (values::is_http2(wanted_.protocol()))
       common.add_alpn_protocols("h2");
     if (wanted_.protocol() != "tcp")

@@ -70,12 +70,14 @@ std::optional<std::uint32_t> opaque_config::number(std::string_view key) const {
 }
 
 std::optional<std::int64_t> opaque_config::duration(std::string_view key) const {
-  if (const auto nanoseconds = whole_number(find(key)))
-    return nanoseconds;
-  const auto parsed = messages::parse_go_duration(text(key));
-  if (!parsed || parsed->count() < 0)
+  constexpr std::int64_t millisecond = 1'000'000;
+  auto nanoseconds = whole_number(find(key));
+  if (const auto parsed = messages::parse_go_duration(text(key)))
+    nanoseconds = parsed->count();
+  // Less is a number that lacks its unit, and below Envoy's resolution.
+  if (nanoseconds && *nanoseconds != 0 && *nanoseconds < millisecond)
     return std::nullopt;
-  return parsed->count();
+  return nanoseconds;
 }
 
 std::optional<opaque_config> opaque_config::object(std::string_view key) const {

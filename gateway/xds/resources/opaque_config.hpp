@@ -25,7 +25,7 @@ class opaque_config {
   const std::string& text(std::string_view key) const;
   // From 0 to 2^31 - 1, also in quotes.
   std::optional<std::uint32_t> number(std::string_view key) const;
-  // Nanoseconds, from a number of them or from text such as "10s". Never negative.
+  // Nanoseconds, from a number of them or from text such as "10s". 0, or at least 1 ms.
   std::optional<std::int64_t> duration(std::string_view key) const;
   // Also from a list of one object, as an HCL block arrives.
   std::optional<opaque_config> object(std::string_view key) const;

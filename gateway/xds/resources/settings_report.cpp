@@ -10,6 +10,7 @@
 #include "gateway/xds/resources/envoy_json.hpp"
 #include "gateway/xds/resources/listeners.hpp"
 #include "gateway/xds/resources/opaque_config.hpp"
+#include "gateway/xds/resources/tls_report.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::gateway::xds {
@@ -104,7 +105,7 @@ std::string expectation(const opaque_config& config, const std::string& key,
         return {};
       return fmt::format("a whole number from 0 to {}", rule.largest);
     case value_kind::duration:
-      return config.duration(key) ? "" : "a duration such as \"10s\"";
+      return config.duration(key) ? "" : "a duration such as \"10s\", of at least 1 ms";
     case value_kind::object:
       return config.object(key) ? "" : "an object";
     case value_kind::protocol:
@@ -156,6 +157,20 @@ m::result<void> report_extension(const m::NodeService& service, const m::EnvoyEx
   return {};
 }
 
+// Not Mode and TransparentProxy, which proxy-defaults sets for a whole mesh.
+void report_sidecar_fields(const m::ServiceProxy& proxy, resource_set& out) {
+  const auto report = [&out](bool is_set, std::string_view field) {
+    if (is_set)
+      out.warn(fmt::format("{} has no effect on a gateway", field));
+  };
+  report(proxy.expose().checks() || !proxy.expose().paths().empty(), "Expose");
+  report(proxy.mutual_tls_mode() == "permissive", "MutualTLSMode");
+  report(!std::ranges::all_of(proxy.upstreams(), &m::Upstream::centrally_configured), "Upstreams");
+  report(!proxy.local_service_address().empty(), "LocalServiceAddress");
+  report(proxy.local_service_port() != 0, "LocalServicePort");
+  report(!proxy.local_service_socket_path().empty(), "LocalServiceSocketPath");
+}
+
 void report_load_balancer(const std::string& owner, const m::LoadBalancer& wanted,
                           resource_set& out) {
   constexpr std::int64_t largest_ring = 8'388'608;
@@ -173,10 +188,16 @@ void report_load_balancer(const std::string& owner, const m::LoadBalancer& wante
 m::result<void> report_settings(const m::ProxyConfig& config, resource_set& out) {
   const auto& service = config.service();
   const opaque_config settings(service.proxy().config());
-  if (service.kind() == "connect-proxy")
+  if (service.kind() == "connect-proxy") {
     report_keys("Config", settings, {common_keys, sidecar_keys}, out);
-  else
+  } else {
     report_keys("Config", settings, {common_keys, gateway_keys}, out);
+    report_sidecar_fields(service.proxy(), out);
+  }
+  if (const auto& mode = service.proxy().mutual_tls_mode();
+      !mode.empty() && mode != "strict" && mode != "permissive")
+    out.warn("MutualTLSMode is ignored: it must be strict or permissive");
+  report_mesh_tls(config, out);
   if (const auto& json = settings.text("envoy_listener_tracing_json"); !json.empty()) {
     http_manager::Tracing tracing;
     if (const auto parsed = parse_envoy_json(json, tracing); !parsed)

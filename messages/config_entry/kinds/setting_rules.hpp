@@ -20,6 +20,8 @@ std::string validate_protocol(std::string_view field, const std::string& protoco
 std::string validate_gateway_mode(const MeshGateway& gateway);
 std::string validate_expose(const Expose& expose);
 std::string validate_transparent_proxy(const TransparentProxy& proxy);
+// Refuses only those that the proxy must not run without.
+std::string validate_registered_extensions(const NodeService& service);
 std::string validate_extensions(const google::protobuf::RepeatedPtrField<EnvoyExtension>& all);
 std::string validate_modifiers(std::string_view field, const HeaderModifiers& modifiers);
 

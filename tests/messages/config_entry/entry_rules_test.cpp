@@ -103,7 +103,9 @@ void expect_refusals(const std::string& before, const std::string& after, refusa
 TEST(service_defaults, refuses_typos_and_what_no_proxy_enforces) {
   expect_refusals(
       "kind = \"service-defaults\"\nname = \"web\"\n", "",
-      {{R"(protocol = "HTTP2", mode = "direct", envoy_extensions { name = "builtin/lua" })", ""},
+      {{R"(protocol = "HTTP2", mode = "direct", envoy_extensions { name = "builtin/aws/lambda" })",
+        ""},
+       {R"(envoy_extensions { name = "builtin/lua" })", "not supported on inbound listeners"},
        {R"(destination { addresses = ["a.example", "::1"], port = 443 })", ""},
        {R"(protocol = "htp")", R"(invalid Protocol "htp": must be one of tcp, http, http2, grpc)"},
        {R"(mode = "zonk")", R"(invalid Mode "zonk")"},
