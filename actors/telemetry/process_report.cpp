@@ -78,7 +78,11 @@ process_facts read_process_facts(std::int64_t unix_now_ns) {
   facts.resident_bytes = stat.resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
   const auto started =
       static_cast<double>(stat.start_ticks) / static_cast<double>(::sysconf(_SC_CLK_TCK));
-  facts.start_unix_s = static_cast<double>(unix_now_ns) / 1e9 - (since_boot() - started);
+  // Computed once: the clocks are read at different moments, and alerts take any change of this
+  // value for a restart.
+  static const double start_unix_s =
+      static_cast<double>(unix_now_ns) / 1e9 - (since_boot() - started);
+  facts.start_unix_s = start_unix_s;
   return facts;
 }
 
