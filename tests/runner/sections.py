@@ -35,7 +35,7 @@ def all_jobs(slots, with_tidy):
     """The longest start first. The fault tests load the machine, so they come last, beside sections that only wait."""
     half, quarter = max(1, slots // 2), max(1, slots // 4)
     fault_workers = max(1, slots * 3 // 8)
-    faults = {"section": "faults", "arguments": [TESTS / "faults"], "as_root": True}
+    faults = {"section": "faults", "arguments": [TESTS / "faults"], "as_root": True, "needs": ("kubernetes",)}
     process = {"section": "process", "needs": ("python", "seaweedfs", "kubernetes")}
     official = ["python3", TESTS / "clients/official/run.py", os.environ["TROUPE"], f"--jobs={quarter}"]
     plugged_path = {"PATH": f"{BUILD / 'plugged'}:{os.environ['PATH']}"}

@@ -1,0 +1,202 @@
+{{- define "troupe.name" -}}
+{{- ternary .Release.Name (printf "%s-troupe" .Release.Name) (contains "troupe" .Release.Name) | trunc 44 | trimSuffix "-" -}}
+{{- end }}
+
+{{- define "troupe.selector" -}}
+app.kubernetes.io/name: troupe
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "troupe.labels" -}}
+{{ include "troupe.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* Takes the root and the suffix of the object's name. */}}
+{{- define "troupe.metadata" -}}
+{{- $ := first . -}}
+name: {{ include "troupe.name" $ }}{{ last . }}
+namespace: {{ $.Release.Namespace | quote }}
+labels:
+  {{- include "troupe.labels" $ | nindent 2 }}
+{{- end }}
+
+{{- define "troupe.servers" -}}
+{{ include "troupe.name" . }}-server.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "troupe.apiPort" -}}
+{{ ternary 8501 8500 .Values.tls.enabled }}
+{{- end }}
+
+{{- define "troupe.grpcPort" -}}
+{{ ternary 8503 8502 .Values.tls.enabled }}
+{{- end }}
+
+{{- define "troupe.apiPorts" -}}
+- { name: {{ ternary "https" "http" .Values.tls.enabled }}, port: {{ include "troupe.apiPort" . }}, targetPort: api }
+- { name: grpc, port: {{ include "troupe.grpcPort" . }}, targetPort: grpc }
+{{- end }}
+
+{{/* The templates below take the root and the role, "server" or "client". */}}
+
+{{- define "troupe.config" -}}
+{{- $ := first . }}{{ $v := $.Values }}{{ $isServer := eq (last .) "server" -}}
+{{- $config := dict "server" $isServer "datacenter" $v.datacenter "domain" $v.domain "log_level" $v.logLevel
+      "data_dir" "/troupe/data/agent" "auto_reload_config" true
+      "retry_join" (list (include "troupe.servers" $)) "retry_interval" "3s"
+      "ports" (dict "grpc" 8502 "grpc_tls" -1)
+      "telemetry" (dict "prometheus_retention_time" "1m" "disable_hostname" true) -}}
+{{- if eq $v.federation.role "secondary" }}
+  {{- $_ := set $config "primary_datacenter" $v.federation.primaryDatacenter }}
+{{- end }}
+{{- if $isServer }}
+  {{- /* With min_quorum, a server whose pod is rescheduled keeps its vote. */}}
+  {{- $config = merge $config (dict "bootstrap_expect" (int $v.server.replicas) "autopilot" (dict "min_quorum" (int $v.server.replicas))
+        "ui_config" (dict "enabled" true) "retry_join_wan" $v.federation.join "retry_interval_wan" "3s") }}
+{{- end }}
+{{- if $v.tls.enabled }}
+  {{- $_ := set $config "ports" (dict "https" 8501 "grpc" -1 "grpc_tls" 8503) }}
+  {{- $_ := set $config "addresses" (dict "http" "127.0.0.1") }}
+  {{- $_ := set $config "tls" (dict
+        "defaults" (dict "ca_file" "/troupe/secrets/ca.crt" "cert_file" "/troupe/secrets/tls.crt" "key_file" "/troupe/secrets/tls.key")
+        "internal_rpc" (dict "verify_incoming" true "verify_outgoing" true "verify_server_hostname" true)) }}
+{{- end }}
+{{- if $v.gossipEncryption.enabled }}
+  {{- $_ := set $config "encrypt" (dict "file" "/troupe/secrets/gossip-key") }}
+{{- end }}
+{{- if $v.acls.enabled }}
+  {{- $names := dict "dns" "dns" }}
+  {{- $acl := dict "enabled" true "default_policy" "deny" "tokens" (dict) }}
+  {{- if not $isServer }}
+    {{- $_ := set $names "agent" "client" }}
+  {{- else if eq $v.federation.role "secondary" }}
+    {{- $names = merge $names (dict "agent_recovery" "recovery" "replication" "replication") }}
+    {{- $_ := set $acl "enable_token_replication" true }}
+  {{- else }}
+    {{- $names = merge $names (dict "agent_recovery" "recovery" "initial_management" "management") }}
+  {{- end }}
+  {{- range $setting, $name := $names }}
+    {{- $_ := set $acl.tokens $setting (dict "file" (printf "/troupe/secrets/%s-token" $name)) }}
+  {{- end }}
+  {{- $_ := set $config "acl" $acl }}
+{{- end }}
+{{- toPrettyJson $config }}
+{{- end }}
+
+{{- define "troupe.files" -}}
+{{- $ := first . }}{{ $role := last . -}}
+chart.json: |
+  {{- include "troupe.config" . | nindent 2 }}
+extra.json: |
+  {{- toPrettyJson (get $.Values $role).extraConfig | nindent 2 }}
+{{ ($.Files.Glob (ternary "files/*.sh" "files/{start,ready}.sh" (eq $role "server"))).AsConfig }}
+{{- end }}
+
+{{- define "troupe.podMetadata" -}}
+{{- $ := first . }}{{ $role := last . -}}
+labels:
+  {{- include "troupe.labels" $ | nindent 2 }}
+  app.kubernetes.io/component: {{ $role }}
+annotations:
+  {{- $own := dict "checksum/config" (include "troupe.files" . | sha256sum) "kubectl.kubernetes.io/default-container" "agent" }}
+  {{- merge $own (get $.Values $role).podAnnotations | toYaml | nindent 2 }}
+{{- end }}
+
+{{- define "troupe.pod" -}}
+{{- $ := first . }}{{ $role := last . }}{{ $own := get $.Values $role -}}
+serviceAccountName: {{ include "troupe.name" $ }}-{{ $role }}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+{{- with $.Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $key, $value := pick $own "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" }}
+{{- if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+volumes:
+  - name: config
+    configMap: { name: {{ include "troupe.name" $ }}-{{ $role }} }
+  {{- if or $.Values.tls.enabled $.Values.gossipEncryption.enabled }}
+  - name: secrets
+    secret: { secretName: {{ include "troupe.name" $ }}-{{ $role }}, defaultMode: 288 }  # 0440
+  {{- else }}
+  - { name: secrets, emptyDir: {} }
+  {{- end }}
+  {{- if eq $role "client" }}
+  - { name: data, emptyDir: {} }
+  {{- end }}
+  {{- with $own.extraVolumes }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+
+{{- define "troupe.container" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+volumeMounts:
+  - { name: config, mountPath: /troupe/config, readOnly: true }
+  - { name: secrets, mountPath: /troupe/secrets, readOnly: true }
+{{- end }}
+
+{{- define "troupe.agent" -}}
+{{- $ := first . }}{{ $role := last . }}{{ $own := get $.Values $role -}}
+{{- $wanPorts := and (eq $role "server") $.Values.federation.hostPorts -}}
+name: agent
+command: [/bin/sh, /troupe/config/start.sh]
+{{ include "troupe.container" $ }}
+  - { name: data, mountPath: /troupe/data }
+  {{- with $own.extraVolumeMounts }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+env:
+  - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+  - { name: NODE, valueFrom: { fieldRef: { fieldPath: {{ ternary "metadata.name" "spec.nodeName" (eq $role "server") }} } } }
+  {{- if eq $role "client" }}
+  - { name: NODE_ID_SEED, value: "{{ $.Values.datacenter }}/$(NODE)" }
+  {{- end }}
+  {{- if $wanPorts }}
+  - { name: WAN_IP, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
+  {{- end }}
+  {{- with $own.extraEnv }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+ports:
+  {{- range $name, $port := dict "api" (include "troupe.apiPort" $) "grpc" (include "troupe.grpcPort" $) }}
+  - { name: {{ $name }}, containerPort: {{ $port }}{{ if $own.hostPorts }}, hostPort: {{ $port }}{{ end }} }
+  {{- end }}
+  - { name: dns-tcp, containerPort: 8600 }
+  - { name: dns-udp, containerPort: 8600, protocol: UDP }
+  - { name: lan-tcp, containerPort: 8301 }
+  - { name: lan-udp, containerPort: 8301, protocol: UDP }
+  {{- if eq $role "server" }}
+  - { name: rpc, containerPort: 8300{{ if $wanPorts }}, hostPort: 8300{{ end }} }
+  - { name: wan-tcp, containerPort: 8302{{ if $wanPorts }}, hostPort: 8302{{ end }} }
+  - { name: wan-udp, containerPort: 8302, protocol: UDP{{ if $wanPorts }}, hostPort: 8302{{ end }} }
+  {{- end }}
+{{- /* Only readiness depends on other pods: a restart does not bring back a quorum. */}}
+startupProbe: { tcpSocket: { port: dns-tcp }, periodSeconds: 2, failureThreshold: 900 }
+livenessProbe: { tcpSocket: { port: dns-tcp }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
+readinessProbe:
+  exec: { command: [/bin/sh, /troupe/config/ready.sh, {{ $role }}] }
+  periodSeconds: 3
+  timeoutSeconds: 10
+resources: {{ toJson $own.resources }}
+{{- end }}

@@ -1,0 +1,261 @@
+"""The Helm chart: installed into a real API server, and its pods run by kubelet.py."""
+
+import base64
+import json
+import pathlib
+import re
+import shutil
+import signal
+import socket
+import ssl
+import subprocess
+import tempfile
+
+import pytest
+
+from faults.kubelet import Kubelet
+from support import dns
+from support.agent import wait_for
+from support.failures import has_failed
+from support.kubernetes import PROGRAMS, kubernetes  # noqa: F401
+
+REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+CHART = REPOSITORY / "deploy/helm/troupe"
+SECONDARY = ["datacenter=dc2", "federation.role=secondary", "federation.primaryDatacenter=dc1"]
+
+
+class Release:
+    """The release `troupe`, in a new namespace that enforces the Pod Security level "restricted"."""
+
+    def __init__(self, api, namespace):
+        self.api, self.namespace, self.prefix = api, namespace, f"/api/v1/namespaces/{namespace}"
+        api.must(
+            "POST", "/api/v1/namespaces", {"metadata": {"name": namespace, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}
+        )
+
+    def helm(self, *words, values=()):
+        command = [PROGRAMS / "helm", *words, f"--namespace={self.namespace}", *(f"--set={each}" for each in values)]
+        environment = {"HOME": str(self.api.home), "KUBECONFIG": str(self.api.kubeconfig)}
+        return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
+
+    def apply(self, *values):
+        done = self.helm("upgrade", "--install", "troupe", CHART, values=values)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    def refuses(self, text, *values):
+        done = self.helm("upgrade", "--install", "troupe", CHART, values=values)
+        assert done.returncode != 0 and text in done.stderr, done.stderr
+
+    def secrets(self):
+        found = self.api.must("GET", f"{self.prefix}/secrets?fieldSelector=type%3DOpaque")["items"]
+        decoded = [{key: base64.b64decode(value).decode() for key, value in each["data"].items()} for each in found]
+        return {each["metadata"]["name"].removeprefix("troupe-"): data for each, data in zip(found, decoded, strict=True)}
+
+    def templates(self):
+        workloads = [self.api.must("GET", f"/apis/apps/v1/namespaces/{self.namespace}/{kind}") for kind in ("statefulsets", "daemonsets")]
+        return [each["spec"]["template"] for found in workloads for each in found["items"]]
+
+    def admission(self):
+        """The status with which the API server responds to each workload's pod."""
+        pods = [{"metadata": {"name": "trial"}, "spec": each["spec"]} for each in self.templates()]
+        pods[0]["spec"]["volumes"].append({"name": "data", "persistentVolumeClaim": {"claimName": "data"}})
+        return [self.api.request("POST", f"{self.prefix}/pods?dryRun=All", pod)[0] for pod in pods]
+
+
+def define_operator_resources(api):
+    """Without the Prometheus Operator's schemas."""
+    for kind in ("PodMonitor", "PrometheusRule"):
+        schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+        plural, group = f"{kind.lower()}s", "monitoring.coreos.com"
+        versions = [{"name": "v1", "served": True, "storage": True, "schema": schema}]
+        spec = {"group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": plural}, "versions": versions}
+        api.must(
+            "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {"metadata": {"name": f"{plural}.{group}"}, "spec": spec}
+        )
+        wait_for(lambda path=f"/apis/{group}/v1/{plural}": api.request("GET", path)[0] == 200, 60, every=0.2)
+
+
+def test_install_upgrade_and_refused_values(kubernetes):  # noqa: F811
+    release = Release(kubernetes, "objects")
+    linted = release.helm("lint", "--strict", CHART)
+    assert linted.returncode == 0, linted.stdout
+    version = re.search(r"project\(troupe VERSION (\S+)", (REPOSITORY / "CMakeLists.txt").read_text())[1]
+    assert f"\nversion: {version}\nappVersion: {version}\n" in (CHART / "Chart.yaml").read_text()
+    release.refuses("replica", "server.replica=5")
+    release.refuses("needs tls.enabled", "tls.enabled=false")
+    release.refuses("client.extraConfig.acl.tokens.default would put a secret", "client.extraConfig.acl.tokens.default=x")
+    release.refuses("copy the primary's federation Secret", *SECONDARY, "federation.join={a}")
+
+    notes = release.apply()
+    assert release.admission() == [201, 201]
+    secrets, templates = release.secrets(), release.templates()
+    assert set(secrets["client"]) == {"ca.crt", "tls.crt", "tls.key", "gossip-key", "client-token", "dns-token"}
+    public = notes + json.dumps([templates, kubernetes.must("GET", f"{release.prefix}/configmaps")])
+    assert not [key for data in secrets.values() for key, value in data.items() if max(value.split(), key=len) in public]
+    release.apply()
+    assert (release.secrets(), release.templates()) == (secrets, templates)
+    release.refuses("cannot change in a running datacenter", "acls.enabled=false")
+    release.refuses("could lose the quorum", "server.replicas=1")
+
+    define_operator_resources(kubernetes)
+    monitoring = ["monitoring.podMonitor=true", "monitoring.alertRules=true", "monitoring.runbookURL=https://git.example/troupe/"]
+    release.apply(
+        *monitoring, "client.hostPorts=true", "federation.role=primary", "federation.hostPorts=true", "server.antiAffinity=preferred"
+    )
+    assert release.admission() == [403, 403]
+    resources = "/apis/monitoring.coreos.com/v1/namespaces/objects"
+    rules = [rule for group in kubernetes.must("GET", f"{resources}/prometheusrules/troupe")["spec"]["groups"] for rule in group["rules"]]
+    assert rules and all(rule["annotations"]["runbook_url"].startswith("https://git.example/troupe/deploy/docs/") for rule in rules)
+    [endpoint] = kubernetes.must("GET", f"{resources}/podmonitors/troupe")["spec"]["podMetricsEndpoints"]
+    for reference in (endpoint["authorization"]["credentials"], endpoint["tlsConfig"]["ca"]["secret"]):
+        assert secrets[reference["name"].removeprefix("troupe-")][reference["key"]]
+
+    # The volumes would outlive the release, so their secrets must too.
+    assert release.helm("uninstall", "troupe").returncode == 0
+    release.apply()
+    assert secrets["server"].items() <= release.secrets()["server"].items()
+    kubernetes.must("PATCH", f"{release.prefix}/secrets/troupe-server", {"metadata": {"annotations": {"troupe/renew-at": None}}})
+    release.apply()
+    assert {key for key, value in secrets["server"].items() if release.secrets()["server"][key] != value} == {"tls.crt", "tls.key"}
+    kubernetes.must("DELETE", f"{release.prefix}/secrets/troupe-ca")
+    release.refuses("troupe-ca is missing")
+
+
+@pytest.fixture
+def kubelet(kubernetes, scratch, request):  # noqa: F811
+    if not shutil.which("busybox") or pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1":
+        pytest.skip("needs busybox, and root to run containers as another user")
+    made = Kubelet(kubernetes, pathlib.Path(tempfile.mkdtemp(dir=scratch)))
+    yield made
+    for pod in made.pods if has_failed(request.node) else []:
+        print(f"-- {pod.namespace}/{pod.name} {pod.ip}", *pod.log().splitlines()[-40:], sep="\n")
+    made.close()
+
+
+def start_servers(kubelet, namespace, ordinals):
+    return [kubelet.start(namespace, "statefulsets", "troupe-server", each) for each in ordinals]
+
+
+def start_client(kubelet, namespace):
+    return kubelet.start(namespace, "daemonsets", "troupe-client", "node-a")
+
+
+def wait_until(kind, *pods):
+    for pod in pods:
+        wait_for(lambda pod=pod: pod.passes(kind), 90, every=1, what=f"the {kind} probe of {pod.name}")
+
+
+def prints(pod, token, command, *expected):
+    def attempt():
+        done = pod.run("troupe", *command.split(), CONSUL_HTTP_TOKEN=token)
+        return done.returncode == 0 and all(each in done.stdout for each in expected)
+
+    wait_for(attempt, 90, every=1, what=f"{expected} from `{command}`")
+
+
+def https_status(source, target, name, ca, path, token=""):
+    with source.network.entered():
+        connection = socket.create_connection((target.ip, 8501), timeout=30)
+    with ssl.create_default_context(cadata=ca).wrap_socket(connection, server_hostname=name) as secured:
+        secured.sendall(f"GET {path} HTTP/1.0\r\nX-Consul-Token: {token}\r\n\r\n".encode())
+        return int(secured.recv(4096).split()[1])
+
+
+def resolves(pod, name):
+    with pod.network.entered():
+        return dns.resolve(8600, name).answers
+
+
+@pytest.mark.long
+def test_the_pods_form_a_secure_datacenter_survive_new_addresses_and_federate(kubernetes, kubelet):  # noqa: F811
+    primary = Release(kubernetes, "dc1")
+    primary.apply("federation.role=primary")
+    secrets = primary.secrets()
+    token, ca = secrets["server"]["management-token"], secrets["metrics"]["ca.crt"]
+
+    # A cold start at its worst: each server first finds only itself.
+    servers, client = start_servers(kubelet, "dc1", range(3)), start_client(kubelet, "dc1")
+    kubelet.publish_dns(only_own=True)
+    wait_until("startup", *servers, client)
+    wait_for(lambda: all("Successfully joined" in pod.log() for pod in servers), 60, every=0.5, what="joins")
+    assert all(pod.passes("liveness") and not pod.passes("readiness") for pod in (*servers, client))
+    kubelet.publish_dns()
+    wait_until("readiness", *servers, client)
+    prints(client, token, "kv put app/key kept")
+    prints(client, token, "keyring -list", "[4/4]")
+    prints(client, token, "services register -name=web -port=80")
+    wait_for(lambda: resolves(client, "web.service.consul") and resolves(servers[0], "node-a.node.consul"), 60, every=1, what="DNS")
+    wait_for(lambda: all("all ACL tokens exist" in pod.log() for pod in servers), 60, every=0.5, what="the tokens")
+    metrics = secrets["metrics"]["metrics-token"]
+    assert https_status(client, servers[0], "troupe.dc1.svc", ca, "/v1/kv/app/key", token) == 200
+    for pod, name in ((servers[0], "localhost"), (client, "troupe-client.dc1.svc.cluster.local")):
+        assert https_status(servers[1], pod, name, ca, "/v1/agent/metrics?format=prometheus", metrics) == 200
+        for other in ("", metrics, secrets["client"]["client-token"], secrets["client"]["dns-token"]):
+            assert https_status(servers[1], pod, name, ca, "/v1/kv/app/key", other) == 403
+        with servers[1].network.entered(), pytest.raises(ConnectionRefusedError):
+            socket.create_connection((pod.ip, 8500))
+
+    # A new certificate reaches the running servers; then a step of the rolling update that the new log level causes.
+    primary.apply("federation.role=primary", "tls.extraNames={troupe.example}", "logLevel=debug")
+    servers[0].write_volumes()
+    wait_for(lambda: https_status(client, servers[0], "troupe.example", ca, "/v1/status/leader") == 200, 60, every=0.5, what="a reload")
+    servers[2].stop()
+    servers[2:] = start_servers(kubelet, "dc1", [2])
+    kubelet.publish_dns()
+    wait_until("readiness", *servers)
+    servers[1].stop()
+    prints(client, token, "kv put app/other 1")
+    servers[0].stop()
+    wait_for(lambda: not servers[2].passes("readiness"), 60, every=1, what="the loss of the leader")
+    assert servers[2].passes("liveness") and client.passes("readiness") and resolves(client, "web.service.consul")
+
+    # A power failure: every pod returns at another address, and the client without its data.
+    for pod in (*servers, client):
+        pod.stop(signal.SIGKILL)
+    servers, client = start_servers(kubelet, "dc1", range(3)), start_client(kubelet, "dc1")
+    kubelet.publish_dns()
+    wait_until("readiness", *servers, client)
+    prints(client, token, "kv get app/key", "kept")
+    prints(client, token, "catalog nodes", *(f" {pod.ip} " for pod in (*servers, client)))
+
+    # A server whose volume is lost is not ready until it votes again.
+    servers[1].stop(signal.SIGKILL)
+    shutil.rmtree(servers[1].volume("data"))
+    [servers[1]] = start_servers(kubelet, "dc1", [1])
+    kubelet.publish_dns()
+    wait_until("readiness", servers[1])
+    peers = client.run("troupe", "operator", "raft", "list-peers", CONSUL_HTTP_TOKEN=token).stdout
+    assert re.search(rf"{servers[1].ip}:8300 +follower +true", peers), peers
+    prints(client, token, "operator autopilot state", "Healthy: true\nFailure Tolerance: 1")
+
+    secondary = Release(kubernetes, "dc2")
+    kubernetes.must(
+        "POST", f"{secondary.prefix}/secrets", {"metadata": {"name": "troupe-federation"}, "stringData": primary.secrets()["federation"]}
+    )
+    secondary.apply(*SECONDARY, "federation.join={troupe-server.dc1.svc.cluster.local}", "server.replicas=1")
+    [remote], remote_client = start_servers(kubelet, "dc2", [0]), start_client(kubelet, "dc2")
+    kubelet.publish_dns()
+    wait_until("readiness", remote, remote_client)
+    prints(remote_client, token, "kv get -datacenter=dc1 app/key", "kept")
+    prints(remote, token, "operator replication status", "ok")
+    prints(remote_client, token, "services register -name=billing -port=80")
+    wait_for(lambda: resolves(remote_client, "billing.service.consul"), 60, every=1, what="DNS in the secondary")
+    wait_for(lambda: resolves(client, "billing.service.dc2.consul"), 60, every=1, what="DNS across datacenters")
+    prints(client, token, "catalog services -datacenter=dc2", "billing")
+
+    logs = "".join(pod.log() for pod in kubelet.pods)
+    assert not [key for key, value in primary.secrets()["server"].items() if value in logs]
+
+
+def test_one_server_without_tls_and_acls_returns_at_a_new_address(kubernetes, kubelet):  # noqa: F811
+    release = Release(kubernetes, "plain")
+    values = ["tls.enabled=false", "acls.enabled=false", "gossipEncryption.enabled=false", "client.enabled=false", "server.replicas=1"]
+    assert "WARNING" in release.apply(*values, "server.extraConfig.node_meta.rack=r7")
+    [server] = start_servers(kubelet, "plain", [0])
+    wait_until("readiness", server)
+    server.stop()
+    [server] = start_servers(kubelet, "plain", [0])
+    wait_until("readiness", server)
+    prints(server, "", f"catalog nodes -detailed -http-addr={server.ip}:8500", "rack=r7")
+    assert release.secrets() == {}
