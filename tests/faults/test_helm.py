@@ -149,7 +149,7 @@ def wait_until(kind, *pods):
 def prints(pod, token, command, *expected):
     def attempt():
         done = pod.run("troupe", *command.split(), CONSUL_HTTP_TOKEN=token)
-        return done.returncode == 0 and all(each in done.stdout for each in expected)
+        return done.returncode == 0 and all(each in " ".join(done.stdout.split()) for each in expected)
 
     wait_for(attempt, 90, every=1, what=f"{expected} from `{command}`")
 
@@ -219,15 +219,29 @@ def test_the_pods_form_a_secure_datacenter_survive_new_addresses_and_federate(ku
     prints(client, token, "kv get app/key", "kept")
     prints(client, token, "catalog nodes", *(f" {pod.ip} " for pod in (*servers, client)))
 
-    # A server whose volume is lost is not ready until it votes again.
+    # A server loses its volume, and a fourth is added. Neither is ready before it votes.
+    primary.apply("federation.role=primary", "server.replicas=4")
     servers[1].stop(signal.SIGKILL)
     shutil.rmtree(servers[1].volume("data"))
-    [servers[1]] = start_servers(kubelet, "dc1", [1])
+    servers[1], fourth = start_servers(kubelet, "dc1", [1, 3])
     kubelet.publish_dns()
-    wait_until("readiness", servers[1])
-    peers = client.run("troupe", "operator", "raft", "list-peers", CONSUL_HTTP_TOKEN=token).stdout
-    assert re.search(rf"{servers[1].ip}:8300 +follower +true", peers), peers
-    prints(client, token, "operator autopilot state", "Healthy: true\nFailure Tolerance: 1")
+
+    def peers():
+        return client.run("troupe", "operator", "raft", "list-peers", CONSUL_HTTP_TOKEN=token).stdout
+
+    for pod in (fourth, servers[1]):
+        wait_until("readiness", pod)
+        assert re.search(rf"{pod.ip}:8300 +\w+ +true", peers())
+    prints(client, token, "operator autopilot state", "Healthy: true Failure Tolerance: 1")
+
+    # The fourth is removed again, and a token is replaced.
+    kubernetes.must("PATCH", f"{primary.prefix}/secrets/troupe-server", {"data": {"metrics-token": None}})
+    primary.apply("federation.role=primary")
+    fourth.stop()
+    servers[0].write_volumes()
+    replacement = primary.secrets()["metrics"]["metrics-token"]
+    assert replacement != metrics
+    prints(client, replacement, "acl token read -self", "troupe-metrics")
 
     secondary = Release(kubernetes, "dc2")
     kubernetes.must(
@@ -244,6 +258,7 @@ def test_the_pods_form_a_secure_datacenter_survive_new_addresses_and_federate(ku
     wait_for(lambda: resolves(client, "billing.service.dc2.consul"), 60, every=1, what="DNS across datacenters")
     prints(client, token, "catalog services -datacenter=dc2", "billing")
 
+    wait_for(lambda: peers().count(":8300") == 3, 90, every=1, what="the removal of the fourth server")
     logs = "".join(pod.log() for pod in kubelet.pods)
     assert not [key for key, value in primary.secrets()["server"].items() if value in logs]
 

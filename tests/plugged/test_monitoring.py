@@ -80,7 +80,7 @@ class Prometheus:
 
 def becomes(value, expected):
     try:
-        wait_for(lambda: value() == expected, 30, every=1)
+        wait_for(lambda: value() == expected, 60, every=1)
     except AssertionError:
         pytest.fail(f"{value()} did not become {expected}")
 

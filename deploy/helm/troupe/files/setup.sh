@@ -4,8 +4,6 @@ set -u
 secrets=/troupe/secrets
 trap 'exit 0' TERM INT
 
-has_leader() { wget -q -Y off -O - http://127.0.0.1:8500/v1/status/leader 2>/dev/null | grep -q :; }
-
 # retry_join ends with its first success, which may be the server itself if DNS does not list the others yet.
 join_servers() {
   if [ -n "$TOKENS" ]; then
@@ -57,7 +55,9 @@ create_tokens() {
 
 created=
 while :; do
-  if ! has_leader; then
+  if ! leader=$(wget -q -Y off -O - http://127.0.0.1:8500/v1/status/leader 2>/dev/null); then
+    echo "waiting for the agent"
+  elif [ "$leader" = '""' ]; then
     join_servers
   elif [ -n "$TOKENS" ]; then
     wanted=$(cat "$secrets"/*-token | sha256sum)

@@ -26,6 +26,11 @@ labels:
 {{ include "troupe.name" . }}-server.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
+{{/* The servers' token that can manage ACLs. */}}
+{{- define "troupe.admin" -}}
+{{ ternary "replication" "management" (eq .Values.federation.role "secondary") }}
+{{- end }}
+
 {{- define "troupe.apiPort" -}}
 {{ ternary 8501 8500 .Values.tls.enabled }}
 {{- end }}
@@ -195,8 +200,10 @@ ports:
 startupProbe: { tcpSocket: { port: dns-tcp }, periodSeconds: 2, failureThreshold: 900 }
 livenessProbe: { tcpSocket: { port: dns-tcp }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
 readinessProbe:
-  exec: { command: [/bin/sh, /troupe/config/ready.sh, {{ $role }}] }
-  periodSeconds: 3
+  {{- $needsToken := and (eq $role "server") $.Values.acls.enabled }}
+  exec:
+    command: [/bin/sh, /troupe/config/ready.sh, {{ $role }}{{ if $needsToken }}, /troupe/secrets/{{ include "troupe.admin" $ }}-token{{ end }}]
+  periodSeconds: 5
   timeoutSeconds: 10
 resources: {{ toJson $own.resources }}
 {{- end }}

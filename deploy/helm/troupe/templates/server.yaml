@@ -51,7 +51,7 @@ spec:
           {{- include "troupe.container" . | nindent 10 }}
           env:
             - { name: SERVERS, value: {{ include "troupe.servers" . }} }
-            - { name: ADMIN, value: {{ ternary "replication" "management" (eq .Values.federation.role "secondary") }} }
+            - { name: ADMIN, value: {{ include "troupe.admin" . }} }
             - name: TOKENS
               value: "{{ if .Values.acls.enabled }}client dns metrics{{ end }}{{ if eq .Values.federation.role "primary" }} replication{{ end }}"
           resources:
