@@ -103,6 +103,7 @@ COMMANDS = {
     "services register": file_of(lambda f: {"service": bodies.agent_service(f)}),
     "services update": lambda f, _: [b"-id=" + f.text(), b"-add-tag=" + f.text()],
     "session create": texts, "session destroy": texts, "session list": texts, "session read": texts, "session renew": texts,
+    "migrate check": texts, "migrate verify": lambda f, home: [b"-snapshot", *file_of(configuration)(f, home)],
     "snapshot agent": None,  # goes on until it is ended: see test_snapshots.py
     "snapshot decode": file_of(configuration), "snapshot inspect": file_of(configuration), "snapshot restore": file_of(configuration),
     "snapshot save": lambda _, home: [os.fsencode(home / "saved")],
