@@ -5,10 +5,11 @@ import json
 import socket
 import time
 
+from test_consul_snapshots import MANAGEMENT, SAMPLE, TOKEN, config_entry, sample_records, write_snapshot
+
 from support.access import DENY, ROOT, run
 from support.agent import wait_for
 from support.mesh_traffic import api, wait_for_ca
-from test_consul_snapshots import MANAGEMENT, SAMPLE, TOKEN, config_entry, sample_records, write_snapshot
 
 
 def restored(agents, *flags, snapshot=SAMPLE):

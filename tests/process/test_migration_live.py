@@ -10,13 +10,13 @@ import time
 import uuid
 
 import pytest
+from test_consul_snapshots import openssl
 
 from support.access import DENY, ROOT, ask, run
 from support.agent import BINARY, agent, wait_for
 from support.envoy_mesh import ENVOY, EnvoyMesh, Web, call, fetch, grpc_ports
 from support.mesh_traffic import HOST, Application, api, wait_for_ca
 from support.ports import free_port
-from test_consul_snapshots import openssl
 
 CONSUL = os.environ.get("CONSUL")
 pytestmark = pytest.mark.skipif(not CONSUL, reason="set CONSUL to a Consul binary")
@@ -302,7 +302,7 @@ def test_mixed_agents_name_the_cause(hosts, tmp_path, tls):
         server.run(server_binary)
         client.run(client_binary)
         if server_binary == CONSUL:
-            eventually(lambda client=client: f'"{name}-server" runs Consul: {MIXED}' in client.get("/v1/kv/a").text, "the error")
+            eventually(lambda client=client, name=name: f'"{name}-server" runs Consul: {MIXED}' in client.get("/v1/kv/a").text, "the error")
         ours = client if server_binary == CONSUL else server
         eventually(lambda ours=ours: MIXED in ours.log_text(), "the log line")
         assert "non-TLS" not in ours.log_text()
