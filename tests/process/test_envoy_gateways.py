@@ -1,6 +1,7 @@
 """Envoy as an ingress and as a terminating gateway, under default deny with least-privilege tokens."""
 
 import concurrent.futures
+import contextlib
 import http.client
 import json
 import queue
@@ -261,3 +262,31 @@ def test_terminating_gateway(agents, envoys, tmp_path):
     refused(front.to["legacy"], legacy)
     served_by(front.to["secret"], secret)
     reaches(front.to["api"], old)
+
+
+def test_an_http2_ingress_listener(agents, envoys):
+    methods = {"Echo": grpc.unary_unary_rpc_method_handler(lambda request, _: request)}
+    server = grpc.server(concurrent.futures.ThreadPoolExecutor(2), [grpc.method_handlers_generic_handler("test.Api", methods)])
+    local = server.add_insecure_port(f"{HOST}:0")
+    server.start()
+    agent, plain, tls = xds_agent(agents), free_port(), free_port()
+    entry(agent, "service-defaults", "back", Protocol="http2")
+    envoys.service(agent, "back", proxy={"LocalServicePort": local})
+    listener = {"Protocol": "http2", "Services": [{"Name": "back"}]}
+    entry(agent, "ingress-gateway", "edge", Listeners=[{"Port": plain, **listener}, {"Port": tls, "TLS": {"Enabled": True}, **listener}])
+    envoys.gateway(agent, "ingress", "edge")
+    roots = grpc.ssl_channel_credentials(api(agent, "GET", "connect/ca/roots")["Roots"][0]["RootCert"].encode())
+    host = "back.ingress.consul"
+    options = [("grpc.enable_http_proxy", 0), ("grpc.default_authority", host), ("grpc.ssl_target_name_override", host)]
+    options.append(("grpc.use_local_subchannel_pool", 1))
+
+    def echoed(channel):
+        with channel, contextlib.suppress(grpc.RpcError):
+            return channel.unary_unary("/test.Api/Echo")(b"a", timeout=20) == b"a"
+        return False
+
+    try:
+        wait_for(lambda: echoed(grpc.insecure_channel(f"{HOST}:{plain}", options)), seconds=30, every=0.1, what="HTTP/2")
+        wait_for(lambda: echoed(grpc.secure_channel(f"{HOST}:{tls}", roots, options)), seconds=30, every=0.1, what="HTTP/2 by ALPN")
+    finally:
+        server.stop(0)

@@ -3,6 +3,7 @@
 import collections
 import concurrent.futures
 import contextlib
+import http.client
 import json
 import socket
 import threading
@@ -257,3 +258,65 @@ def test_grpc_calls_and_streams_outlast_a_timeout_that_a_route_turns_off(envoys,
         released.set()
         server.stop(0)
     assert ("test.Api.Echo.success: 1" in envoys.admin("back", "/stats")) == (protocol == "grpc")
+
+
+def test_draining_listeners_keep_their_clusters(envoys, agents):
+    agent, envoys.drain_seconds = xds_agent(agents), 600
+    back = envoys.web(agent, "back", start=False)
+    assignment = {"cluster_name": "localapp", "endpoints": [{"lb_endpoints": [{"endpoint": {"address": socket_address(back.port)}}]}]}
+    cluster = {"@type": ENVOY_TYPE + "config.cluster.v3.Cluster", "name": "localapp", "load_assignment": assignment}
+    port, public = free_port(), free_port()
+
+    def register(name, public, **proxy):
+        record = {"Kind": "connect-proxy", "Name": f"{name}-sidecar-proxy", "Address": HOST, "Port": public}
+        record["Proxy"] = {"DestinationServiceName": name, "DestinationServiceID": name, "LocalServicePort": back.port, **proxy}
+        api(agent, "PUT", "agent/service/register", record)
+
+    def upstreams(**config):
+        return [{"DestinationName": "back", "LocalBindPort": port, "Config": config}]
+
+    register("back", back.public, Config={"protocol": "http", "envoy_local_cluster_json": json.dumps(cluster)})
+    register("front", public, Upstreams=upstreams(protocol="http"))
+    for name in ("back", "front"):
+        envoys.envoy(agent, name, "-sidecar-for", name)
+    reaches(port, back)
+    with contextlib.closing(http.client.HTTPConnection(HOST, port, 20)) as connection:
+
+        def status():
+            connection.request("GET", "/")
+            response = connection.getresponse()
+            response.read()
+            return response.status
+
+        assert status() == 200
+        register("back", back.public, Config={"protocol": "http"})
+        register("front", public, Upstreams=upstreams())  # TCP, with a cluster of another name
+        for name in ("back", "front"):
+            wait_for(lambda n=name: envoys.stat(n, "listener_(modified|in_place_updated)") > 0, seconds=30, what="a new listener")
+        wait_for(lambda: all(each["InSync"] for each in api(agent, "GET", "agent/connect/xds")), seconds=30, what="all updates")
+        assert [status() for _ in range(5)] == [200] * 5
+    assert envoys.stat("back", "cluster_removed") == envoys.stat("front", "cluster_removed") == 0
+    reaches(port, back)
+
+
+def test_each_balancing_policy_and_a_cipher_list_carry_traffic(envoys, agents):
+    agent = http_agent(agents)
+    suites = {"CipherSuites": ["TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"]}
+    api(agent, "PUT", "config", {"Kind": "mesh", "TLS": {"Incoming": suites, "Outgoing": suites}})
+    one, two = envoys.web(agent, "back", ID="one"), envoys.web(agent, "back", ID="two", hosted=True, start=False)
+    port = envoys.web(agent, "front", ["back"]).to["back"]
+    reaches(port, one)
+    assert envoys.stat("one", r"ssl\.ciphers\.ECDHE-ECDSA-AES256-GCM-SHA384") > 0
+    for policy, more in [
+        ("least_request", {"LeastRequestConfig": {"ChoiceCount": 3}}),
+        ("random", {}),
+        ("maglev", {"HashPolicies": [{"Field": "header", "FieldValue": "x-user"}]}),
+    ]:
+        entry(agent, "service-resolver", "back", LoadBalancer={"Policy": policy, **more})
+        active = "/config_dump?resource=dynamic_active_clusters"
+        wait_for(lambda p=policy: f'"{p.upper()}"' in envoys.admin("front", active), seconds=30, what=policy)
+        for each in (one, two):
+            reaches(port, each)
+    wait_for(lambda: "x-user" in envoys.admin("front", "/config_dump?resource=dynamic_route_configs"), what="the hash policy")
+    assert all(len(shares(port, 4, headers={"x-user": f"user{i}"})) == 1 for i in range(10))
+    assert not any(each["Warnings"] for each in api(agent, "GET", "agent/connect/xds"))

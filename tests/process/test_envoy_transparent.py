@@ -14,7 +14,7 @@ from support.access import DENY, token_for
 from support.agent import wait_for
 from support.certificates import certificate
 from support.envoy_mesh import Web, xds_agent
-from support.mesh_traffic import HOST, Application, Mesh, api, entry, greeting, intentions
+from support.mesh_traffic import HOST, Application, Mesh, api, dial, entry, greeting, intentions
 from support.ports import free_port
 
 SOURCE = "127.77.0.2"
@@ -40,6 +40,17 @@ def greeted(address, port, tls=None):
     with contextlib.suppress(OSError), socket.create_connection((address, port), 20, (SOURCE, 0)) as connection:
         return greeting(tls(connection) if tls else connection)
     return None
+
+
+def plaintext(port):
+    """It sends first, so that a TLS listener closes the connection instead of waiting."""
+
+    def speak(connection):
+        connection.sendall(b"no TLS\n")
+        return connection
+
+    found = greeted(HOST, port, speak)
+    return found if found and found.isalpha() else None
 
 
 def answered(address, port, host):
@@ -158,7 +169,7 @@ def test_destinations_behind_a_terminating_gateway(agents, envoys, outbound_port
     leads_to(None, answered, HOST, site.port, "elsewhere.example")
     leads_to(queue, greeted, HOST, queue.port)
     leads_to(rest, answered, HOST, rest.port, "any.example")
-    assert "is invalid or already in use" in agent.log_text()
+    wait_for(lambda: "is invalid or already in use" in agent.log_text(), seconds=30, what="a warning about the twin")
 
     db = builtin(envoys, agent, "db")
     leads_to(db, greeted, virtual_ip(agent, "db"), 80)
@@ -167,3 +178,22 @@ def test_destinations_behind_a_terminating_gateway(agents, envoys, outbound_port
     leads_to(legacy, greeted, gateway["ServiceTaggedAddresses"]["consul-virtual:legacy"]["Address"], 80)
     intentions(agent, "vault", {"front": "deny"})
     leads_to(None, greeted, "127.77.3.1", vault.port, tls)
+
+
+@pytest.mark.safety
+def test_only_permissive_mode_admits_plaintext_and_only_to_the_service_port(agents, envoys, outbound_port):
+    agent = xds_agent(agents, config=DENY)
+    # Here the redirected connections are inbound ones.
+    back = envoys.service(agent, "back", proxy={**transparent(free_port()), "Config": {"bind_port": outbound_port}})
+    identity, other = envoys.identity(agent, "native"), unmeshed(envoys, "other")
+    intentions(agent, "back", {"native": "allow"})
+    leads_to(back, lambda: dial(outbound_port, identity)[0])
+    assert plaintext(back.port) is None
+    api(agent, "PUT", "config", {"Kind": "mesh", "AllowEnablingPermissiveMutualTLS": True})
+    entry(agent, "service-defaults", "back", MutualTLSMode="permissive")
+    leads_to(back, plaintext, back.port)
+    assert envoys.stat("back", "permissive_public_listener.downstream_cx_total") > 0
+    assert plaintext(other.port) is None and plaintext(outbound_port) is None
+    assert dial(outbound_port, identity)[0] == "back" and dial(outbound_port, envoys.identity(agent, "stranger"))[0] is None
+    entry(agent, "service-defaults", "back", MutualTLSMode="strict")
+    leads_to(None, plaintext, back.port)

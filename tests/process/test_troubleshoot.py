@@ -16,7 +16,7 @@ from support.agent import BINARY, wait_for
 from support.certificates import certificate
 from support.command import command
 from support.envoy_mesh import xds_agent
-from support.mesh_traffic import HOST, Mesh, api, caller_of, entry, intentions, served_by, set_health
+from support.mesh_traffic import HOST, Mesh, api, caller_of, entry, intentions, refused, served_by, set_health
 from support.ports import free_port
 
 
@@ -70,8 +70,8 @@ def test_each_cause_is_found_from_the_agent_alone(agents, envoys, tmp_path):
         agent, r"FAILED The intention \* => back \(deny\) denies front => back\n.*intention create -allow -replace front back", *to_back
     )
     intentions(agent, "back", {"front": "allow"})
-    assert "FAILED" not in reports(agent, "All checks passed", *to_back, code=0)
-    assert back.hits == 0, "the trial reached the application"
+    text = reports(agent, "All checks passed", *to_back, code=0)
+    assert "FAILED" not in text and f"ok The application of back listens on {HOST}:{back.port}" in text
 
     set_health(agent, back, "fail")
     reports(agent, r"FAILED back in dc1 has no healthy instance(.|\n)*Check \S+ on node n1 is critical", *to_back)
@@ -138,7 +138,7 @@ def test_envoy_is_diagnosed_by_its_admin_api_and_by_its_stream(agents, envoys):
     envoys.expects_rejection = True
     cluster = {"@type": "type.googleapis.com/envoy.config.cluster.v3.Cluster", "name": "local_app", "connect_timeout": "-1s"}
     entry(agent, "proxy-defaults", "global", Config={"envoy_local_cluster_json": json.dumps(cluster)})
-    reports(agent, "FAILED Envoy rejected a cluster update: .*(?i:duration|timeout)", *by_agent)
+    reports(agent, "FAILED Envoy rejected the cluster update: .*(?i:duration|timeout)", *by_agent)
     reports(agent, "FAILED Envoy has rejected updates since it started: cluster_manager.cds", *by_envoy)
     api(agent, "DELETE", "config/proxy-defaults/global")
     reports(agent, "All checks passed", *by_agent, code=0)
@@ -146,6 +146,45 @@ def test_envoy_is_diagnosed_by_its_admin_api_and_by_its_stream(agents, envoys):
     api(agent, "DELETE", f"acl/token/{token['AccessorID']}")
     reports(agent, "FAILED Envoy listens on .* but has no xDS stream", *by_agent)
     reports(agent, "FAILED Envoy has no xDS stream: the agent refuses it", *by_envoy)
+
+
+def test_impossible_handshakes_a_dead_application_and_a_taken_port_are_reported(agents, envoys):
+    agent, unused = xds_agent(agents), free_port()
+    back = envoys.service(agent, "back")
+    dead = envoys.service(agent, "dead", proxy={"LocalServicePort": unused})
+    front = envoys.service(agent, "front", to=["back", "dead"])
+    to_back = ("-sidecar-for=front", "-upstream=back")
+    rsa, cbc = ({"CipherSuites": [f"TLS_ECDHE_{name}"]} for name in ("RSA_WITH_AES_128_GCM_SHA256", "ECDSA_WITH_AES_128_CBC_SHA"))
+    for tls, cause in [
+        ({"Incoming": rsa}, "no suite with _ECDSA_"),
+        ({"Incoming": {"TLSMinVersion": "TLSv1_3"}, "Outgoing": {"TLSMaxVersion": "TLSv1_2"}}, "at least TLSv1_3 and at most TLSv1_2"),
+        ({"Outgoing": cbc}, "no cipher suite in common"),
+    ]:
+        api(agent, "PUT", "config", {"Kind": "mesh", "TLS": tls})
+        reports(agent, f"FAILED Connections fail: no TLS handshake can succeed.*{cause}", *to_back)
+        refused(front.to["back"], back)
+    api(agent, "PUT", "config", {"Kind": "mesh", "TLS": {"Incoming": rsa, "Outgoing": {"TLSMaxVersion": "TLSv1_3"}}})
+    reports(agent, "All checks passed", *to_back, code=0)
+    served_by(front.to["back"], back)
+
+    for flags in (["-sidecar-for=dead"], ["-sidecar-for=front", "-upstream=dead"]):
+        reports(agent, f"FAILED Cannot connect to the application of dead at {HOST}:{unused}", *flags)
+    refused(front.to["dead"], dead)
+    reports(agent, "FAILED .* connections to its application failed", f"-envoy-admin-endpoint={HOST}:{envoys.admin_ports['dead']}")
+    for name in ("api1", "api2"):
+        envoys.service(agent, "api", ID=name, start=False)
+    reports(agent, "note Not checked: whether its application listens", "-sidecar-for=api1")
+    for proxy in (["envoy", "-bootstrap"], ["proxy"]):
+        said = command(agent, "connect", *proxy, "-sidecar-for=api").stderr
+        assert "one of these IDs: api1, api2" in said and "token" not in said
+
+    envoys.expects_rejection = True
+    moved = {"DestinationServiceName": "front", "DestinationServiceID": "front"}
+    moved["Upstreams"] = [{"DestinationName": "back", "LocalBindPort": agent.port}]
+    record = {"Kind": "connect-proxy", "Name": "front-sidecar-proxy", "Address": HOST, "Port": front.public, "Proxy": moved}
+    api(agent, "PUT", "agent/service/register", record)
+    reports(agent, r"FAILED Envoy rejected the listener update.*\n.*its old address is closed", *to_back)
+    refused(front.to["back"], back)
 
 
 @pytest.mark.skipif(not shutil.which("faketime"), reason="needs faketime")

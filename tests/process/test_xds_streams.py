@@ -152,6 +152,7 @@ def test_a_stream_is_sent_only_what_has_changed(agents, streams):
     register_proxy(agent, "db", 1003)
     wait_for(lambda: stream.ports() == {1003})
     assert {each.type_url for each in stream.responses} == {ENDPOINTS}
+    wait_for(lambda: "no_such_key" in agent.log_text(), seconds=30, what="the warning")
     assert agent.log_text().count("no_such_key") == 1
 
     # Only endpoints are rebuilt then, with the result of a full build. But a host name changes the cluster.
@@ -300,3 +301,47 @@ def test_envoy_follows_a_lost_leader_a_restart_a_restore_and_a_revocation(agents
     api(client, "DELETE", f"acl/token/{token['AccessorID']}")
     wait_for(lambda: "was deleted or has expired" in envoys.log_of(back), what="the cause in Envoy's log")
     assert not streams_of(client, "back-sidecar-proxy")
+
+
+def test_lasting_warnings_are_logged_and_protective_extensions_are_refused(agents, streams):
+    agent = xds_agent(agents)
+    exposed = {"Paths": [{"Path": "/m", "ListenerPort": 1003, "LocalPathPort": 1004, "Protocol": "htp"}]}
+    upstream = {"DestinationName": "db", "LocalBindPort": 1002, "Config": {"passive_health_check": {"interval": "10"}}}
+    register_proxy(agent, "web", 1001, Expose=exposed, Upstreams=[upstream])
+    gateway = {"Name": "edge", "Kind": "ingress-gateway", "Proxy": {"Expose": exposed, "MutualTLSMode": "permissive"}}
+    api(agent, "PUT", "agent/service/register", gateway)
+    web, edge = streams(agent, "web-proxy"), streams(agent, "edge")
+    wait_for(lambda: web.listeners() == ["db", "public_listener"])
+    rsa = {"Enabled": True, "TLSMaxVersion": "TLSv1_2", "CipherSuites": ["TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"]}
+    entry(agent, "proxy-defaults", "global", Config={"protocol": "http"})
+    entry(agent, "ingress-gateway", "edge", Listeners=[{"Port": 1005, "Protocol": "http", "TLS": rsa, "Services": [{"Name": "*"}]}])
+    wait_for(lambda: "port 1005" in str(streams_of(agent, "edge")[0]["Warnings"]))
+
+    # Each of these is briefly incomplete.
+    register_proxy(agent, "late", 1006)
+    wait_for(lambda: 1006 in edge.ports())
+    entry(agent, "jwt-provider", "p", JSONWebKeySet={"Remote": {"URI": f"http://{HOST}:{free_port()}/keys"}})
+    entry(agent, "service-intentions", "web", JWT={"Providers": [{"Name": "p"}]}, Sources=[{"Name": "*", "Action": "allow"}])
+    wait_for(lambda: len(web.has[CLUSTERS]) == 3)
+    register_proxy(agent, "web", 1001, Expose=exposed, Upstreams=[upstream], Config={"last_key": 1})
+    lasting = ["last_key", "of at least 1 ms", "its Protocol must be", "Expose has no effect", "MutualTLSMode has no effect", "_ECDSA_"]
+    wait_for(lambda: all(each in agent.log_text() for each in lasting), seconds=30, what="the warnings")
+    assert "accepts no token" not in agent.log_text() and "waiting for its discovery chain" not in agent.log_text()
+
+    for name, arguments, is_accepted in [
+        ("lua", {"Listener": "inbound"}, False),
+        ("wasm", {}, False),
+        ("ext-authz", {"ListenerType": "outbound"}, False),
+        ("lua", {"Listener": "outbound", "ProxyType": "api-gateway"}, False),
+        ("lua", {"listener": "outbound"}, True),
+    ]:
+        extensions = {"EnvoyExtensions": [{"Name": f"builtin/{name}", "Arguments": arguments}]}
+        record = proxy_record("x", 1007, **extensions)
+        for path, body in [
+            ("config", {"Kind": "service-defaults", "Name": "x", **extensions}),
+            ("agent/service/register", {"Name": "x-proxy", **record}),
+            ("agent/service/register", {"Name": "y", "Port": 1, "Connect": {"SidecarService": {"Proxy": extensions}}}),
+            ("catalog/register", {"Node": "pod", "Address": HOST, "Service": {"Service": "x-proxy", **record}}),
+        ]:
+            response = ask(agent, "PUT", f"/v1/{path}", ROOT, body)
+            assert response.status == 200 if is_accepted else f"builtin/{name} is not supported" in response.text, (path, response.text)

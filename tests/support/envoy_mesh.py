@@ -93,7 +93,7 @@ class EnvoyMesh(Mesh):
 
     def __init__(self, folder):
         super().__init__(folder)
-        self.admin_ports, self.expects_rejection = {}, False
+        self.admin_ports, self.expects_rejection, self.drain_seconds = {}, False, 1
 
     def web(self, agent, name, to=(), handler=Web, token=ROOT, start=True, **more):
         """As service(), with an HTTP application."""
@@ -129,8 +129,8 @@ class EnvoyMesh(Mesh):
     def run_envoy(self, name, bootstrap):
         path = self.folder / f"{name}.bootstrap.json"
         path.write_text(bootstrap)
-        command = [ENVOY, "-c", path, "--concurrency", "1", "--disable-hot-restart", "--drain-time-s", "1", "-l", "warn"]
-        command += ["--file-flush-interval-msec", "100"]
+        command = [ENVOY, "-c", path, "--concurrency", "1", "--disable-hot-restart", "-l", "warn"]
+        command += ["--drain-time-s", str(self.drain_seconds), "--file-flush-interval-msec", "100"]
         with open(self.folder / f"{name}.log", "ab") as log:
             self.processes.append(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
         return self.processes[-1]
