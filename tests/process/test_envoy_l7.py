@@ -307,13 +307,13 @@ def test_each_balancing_policy_and_a_cipher_list_carry_traffic(envoys, agents):
     port = envoys.web(agent, "front", ["back"]).to["back"]
     reaches(port, one)
     assert envoys.stat("one", r"ssl\.ciphers\.ECDHE-ECDSA-AES256-GCM-SHA384") > 0
+    active = "/config_dump?resource=dynamic_active_clusters"
     for policy, more in [
         ("least_request", {"LeastRequestConfig": {"ChoiceCount": 3}}),
         ("random", {}),
         ("maglev", {"HashPolicies": [{"Field": "header", "FieldValue": "x-user"}]}),
     ]:
         entry(agent, "service-resolver", "back", LoadBalancer={"Policy": policy, **more})
-        active = "/config_dump?resource=dynamic_active_clusters"
         wait_for(lambda p=policy: f'"{p.upper()}"' in envoys.admin("front", active), seconds=30, what=policy)
         for each in (one, two):
             reaches(port, each)
