@@ -80,6 +80,9 @@ COMMANDS = {
     "catalog datacenters": texts, "catalog nodes": texts, "catalog services": texts,
     "config delete": texts, "config list": texts, "config read": texts, "config write": file_of(bodies.config_entry),
     "connect ca get-config": texts, "connect ca set-config": file_of(bodies.authority),
+    "connect expose": texts,
+    # They start Envoy, change the firewall or dial what a flag names: see test_connect_envoy.py and test_troubleshoot.py.
+    "connect envoy": None, "connect redirect-traffic": None, "troubleshoot proxy": None, "troubleshoot upstreams": None,
     "connect proxy": None,  # listens until it is ended: see test_mesh_proxy.py
     "data-dir export": None, "data-dir inspect": None, "data-dir recover": None,  # need no agent: see test_quorum_loss.py
     "debug": None,  # writes files where it is called: see test_debug_command.py
@@ -121,7 +124,7 @@ class command:
         self.name = name
         # The agent is given by the environment. The flags of `agent` might lead it anywhere.
         found = [] if name == "agent" else re.findall(r"^  -([\w-]+)(=<value>)?$", said(*name.split(), "-help"), re.M)
-        self.flags = [(flag.encode(), bool(takes)) for flag, takes in found if flag != "http-addr"]
+        self.flags = [(flag.encode(), bool(takes)) for flag, takes in found if not flag.endswith("http-addr")]
 
     def words(self, f, home):
         f.begin_request()
