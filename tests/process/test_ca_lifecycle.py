@@ -1,10 +1,16 @@
 """Which roots the CA accepts, when it drops them, and what it does as they expire."""
 
+import socket
+import ssl
 import subprocess
+import time
+from concurrent import futures
 
 import pytest
 
 from support.agent import wait_for
+from support.envoy_mesh import EnvoyMesh
+from support.ports import free_port
 from support.sealed import days_ago, logs, restart, sealed_datacenter
 
 CONFIGURATION = "/v1/connect/ca/configuration"
@@ -40,6 +46,71 @@ def test_a_retired_root_stays_as_long_as_node_certificates_of_it_can(agents, tmp
     restart([dc.first])
     wait_for(lambda: len(dc.roots()) == 2, 60, what="the older retired root to go")
     wait_for(lambda: retired["RootCert"] not in trusted.read_text(), 60, what="the agent to distrust it")
+    dc.rotate(256)
+    assert [len(root["IntermediateCerts"]) for root in dc.roots() if root["Active"]] == [2], "none leads to the dropped root"
+
+
+def test_a_ca_file_outlives_five_rotations(agents, tmp_path):
+    dc = sealed_datacenter(agents, tmp_path)
+    ports = {"http": free_port(), "dns": -1, "grpc": -1, "grpc_tls": free_port()}
+    client = dc.join("client", ports=ports)
+    dc.wait_until_serving(client)
+    ca_file = tmp_path / "ca.pem"
+    ca_file.write_text(dc.get(client, "/v1/connect/ca/roots?pem=true").text)
+    assert dc.put(client, "/v1/agent/service/register", {"Name": "web", "Port": 80, "Connect": {"SidecarService": {}}}).status == 200
+    mesh = EnvoyMesh(tmp_path)
+
+    def has_stream():
+        return dc.get(client, "/v1/agent/connect/xds").json()
+
+    def restart_client():
+        restart([client])
+        dc.wait_until_serving(client)
+
+    try:
+        mesh.admin_ports["web"] = free_port()
+        flags = [
+            f"-grpc-addr=https://127.0.0.1:{ports['grpc_tls']}",
+            f"-grpc-ca-file={ca_file}",
+            f"-admin-bind=127.0.0.1:{mesh.admin_ports['web']}",
+        ]
+        mesh.run_envoy("web", dc.operator("connect", "envoy", "-bootstrap", "-sidecar-for=web", *flags, at=client))
+        wait_for(has_stream, 60, what="a stream")
+        for bits in (384, 521, 256, 384, 521):
+            dc.rotate(bits, client)
+        restart_client()
+        wait_for(has_stream, 60, what="a stream after the rotations")
+        (tmp_path / "leaf.pem").write_text(dc.get(client, "/v1/agent/connect/ca/leaf/web").json()["CertPEM"])
+        subprocess.run(["openssl", "verify", "-CAfile", "ca.pem", "-untrusted", "leaf.pem", "leaf.pem"], cwd=tmp_path, check=True)
+        # A server sends its previous root too.
+        [https] = [flag.split("=")[1] for flag in dc.first.command if str(flag).startswith("-https-port")]
+        with socket.create_connection(("127.0.0.1", int(https)), 30) as connection:
+            ssl.create_default_context(cafile=ca_file).wrap_socket(connection, server_hostname="localhost").close()
+
+        dc.rotate(256, client)
+        restart_client()
+        logs(client, "update its CA file (Envoy: -grpc-ca-file) and restart it")
+        assert dc.first.log_text().count("rotated the root CA") == 6
+    finally:
+        mesh.close()
+
+
+def test_generating_an_rsa_key_stalls_no_request(agents, tmp_path):
+    dc = sealed_datacenter(agents, tmp_path)
+    client = dc.join("client")
+    dc.wait_until_serving(client)
+    wanted = {"Config": {"PrivateKeyType": "rsa", "PrivateKeyBits": 4096}}
+    with futures.ThreadPoolExecutor() as pool:
+        rotation = pool.submit(dc.put, client, CONFIGURATION, wanted)
+        began, longest = time.monotonic(), 0
+        while not rotation.done():
+            sent = time.monotonic()
+            assert dc.get(client, "/v1/kv/serving").status == 200
+            longest = max(longest, time.monotonic() - sent)
+        assert longest < max(0.5, (time.monotonic() - began) / 2)
+    done = rotation.result()
+    assert done.status == 200 or "nothing was changed" in done.text, done.text
+    assert [root["PrivateKeyType"] for root in dc.roots() if root["Active"]] == ["rsa" if done.status == 200 else "ec"]
 
 
 @pytest.mark.no_sanitizer("preloads libfaketime")

@@ -103,6 +103,11 @@ def test_a_node_that_missed_rotations(agents, tmp_path):
     dc.rotate(384)
     assert dc.join("early", line=early).stop(seconds=60) == 0  # a join token outlives one rotation
     dc.rotate(521)
+    client.start(wait=False)
+    dc.wait_until_serving(client)
+    client.stop(seconds=60)
+    for bits in (256, 384, 521) * 2:  # one more than a chain reaches back
+        dc.rotate(bits)
     [old_key] = dc.get(dc.first, "/v1/operator/keyring?local-only=true").json()[0]["PrimaryKeys"]
     client.start(wait=False)
     logs(client, "enroll this node again")

@@ -54,6 +54,18 @@ def router(agent, routes):
     return agent.put("/v1/config", {"Kind": "service-router", "Name": "r", "Routes": [{}] * routes})
 
 
+def tagged(agent, path, count):
+    service = {"Service": "t", "Tags": [str(n) for n in range(count)]}
+    return agent.put(
+        path, {"Node": "t", "Address": "127.0.0.1", "Service": service} if "catalog" in path else {"Name": "t", "Tags": service["Tags"]}
+    )
+
+
+def tagged_by_transaction(agent, count):
+    assert tagged(agent, "/v1/catalog/register", 0).status == 200
+    return agent.put("/v1/txn", [{"Service": {"Verb": "set", "Node": "t", "Service": {"Service": "t", "Tags": ["x"] * count}}}])
+
+
 def padded(agent, path, body, size):
     return agent.put(path, body.ljust(size))
 
@@ -65,6 +77,9 @@ CASES = [
     ("filter_bytes_max", 16384, lambda a, n: filtered(a, 'Node == "' + "x" * (n - 10) + '"'), 500, "16384 bytes"),
     ("filter_regexps_max", 64, lambda a, n: filtered(a, " or ".join(['Node matches "x"'] * n)), 500, "64 regular expressions"),
     ("meta_pairs_max", 64, lambda a, n: with_meta(a, {f"k{i}": "" for i in range(n)}), 400, "64 key/value pairs"),
+    ("service_tags_max", 2048, lambda a, n: tagged(a, "/v1/catalog/register", n), 413, "at most 2048 tags"),
+    ("service_tags_max", 2048, lambda a, n: tagged(a, "/v1/agent/service/register", n), 413, "at most 2048 tags"),
+    ("service_tags_max", 2048, tagged_by_transaction, 409, "at most 2048 tags"),
     ("meta_key_bytes_max", 128, lambda a, n: with_meta(a, {"k" * n: ""}), 400, "limit: 128"),
     ("meta_value_bytes_max", 512, lambda a, n: with_meta(a, {"k": "v" * n}), 400, "limit: 512"),
     ("event_payload_bytes_max", 300, lambda a, n: a.put("/v1/event/fire/e", "p" * n), 413, "too large"),
@@ -111,7 +126,10 @@ def test_acl_objects_that_are_slow_to_compile_are_refused():
             assert token(2049).status == 413
             for _ in range(2):  # the second finds the policy parsed
                 assert made.get("/v1/kv/a", headers={"X-Consul-Token": token(2048).json()["SecretID"]}).status == 403
-        assert limits == {"policy_rules_bytes_max": 1, "policy_name_bytes_max": 1, "acl_identities_max": 1}
+            for path, name in (("token", {}), ("role", {"Name": "r"})):
+                linking = [made.put(f"/v1/acl/{path}", {**name, "Policies": [{"Name": "p"}] * n}, headers=root) for n in (257, 256)]
+                assert [each.status for each in linking] == [413, 200] and "at most 256 policies" in linking[0].text
+        assert limits == {"policy_rules_bytes_max": 1, "policy_name_bytes_max": 1, "acl_identities_max": 1, "acl_links_max": 2}
 
 
 def test_timeouts_are_counted_but_not_idle_connections():

@@ -1,0 +1,77 @@
+"""A restart of a client agent takes no healthy instance out of service, and keeps no failed one in it."""
+
+import http.server
+import threading
+
+import pytest
+
+from support.agent import wait_for
+from support.mesh_traffic import HOST, Application
+from support.ports import free_port
+
+
+class Gated(http.server.BaseHTTPRequestHandler):
+    """Responds once the test lets it."""
+
+    def do_GET(self):
+        self.server.asked.set()
+        self.server.may_respond.wait(60)
+        self.send_response(self.server.status)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+@pytest.fixture
+def target():
+    with http.server.ThreadingHTTPServer((HOST, 0), Gated) as server:
+        server.asked, server.may_respond, server.status = threading.Event(), threading.Event(), 200
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        yield server
+        server.may_respond.set()
+        server.shutdown()
+
+
+def test_checks_run_at_once_and_keep_their_status_until_then(agents, target):
+    server, proxy = agents(), Application("proxy")
+    # With this interval, only the runs at the agent's start happen.
+    probe = {"http": f"http://{HOST}:{target.server_port}/", "interval": "10000h", "timeout": "60s"}
+    grace = {"id": "grace", "name": "grace", "tcp": f"{HOST}:{free_port()}", "interval": "10000h", "status": "passing"}
+    config = {"services": [{"name": "configured", "checks": [{"id": "configured", "name": "c", **probe}, grace]}]}
+    target.may_respond.set()
+    client = agents("-node=n2", f"-retry-join={HOST}:{server.ports['serf_lan']}", server=False, config=config)
+    sidecar = {"Address": HOST, "Port": proxy.port}
+    web = {"Name": "web", "Port": 80, "Check": {"CheckID": "web", **probe}, "Connect": {"SidecarService": sidecar}}
+    assert client.put("/v1/agent/service/register", web).status == 200
+
+    def rows():
+        return {each["CheckID"]: each for each in server.get("/v1/health/node/n2").json() if each["ServiceID"]}
+
+    def failing():
+        return {name for name, row in rows().items() if row["Status"] != "passing"}
+
+    def restart(stop, marker):
+        stop()
+        client.start()
+        assert client.put("/v1/agent/service/register", {"Name": marker}).status == 200
+        wait_for(lambda: server.get(f"/v1/catalog/service/{marker}").json(), 30, what="the first sync")
+
+    # After a leave the catalog has no status to keep.
+    restart(lambda: client.stop(seconds=60), "first")
+    wait_for(lambda: len(rows()) == 5 and not failing(), 30, what="passing checks")
+    before = {name: row["ModifyIndex"] for name, row in rows().items()}
+
+    target.may_respond.clear()
+    target.asked.clear()
+    restart(client.kill, "second")
+    assert target.asked.wait(30)
+    assert {name: row["ModifyIndex"] for name, row in rows().items()} == before
+
+    target.status = 500
+    target.may_respond.set()
+    wait_for(lambda: failing() == {"configured", "web", "service:web-sidecar-proxy:2"}, 30, what="the first results")
+    target.status = 200
+    wait_for(lambda: not failing(), 60, what="a retry")
+    proxy.shutdown()
+    proxy.server_close()
