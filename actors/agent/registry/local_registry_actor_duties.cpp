@@ -157,6 +157,8 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
   stop_prober(id);
   if (m::is_maintenance(id))
     return;
+  // Before the prober's own clock starts, or its expiry of a TTL would be dropped as too early.
+  const auto started = now();
   auto handle = needs_.start_prober(
       {.definition = check.definition,
        .type = check.shown.type(),
@@ -168,7 +170,7 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
        .exposed_address = exposed_->address_of(id),
        .rerouted = exposed_->rerouted(check.definition),
        .early_run = early_run_of(id)});
-  probers_.insert_or_assign(id, prober{std::move(handle), now()});
+  probers_.insert_or_assign(id, prober{std::move(handle), started});
   if (is_alias_of_this_node(check.definition, settings_.node.node()))
     tell_alias(check);
 }
