@@ -87,7 +87,7 @@ result<void> unpacking_file::fill() {
   if (count < 0)
     return failure{errc::io, std::string("reading a snapshot: ") + std::strerror(errno)};
   if (count == 0)
-    return cannot_unpack(has_begun_ ? "unexpected EOF" : "EOF");
+    return cannot_unpack(has_begun_ ? "unexpected EOF: the file is truncated" : "EOF");
   constexpr std::string_view magic = "\x1f\x8b";
   if (!std::exchange(has_begun_, true) &&
       !std::string_view(in_).substr(0, static_cast<std::size_t>(count)).starts_with(magic))

@@ -49,7 +49,7 @@ result<void> tar_reader::read(char* into, std::size_t size) {
   if (!count)
     return count.error();
   if (*count < size)
-    return unreadable_snapshot("unexpected EOF");
+    return unreadable_snapshot("unexpected EOF: the file is truncated");
   left_ -= size;
   sum_.add({into, size});
   return {};
@@ -63,7 +63,8 @@ result<void> tar_reader::end(std::string_view name) {
   const auto count = in_.read(rest.data(), padding_);
   if (!count)
     return count.error();
-  return *count == padding_ ? result<void>() : unreadable_snapshot("unexpected EOF");
+  return *count == padding_ ? result<void>()
+                            : unreadable_snapshot("unexpected EOF: the file is truncated");
 }
 
 result<std::string> tar_reader::read_whole(std::string_view name) {

@@ -10,8 +10,10 @@
 
 #include <fmt/format.h>
 
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/limits.hpp"
+#include "messages/text/ascii.hpp"
 #include "storage/archive/archive.hpp"
 #include "storage/archive/tar_reader.hpp"
 #include "storage/assembly/tables.hpp"
@@ -70,6 +72,8 @@ class conversion {
         total_(file.left()),
         records_([&file](char* into, std::size_t size) { return file.read(into, size); }, total_) {
     importer_.unix_now_ns = options.unix_now_ns;
+    importer_.renamed_from = messages::folded(options.renamed_from);
+    importer_.renamed_to = messages::folded(options.datacenter);
   }
 
   result<void> import_all() {
@@ -86,8 +90,35 @@ class conversion {
     return done ? in_transaction([this] { return finish_ca(importer_); }) : done;
   }
 
+  result<void> check_datacenter() const {
+    const auto found = datacenter();
+    const auto& from = importer_.renamed_from;
+    const auto& to = importer_.renamed_to;
+    if (found.empty() || to.empty() || found == (from.empty() ? to : from))
+      return {};
+    const auto name = messages::go_quote(found);
+    if (!from.empty())
+      return messages::failure{
+          messages::errc::bad_request,
+          fmt::format("the snapshot is of datacenter {}, but -from-datacenter is {}", name,
+                      messages::go_quote(from))};
+    return messages::failure{
+        messages::errc::bad_request,
+        fmt::format(
+            "the snapshot is of datacenter {0}, but the target is datacenter {1}. To rename "
+            "the datacenter, give -from-datacenter={0} to `troupe snapshot restore` and "
+            "`troupe migrate verify`",
+            name, messages::go_quote(to))};
+  }
+
   conversion_report report() const {
-    conversion_report made{source_, importer_.warnings.lines(), importer_.blockers.lines()};
+    conversion_report made{source_, datacenter(), importer_.warnings.lines(),
+                           importer_.blockers.lines()};
+    if (!importer_.renamed_from.empty() && importer_.renamed_from != importer_.renamed_to)
+      made.warnings.push_back(fmt::format(
+          "the nodes move from datacenter {} to {}. ACL policies and identities, prepared queries "
+          "and config entries that name a datacenter are unchanged: review them",
+          messages::go_quote(importer_.renamed_from), messages::go_quote(importer_.renamed_to)));
     for (const auto& [type, totals] : totals_) {
       *made.source.add_tables() = totals;
       made.source.mutable_tables()->rbegin()->set_name(record_type_name(type));
@@ -96,6 +127,13 @@ class conversion {
   }
 
  private:
+  std::string datacenter() const {
+    const auto& all = importer_.datacenters;
+    const auto most =
+        std::ranges::max_element(all, {}, [](const auto& each) { return each.second; });
+    return most == all.end() ? std::string() : most->first;
+  }
+
   static messages::failure in_context(const std::string& where, const messages::failure& why) {
     return why.detail.starts_with("failed to") ? why
                                                : unreadable_snapshot(where + ": " + why.detail);
@@ -191,6 +229,8 @@ result<conversion_report> convert(const std::filesystem::path& file, int descrip
     done = archive.end(archive_words::state_name);
   if (done)
     done = archive.verify();
+  if (done)
+    done = work.check_datacenter();
   const auto rows = done ? read_transaction::open(**state) : done.error();
   if (!rows)
     return rows.error();

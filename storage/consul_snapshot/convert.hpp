@@ -26,11 +26,15 @@ struct conversion_options {
   std::int64_t unix_now_ns = 0;
   std::function<void(int percent)> on_progress = {};  // every tenth of a large snapshot
   std::function<messages::result<void>()> may_go_on = {};
+  std::string datacenter = {};    // another datacenter's snapshot is refused; empty: none is
+  std::string renamed_from = {};  // the snapshot must be of this one, and its nodes move
 };
 
 struct conversion_report {
   // Consul's meta.json; `tables` are the record types, by Consul's names.
   messages::ArchiveFacts source;
+  // That of its servers, or else of most nodes. Empty if no node names one.
+  std::string datacenter;
   // What was left out or changed, each with its count.
   std::vector<std::string> warnings;
   // The same, where the loss changes who has access or breaks certificates. Only an operator may

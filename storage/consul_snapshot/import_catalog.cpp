@@ -2,6 +2,7 @@
 #include <optional>
 #include <utility>
 
+#include "messages/text/ascii.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/consul_snapshot/importer.hpp"
@@ -18,9 +19,15 @@ result<void> import_node(importer& to, value record) {
   record.items.push_back(std::move(meta));
   messages::Node row;
   const auto kept = to.fill(record, row, "node");
-  if (kept && *kept)
-    put_node(*to.batch, row);
-  return kept ? result<void>() : kept.error();
+  if (!kept || !*kept)
+    return kept ? result<void>() : kept.error();
+  if (const auto datacenter = messages::folded(row.datacenter()); !datacenter.empty()) {
+    ++to.datacenters[datacenter].second;
+    if (datacenter == to.renamed_from)
+      row.set_datacenter(to.renamed_to);
+  }
+  put_node(*to.batch, row);
+  return {};
 }
 
 result<void> import_service(importer& to, const std::string& node, value service) {
@@ -79,6 +86,8 @@ result<void> import_registration(importer& to, value record) {
     to.warnings.add("service or check of a node that is not in the catalog: left out");
     return {};
   }
+  if (service["ID"].bytes == "consul" && !record["Datacenter"].bytes.empty())
+    ++to.datacenters[messages::folded(record["Datacenter"].bytes)].first;
   return service.is_zero() ? import_check(to, node->node(), check)
                            : import_service(to, node->node(), std::move(service));
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "storage/apply.hpp"
@@ -49,6 +50,10 @@ struct importer {
   findings warnings;
   findings blockers;
   ca_records ca;
+  // By datacenter: the number of servers, and of nodes.
+  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> datacenters;
+  std::string renamed_from;
+  std::string renamed_to;
 
   write_transaction& txn() const { return batch->txn(); }
   // False: the row is to be left out, which has been reported. `what` is its kind, for the report.

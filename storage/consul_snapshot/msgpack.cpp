@@ -51,7 +51,7 @@ value value::take(std::string_view key) {
 
 result<void> decoder::read_bytes(std::uint64_t size, std::string* into) {
   if (size > left())
-    return malformed("unexpected EOF");
+    return malformed("unexpected EOF: the file is truncated or damaged");
   while (size > 0) {
     if (at_ == buffer_.size()) {
       buffer_.resize(std::min<std::uint64_t>(unread_, read_ahead_bytes));
@@ -158,7 +158,7 @@ result<void> decoder::read_value(value& into, int depth) {
     return {};
   }
   if (found->number > left())
-    return malformed("unexpected EOF");
+    return malformed("unexpected EOF: the file is truncated or damaged");
   const auto memory = found->number * (into.is == value::kind::bytes ? 1 : sizeof(value));
   if (memory > budget_ || depth > deepest_nesting)
     return malformed("it is too large or too deeply nested");
@@ -187,7 +187,7 @@ result<void> decoder::skip() {
       pending += found->number * (found->is == value::kind::map ? 2 : 1);
     }
     if (pending - 1 > left())
-      return malformed("unexpected EOF");
+      return malformed("unexpected EOF: the file is truncated or damaged");
   }
   return {};
 }

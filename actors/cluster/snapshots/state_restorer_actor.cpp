@@ -94,7 +94,7 @@ class state_restorer_state {
 
   void begin(const m::RestoreArchive& request, answer promise) {
     m::RestoreReport report;
-    auto file = open(request.path(), report);
+    auto file = open(request, report);
     if (!file) {
       promise.deliver(to_caf(file.error()));
       return;
@@ -109,16 +109,17 @@ class state_restorer_state {
     take_step(std::move(first));
   }
 
-  m::result<std::unique_ptr<storage::archive_reader>> open(const std::string& path,
+  m::result<std::unique_ptr<storage::archive_reader>> open(const m::RestoreArchive& request,
                                                            m::RestoreReport& report) const {
     if (now_)
       return m::failure{errc::unavailable, "this agent is restoring another snapshot: try again"};
+    const auto& path = request.path();
     if (!storage::consul::is_snapshot(path))
       return open_verified(path);
     const auto converted = nameless_file::make(needs_.data_dir);
     if (!converted)
       return converted.error();
-    if (auto done = convert(path, converted->descriptor(), report); !done)
+    if (auto done = convert(request, converted->descriptor(), report); !done)
       return done.error();
     return open_verified(converted->path());
   }
@@ -130,16 +131,19 @@ class state_restorer_state {
     return storage::archive_reader::open(path);
   }
 
-  m::result<void> convert(const std::string& path, int into, m::RestoreReport& report) const {
+  m::result<void> convert(const m::RestoreArchive& request, int into,
+                          m::RestoreReport& report) const {
+    const auto& target = request.context().datacenter();
     const auto converted = storage::consul::convert(
-        path, into,
+        request.path(), into,
         {.scratch = needs_.data_dir,
          .unix_now_ns = needs_.unix_now_ns(),
          .on_progress =
              [](int percent) {
                log::info("snapshots: converting a Consul snapshot: {}%", percent);
              },
-         .may_go_on = [into] { return check_space(into); }});
+         .may_go_on = [into] { return check_space(into); },
+         .datacenter = target.empty() ? needs_.datacenter : target});
     if (!converted)
       return converted.error();
     if (!converted->blockers.empty())

@@ -20,6 +20,7 @@ struct state_restorer_needs {
   std::function<std::string()> new_id;
   std::function<std::int64_t()> unix_now_ns;
   std::filesystem::path data_dir = {};  // where a Consul snapshot is converted
+  std::string datacenter = {};          // the agent's
 };
 
 state_restorer_actor spawn_state_restorer(caf::actor_system& system, state_restorer_needs needs);

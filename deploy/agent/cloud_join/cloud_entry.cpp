@@ -5,11 +5,13 @@
 #include <optional>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "actors/runtime/target_url.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
 #include "messages/filter/go_text.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
 #include "messages/text/nearest_word.hpp"
 
 namespace troupe::agent::cloud_join {
@@ -54,7 +56,12 @@ std::string shown_name(std::string_view name) {
   const bool is_plain =
       name.size() <= name_bytes_max &&
       name.find_first_not_of("abcdefghijklmnopqrstuvwxyz_-8") == std::string::npos;
-  return is_plain ? std::string(name) : "(hidden)";
+  const auto lower = messages::folded(name);
+  const auto has_key = [&lower](std::string_view provider) {
+    return std::ranges::count(keys_of(provider), lower) > 0;
+  };
+  const bool is_miscased = std::ranges::any_of(word_list{"aws", "azure", "gce", "k8s"}, has_key);
+  return is_plain || is_miscased ? std::string(name) : "(hidden)";
 }
 
 void skip_blanks(std::string_view& rest) {
@@ -132,16 +139,31 @@ std::string check_aws(const cloud_entry& entry, std::vector<std::string>& notes)
   if (!entry["session_token"].empty() &&
       !missing_key(entry, {"access_key_id", "secret_access_key"}).empty())
     notes.emplace_back("session_token has no effect without access_key_id and secret_access_key");
+  if (entry["access_key_id"].empty() != entry["secret_access_key"].empty())
+    notes.push_back(missing_key(entry, {"access_key_id", "secret_access_key"}) +
+                    " too, here or in the agent's environment");
+  const auto region = entry["region"];
+  if (!RE2::FullMatch(region, "[a-z0-9-]*"))
+    return "region must be a name such as us-east-1";
+  if (!region.empty() && !RE2::FullMatch(region, "[a-z]+(-[a-z]+)+-[0-9]+"))
+    notes.emplace_back("region should be a name such as us-east-1, without an availability zone");
   return missing_key(entry, {"tag_key"});
 }
 
 std::string check_gce(const cloud_entry& entry) {
+  if (const RE2 zones(entry["zone_pattern"], RE2::Quiet); !zones.ok())
+    return "zone_pattern is not an RE2 expression: " +
+           zones.error().substr(0, zones.error().find(':'));
   if (!entry["label_key"].empty() || !entry["label_value"].empty())
     return missing_key(entry, {"label_key", "label_value"});
   return entry["tag_value"].empty() ? "tag_value, or label_key and label_value, is required" : "";
 }
 
 std::string check_azure(const cloud_entry& entry) {
+  if (!is_one_of(messages::folded(entry["environment"]),
+                 {"", "azurepubliccloud", "azurecloud", "azureusgovernmentcloud",
+                  "azureusgovernment", "azurechinacloud"}))
+    return "environment must be AzurePublicCloud, AzureUSGovernmentCloud or AzureChinaCloud";
   const bool by_tag = !entry["tag_name"].empty() || !entry["tag_value"].empty();
   const bool by_set = !entry["resource_group"].empty() || !entry["vm_scale_set"].empty();
   if (by_tag == by_set)
@@ -162,7 +184,7 @@ std::string check_keys(const cloud_entry& entry, std::vector<std::string>& notes
   for (const auto& [key, value] : entry.pairs) {
     if (std::ranges::find(known, key) != known.end())
       continue;
-    const auto meant = messages::nearest_word(key, known);
+    const auto meant = messages::nearest_word(messages::folded(key), known);
     notes.push_back(fmt::format("unknown key {} is ignored{}", shown_name(key),
                                 meant.empty() ? "" : fmt::format(" (did you mean {}?)", meant)));
   }
@@ -192,14 +214,17 @@ std::string cloud_entry::operator[](std::string_view key) const {
 }
 
 bool is_cloud_entry(std::string_view text) {
-  return !text.starts_with(asks_program) && text.find("provider=") != std::string::npos;
+  return !text.starts_with(asks_program) &&
+         RE2::PartialMatch(std::string(text), R"(provider"?\s*=)");
 }
 
 result<cloud_entry> parse_cloud_entry(std::string_view text, std::vector<std::string>& warnings) {
   auto entry = split_entry(text);
   if (!entry)
     return entry;
-  const auto provider = "provider=" + shown_name((*entry)["provider"]);
+  const auto name = (*entry)["provider"];
+  const auto provider =
+      "provider=" + (RE2::FullMatch(name, "[A-Za-z0-9]{1,12}") ? name : shown_name(name));
   if (keys_of((*entry)["provider"]).empty())
     return failure{errc::bad_request,
                    provider +

@@ -130,12 +130,16 @@ int restore_snapshot(const command& self, const std::vector<std::string>& args,
                      const terminal& with) {
   api_client client;
   bool allow_incomplete = false;
+  snapshot_target target{&client};
   messages::go_flags flags;
   flags
       .add("allow-incomplete", &allow_incomplete,
            "Restore a Consul snapshot even if parts that affect access or certificates cannot be "
            "imported. `snapshot inspect` lists them.")
-      .variable("TMPDIR", "Directory in which a Consul snapshot is converted.");
+      .add("from-datacenter", &target.renamed_from,
+           "Restore a Consul snapshot of this other datacenter, and move its nodes to the target.")
+      .variable("TMPDIR",
+                "Directory in which a pipe is copied and a Consul snapshot is converted.");
   client.add_flags(flags);
   if (const auto done = read_flags(self, flags, args, with))
     return *done;
@@ -145,10 +149,13 @@ int restore_snapshot(const command& self, const std::vector<std::string>& args,
   if (::access(file->c_str(), R_OK) != 0)
     return failed_request(with, "Error opening snapshot file",
                           {errc::io, "open " + *file + ": " + std::strerror(errno)});
-  const auto source = open_snapshot_source(*file, with);
+  const auto source = open_snapshot_source(*file, with, target);
   if (!source)
     return failed_request(with, "Error restoring snapshot", source.error());
   const auto& report = source->consul;
+  if (!report && !target.renamed_from.empty())
+    return failed_request(with, "Error restoring snapshot",
+                          {errc::bad_request, "-from-datacenter needs a snapshot of Consul"});
   if (report && !report->blockers.empty() && !allow_incomplete)
     return failed_request(with, "Error restoring snapshot", storage::consul::refusal_of(*report));
   if (report) {

@@ -129,22 +129,26 @@ result<std::vector<totals>> keys_in(archive_reader& file, const inspect_options&
   return sorted(std::move(all));
 }
 
-std::string pretty(const ArchiveFacts& facts, const std::vector<totals>& tables) {
-  return table({{" ID", facts.id()},
-                {" Size", std::to_string(facts.size())},
-                {" Index", std::to_string(facts.index())},
-                {" Term", std::to_string(facts.term())},
-                {" Version", std::to_string(facts.version())}},
-               column_gap) +
-         totals_text(tables, "Type");
+std::string pretty(const ArchiveFacts& facts, const std::string& datacenter,
+                   const std::vector<totals>& tables) {
+  std::vector<std::vector<std::string>> rows{{" ID", facts.id()},
+                                             {" Size", std::to_string(facts.size())},
+                                             {" Index", std::to_string(facts.index())},
+                                             {" Term", std::to_string(facts.term())},
+                                             {" Version", std::to_string(facts.version())}};
+  if (!datacenter.empty())
+    rows.push_back({" Datacenter", datacenter});
+  return table(rows, column_gap) + totals_text(tables, "Type");
 }
 
-std::string as_json(const ArchiveFacts& facts, const std::vector<totals>& tables,
-                    const std::vector<totals>& keys) {
+std::string as_json(const ArchiveFacts& facts, const std::string& datacenter,
+                    const std::vector<totals>& tables, const std::vector<totals>& keys) {
   json::object shown;
   shown["Meta"] = json::object{{"ID", facts.id()},           {"Size", facts.size()},
                                {"Index", facts.index()},     {"Term", facts.term()},
                                {"Version", facts.version()}, {"WrittenBy", facts.written_by()}};
+  if (!datacenter.empty())
+    shown["Meta"].as_object()["Datacenter"] = datacenter;
   shown["Stats"] = json_of(tables);
   shown["StatsKV"] = json_of(keys);
   shown["TotalSize"] = sum_of(tables);
@@ -195,10 +199,12 @@ int inspect_snapshot(const command& self, const std::vector<std::string>& args,
   for (const auto& one : facts.tables())
     tables.push_back({one.name(), one.count(), one.size()});
   tables = sorted(std::move(tables));
+  const auto datacenter = source->consul ? messages::to_valid_utf8(source->consul->datacenter) : "";
   if (options.format == "json")
-    with.out(as_json(facts, tables, *keys));
+    with.out(as_json(facts, datacenter, tables, *keys));
   else
-    with.out(pretty(facts, tables) + (options.kv_details ? totals_text(*keys, "Key Name") : ""));
+    with.out(pretty(facts, datacenter, tables) +
+             (options.kv_details ? totals_text(*keys, "Key Name") : ""));
   return 0;
 }
 

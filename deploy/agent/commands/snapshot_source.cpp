@@ -1,31 +1,98 @@
 #include "deploy/agent/commands/snapshot_source.hpp"
 
+#include <cerrno>
+#include <cstdio>
+#include <memory>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include "actors/runtime/outside.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/own_agent.hpp"
+#include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::agent {
 
-messages::result<snapshot_source> open_snapshot_source(const std::string& file,
-                                                       const gateway::cli::terminal& with) {
-  // A pipe can be read only once, so the agent finds out what it holds.
+namespace {
+
+messages::result<std::filesystem::path> temporary_directory() {
   std::error_code error;
-  if (!std::filesystem::is_regular_file(file, error) || !storage::consul::is_snapshot(file))
-    return snapshot_source{file, std::nullopt, std::nullopt};
-  const auto scratch = std::filesystem::temp_directory_path(error);
+  auto path = std::filesystem::temp_directory_path(error);
   if (error)
     return messages::failure{messages::errc::io, "TMPDIR: " + error.message()};
-  auto converted = actors::nameless_file::make(scratch);
+  return path;
+}
+
+// A pipe can be read only once, and the format is known only after a first read.
+messages::result<snapshot_source> copy_if_stream(const std::string& file) {
+  std::error_code ignored;
+  if (!std::filesystem::is_other(file, ignored))
+    return snapshot_source{file, std::nullopt, std::nullopt};
+  const auto scratch = temporary_directory();
+  auto copy = scratch ? actors::nameless_file::make(*scratch) : scratch.error();
+  if (!copy)
+    return copy.error();
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> in(std::fopen(file.c_str(), "rbe"),
+                                                           std::fclose);
+  if (!in)
+    return storage::file_failure(errno, "opening", file);
+  std::string piece(std::size_t{1} << 16, '\0');
+  for (bool is_first = true; std::feof(in.get()) == 0; is_first = false) {
+    const auto count = std::fread(piece.data(), 1, piece.size(), in.get());
+    if (std::ferror(in.get()) != 0)
+      return storage::file_failure(errno, "reading", file);
+    if (!storage::write_all(copy->descriptor(), {piece.data(), count}))
+      return storage::file_failure(errno, "writing in", *scratch);
+    // Not gzip, and perhaps endless. The reader reports it.
+    if (is_first && !piece.starts_with("\x1f\x8b"))
+      break;
+  }
+  auto path = copy->path();
+  return snapshot_source{std::move(path), *std::move(copy), std::nullopt};
+}
+
+messages::result<std::string> target_datacenter(const gateway::cli::api_client& client) {
+  if (!client.datacenter().empty())
+    return client.datacenter();
+  if (const auto own = gateway::cli::find_own_agent(client); own && !own->datacenter.empty())
+    return own->datacenter;
+  // The token may lack agent:read. This list needs no permission, and starts with the agent's own.
+  const auto listed = client.expect("GET", "/v1/catalog/datacenters");
+  if (!listed)
+    return listed.error();
+  const auto names = gateway::cli::elements(listed->body);
+  if (names.empty() || !names.front().is_string())
+    return messages::failure{messages::errc::failed,
+                             "the agent's datacenter is unknown: give -datacenter"};
+  return std::string(names.front().get_string());
+}
+
+}  // namespace
+
+messages::result<snapshot_source> open_snapshot_source(const std::string& file,
+                                                       const gateway::cli::terminal& with,
+                                                       const snapshot_target& target) {
+  auto given = copy_if_stream(file);
+  if (!given || !storage::consul::is_snapshot(given->path))
+    return given;
+  const auto datacenter = target.client != nullptr ? target_datacenter(*target.client)
+                                                   : messages::result<std::string>(std::string());
+  if (!datacenter)
+    return datacenter.error();
+  const auto scratch = temporary_directory();
+  auto converted = scratch ? actors::nameless_file::make(*scratch) : scratch.error();
   if (!converted)
     return converted.error();
   const auto show = [&with](int percent) {
     with.err(fmt::format("Reading Consul snapshot: {}%\n", percent));
   };
-  auto report = storage::consul::convert(
-      file, converted->descriptor(),
-      {.scratch = scratch, .unix_now_ns = actors::unix_now_ns(), .on_progress = show});
+  auto report = storage::consul::convert(given->path, converted->descriptor(),
+                                         {.scratch = *scratch,
+                                          .unix_now_ns = actors::unix_now_ns(),
+                                          .on_progress = show,
+                                          .datacenter = *datacenter,
+                                          .renamed_from = target.renamed_from});
   if (!report)
     return report.error();
   for (const auto& warning : report->warnings)

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "actors/runtime/nameless_file.hpp"
+#include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
 #include "storage/consul_snapshot/convert.hpp"
 
@@ -13,12 +14,19 @@ namespace troupe::agent {
 
 struct snapshot_source {
   std::filesystem::path path;  // in troupe's format
-  std::optional<actors::nameless_file> converted;
+  std::optional<actors::nameless_file> temporary;
   std::optional<storage::consul::conversion_report> consul;
 };
 
-// Prints the progress of a conversion, and its warnings.
+// Where a Consul snapshot belongs. Another datacenter's is refused.
+struct snapshot_target {
+  const gateway::cli::api_client* client = nullptr;  // null: anywhere
+  std::string renamed_from = {};                     // -from-datacenter
+};
+
+// `file` may be a pipe. Prints the progress of a conversion, and its warnings.
 messages::result<snapshot_source> open_snapshot_source(const std::string& file,
-                                                       const gateway::cli::terminal& with);
+                                                       const gateway::cli::terminal& with,
+                                                       const snapshot_target& target = {});
 
 }  // namespace troupe::agent

@@ -131,6 +131,9 @@ messages::result<void> check_agent(const api_client& client, findings& found) {
   if (!response)
     return response.error();
   const auto self = gateway::cli::object_of(response->body);
+  if (text_at(object_at(self, "Config"), "Revision").starts_with("troupe"))
+    return messages::failure{messages::errc::bad_request,
+                             "-http-addr is a troupe agent; it must name a Consul agent"};
   const auto settings = object_at(self, "DebugConfig");
   if (settings.empty())
     found.add({severity::unchecked, "agent",

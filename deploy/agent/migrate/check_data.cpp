@@ -168,6 +168,9 @@ std::set<std::string> check_stored_data(const gateway::cli::api_client& client, 
   auto read = state ? messages::result<void>() : state.error();
   if (state && state->conversion())
     check_conversion(*state->conversion(), found);
+  else if (state)
+    found.add({severity::blocker, "snapshot", "These servers run troupe, not Consul.",
+               "Give -http-addr the address of a Consul agent."});
   for (; read && !state->at_end(); read = state->advance())
     check_record(*state, agents, found);
   if (!read)

@@ -8,6 +8,8 @@
 
 #include "actors/runtime/outside.hpp"
 #include "messages/config_entry/definition.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
 #include "storage/acl/tables.hpp"
 #include "storage/ca/tables.hpp"
 #include "storage/catalog/tables.hpp"
@@ -155,11 +157,27 @@ std::optional<record> read_record(const saved_state& state) {
                         ca_root_table, ca_configuration_table, autopilot_table>(state);
 }
 
+// An agent may register a service or check again with an empty object where Consul stored none.
+void drop_empty_objects(protobuf::Message& message) {
+  const auto* reflection = message.GetReflection();
+  std::vector<const protobuf::FieldDescriptor*> fields;
+  reflection->ListFields(message, &fields);
+  for (const auto* field : fields) {
+    if (field->is_repeated() || field->message_type() == nullptr ||
+        field->real_containing_oneof() != nullptr)
+      continue;
+    auto& inner = *reflection->MutableMessage(&message, field);
+    drop_empty_objects(inner);
+    if (inner.ByteSizeLong() == 0)
+      reflection->ClearField(&message, field);
+  }
+}
+
+// An explicit zero differs from an unset field.
 field_names differing_fields(const protobuf::Message& before, const protobuf::Message& after) {
   field_names names;
   const auto* type = before.GetDescriptor();
   protobuf::util::MessageDifferencer differencer;
-  differencer.set_message_field_comparison(protobuf::util::MessageDifferencer::EQUIVALENT);
   for (int i = 0; i < type->field_count(); ++i) {
     const auto* field = type->field(i);
     const bool is_bookkeeping = field->name() == "create_index" ||
@@ -172,6 +190,10 @@ field_names differing_fields(const protobuf::Message& before, const protobuf::Me
 
 // The change, and its detail.
 std::pair<std::string, std::string> judge(const record& before, const record& after) {
+  if (before.kind != "config entry") {
+    drop_empty_objects(*before.content);
+    drop_empty_objects(*after.content);
+  }
   const auto fields = differing_fields(*before.content, *after.content);
   if (fields.empty())
     return {"same", ""};
@@ -179,15 +201,66 @@ std::pair<std::string, std::string> judge(const record& before, const record& af
           fmt::format("{}", fmt::join(fields, ", "))};
 }
 
+// Finds the sessions that a failed check has ended, which also releases or deletes their keys.
+class ended_sessions {
+ public:
+  // `after` is null if the record is missing. Returns the session that the record depends on.
+  std::string add(const record& before, const record* after) {
+    const auto& now = after != nullptr ? *after : before;
+    if (const auto* check = dynamic_cast<const messages::HealthCheck*>(now.content.get());
+        check != nullptr && (after == nullptr || check->status() == "critical"))
+      failed_checks_[{messages::folded(check->node()), check->check_id()}] =
+          after == nullptr ? "is gone" : "is critical";
+    if (const auto* session = dynamic_cast<const messages::Session*>(before.content.get());
+        session != nullptr && after == nullptr)
+      return missing_.emplace(session->id(), *session).first->first;
+    const auto* key = dynamic_cast<const messages::KvEntry*>(before.content.get());
+    return key != nullptr ? key->session() : "";
+  }
+
+  void explain(comparison& all) const {
+    for (auto& [kind, of] : all) {
+      for (auto& each : of.listed) {
+        const auto found = missing_.find(each.session);
+        if (const auto why = found == missing_.end() ? "" : cause(found->second); !why.empty())
+          each.detail += (each.detail.empty() ? "" : "; ") + why;
+      }
+    }
+  }
+
+ private:
+  std::string cause(const messages::Session& session) const {
+    std::set<std::string> checks(session.node_checks().begin(), session.node_checks().end());
+    checks.insert(session.checks().begin(), session.checks().end());
+    for (const auto& each : session.service_checks())
+      checks.insert(each.id());
+    const auto node = messages::folded(session.node());
+    if (checks.contains("serfHealth") && failed_checks_.contains({node, "serfHealth"}))
+      return fmt::format("the session ended because node {} is not a live member",
+                         messages::go_quote(session.node()));
+    for (const auto& id : checks) {
+      if (const auto failed = failed_checks_.find({node, id}); failed != failed_checks_.end())
+        return fmt::format("the session ended because check {} {}",
+                           messages::go_quote(session.node() + "/" + id), failed->second);
+    }
+    return "";
+  }
+
+  std::map<std::pair<std::string, std::string>, const char*> failed_checks_;  // by node and ID
+  std::map<std::string, messages::Session> missing_;
+};
+
 }  // namespace
 
 messages::result<comparison> compare(saved_state& before, saved_state& after,
                                      std::uint64_t listed_max) {
   comparison all;
+  ended_sessions ended;
+  std::string session;
   const auto note = [&](const record& of, const std::string& change, const std::string& detail) {
     auto& kind = all[of.kind];
     if (++kind.counts[change] <= listed_max && change != "same")
-      kind.listed.push_back({of.name, change, detail});
+      kind.listed.push_back({of.name, change, detail, session});
   };
   while (!before.at_end() || !after.at_end()) {
     const bool in_before = !before.at_end() && (after.at_end() || before.where() <= after.where());
@@ -195,6 +268,8 @@ messages::result<comparison> compare(saved_state& before, saved_state& after,
     const auto old_one = in_before ? read_record(before) : std::nullopt;
     const bool is_identical = in_before && in_after && before.bytes() == after.bytes();
     const auto new_one = in_after && !is_identical ? read_record(after) : std::nullopt;
+    const auto& now = is_identical ? old_one : new_one;
+    session = old_one ? ended.add(*old_one, now ? &*now : nullptr) : "";
     if (old_one && is_identical) {
       note(*old_one, "same", "");
     } else if (old_one && new_one) {
@@ -211,6 +286,7 @@ messages::result<comparison> compare(saved_state& before, saved_state& after,
     if (!moved)
       return moved.error();
   }
+  ended.explain(all);
   return all;
 }
 

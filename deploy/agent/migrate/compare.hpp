@@ -1,4 +1,5 @@
-// `migrate verify`: compares two states record by record, in constant memory.
+// `migrate verify`: compares two states record by record. Only failed checks and lost
+// sessions are held in memory.
 #pragma once
 
 #include <cstddef>
@@ -17,6 +18,7 @@ struct kind_comparison {
     std::string name;
     std::string change;  // missing, changed, added or expected
     std::string detail;
+    std::string session = {};  // whose end would explain it; never shown
   };
   std::map<std::string, std::uint64_t> counts;  // by change, and "same"
   std::vector<difference> listed;

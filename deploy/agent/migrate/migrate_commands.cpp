@@ -61,8 +61,10 @@ class consul_flags {
 
   bool has_address() const { return values_.at("http-addr").has_value(); }
 
-  messages::result<saved_state> download(const std::string& datacenter,
+  messages::result<saved_state> download(const snapshot_target& target,
                                          const cli::terminal& with) const {
+    const auto& datacenter =
+        target.renamed_from.empty() ? target.client->datacenter() : target.renamed_from;
     std::vector<std::string> args{"-datacenter=" + datacenter};
     if (values_.at("token"))
       args.emplace_back("-token-file=");  // the environment's would take precedence
@@ -74,7 +76,7 @@ class consul_flags {
     messages::go_flags flags;
     client.add_flags(flags);
     const auto parsed = flags.parse(args);
-    return parsed ? saved_state::download(client, with) : parsed.error();
+    return parsed ? saved_state::download(client, with, target) : parsed.error();
   }
 
  private:
@@ -139,8 +141,11 @@ int run_verify(const cli::command& self, const std::vector<std::string>& args,
   consul_flags consul;
   std::string file;
   std::uint64_t listed_max = 20;
+  snapshot_target target{&client};
   messages::go_flags flags;
   flags.add("snapshot", &file, "Consul snapshot file to compare with.")
+      .add("from-datacenter", &target.renamed_from,
+           "Consul's name of the datacenter, if the restore renamed it.")
       .add("list", &listed_max, "Differences to list of each kind and change. All are counted.")
       .variable("TMPDIR", scratch_help);
   format.add_flag(flags);
@@ -150,15 +155,19 @@ int run_verify(const cli::command& self, const std::vector<std::string>& args,
     return *done;
   if (!flags.rest().empty() || file.empty() != consul.has_address())
     return cli::wrong_words(self, flags, "Give either -snapshot or -consul-http-addr.", with);
-  auto before =
-      file.empty() ? consul.download(client.datacenter(), with) : saved_state::open(file, with);
-  if (!before)
-    return cli::failed_request(with, "Not verified: error reading Consul's data", before.error());
   auto after = saved_state::download(client, with);
   if (after && after->conversion())
     return cli::wrong_usage(with, "-http-addr is a Consul agent; it must name a troupe agent");
   if (!after)
     return cli::failed_request(with, "Not verified: error reading troupe's data", after.error());
+  auto before =
+      file.empty() ? consul.download(target, with) : saved_state::open(file, with, target);
+  if (!before)
+    return cli::failed_request(with, "Not verified: error reading Consul's data", before.error());
+  if (!before->conversion())
+    return cli::wrong_usage(
+        with, file.empty() ? "-consul-http-addr is a troupe agent; it must name a Consul agent"
+                           : "-snapshot is a snapshot of troupe; it must be one of Consul");
   auto kinds = compare(*before, *after, listed_max);
   if (!kinds)
     return cli::failed_request(with, "Not verified: error reading a snapshot", kinds.error());

@@ -15,14 +15,15 @@ using messages::errc;
 using messages::failure;
 using messages::result;
 
-result<saved_state> saved_state::open(const std::string& file, const gateway::cli::terminal& with) {
+result<saved_state> saved_state::open(const std::string& file, const gateway::cli::terminal& with,
+                                      const snapshot_target& target) {
   // The callers report the conversion's warnings themselves.
   auto progress_only = with;
   progress_only.err = [&with](std::string_view line) {
     if (!line.starts_with("Warning: "))
       with.err(line);
   };
-  auto source = open_snapshot_source(file, progress_only);
+  auto source = open_snapshot_source(file, progress_only, target);
   auto reader = source ? storage::archive_reader::open(source->path) : source.error();
   if (!reader)
     return reader.error();
@@ -33,7 +34,8 @@ result<saved_state> saved_state::open(const std::string& file, const gateway::cl
 }
 
 result<saved_state> saved_state::download(const gateway::cli::api_client& client,
-                                          const gateway::cli::terminal& with) {
+                                          const gateway::cli::terminal& with,
+                                          const snapshot_target& target) {
   std::error_code error;
   const auto scratch = std::filesystem::temp_directory_path(error);
   if (error)
@@ -46,6 +48,11 @@ result<saved_state> saved_state::download(const gateway::cli::api_client& client
     if (broken.empty() && !storage::write_all(file->descriptor(), piece))
       broken = std::strerror(errno);
   });
+  if (!done && done.error().detail.find("ACL not found") != std::string::npos)
+    return failure{errc::forbidden,
+                   "use Consul's management token, also for troupe, whose own tokens a restore "
+                   "replaces: " +
+                       done.error().detail};
   if (!done && done.error().detail.starts_with("Unexpected response code: 403"))
     return failure{errc::forbidden,
                    "saving a snapshot needs a token with acl = \"write\": " + done.error().detail};
@@ -54,7 +61,7 @@ result<saved_state> saved_state::download(const gateway::cli::api_client& client
   if (!broken.empty())
     return failure{errc::io, "writing in " + scratch.string() + ": " + broken};
   // The reader has its own descriptor, which keeps the file.
-  return open(file->path(), with);
+  return open(file->path(), with, target);
 }
 
 result<void> saved_state::advance() {

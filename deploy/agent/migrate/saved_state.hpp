@@ -23,9 +23,11 @@ class saved_state {
   using position = std::pair<std::size_t, std::string_view>;  // the table's slot, the stored key
 
   static messages::result<saved_state> open(const std::string& file,
-                                            const gateway::cli::terminal& with);
+                                            const gateway::cli::terminal& with,
+                                            const snapshot_target& target = {});
   static messages::result<saved_state> download(const gateway::cli::api_client& client,
-                                                const gateway::cli::terminal& with);
+                                                const gateway::cli::terminal& with,
+                                                const snapshot_target& target = {});
 
   // Unset if the snapshot is troupe's.
   const std::optional<storage::consul::conversion_report>& conversion() const {

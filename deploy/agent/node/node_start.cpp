@@ -424,7 +424,8 @@ void node::parts::start_restorer() {
   restorer = actors::snapshots::spawn_state_restorer(*system, {.router = routers.front(),
                                                                .new_id = random_uuid,
                                                                .unix_now_ns = actors::unix_now_ns,
-                                                               .data_dir = directory->path()});
+                                                               .data_dir = directory->path(),
+                                                               .datacenter = config.datacenter});
 }
 
 void node::parts::start_leaves() {
