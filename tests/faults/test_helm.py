@@ -83,6 +83,21 @@ def test_install_upgrade_and_refused_values(kubernetes):  # noqa: F811
     version = re.search(r"project\(troupe VERSION (\S+)", (REPOSITORY / "CMakeLists.txt").read_text())[1]
     assert f"\nversion: {version}\nappVersion: {version}\n" in (CHART / "Chart.yaml").read_text()
     release.refuses("replica", "server.replica=5")
+    for value in [
+        "server.resources.request.cpu=1",
+        "server.resources.limits.memory=1GB",
+        "client.resources.limits.mem=1Gi",
+        "dns.clusterIP=10.0.0.300",
+        "tls.extraIPs={a.b}",
+        "tls.extraNames={https://a.b}",
+        "image.repository=reg/troupe:1.0",
+        "image.tag=troupe:1.0",
+    ]:
+        release.refuses("specifications of the schema", value)
+    valid = ["server.resources.limits.cpu=2", "client.resources.limits.memory=1.5Gi", "dns.clusterIP=10.0.0.30", "tls.extraIPs={fd00::1}"]
+    valid += ["tls.extraNames={*.a.b}", "image.repository=reg.example:5000/team/troupe", "image.tag=v1.0-rc1"]
+    rendered = release.helm("template", CHART, values=valid)
+    assert rendered.returncode == 0, rendered.stderr
     release.refuses("needs tls.enabled", "tls.enabled=false")
     release.refuses("client.extraConfig.acl.tokens.default would put a secret", "client.extraConfig.acl.tokens.default=x")
     release.refuses("copy the primary's federation Secret", *SECONDARY, "federation.join={a}")

@@ -35,6 +35,7 @@ def test_validate_names_what_is_wrong_and_shows_no_secret(tmp_path, monkeypatch)
             "provider=gce tag_value=consul zone_pattern=us-(west|east).*",
             'provider=azure resource_group = a\n "vm_scale_set"=b secret_access_key="a \\" hush\\x3d"',
             'provider=k8s label_selector="app=consul,component in (server)"',
+            "provider = aws tag_key = a tag_value = b region = us-gov-west-1",
             "127.0.0.1",
         ]
         assert validate(tmp_path, retry_join=entries) == (0, "Configuration is valid!\n")
@@ -46,6 +47,15 @@ def test_validate_names_what_is_wrong_and_shows_no_secret(tmp_path, monkeypatch)
         (f"{AWS} addr_type=public", 0, "addr_type must be private_v4, public_v4 or public_v6; using private_v4"),
         ("provider=aws tag_key=a", 0, "tag_value is not set"),
         ("provider=aws tag_kye=a tag_value=b", 1, "tag_key is required; unknown key tag_kye is ignored (did you mean tag_key?)"),
+        ("provider=gce tag_value=a zone_pattern=us-west1-(", 1, "zone_pattern is not an RE2 expression: missing )"),
+        ("provider=azure tag_name=a tag_value=b environment=AzureGov", 1, "environment must be AzurePublicCloud, "),
+        (f"{AWS} region=us-east-1a", 0, "region should be a name such as us-east-1, without an availability zone"),
+        (f"{AWS} region=US-EAST-1", 1, "region must be a name such as us-east-1"),
+        (f"{AWS} Region=us-east-1", 0, "unknown key Region is ignored (did you mean region?)"),
+        (f"{AWS} access_key_id=hush", 0, "secret_access_key is required too"),
+        (f"{AWS} secret_access_key=hush", 0, "access_key_id is required too"),
+        ("provider=AWS tag_key=a", 1, "provider=AWS is not supported: use aws"),
+        ("provider = aws secret_access_key = hush", 1, "provider=aws: tag_key is required"),
         ("provider=gce label_key=a", 1, "provider=gce: label_value is required"),
         ("provider=azure tag_name=a tag_value=b vm_scale_set=c", 1, "set either tag_name and tag_value, or"),
         ("provider=k8s host_network=yes", 1, "host_network must be true or false"),

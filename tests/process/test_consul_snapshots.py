@@ -18,7 +18,7 @@ DATA = pathlib.Path(__file__).resolve().parents[1] / "data/consul"
 SAMPLE = DATA / "consul-1.14.11.snap"
 RECORDED = json.loads((DATA / "answers.json").read_text())
 MANAGEMENT = RECORDED["management_token"]
-KV, CA_ROOT, CA_KEY, CA_CONFIG, TOKEN, CONFIG_ENTRY = 2, 13, 14, 15, 17, 22
+REGISTER, KV, CA_ROOT, CA_KEY, CA_CONFIG, TOKEN, CONFIG_ENTRY = 0, 2, 13, 14, 15, 17, 22
 
 
 def packed(value):
@@ -99,6 +99,11 @@ def inspect(*arguments):
     return subprocess.run([BINARY, "snapshot", "inspect", *arguments], capture_output=True, text=True, check=False)
 
 
+def piped(agent, *arguments, file=SAMPLE, **more):
+    with subprocess.Popen(["cat", file], stdout=subprocess.PIPE) as cat:
+        return run(agent, *arguments, stdin=cat.stdout, **more)
+
+
 @pytest.fixture
 def server(agents):
     return wait_for_ca(agents(config=DENY))
@@ -137,6 +142,52 @@ def test_inspect_counts_consuls_records_and_keys():
     assert {row["Name"]: row["Count"] for row in shown["StatsKV"]} == {"app": 7, "locks": 2}
 
 
+def test_a_pipe_is_read_and_a_truncated_file_is_named(tmp_path):
+    command = [BINARY, "snapshot", "inspect", "/dev/stdin"]
+    assert subprocess.run(command, input=SAMPLE.read_bytes(), capture_output=True, check=True).stdout.decode() == inspect(SAMPLE).stdout
+    for size in (100, SAMPLE.stat().st_size // 2, -4):
+        (tmp_path / "cut.snap").write_bytes(SAMPLE.read_bytes()[:size])
+        assert "unexpected EOF: the file is truncated" in inspect(tmp_path / "cut.snap").stderr
+
+
+@pytest.mark.safety
+def test_another_datacenters_snapshot_needs_a_deliberate_rename(server, agents, tmp_path):
+    records = [(kind, value | {b"Datacenter": b"dc2"} if kind == REGISTER else value) for kind, value in sample_records()]
+    strays = [(REGISTER, {"Node": f"stray{n}", "Datacenter": "dc9"}) for n in range(4)]  # the servers' name decides
+    file = pathlib.Path(write_snapshot(tmp_path / "dc2.snap", records + strays))
+    assert ["Datacenter", "dc2"] in [line.split() for line in inspect(file).stdout.splitlines()]
+    assert json.loads(inspect("-format=json", file).stdout)["Meta"]["Datacenter"] == "dc2"
+    refusal = 'of datacenter "dc2", but the target is datacenter "dc1"'
+    policy = api(server, "PUT", "acl/policy", {"Name": "restore", "Rules": 'acl = "write"'})
+    no_agent_read = api(server, "PUT", "acl/token", {"Policies": [{"ID": policy["ID"]}]})["SecretID"]
+    for done in (
+        run(server, "snapshot restore", "-allow-incomplete", file),
+        run(server, "snapshot restore", file, token=no_agent_read),
+        piped(server, "snapshot restore", "/dev/stdin", file=file),
+        run(server, "migrate verify", f"-snapshot={file}"),
+    ):
+        assert (done.returncode, done.stdout) == (1, "") and refusal in done.stderr, done.stderr
+    response = ask(server, "PUT", "/v1/snapshot", ROOT, file.read_bytes())
+    assert response.status == 400 and refusal in response.text
+    assert 'but -from-datacenter is "dc3"' in run(server, "snapshot restore", "-from-datacenter=dc3", file).stderr
+    assert ask(server, "GET", "/v1/kv/app/text", ROOT).status == 404
+
+    done = run(server, "snapshot restore", "-from-datacenter=dc2", file)
+    assert done.returncode == 0 and 'from datacenter "dc2" to "dc1"' in done.stderr
+    assert api(server, "GET", "catalog/node/ext-1", token=MANAGEMENT)["Node"]["Datacenter"] == "dc1"
+    assert run(server, "migrate verify", f"-snapshot={file}", "-from-datacenter=dc2", token=MANAGEMENT).returncode == 0
+
+    near, far = agents(), agents(config={"datacenter": "dc2"})
+    api(near, "PUT", f"agent/join/127.0.0.1:{far.ports['serf_wan']}?wan=1")
+    wait_for(lambda: near.get("/v1/kv/app/text?dc=dc2").status == 404)
+    reverse = 'of datacenter "dc1", but the target is datacenter "dc2"'
+    assert reverse in run(near, "snapshot restore", "-datacenter=dc2", SAMPLE).stderr
+    assert reverse in near.put("/v1/snapshot?dc=dc2", SAMPLE.read_bytes()).text
+    assert near.put("/v1/snapshot?dc=dc2", file.read_bytes()).status == 200
+    assert run(near, "snapshot restore", "-datacenter=dc2", file).returncode == 0
+    assert (near.get("/v1/kv/app/text").status, far.get("/v1/kv/app/text").status) == (404, 200)
+
+
 def test_what_is_left_out_is_reported_by_name_or_number_and_count(server, tmp_path):
     more = [(99, {"A": [1]}), (99, None), (35, b"peer"), (KV, {"Key": "later", "Value": "1", "Shape": "round", "ModifyIndex": 5})]
     more.append((0, {"Node": "theirs", "PeerName": "east"}))
@@ -145,7 +196,8 @@ def test_what_is_left_out_is_reported_by_name_or_number_and_count(server, tmp_pa
     done = run(server, "snapshot restore", file)
     assert (done.returncode, done.stdout) == (0, "Restored snapshot, with the warnings above\n")
     response = ask(server, "PUT", "/v1/snapshot", MANAGEMENT, pathlib.Path(file).read_bytes())
-    for text in done.stderr, inspect(file).stderr, response.text, server.log_text():
+    from_pipe = piped(server, "snapshot restore", "/dev/stdin", file=file, token=MANAGEMENT)
+    for text in done.stderr, from_pipe.stderr, inspect(file).stderr, response.text, server.log_text():
         assert [each for each in expected if each not in text] == []
     assert ask(server, "GET", "/v1/kv/later?raw", MANAGEMENT).text == "1"
 

@@ -1,15 +1,22 @@
 """migrate check and migrate verify, against agents that hold Consul's sample snapshot."""
 
 import hashlib
+import http.server
 import json
+import pathlib
 import socket
+import threading
 import time
 
-from test_consul_snapshots import MANAGEMENT, SAMPLE, TOKEN, config_entry, sample_records, write_snapshot
+import pytest
+from test_consul_snapshots import KV, MANAGEMENT, REGISTER, SAMPLE, TOKEN, config_entry, piped, sample_records, write_snapshot
 
-from support.access import DENY, ROOT, run
+from support.access import DENY, ROOT, ask, run
 from support.agent import wait_for
 from support.mesh_traffic import api, wait_for_ca
+
+ANONYMOUS = "00000000-0000-0000-0000-000000000002"
+SESSION = 3
 
 
 def restored(agents, *flags, snapshot=SAMPLE):
@@ -19,8 +26,38 @@ def restored(agents, *flags, snapshot=SAMPLE):
     return server
 
 
-def token_with(server, rules):
-    policy = api(server, "PUT", "acl/policy", {"Name": "limited", "Rules": rules}, MANAGEMENT)
+class Consul(http.server.ThreadingHTTPServer):
+    """Serves a snapshot of Consul. The other responses, and who may read them, are those of `agent`."""
+
+    def __init__(self, agent):
+        super().__init__(("127.0.0.1", 0), ConsulHandler)
+        self.agent, self.snapshot, self.port = agent, SAMPLE, self.server_address[1]
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
+class ConsulHandler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        is_snapshot = self.path.startswith("/v1/snapshot")
+        path = f"/v1/acl/token/{ANONYMOUS}" if is_snapshot else self.path
+        response = ask(self.server.agent, "GET", path, self.headers["X-Consul-Token"])
+        body = response.text.replace('"troupe-', '"').encode()
+        if is_snapshot and response.status == 200:
+            body = pathlib.Path(self.server.snapshot).read_bytes()
+        self.send_response(response.status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+@pytest.fixture
+def consul(agents):
+    with Consul(restored(agents)) as made:
+        yield made
+        made.shutdown()
+
+
+def token_with(server, rules, name="limited"):
+    policy = api(server, "PUT", "acl/policy", {"Name": name, "Rules": rules}, MANAGEMENT)
     return api(server, "PUT", "acl/token", {"Policies": [{"ID": policy["ID"]}]}, MANAGEMENT)["SecretID"]
 
 
@@ -42,22 +79,26 @@ def losses(found):
     }
 
 
-def test_check_reports_blockers_and_what_it_could_not_read(agents, tmp_path):
-    server = restored(agents)
-    for check in api(server, "GET", "health/state/any", token=MANAGEMENT):
-        if check["CheckID"] == "serfHealth" and check["Node"] != "n1":  # the sample's server is no member
-            api(server, "PUT", "catalog/deregister", {"Node": check["Node"]}, MANAGEMENT)
+def test_check_reports_blockers_and_what_it_could_not_read(consul, tmp_path):
+    server = consul.agent
+    done = run(server, "migrate check", token=MANAGEMENT)
+    assert (done.returncode, done.stdout) == (1, "") and "is a troupe agent" in done.stderr
+    code, found = report(server, "check", token=token_with(server, 'acl = "write"', "no-agent"))
+    assert code == 2 and "snapshot" in topics(found, "blocker")
+
+    sample = [(kind, value) for kind, value in sample_records() if kind != REGISTER or value[b"Node"] != b"old-server"]  # no member
+    consul.snapshot = write_snapshot(tmp_path / "sample.snap", sample)
     (tmp_path / "data/raft").mkdir(parents=True)
     (tmp_path / "data/raft/raft.db").touch()
     config = tmp_path / "server.hcl"
     config.write_text(
         f'server = true\nbind_addr = "127.0.0.1"\ndata_dir = "{tmp_path}/data"\ntelemetry {{ statsite_address = "127.0.0.1:1" }}'
     )
-    code, found = report(server, "check", f"-config-dir={tmp_path}")
+    code, found = report(consul, "check", f"-config-dir={tmp_path}")
     assert (code, found["Ready"]) == (0, True), found
     assert any("statsite" in each["Message"] for each in found["Findings"])
 
-    code, found = report(server, "check", token=token_with(server, 'key_prefix "" { policy = "read" }'))
+    code, found = report(consul, "check", token=token_with(server, 'key_prefix "" { policy = "read" }'))
     assert (code, set(topics(found, "unchecked"))) == (2, {"agent", "members", "snapshot"})
 
     lua = {"Name": "builtin/lua", "Arguments": {"Listener": "inbound", "Script": "-- secret"}}
@@ -66,15 +107,12 @@ def test_check_reports_blockers_and_what_it_could_not_read(agents, tmp_path):
         config_entry("service-resolver", Name="far", Redirect={"Service": "db", "Peer": "other"}),
         (27, {"Name": "iam", "Type": "aws-iam"}),
     ]
-    assert (
-        run(server, "snapshot restore", write_snapshot(tmp_path / "more.snap", sample_records() + records), token=MANAGEMENT).returncode
-        == 0
-    )
-    gateway = {"Kind": "mesh-gateway", "Service": "gw", "Port": 1}
+    gateway = {"Kind": "mesh-gateway", "ID": "gw", "Service": "gw", "Port": 1}
     check = {"CheckID": "unit", "Name": "unit", "Type": "os_service"}
-    api(server, "PUT", "catalog/register", {"Node": "far", "Address": "127.0.0.9", "Service": gateway, "Check": check}, MANAGEMENT)
+    records += [(REGISTER, {"Node": "far", "Address": "127.0.0.9", **more}) for more in ({}, {"Service": gateway}, {"Check": check})]
+    consul.snapshot = write_snapshot(tmp_path / "more.snap", sample + records)
     config.write_text("no_such_setting = 1")
-    code, found = report(server, "check", f"-config-file={config}")
+    code, found = report(consul, "check", f"-config-file={config}")
     assert code == 2
     assert topics(found, "blocker") == {
         "auth-methods": ["iam"],
@@ -85,20 +123,27 @@ def test_check_reports_blockers_and_what_it_could_not_read(agents, tmp_path):
     }
     assert "service-resolver/far" in topics(found, "warning")["peering"]
     assert "service-defaults/guarded" not in topics(found, "warning")["peering"]
-    text = run(server, "migrate check", token=MANAGEMENT).stdout
+    text = run(consul, "migrate check", token=MANAGEMENT).stdout
     assert "Remedy: " in text and "Not ready to migrate. Blockers: 4" in text and "-- secret" not in text
     server.kill()
     assert run(server, "migrate check").returncode == 1
 
 
-def test_verify_tells_losses_from_expected_changes_and_shows_no_secret(agents, tmp_path):
+def test_verify_tells_losses_from_expected_changes_and_shows_no_secret(agents, consul, tmp_path):
     server = restored(agents)
     code, found = report(server, "verify", f"-snapshot={SAMPLE}")
     assert (code, losses(found)) == (0, set())
     assert len(found["Counts"]) == 15 and all(each["same"] for each in found["Counts"].values()), found["Counts"]
 
-    other = restored(agents)
-    from_other = (f"-consul-http-addr=127.0.0.1:{other.port}", f"-consul-token={MANAGEMENT}")
+    assert "Verified" in piped(server, "migrate verify", "-snapshot=/dev/stdin", token=MANAGEMENT).stdout
+    own = tmp_path / "own.snap"
+    assert run(server, "snapshot save", own, token=MANAGEMENT).returncode == 0
+    for flag, text in ((f"-consul-http-addr=127.0.0.1:{server.port}", "is a troupe agent"), (f"-snapshot={own}", "snapshot of troupe")):
+        done = run(server, "migrate verify", flag, token=MANAGEMENT)
+        assert (done.returncode, done.stdout) == (1, "") and text in done.stderr
+
+    other = consul.agent
+    from_other = (f"-consul-http-addr=127.0.0.1:{consul.port}", f"-consul-token={MANAGEMENT}")
     limited = token_with(server, 'acl = "read"')
     session = "976a81ae-e1bb-8680-158a-7ce9bec3a833"
     for method, path, body in [
@@ -127,16 +172,45 @@ def test_verify_tells_losses_from_expected_changes_and_shows_no_secret(agents, t
     assert not any(each in text for each in [*secrets, session, "new secret value"])
     assert report(server, "verify", f"-snapshot={SAMPLE}", "-list=0")[1]["Differences"] == []
 
-    for flags, token in (((f"-snapshot={SAMPLE}",), limited), ((from_other[0], f"-consul-token={ROOT}"), MANAGEMENT)):
+    for flags, token, remedy in [
+        ([f"-snapshot={SAMPLE}"], limited, 'acl = "write"'),
+        ([f"-snapshot={SAMPLE}"], ROOT, "use Consul's management token"),
+        ([from_other[0], f"-consul-token={ROOT}"], MANAGEMENT, "use Consul's management token"),
+    ]:
         done = run(server, "migrate verify", *flags, token=token)
         assert (done.returncode, done.stdout) == (1, "")
-        assert "Not verified" in done.stderr and 'acl = "write"' in done.stderr
+        assert "Not verified" in done.stderr and remedy in done.stderr
     assert run(server, "migrate verify", token=MANAGEMENT).returncode == 1
 
     lossy = write_snapshot(tmp_path / "lossy.snap", [*sample_records(), (35, {"Name": "peer"})])
     code, found = report(other, "verify", f"-snapshot={lossy}")
     assert (code, losses(found)) == (2, set())
     assert "Peering" in found["NotImported"][0]
+
+
+def test_verify_sees_a_lost_zero_and_names_why_a_session_ended(agents, tmp_path):
+    session = "11111111-e1bb-8680-158a-7ce9bec3a833"
+    defaults = {"Name": "capped", "UpstreamConfig": {"Defaults": {"Limits": {"MaxConnections": 0}}}}
+    more = [
+        config_entry("service-defaults", **defaults),
+        (SESSION, {"ID": session, "Node": "old-server", "NodeChecks": ["serfHealth"], "Behavior": "release", "CreateIndex": 80}),
+        (KV, {"Key": "app/lock", "Session": session, "LockIndex": 1, "CreateIndex": 80, "ModifyIndex": 80}),
+    ]
+    file = write_snapshot(tmp_path / "held.snap", sample_records() + more)
+    server = restored(agents, snapshot=file)
+    api(server, "PUT", "config", defaults | {"Kind": "service-defaults", "UpstreamConfig": {"Defaults": {"Limits": {}}}}, MANAGEMENT)
+    for node, check in (("old-server", "serfHealth"), ("ext-1", "alive")):
+        failed = {"Node": node, "SkipNodeUpdate": True, "Check": {"CheckID": check, "Name": check, "Status": "critical"}}
+        api(server, "PUT", "catalog/register", failed | {"Address": "127.0.0.9"}, MANAGEMENT)
+    code, found = report(server, "verify", f"-snapshot={file}")
+    absent = 'the session ended because node "old-server" is not a live member'
+    assert code == 2
+    assert losses(found) >= {
+        ("changed", "config entry", "service-defaults/capped", "UpstreamConfig"),
+        ("missing", "session", "11111111", absent),
+        ("changed", "key", "app/lock", f"Session; {absent}"),
+        ("changed", "key", "locks/leader", 'Session; the session ended because check "ext-1/alive" is critical'),
+    }
 
 
 def test_a_server_names_a_consul_agent_on_its_rpc_port_once(agents):

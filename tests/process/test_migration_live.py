@@ -231,6 +231,9 @@ def test_a_datacenter_moves_and_returns_while_its_mesh_serves(hosts, mesh, tmp_p
     assert api(dc.clients[0], "PUT", f"kv/lock?acquire={session}", "held", holder)
     eventually(lambda: {call(port).app for _ in range(10)} == {"api-c1", "api-c2"}, "traffic under Consul")
     root = dc.api("GET", "connect/ca/roots")["ActiveRootID"]
+    probe = "service:api-c1-sidecar-proxy:1"  # a TCP check
+    eventually(lambda: any(each["CheckID"] == probe for each in dc.api("GET", "health/state/passing")), "the sidecar's check")
+    probed = api(dc.clients[0], "PUT", "session/create", {"NodeChecks": ["serfHealth"], "ServiceChecks": [{"ID": probe}]}, holder)["ID"]
 
     def assert_working():
         dc.wait_until_whole()
@@ -270,6 +273,7 @@ def test_a_datacenter_moves_and_returns_while_its_mesh_serves(hosts, mesh, tmp_p
         assert any("rejected a connection from a Consul agent" in each.log_text() for each in dc.servers)
         switch_clients(BINARY, Host.keep_consul_data)
         assert_working()
+        assert dc.api("GET", f"session/info/{probed}"), "the switch made a passing check critical"
         print(dc.first.cli(BINARY, dc.root, "migrate", "verify", "-snapshot", snapshot))
         assert_envoys_obey()
         assert not any(mesh.stat(name, "update_rejected") for name in mesh.admin_ports)

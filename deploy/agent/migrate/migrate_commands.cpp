@@ -99,7 +99,7 @@ bool print_comparison(comparison& kinds, const std::vector<std::string>& not_imp
     table +=
         fmt::format(row, kind, n["same"], n["missing"], n["changed"], n["added"], n["expected"]);
     counts[kind] = json::value_from(n);
-    for (const auto& [name, change, detail] : of.listed) {
+    for (const auto& [name, change, detail, session] : of.listed) {
       differences.push_back(
           json::object{{"Kind", kind}, {"Name", name}, {"Change", change}, {"Detail", detail}});
       lines += fmt::format("{}: {} {}{}\n", change, kind, messages::go_quote(name),
