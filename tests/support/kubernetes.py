@@ -1,4 +1,4 @@
-"""A real Kubernetes API server with its etcd, on loopback. There is no controller and no kubelet: objects are validated and stored, not run.
+"""A real Kubernetes API server with its etcd, on loopback. There is no controller or kubelet: objects are validated and stored, not run.
 
 Import the fixture `kubernetes` into a test module: it starts both programs once for that module.
 """
