@@ -25,7 +25,7 @@ NOT_RUN = [
     (ROOT / "README.md", "    tests/run"),
     ("gossip.md", "`troupe join "),  # tests/gossip
     ("gossip.md", "`troupe force-leave "),
-    ("migration.md", "    mv /opt/consul/raft"),  # needs Consul
+    ("migration.md", "    rm -r /opt/consul/raft"),  # tests/process/test_migration_live.py
     ("monitoring.md", "`troupe timeline -follow"),  # never ends
 ]
 

@@ -20,7 +20,7 @@ from support.agent import BINARY, agent, wait_for
 from support.certificates import CA, certificate
 from support.http2_client import Http2Client, frame, request, request_headers
 from support.limits import counting, reached
-from support.ports import free_port
+from support.ports import free_port, ready_sockets
 from support.sanitizers import TIMEOUT_FACTOR
 
 FEATURES = "/hashicorp.consul.dataplane.DataplaneService/GetSupportedDataplaneFeatures"
@@ -223,7 +223,7 @@ def test_responses_wait_for_the_flow_control_window(node):
 def test_a_client_that_does_not_read_is_not_read_from(node):
     path, sent = "/" + "Z" * 2000, 0  # the response repeats it
     with Http2Client(node.ports["grpc"]) as client:
-        while select.select([], [client.socket], [], 1)[1]:
+        while ready_sockets([client.socket], select.POLLOUT, 1):
             client.send(request_headers(2 * sent + 1, path, flags=h2.END_HEADERS | h2.END_STREAM))
             sent += 1
             assert sent < 50_000

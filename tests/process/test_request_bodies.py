@@ -17,6 +17,7 @@ import pytest
 from support.agent import agent as start_agent
 from support.agent import wait_for
 from support.limits import counting, observed_agent, reached
+from support.ports import ready_sockets
 
 MIB = 1 << 20
 LIMITS = [
@@ -133,10 +134,10 @@ def test_bodies_share_a_budget_that_stalled_uploads_do_not_keep():
         # Four of these exceed what large bodies may hold, and three leave no room for another.
         for upload in uploads:
             upload.sendall(bytes(60 * MIB))
-        assert select.select(uploads, [], [], 30)[0]
+        assert ready_sockets(uploads, select.POLLIN, 30)
         assert made.put("/v1/kv/ordinary", bytes(MIB // 2)).status == 200
-        wait_for(lambda: large().status == 200 and len(select.select(uploads, [], [], 0)[0]) > 1, seconds=30, every=0.5)
-        for upload in select.select(uploads, [], [], 0)[0]:
+        wait_for(lambda: large().status == 200 and len(ready_sockets(uploads, select.POLLIN, 0)) > 1, seconds=30, every=0.5)
+        for upload in ready_sockets(uploads, select.POLLIN, 0):
             response = http.client.HTTPResponse(upload)
             response.begin()
             assert (response.status, response.getheader("Retry-After")) == (503, "1")

@@ -3,6 +3,7 @@ connections, and held, by a lock that ends with this process, against other test
 import fcntl
 import pathlib
 import random
+import select
 import socket
 import tempfile
 
@@ -53,3 +54,12 @@ def ports_of_its_own():
         "grpc": -1,
         "grpc_tls": -1,
     }
+
+
+def ready_sockets(sockets, events, seconds):
+    """Those with one of these poll events. select() fails for the high descriptors of a long test run."""
+    waiting = select.poll()
+    for each in sockets:
+        waiting.register(each, events)
+    found = {descriptor for descriptor, _ in waiting.poll(seconds * 1000)}
+    return [each for each in sockets if each.fileno() in found]
