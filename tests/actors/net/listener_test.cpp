@@ -58,7 +58,9 @@ struct listener_test : testing::Test {
   // The handlers that ran.
   std::size_t run_for(std::chrono::milliseconds time) {
     io.restart();
-    return io.run_for(time);
+    const auto ran = io.run_for(time);
+    io.restart();
+    return ran + io.poll();  // on a busy machine the time may be over before anything has run
   }
   // All that the server said before it closed.
   static std::string heard(tcp::socket& from) {

@@ -55,6 +55,8 @@ struct frame_channel_test : testing::Test {
   void turn() {
     io.restart();
     io.run_for(1ms);
+    io.restart();
+    io.poll();  // on a busy machine the time may be over before anything has run
   }
   std::string heard() {
     std::string all(1 << 20, '\0');
