@@ -18,9 +18,9 @@ using limit_counts = std::map<std::string, std::size_t>;
 class counted_limits {
  public:
   counted_limits() {
-    counts_.clear();
+    counts.clear();
     messages::limit_observer = [](std::size_t position) {
-      ++counts_[std::string(messages::limit_names()[position])];
+      ++counts[std::string(messages::limit_names()[position])];
     };
   }
   ~counted_limits() { messages::limit_observer = nullptr; }
@@ -29,14 +29,14 @@ class counted_limits {
 
   // Whether this limit was reached so often since the last call, and no other.
   ::testing::AssertionResult has_only(const std::string& name, std::size_t times = 1) {
-    const auto seen = std::exchange(counts_, {});
+    const auto seen = std::exchange(counts, {});
     if (seen == limit_counts{{name, times}})
       return ::testing::AssertionSuccess();
     return ::testing::AssertionFailure() << "reached: " << ::testing::PrintToString(seen);
   }
 
  private:
-  static inline limit_counts counts_;
+  static inline limit_counts counts;
 };
 
 }  // namespace troupe::tests

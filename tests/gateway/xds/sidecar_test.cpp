@@ -62,7 +62,7 @@ class sidecar_resources : public testing::Test {
   // Why it fails; empty: it does not.
   std::string build() {
     auto result = build_resources(config);
-    built = result ? *std::move(result) : resource_set();
+    built = result ? *result : resource_set();
     return result ? "" : result.error().detail;
   }
   template <class Message>
