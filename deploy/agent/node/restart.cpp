@@ -30,8 +30,10 @@ void restart_process() {
   spdlog::default_logger()->flush();
   const itimerval off{};  // a profiling timer would outlive its signal handler
   ::setitimer(ITIMER_PROF, &off, nullptr);
-  // Listeners must be free for the new program, and Asio does not set this flag.
-  if (!words.empty() && ::close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC) == 0) {
+  // Listeners must be free for the new program, and Asio does not set this flag. Unsharing keeps
+  // out those that another thread opens from here on, as when the agent is still starting.
+  if (!words.empty() &&
+      ::close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_UNSHARE | CLOSE_RANGE_CLOEXEC) == 0) {
     // The original path keeps the process's name. NOLINTNEXTLINE(performance-no-int-to-ptr)
     if (const auto* path = reinterpret_cast<const char*>(::getauxval(AT_EXECFN)))
       ::execv(path, arguments.data());
