@@ -9,6 +9,7 @@
 #include "actors/config_entry/commands.hpp"
 #include "actors/intention/commands.hpp"
 #include "actors/kv_shard/commands.hpp"
+#include "actors/peering/commands.hpp"
 #include "actors/prepared_query/commands.hpp"
 #include "actors/replication/commands.hpp"
 #include "actors/rpc/request_types.hpp"

@@ -13,6 +13,7 @@
 #include "storage/config_entry/tables.hpp"
 #include "storage/intention/tables.hpp"
 #include "storage/kv/tables.hpp"
+#include "storage/peering/tables.hpp"
 #include "storage/prepared_query/tables.hpp"
 #include "storage/session/tables.hpp"
 #include "storage/timeline/tables.hpp"
@@ -25,10 +26,10 @@ constexpr table_list<Some..., More...> operator+(table_list<Some...> /*some*/,
   return {};
 }
 
-inline constexpr auto all_tables = table_list<meta_table, index_table>{} + acl_tables{} +
-                                   ca_tables{} + catalog_tables{} + cluster_tables{} +
-                                   config_entry_tables{} + intention_tables{} + kv_tables{} +
-                                   prepared_query_tables{} + session_tables{} + timeline_tables{};
+inline constexpr auto all_tables =
+    table_list<meta_table, index_table>{} + acl_tables{} + ca_tables{} + catalog_tables{} +
+    cluster_tables{} + config_entry_tables{} + intention_tables{} + kv_tables{} + peering_tables{} +
+    prepared_query_tables{} + session_tables{} + timeline_tables{};
 
 // `of.template operator()<Table>()` of each table, by slot.
 template <class Of, class... Tables>

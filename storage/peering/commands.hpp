@@ -1,0 +1,18 @@
+// The log command of cluster peering.
+#pragma once
+
+#include <string_view>
+
+#include "storage/apply.hpp"
+
+namespace troupe::storage {
+
+template <>
+struct command_traits<messages::PeeringWrite> : at_feature_level<7> {
+  static messages::CommandResult apply(apply_context& batch, messages::PeeringWrite& command);
+  static std::string_view unknown_part(const messages::PeeringWrite& command) {
+    return messages::PeeringWrite::Verb_IsValid(command.verb()) ? "" : "a peering operation";
+  }
+};
+
+}  // namespace troupe::storage

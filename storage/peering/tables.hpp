@@ -1,0 +1,82 @@
+// The tables, indexes and watch topics of cluster peering. Imports are kept apart from the local
+// catalog, so that no peer can write or shadow a local row. They are keyed by the peering's ID: a
+// peering that is created again under the same name starts empty.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "messages/peering/peering.pb.h"
+#include "storage/tables.hpp"
+
+namespace troupe::storage {
+
+struct peering_table {
+  static constexpr const char* name = "peerings";
+  static constexpr std::size_t slot = 49;
+  static constexpr unsigned feature_level = 7;
+  using value = messages::Peering;
+  static std::string key(std::string_view peer) { return folded(peer); }
+};
+
+struct peering_secrets_table {
+  static constexpr const char* name = "peering_secrets";
+  static constexpr std::size_t slot = 50;
+  static constexpr unsigned feature_level = 7;
+  using value = messages::PeeringSecrets;
+  static std::string key(std::string_view peering_id) { return std::string(peering_id); }
+};
+
+// The names that a peer exports, as it spells them; also those without instances.
+struct imported_service_table {
+  static constexpr const char* name = "imported_services";
+  static constexpr std::size_t slot = 51;
+  static constexpr unsigned feature_level = 7;
+  using value = std::string;
+  static std::string key(std::string_view peering_id, std::string_view service) {
+    return composite_key({peering_id, folded(service)});
+  }
+  static std::string of_peering(std::string_view peering_id) { return key_prefix({peering_id}); }
+};
+
+struct imported_instance_table {
+  static constexpr const char* name = "imported_instances";
+  static constexpr std::size_t slot = 52;
+  static constexpr unsigned feature_level = 7;
+  using value = messages::ImportedInstance;
+  static std::string key(std::string_view peering_id, std::string_view service,
+                         std::string_view node, std::string_view id) {
+    return composite_key({peering_id, folded(service), folded(node), folded(id)});
+  }
+  static std::string of_service(std::string_view peering_id, std::string_view service) {
+    return key_prefix({peering_id, folded(service)});
+  }
+  static std::string of_peering(std::string_view peering_id) { return key_prefix({peering_id}); }
+};
+
+// Derived from the imports: secondary indexes, and each peering's counts for the import limits.
+struct import_index_table {
+  static constexpr const char* name = "import_indexes";
+  static constexpr std::size_t slot = 53;
+  static constexpr unsigned feature_level = 7;
+  using value = std::string;
+};
+
+using peering_tables = table_list<peering_table, peering_secrets_table, imported_service_table,
+                                  imported_instance_table, import_index_table>;
+
+namespace index_names {
+
+inline const std::string peerings = "peerings";
+
+}  // namespace index_names
+
+namespace topics {
+
+inline const std::string peerings = "peerings";  // any Peering row, or its secrets
+
+}  // namespace topics
+
+}  // namespace troupe::storage
