@@ -6,6 +6,6 @@
 namespace troupe::actors {
 
 template <>
-struct command_rule<m::PeeringWrite> : for_servers_only, not_validated {};
+struct command_rule<m::PeeringWrite> : for_servers_only {};
 
 }  // namespace troupe::actors
