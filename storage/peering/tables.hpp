@@ -70,12 +70,33 @@ using peering_tables = table_list<peering_table, peering_secrets_table, imported
 namespace index_names {
 
 inline const std::string peerings = "peerings";
+// Any import of a peer; one exported name with its proxies; the last removal of a name.
+inline std::string imports(std::string_view peer) {
+  return "imports." + folded(peer);
+}
+inline std::string imported(std::string_view peer, std::string_view service) {
+  return "imported." + folded(peer) + "/" + folded(service);
+}
+inline std::string import_extinction(std::string_view peer) {
+  return "import_extinction." + folded(peer);
+}
 
 }  // namespace index_names
 
 namespace topics {
 
 inline const std::string peerings = "peerings";  // any Peering row, or its secrets
+// The state of one peering, which decides whether its imports are visible, and their age.
+inline std::string peering(std::string_view peer) {
+  return "peering/" + folded(peer);
+}
+inline std::string imports(std::string_view peer) {
+  return "imports/" + folded(peer);
+}
+inline std::string imported(std::string_view peer, std::string_view service) {
+  return "imported/" + folded(peer) + "/" + folded(service);
+}
+inline const std::string imported_names = "imported_names";  // of any peer
 
 }  // namespace topics
 
