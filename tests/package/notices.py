@@ -15,6 +15,7 @@ def assert_covered(docs, shipped):
     # Compiled into the program.
     assert {"version.hpp", "libstdc++.a", "libgcc.a"} <= set(package_of)
     assert "Boost Software License" in (folder / f"{package_of['version.hpp']}.copyright").read_text()
+    assert "@codemirror/view" in (folder / "web-ui.copyright").read_text()
     for package in set(package_of.values()):
         assert re.search("copyright|licen[sc]e", (folder / f"{package}.copyright").read_text(errors="replace"), re.I), package
 
