@@ -11,7 +11,7 @@
 #include "actors/raft_peer/raft_peer_actor.hpp"
 #include "actors/raft_peer/snapshot_mover_actor.hpp"
 #include "actors/raft_peer/state_machine_actor.hpp"
-#include "actors/runtime/own_thread.hpp"
+#include "actors/runtime/pooled_actor.hpp"
 
 namespace troupe::actors::raft {
 
@@ -37,13 +37,6 @@ messages::result<raft_storage> open_raft_storage(const storage::data_directory& 
   return raft_storage{std::move(*log), std::move(*machine)};
 }
 
-raft_threads::raft_threads(caf::actor_system& system)
-    : peer(system), log_writer(system), state_machine(system) {
-  peer.start();
-  log_writer.start();
-  state_machine.start();
-}
-
 messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_group_needs needs) {
   if (auto valid = needs.options.validate(); !valid)
     return valid.error();
@@ -56,7 +49,7 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
   raft_group group;
   auto& threads = *needs.threads;
   group.log_writer = spawn_on<log_writer_actor, log_writer_state>(
-      system, threads.log_writer, [log = needs.storage.log, rules = needs.rules](auto* self) {
+      system, threads, [log = needs.storage.log, rules = needs.rules](auto* self) {
         return log_writer(self, log, rules);
       });
   const auto awaited = std::make_shared<awaited_results>();
@@ -77,8 +70,7 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
                                           .lines = timeline_lines(told_before(needs.storage)),
                                           .checks = checks};
   const auto machine_actor = spawn_on<installing_state_machine_actor, state_machine_state>(
-      system, threads.state_machine,
-      [machine_needs](auto* self) { return state_machine(self, machine_needs); });
+      system, threads, [machine_needs](auto* self) { return state_machine(self, machine_needs); });
   group.state_machine = machine_actor;
   auto peer_needs = std::make_shared<raft_peer_needs>(raft_peer_needs{
       .options = std::move(needs.options),
@@ -101,7 +93,7 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
       .replay_target = replay_target,
   });
   group.peer = spawn_on<raft_servers_actor, raft_peer_state>(
-      system, threads.peer,
+      system, threads,
       [peer_needs = std::move(peer_needs)](auto* self) { return raft_peer(self, peer_needs); });
   return group;
 }

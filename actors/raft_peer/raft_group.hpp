@@ -10,7 +10,7 @@
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/raft_options.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
-#include "actors/runtime/actor_thread.hpp"
+#include "actors/runtime/handoff_pool.hpp"
 #include "actors/runtime/key_watchers.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "storage/data_dir/cluster_identity.hpp"
@@ -32,14 +32,10 @@ struct raft_storage {
 messages::result<raft_storage> open_raft_storage(
     const storage::data_directory& directory, const storage::state_machine_options& options = {});
 
-// One for each actor that waits for the disk or must not wait. To be stopped once these have ended,
-// and before the actor system.
-struct raft_threads {
-  explicit raft_threads(caf::actor_system& system);
-
-  actor_thread peer;
-  actor_thread log_writer;
-  actor_thread state_machine;
+// The threads of the write path: raft_peer, log_writer, state_machine, and the session keeper that
+// locks pass first.
+struct raft_threads : handoff_pool {
+  explicit raft_threads(caf::actor_system& system) : handoff_pool(system, 4) {}
 };
 
 struct raft_group_needs {

@@ -197,7 +197,7 @@ struct raft_peer_state {
   time_point contact_due_{};  // when it is measured next
 };
 
-// To be spawned on a thread of its own.
+// To be spawned on the raft_threads.
 raft_servers_actor::behavior_type raft_peer(raft_peer_state::pointer self,
                                             const std::shared_ptr<raft_peer_needs>& needs);
 

@@ -5,7 +5,6 @@
 
 #include <caf/actor_system.hpp>
 #include <caf/resumable.hpp>
-#include <caf/scheduler/abstract_coordinator.hpp>
 
 namespace troupe::actors {
 
@@ -15,10 +14,6 @@ namespace {
 constexpr std::size_t messages_a_turn = 64;
 
 }  // namespace
-
-void actor_queue::pool_gate::exec_later(caf::resumable* actor) {
-  system().scheduler().enqueue(actor);
-}
 
 actor_queue::~actor_queue() {
   for (auto* const actor : turn_) {

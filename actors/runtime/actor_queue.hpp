@@ -5,8 +5,9 @@
 #include <mutex>
 #include <vector>
 
-#include <caf/execution_unit.hpp>
 #include <caf/fwd.hpp>
+
+#include "actors/runtime/pool_gate.hpp"
 
 namespace troupe::actors {
 
@@ -26,14 +27,6 @@ class actor_queue {
 
  private:
   bool take_turn();
-
-  // What the actors see as their host: an actor of CAF's pool that they wake goes to the pool, not
-  // to this thread.
-  class pool_gate : public caf::execution_unit {
-   public:
-    explicit pool_gate(caf::actor_system& system) : caf::execution_unit(&system) {}
-    void exec_later(caf::resumable* actor) override;
-  };
 
   pool_gate gate_;
   std::mutex guard_;

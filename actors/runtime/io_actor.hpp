@@ -29,7 +29,7 @@
 
 namespace troupe::actors {
 
-// Home: an actor_thread for one that has neither sockets nor timers.
+// Home: a handoff_pool for one that has neither sockets nor timers.
 template <class Handle, class Base = typename Handle::base, class Home = io_thread>
 class io_actor : public Base {
  public:

@@ -15,6 +15,7 @@
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/pooled_actor.hpp"
 #include "actors/session/requests.hpp"
 #include "actors/session/session_core.hpp"
 #include "actors/session/session_validation.hpp"
@@ -267,10 +268,14 @@ class session_keeper_state {
 }  // namespace
 
 session_keeper_actor spawn_session_keeper(caf::actor_system& system, session_keeper_needs needs) {
-  return system.spawn([needs = std::move(needs)](session_keeper_state::pointer self) mutable {
+  auto* const threads = needs.threads;
+  auto body = [needs = std::move(needs)](session_keeper_state::pointer self) mutable {
     exceptions_are_fatal(*self);
     return self->state.start(std::move(needs));
-  });
+  };
+  if (threads == nullptr)
+    return system.spawn(std::move(body));
+  return spawn_on<session_keeper_actor, session_keeper_state>(system, *threads, std::move(body));
 }
 
 }  // namespace troupe::actors::session

@@ -129,7 +129,8 @@ result<void> node::parts::start_servers_actors() {
                                                       .state_machine = raft.state_machine,
                                                       .new_id = random_uuid,
                                                       .ttl_min = config.session_ttl_min,
-                                                      .hold_timeout = config.rpc_hold_timeout});
+                                                      .hold_timeout = config.rpc_hold_timeout,
+                                                      .threads = raft_threads.get()});
   key_expirer =
       actors::expiry::spawn_key_expirer(*system, {.state = &storage.machine->state(),
                                                   .raft_peer = raft.peer,
