@@ -18,6 +18,7 @@
 #include "bench/datacenter_agents.hpp"
 #include "bench/kept_connection.hpp"
 #include "bench/load_client.hpp"
+#include "bench/usage.hpp"
 #include "bench/yardsticks.hpp"
 
 namespace troupe::bench {
@@ -133,10 +134,11 @@ void compare(const std::string& binary, double seconds) {
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
-  if (argc < 2) {
-    std::fprintf(stderr, "access_control AGENT [SECONDS]\n");
-    return 2;
-  }
+  troupe::bench::check_arguments(
+      argc, argv, "Pn",
+      "access_control AGENT [SECONDS]\n\n"
+      "The cost of ACLs for a KV read, at a server and through a client agent.\n"
+      "SECONDS: of each load (default: 3).");
   troupe::bench::compare(argv[1], argc > 2 ? std::atof(argv[2]) : 3);
   return 0;
 }

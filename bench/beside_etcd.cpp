@@ -19,6 +19,7 @@
 #include "bench/etcd_servers.hpp"
 #include "bench/grpc_load.hpp"
 #include "bench/load_client.hpp"
+#include "bench/usage.hpp"
 #include "bench/yardsticks.hpp"
 
 namespace troupe::bench {
@@ -128,11 +129,12 @@ void run(const plan& what) {
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
+  troupe::bench::check_arguments(
+      argc, argv, "Pns",
+      "beside_etcd AGENT [SECONDS [ETCD]]\n\n"
+      "Durable writes and linearizable reads against etcd, with one server and with three.\n"
+      "SECONDS: of each load. ETCD: its binary (default: from PATH).");
   using namespace troupe::bench;
-  if (argc < 2) {
-    std::fprintf(stderr, "beside_etcd AGENT [SECONDS [ETCD]]\n");
-    return 2;
-  }
   const scratch_directory scratch;
   plan what{.agent = argv[1], .home = scratch.path()};
   if (argc > 2)

@@ -14,6 +14,7 @@
 
 #include "bench/datacenter_agents.hpp"
 #include "bench/load_client.hpp"
+#include "bench/usage.hpp"
 #include "bench/yardsticks.hpp"
 
 namespace troupe::bench {
@@ -128,9 +129,10 @@ int run(const std::string& binary, double seconds) {
 }  // namespace troupe::bench
 
 int main(int count, char** arguments) {
-  if (count < 2 || arguments[1][0] == '-') {
-    std::fprintf(stderr, "usage: between_datacenters AGENT [SECONDS]\n");
-    return 2;
-  }
+  troupe::bench::check_arguments(
+      count, arguments, "Pn",
+      "between_datacenters AGENT [SECONDS]\n\n"
+      "The cost of forwarding to another datacenter, and its failure and recovery.\n"
+      "SECONDS: of each load (default: 3).");
   return troupe::bench::run(arguments[1], count > 2 ? std::atof(arguments[2]) : 3);
 }

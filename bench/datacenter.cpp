@@ -19,6 +19,7 @@
 #include "bench/constant_server.hpp"
 #include "bench/datacenter_agents.hpp"
 #include "bench/load_client.hpp"
+#include "bench/usage.hpp"
 #include "bench/yardsticks.hpp"
 
 namespace troupe::bench {
@@ -163,11 +164,12 @@ void run(const plan& what) {
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
+  troupe::bench::check_arguments(
+      argc, argv, "Pnz",
+      "datacenter AGENT [SECONDS [MINUTES]]\n\n"
+      "Reads, writes, failover and bootstrap of three servers and a client agent.\n"
+      "SECONDS: of each load. MINUTES: of counting elections under load (default: 0.5).");
   using namespace troupe::bench;
-  if (argc < 2) {
-    std::fprintf(stderr, "datacenter AGENT [SECONDS [MINUTES]]\n");
-    return 2;
-  }
   const scratch_directory scratch;
   plan what{.binary = argv[1], .home = scratch.path()};
   if (argc > 2)

@@ -18,6 +18,7 @@
 #include "bench/datacenter_agents.hpp"
 #include "bench/dns_load.hpp"
 #include "bench/load_client.hpp"
+#include "bench/usage.hpp"
 #include "bench/yardsticks.hpp"
 
 namespace troupe::bench {
@@ -153,11 +154,11 @@ void run(const std::string& binary, const std::filesystem::path& home, int large
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
+  troupe::bench::check_arguments(argc, argv, "Pn",
+                                 "growth AGENT [LARGEST]\n\n"
+                                 "The cost of small queries as the state grows.\n"
+                                 "LARGEST: the most instances and keys (default: 1000000).");
   using namespace troupe::bench;
-  if (argc < 2 || access(argv[1], X_OK) != 0) {
-    std::fprintf(stderr, "growth AGENT [LARGEST]\n");
-    return 2;
-  }
   const scratch_directory scratch;
   run(argv[1], std::filesystem::absolute(scratch.path()),
       argc > 2 ? std::atoi(argv[2]) : 1'000'000);

@@ -26,6 +26,7 @@
 #include "actors/health_prober/check_core.hpp"
 #include "actors/health_prober/probes/probe.hpp"
 #include "actors/health_prober/probes/probe_environment.hpp"
+#include "bench/usage.hpp"
 
 namespace troupe::bench {
 namespace {
@@ -200,6 +201,11 @@ int measure(int checks, int seconds) {
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
+  troupe::bench::check_arguments(
+      argc, argv, "nn",
+      "health_checks [CHECKS [SECONDS]]\n\n"
+      "The CPU time of HTTP checks at 10 s intervals, and how evenly they start.\n"
+      "Defaults: 10000 checks, 20 s.");
   const int checks = argc > 1 ? std::atoi(argv[1]) : 10'000;
   const int seconds = argc > 2 ? std::atoi(argv[2]) : 20;
   return troupe::bench::measure(std::max(checks, 1), std::max(seconds, 1));

@@ -19,6 +19,7 @@
 #include "bench/dns_load.hpp"
 #include "bench/kept_connection.hpp"
 #include "bench/load_client.hpp"
+#include "bench/usage.hpp"
 #include "bench/watchers.hpp"
 #include "bench/yardsticks.hpp"
 
@@ -181,10 +182,15 @@ void run(const std::string& binary, const std::filesystem::path& home, int insta
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
+  troupe::bench::check_arguments(
+      argc, argv, "Ppn",
+      "many AGENT [BEFORE [INSTANCES]]\n\n"
+      "10,000 watchers of one result, and a large catalog.\n"
+      "BEFORE: another build to compare with. INSTANCES: in the catalog (default: 170000).");
   using namespace troupe::bench;
   rlimit files{};
   getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
   setrlimit(RLIMIT_NOFILE, &files);
-  return compare_builds(argc, argv, "many AGENT [BEFORE [INSTANCES]]", 170'000, run);
+  return compare_builds(argc, argv, 170'000, run);
 }

@@ -17,6 +17,7 @@
 #include "bench/constant_server.hpp"
 #include "bench/datacenter_agents.hpp"
 #include "bench/load_client.hpp"
+#include "bench/usage.hpp"
 #include "bench/yardsticks.hpp"
 
 namespace troupe::bench {
@@ -82,11 +83,12 @@ void compare_reads(const std::string& binary, const fs::path& data, double secon
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
+  troupe::bench::check_arguments(
+      argc, argv, "Pn",
+      "one_server AGENT [SECONDS]\n\n"
+      "KV reads, writes, startup and memory of one server, against baselines.\n"
+      "SECONDS: of each load (default: 5).");
   using namespace troupe::bench;
-  if (argc < 2) {
-    std::fprintf(stderr, "one_server AGENT [SECONDS]\n");
-    return 2;
-  }
   const std::string binary = argv[1];
   const double seconds = argc > 2 ? std::atof(argv[2]) : 5;
   const scratch_directory scratch;

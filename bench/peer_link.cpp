@@ -21,6 +21,7 @@
 #include "actors/kv_shard/requests.hpp"
 #include "bench/child_process.hpp"
 #include "bench/link_node.hpp"
+#include "bench/usage.hpp"
 
 namespace troupe::bench {
 namespace {
@@ -121,6 +122,11 @@ void measure(link_node& here, const char* what, const caf::actor& target, std::s
 }  // namespace troupe::bench
 
 int main(int count, char** words) {
+  troupe::bench::check_arguments(
+      count, words, "n",
+      "peer_link [SECONDS]\n\n"
+      "Rate and latency of RPC requests, against requests within one process.\n"
+      "SECONDS: of each load (default: 3).");
   using namespace troupe::bench;
   const std::chrono::seconds time{count > 1 ? std::atoi(words[1]) : 3};
   int tell[2];

@@ -26,6 +26,7 @@
 #include "bench/datacenter_agents.hpp"
 #include "bench/link_node.hpp"
 #include "bench/load_client.hpp"
+#include "bench/usage.hpp"
 #include "bench/yardsticks.hpp"
 
 namespace troupe::bench {
@@ -207,6 +208,11 @@ void run(const std::string& binary, const std::filesystem::path& home, int agent
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
+  troupe::bench::check_arguments(
+      argc, argv, "Ppn",
+      "returning_agents AGENT [BEFORE [AGENTS]]\n\n"
+      "Anti-entropy of many agents that return at once after a partition.\n"
+      "BEFORE: another build to compare with. AGENTS: how many (default: 10000).");
   using namespace troupe::bench;
-  return compare_builds(argc, argv, "returning_agents AGENT [BEFORE [AGENTS]]", 10'000, run);
+  return compare_builds(argc, argv, 10'000, run);
 }

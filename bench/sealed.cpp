@@ -23,6 +23,7 @@
 #include "bench/child_process.hpp"
 #include "bench/datacenter_agents.hpp"
 #include "bench/load_client.hpp"
+#include "bench/usage.hpp"
 #include "bench/yardsticks.hpp"
 #include "messages/ca/issue.hpp"
 
@@ -188,11 +189,12 @@ void compare_links(const std::string& binary, const std::filesystem::path& home,
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
+  troupe::bench::check_arguments(
+      argc, argv, "Pn",
+      "sealed AGENT [SECONDS]\n\n"
+      "The cost of TLS for HTTP requests, new connections and replication.\n"
+      "SECONDS: of each load (default: 3).");
   using namespace troupe::bench;
-  if (argc < 2) {
-    std::fprintf(stderr, "sealed AGENT [SECONDS]\n");
-    return 2;
-  }
   const double seconds = argc > 2 ? std::atof(argv[2]) : 3;
   const scratch_directory scratch;
   const auto home = std::filesystem::absolute(scratch.path());

@@ -14,6 +14,7 @@
 #include "bench/datacenter_agents.hpp"
 #include "bench/kept_connection.hpp"
 #include "bench/load_client.hpp"
+#include "bench/usage.hpp"
 #include "bench/yardsticks.hpp"
 
 namespace troupe::bench {
@@ -70,10 +71,10 @@ void compare(const std::string& binary, double seconds) {
 }  // namespace troupe::bench
 
 int main(int argc, char** argv) {
-  if (argc < 2) {
-    std::fprintf(stderr, "state_checks AGENT [SECONDS]\n");
-    return 2;
-  }
+  troupe::bench::check_arguments(argc, argv, "Pn",
+                                 "state_checks AGENT [SECONDS]\n\n"
+                                 "What comparing state hashes costs the writes of three servers.\n"
+                                 "SECONDS: of each load (default: 15).");
   troupe::bench::compare(argv[1], argc > 2 ? std::atof(argv[2]) : 15);
   return 0;
 }

@@ -92,21 +92,11 @@ load_report synced_writes(const fs::path& directory, double seconds) {
   return report;
 }
 
-int compare_builds(int argc, char** argv, const char* usage, int number,
+int compare_builds(int argc, char** argv, int number,
                    const std::function<void(const std::string& agent,
                                             const std::filesystem::path& home, int number)>& run) {
   if (argc > 3)
     number = std::atoi(argv[3]);
-  if (argc < 2 || argc > 4 || number < 1) {
-    std::fprintf(stderr, "%s\n", usage);
-    return 2;
-  }
-  for (int i = 1; i < std::min(argc, 3); ++i) {
-    if (access(argv[i], X_OK) != 0) {
-      std::perror(argv[i]);
-      return 2;
-    }
-  }
   const scratch_directory scratch;
   const auto home = fs::absolute(scratch.path());
   if (argc > 2)

@@ -51,7 +51,7 @@ load_report synced_writes(const std::filesystem::path& directory, double seconds
 
 // What main() does of `PROGRAM AGENT [BEFORE [NUMBER]]`: runs the other build first, each with a
 // place for its data.
-int compare_builds(int argc, char** argv, const char* usage, int number,
+int compare_builds(int argc, char** argv, int number,
                    const std::function<void(const std::string& agent,
                                             const std::filesystem::path& home, int number)>& run);
 
