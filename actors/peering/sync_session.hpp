@@ -34,6 +34,8 @@ class sync_session {
   virtual void receive(std::string_view message) = 0;
   // The age of the oldest exported change that the peer has not committed; zero if there is none.
   virtual std::chrono::milliseconds lag() const = 0;
+  // What either side exports but does not send, and why; empty if there is nothing.
+  virtual std::string problem() const { return {}; }
 };
 
 using sync_factory =

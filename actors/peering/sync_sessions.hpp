@@ -24,8 +24,8 @@ struct sync_needs {
   std::string datacenter;
 };
 
-// May be called on any thread. The factory and its sessions are used on `home` only. Each session
-// has an actor, which exits when the session is destroyed: destroy all before `home` stops.
+// May be called on any thread. The factory and its sessions are used on `home` only. They share
+// an actor, which exits with the last session: destroy all before `home` stops.
 // The factory's Peering needs `id`, `name` and `peer`.
 sync_factory make_sync_factory(caf::actor_system& system, sync_needs needs);
 

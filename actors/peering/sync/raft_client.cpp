@@ -1,0 +1,96 @@
+#include "actors/peering/sync/raft_client.hpp"
+
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+#include <caf/actor_system.hpp>
+#include <caf/send.hpp>
+
+#include "actors/rpc/writes.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/own_request.hpp"
+
+namespace troupe::actors::peering {
+
+using change_subscriber = caf::typed_actor<caf::reacts_to<m::ChangeSet>>;
+
+class raft_client::actor final : public io_actor<change_subscriber> {
+ public:
+  actor(caf::actor_config& config, io_thread& thread, raft_peer_actor raft_peer,
+        change_handler on_change)
+      : io_actor(config, thread),
+        raft_peer_(std::move(raft_peer)),
+        on_change_(std::move(on_change)) {}
+
+  behavior_type make_behavior() override {
+    return {
+        // From the state machine.
+        [this](const m::ChangeSet& change) {
+          if (is_open_)
+            on_change_(change);
+        },
+    };
+  }
+
+  void on_exit() override { close(); }
+
+  void close() {
+    is_open_ = false;
+    raft_peer_ = nullptr;
+  }
+
+  // The raft_peer answers every proposal, at the latest when it steps down.
+  void propose(m::Propose proposal, commit_handler on_commit) {
+    if (!is_open_)
+      return;
+    const auto finish = [this, on_commit = std::move(on_commit)](const m::result<void>& outcome) {
+      if (is_open_)
+        on_commit(outcome);
+    };
+    request(raft_peer_, caf::infinite, std::move(proposal))
+        .then(
+            [finish](const m::CommandResult& applied) {
+              if (applied.error().empty())
+                finish({});
+              else
+                finish(m::failure{m::errc::failed, applied.error()});
+            },
+            [finish](const caf::error& why) { finish(from_caf(why)); });
+  }
+
+ private:
+  raft_peer_actor raft_peer_;
+  change_handler on_change_;
+  bool is_open_ = true;
+};
+
+raft_client::raft_client(caf::actor_system& system, const sync_needs& needs,
+                         change_handler on_change)
+    : followers_(needs.catalog_followers),
+      // Hidden: the system must not wait for it if its thread stops before it has exited.
+      handle_(caf::actor_cast<caf::actor>(system.spawn<actor, caf::hidden>(
+          std::ref(*needs.home), needs.raft_peer, std::move(on_change)))),
+      actor_(static_cast<actor*>(caf::actor_cast<caf::abstract_actor*>(handle_))) {
+  followers_->add_reader();
+  // It is in the state machine's mailbox before any entry that is proposed from here on.
+  actor_->send(needs.state_machine, m::SubscribeToChanges());
+}
+
+raft_client::~raft_client() {
+  followers_->remove_reader();
+  actor_->close();
+  caf::anon_send_exit(handle_, caf::exit_reason::user_shutdown);
+}
+
+void raft_client::propose_import(const std::string& peering_id, m::ImportChanges changes,
+                                 commit_handler on_commit) {
+  auto proposal = as_this_node<m::Propose>();
+  auto& write = *proposal.mutable_command()->mutable_peering();
+  write.set_verb(m::PeeringWrite::IMPORT);
+  write.mutable_peering()->set_id(peering_id);
+  *write.mutable_changes() = std::move(changes);
+  actor_->propose(std::move(proposal), std::move(on_commit));
+}
+
+}  // namespace troupe::actors::peering
