@@ -2,12 +2,14 @@
 #include <atomic>
 #include <csignal>
 #include <cstdio>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "bench/gossip_scale/live/live_command.hpp"
 #include "bench/gossip_scale/paper_command.hpp"
 #include "bench/gossip_scale/simulate_command.hpp"
+#include "bench/gossip_scale/tune/tune_command.hpp"
 
 namespace {
 
@@ -19,23 +21,34 @@ void on_interrupt(int signal) {
   std::signal(signal, SIG_DFL);
 }
 
+bool is_help_flag(const std::string& word) {
+  return word == "-h" || word == "-help" || word == "--help";
+}
+
+using command = int (*)(const std::vector<std::string>&, const std::atomic<bool>&);
+const std::map<std::string, command> commands = {
+    {"tune", troupe::gossip_scale::tune_command},
+    {"simulate", troupe::gossip_scale::simulate_command},
+    {"paper", troupe::gossip_scale::paper_command},
+    {"live", troupe::gossip_scale::live_command}};
+
 }  // namespace
 
 int main(int argc, char** argv) {
   std::signal(SIGINT, on_interrupt);
   std::signal(SIGTERM, on_interrupt);
   const std::vector<std::string> args(argv + 1, argv + argc);
-  if (!args.empty() && args.front() == "simulate")
-    return troupe::gossip_scale::simulate_command({args.begin() + 1, args.end()}, stop);
-  if (!args.empty() && args.front() == "paper")
-    return troupe::gossip_scale::paper_command({args.begin() + 1, args.end()}, stop);
-  if (!args.empty() && args.front() == "live")
-    return troupe::gossip_scale::live_command({args.begin() + 1, args.end()}, stop);
-  std::fprintf(stderr,
-               "usage: gossip_scale simulate|paper|live [options]\n"
+  const bool wants_help = !args.empty() && args.size() <= 2 && is_help_flag(args.back());
+  if (const auto found = commands.find(args.empty() ? "" : args.front()); found != commands.end()) {
+    const int status = found->second({args.begin() + 1, args.end()}, stop);
+    return wants_help ? 0 : status;
+  }
+  std::fprintf(wants_help ? stdout : stderr,
+               "usage: gossip_scale tune|simulate|paper|live [options]\n"
+               "  tune      find gossip_lan or gossip_wan settings for a pool\n"
                "  simulate  run one scenario in virtual time\n"
                "  paper     repeat the Lifeguard paper's experiments\n"
                "  live      run real members over UDP and TCP\n"
                "Run gossip_scale COMMAND -help for the options.\n");
-  return 2;
+  return wants_help ? 0 : 2;
 }

@@ -37,6 +37,11 @@ class network_model {
   // One way only.
   void cut(member_number from, member_number to) { cut_.insert(pair_of(from, to)); }
   void mend(member_number from, member_number to) { cut_.erase(pair_of(from, to)); }
+  // Isolated members reach each other, and nobody else.
+  void isolate(member_number member) {
+    faults_[member.value].is_isolated = true;
+    any_isolated_ = true;
+  }
 
   // -- journeys ----------------------------------------------------------------
 
@@ -51,12 +56,15 @@ class network_model {
   struct member_faults {
     double loss_in = 0;
     double loss_out = 0;
+    bool is_isolated = false;
   };
 
   static std::uint64_t pair_of(member_number from, member_number to) {
     return std::uint64_t{from.value} << 32 | to.value;
   }
   bool is_cut(member_number from, member_number to) const {
+    if (any_isolated_ && faults_[from.value].is_isolated != faults_[to.value].is_isolated)
+      return true;
     return !cut_.empty() && cut_.contains(pair_of(from, to));
   }
   double loss_between(member_number from, member_number to) const;
@@ -65,6 +73,7 @@ class network_model {
   network_options options_;
   std::vector<member_faults> faults_;
   bool members_lose_ = false;  // some fault is set
+  bool any_isolated_ = false;
   std::unordered_set<std::uint64_t> cut_;
 };
 

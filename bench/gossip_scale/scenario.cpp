@@ -47,6 +47,8 @@ class experiment {
     strike();
     if (plan_.anomalies.members > 0)
       run_anomalies(stop);
+    else if (plan_.ends_when_detected)
+      advance_until_detected(stop);
     else
       advance(plan_.quiesce + plan_.duration, stop);
     conclude();
@@ -80,6 +82,8 @@ class experiment {
     if (!struck_[about] && !gone_[about]) {
       ++found_.false_positives;
       found_.false_positives_at_healthy += !struck_[seen.observer.value];
+      if (!struck_[seen.observer.value])
+        wrongly_failed_.insert(about);
       return;
     }
     auto& known = told_[about];
@@ -176,12 +180,21 @@ class experiment {
     for (std::uint32_t i = 0; i < plan_.lossy_members; ++i, ++next) {
       struck_[*next] = true;
       faulty_.push_back({*next});
-      world_.network().set_member_loss({*next}, plan_.lossy_inbound, 0);
+      world_.network().set_member_loss({*next}, plan_.lossy_inbound, plan_.lossy_outbound);
     }
     for (std::uint32_t i = 0; i < plan_.flip_flop_members; ++i, ++next) {
       struck_[*next] = true;
       faulty_.push_back({*next});
       flip_flop_.push_back({*next});
+    }
+    for (std::uint32_t i = 0; i < plan_.flapping_members; ++i, ++next) {
+      struck_[*next] = true;
+      faulty_.push_back({*next});
+      flap({*next}, true);
+    }
+    for (std::uint32_t i = 0; i < plan_.rack_members; ++i, ++next) {
+      struck_[*next] = true;
+      world_.network().isolate({*next});
     }
     for (std::uint32_t i = 0; i < plan_.slow_members; ++i, ++next) {
       struck_[*next] = true;
@@ -211,6 +224,12 @@ class experiment {
     for (const auto each : flip_flop_)
       world_.network().set_member_loss(each, is_deaf ? 1 : 0, 0);
     world_.at(world_.elapsed() + plan_.flip_flop_period, [this, is_deaf] { flip(!is_deaf); });
+  }
+
+  void flap(member_number member, bool is_down) {
+    world_.network().set_member_loss(member, is_down ? 1 : 0, is_down ? 1 : 0);
+    world_.at(world_.elapsed() + plan_.flapping_period,
+              [this, member, is_down] { flap(member, !is_down); });
   }
 
   // Those to whom something else is done, and the first one, by which all come back, are spared.
@@ -243,6 +262,14 @@ class experiment {
       if (world_.elapsed() < end)
         advance(world_.elapsed() + plan_.anomalies.interval, stop);
     } while (world_.elapsed() < end && !stop);
+  }
+
+  void advance_until_detected(const std::atomic<bool>& stop) {
+    const auto failed = plan_.crashes + plan_.rack_members;
+    const auto is_known = [&](const told& one) { return one.healthy >= plan_.members - failed; };
+    while (world_.elapsed() < plan_.quiesce + plan_.duration && !stop &&
+           std::ranges::count_if(told_, is_known) < failed)
+      advance(world_.elapsed() + plan_.settings.probe_interval, stop);
   }
 
   void settle(nanoseconds end, const std::atomic<bool>& stop) {
@@ -284,6 +311,10 @@ class experiment {
       if (is_known)
         found_.full_dissemination_s.push_back(told_[i].last_s);
     }
+    for (const auto each : faulty_)
+      found_.failures_per_faulty.push_back(static_cast<double>(told_[each.value].healthy) /
+                                           (plan_.members - unwell));
+    found_.wrongly_failed = wrongly_failed_.size();
     found_.wrong_beliefs = wrong_beliefs();
     found_.distinct_view_sizes = view_sizes_.size();
     found_.virtual_s = seconds(world_.elapsed());
@@ -322,6 +353,7 @@ class experiment {
   nanoseconds struck_at_{0};
   std::uint64_t joins_seen_ = 0;
   std::set<std::uint32_t> view_sizes_;
+  std::set<std::uint32_t> wrongly_failed_;
   std::uint64_t samples_ = 0;
   std::uint64_t packets_seen_ = 0;
 };
@@ -336,6 +368,8 @@ void figures::add(const figures& other) {
   undetected += other.undetected;
   false_positives += other.false_positives;
   false_positives_at_healthy += other.false_positives_at_healthy;
+  wrongly_failed += other.wrongly_failed;
+  append(failures_per_faulty, other.failures_per_faulty);
   suspicions += other.suspicions;
   wrong_beliefs += other.wrong_beliefs;
   append(faulty_out, other.faulty_out);

@@ -32,12 +32,19 @@ struct scenario {
   nanoseconds handling_time{0};                      // a member's, for each packet it receives
   nanoseconds quiesce = std::chrono::seconds{15};    // before anything is done
   nanoseconds duration = std::chrono::seconds{120};  // from then on
+  bool ends_when_detected = false;  // once every crash and rack member is known to all
   anomaly_plan anomalies;
   std::uint32_t crashes = 0;  // all at once
   std::uint32_t leaves = 0;
-  // So many members lose this part of what they receive.
+  // So many members lose these parts of what they receive and send.
   std::uint32_t lossy_members = 0;
   double lossy_inbound = 0;
+  double lossy_outbound = 0;
+  // So many members lose their uplink together. They keep running, and reach each other.
+  std::uint32_t rack_members = 0;
+  // So many members have a link that is down for a period, then up for one, and so on.
+  std::uint32_t flapping_members = 0;
+  nanoseconds flapping_period = std::chrono::seconds{20};
   // So many members hear nothing for a period, then all for one, and so on.
   std::uint32_t flip_flop_members = 0;
   nanoseconds flip_flop_period = std::chrono::seconds{20};
@@ -64,6 +71,9 @@ struct figures {
       0;  // crashes and single anomalies that nobody, or not everybody, noticed
   std::uint64_t false_positives = 0;  // failures announced of members to whom nothing was done
   std::uint64_t false_positives_at_healthy = 0;  // those announced by such members
+  std::uint64_t wrongly_failed = 0;  // healthy members that a healthy one declared failed
+  // Per pair of a healthy member and a lossy or flapping one: how often it was declared failed.
+  std::vector<double> failures_per_faulty;
   std::uint64_t suspicions = 0;
   std::uint64_t wrong_beliefs =
       0;  // pairs of running members, one not alive to the other, at the end
@@ -75,7 +85,7 @@ struct figures {
   // packets that a member sent in the second before.
   std::vector<std::pair<double, double>> whole_views;
   std::vector<std::pair<double, double>> packets_a_second;
-  // Over time, of the pairs of a healthy member and a faulty one (lossy, flip-flop): those in which
+  // Over time, of the pairs of a healthy member and a faulty one (lossy, flapping): those in which
   // the faulty one is out, in percent. Samples of all runs.
   std::vector<std::pair<double, double>> faulty_out;
   double virtual_s = 0;

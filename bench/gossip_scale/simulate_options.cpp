@@ -8,6 +8,7 @@
 
 #include "bench/gossip_scale/detector_options.hpp"
 #include "bench/gossip_scale/named_settings.hpp"
+#include "bench/gossip_scale/number_flag.hpp"
 #include "bench/gossip_scale/paper_plan.hpp"
 #include "messages/go_compat/go_flags.hpp"
 
@@ -25,6 +26,7 @@ struct raw_options {
   std::string settings = "lan";
   std::string loss = "0";
   std::string lossy_inbound = "0.8";
+  std::string lossy_outbound = "0";
   std::string members = "128";
   std::uint64_t crashes = 0;
   std::uint64_t leaves = 0;
@@ -32,6 +34,8 @@ struct raw_options {
   std::uint64_t lossy = 0;
   std::uint64_t flip_flop = 0;
   std::uint64_t one_way = 0;
+  std::uint64_t rack = 0;
+  std::uint64_t flapping = 0;
   std::uint64_t slow = 0;
   bool stopped = false;
   bool as_agents = false;
@@ -68,8 +72,12 @@ void declare_runs(messages::go_flags& flags, raw_options& raw, simulate_options&
       .add("anomaly-interval", &raw.anomaly_interval,
            "time between anomalies (the paper's I); 0s: a single anomaly")
       .add("stopped", &raw.stopped, "anomalies pause the whole process, timers included")
-      .add("lossy", &raw.lossy, "members with inbound packet loss")
+      .add("lossy", &raw.lossy, "members with packet loss, by default one-way")
       .add("lossy-inbound", &raw.lossy_inbound, "their inbound loss, 0 to 1 (0.8)")
+      .add("lossy-outbound", &raw.lossy_outbound, "their outbound loss, 0 to 1")
+      .add("rack", &raw.rack, "members that lose their uplink together, and still reach each other")
+      .add("flapping", &raw.flapping, "members whose link is down in every other period")
+      .add("flapping-period", &made.what.flapping_period, "length of that period")
       .add("flip-flop", &raw.flip_flop, "members that receive nothing in every other period")
       .add("flip-flop-period", &made.what.flip_flop_period, "length of that period (20s)")
       .add("one-way-links", &raw.one_way,
@@ -88,16 +96,6 @@ void declare_runs(messages::go_flags& flags, raw_options& raw, simulate_options&
       .add("csv", &made.csv_file, "write one CSV row per run to this file")
       .add("plot", &made.plot_folder, "write plots (SVG) into this directory")
       .add("json", &made.json_file, "write one JSON object per run to this file");
-}
-
-result<double> number_of(const char* flag, const std::string& text, double min, double max) {
-  double value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  // Written so that a NaN is refused.
-  if (error != std::errc{} || end != text.data() + text.size() || !(value >= min && value <= max))
-    return failure{errc::bad_request, "-" + std::string{flag} + " must be a number from " +
-                                          std::to_string(min) + " to " + std::to_string(max)};
-  return value;
 }
 
 result<swim_settings> settings_of(const std::string& name, const detector_options& detector) {
@@ -139,8 +137,8 @@ result<void> fill_scenario(const raw_options& raw, simulate_options& made) {
   made.sizes = std::move(*sizes);
   const std::uint64_t fewest = std::ranges::min(made.sizes);
   std::uint64_t struck = 0;
-  for (const auto part :
-       {raw.crashes, raw.leaves, raw.anomalies, raw.lossy, raw.flip_flop, raw.slow}) {
+  for (const auto part : {raw.crashes, raw.leaves, raw.anomalies, raw.lossy, raw.flip_flop,
+                          raw.slow, raw.rack, raw.flapping}) {
     if (part >= fewest || (struck += part) >= fewest)
       return failure{errc::bad_request,
                      "the faults must leave at least one healthy member; raise -members"};
@@ -151,13 +149,15 @@ result<void> fill_scenario(const raw_options& raw, simulate_options& made) {
     return failure{errc::bad_request, "-slow requires -slow-handling"};
   if (raw.flip_flop > 0 && what.flip_flop_period < std::chrono::milliseconds{1})
     return failure{errc::bad_request, "-flip-flop-period must be at least 1ms"};
+  if (what.flapping_period < std::chrono::milliseconds{1})
+    return failure{errc::bad_request, "-flapping-period must be at least 1ms"};
   if (what.churn_interval > nanoseconds{0} && what.churn_interval < std::chrono::milliseconds{1})
     return failure{errc::bad_request, "-churn must be 0s or at least 1ms"};
   constexpr auto time_max = std::chrono::hours{24 * 365};
   for (const auto time :
        {what.quiesce, what.duration, what.network.latency_min, what.network.latency_tail,
         raw.anomaly_interval, raw.anomaly_length, what.flip_flop_period, what.join_time,
-        what.slow_handling_time, what.handling_time, what.churn_interval})
+        what.slow_handling_time, what.handling_time, what.churn_interval, what.flapping_period})
     if (time < nanoseconds{0} || time > time_max)
       return failure{errc::bad_request, "durations must be from 0s to one year"};
   if (raw.anomalies > 0 && raw.anomaly_length + raw.anomaly_interval <= nanoseconds{0})
@@ -168,6 +168,12 @@ result<void> fill_scenario(const raw_options& raw, simulate_options& made) {
   const auto lossy_inbound = number_of("lossy-inbound", raw.lossy_inbound, 0, 1);
   if (!lossy_inbound)
     return lossy_inbound.error();
+  const auto lossy_outbound = number_of("lossy-outbound", raw.lossy_outbound, 0, 1);
+  if (!lossy_outbound)
+    return lossy_outbound.error();
+  what.lossy_outbound = *lossy_outbound;
+  what.rack_members = static_cast<std::uint32_t>(raw.rack);
+  what.flapping_members = static_cast<std::uint32_t>(raw.flapping);
   what.members = made.sizes.front();
   if (raw.as_agents)
     what.as_agents = agent_release::today;

@@ -66,6 +66,9 @@ void print_one(const simulate_options& options, const pool_report& of) {
         fmt::format("{:.2f} / {:.2f} / {:.2f} / {:.2f} %", sum.faulty_out_in_quarter(0),
                     sum.faulty_out_in_quarter(1), sum.faulty_out_in_quarter(2),
                     sum.faulty_out_in_quarter(3)));
+  if (!sum.failures_per_faulty.empty())
+    row("times that each was declared failed, median",
+        fmt::format("{:.1f}", percentile(sum.failures_per_faulty, 50)));
   if (what.bootstrap)
     row("convergence; distinct view sizes",
         sum.whole_views_s < 0

@@ -187,6 +187,19 @@ std::string line_plot(const std::string& title, const std::string& x_name,
   return framed(title, field::bottom + 50, body);
 }
 
+std::string scatter_plot(const std::string& title, const std::string& x_name,
+                         const std::string& y_name, const std::vector<curve>& groups, axis x_axis) {
+  const auto drawn = field_for(groups, x_axis);
+  std::string body = legend(groups) + axes(drawn, x_name, y_name);
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    for (const auto& [x, y] : groups[i].points)
+      body +=
+          fmt::format("<circle cx=\"{:.1f}\" cy=\"{:.1f}\" r=\"{}\" fill=\"{}\"/>\n", drawn.x_at(x),
+                      drawn.y_at(y), i < 2 ? 3 : 6, colors[i % std::size(colors)]);
+  }
+  return framed(title, field::bottom + 50, body);
+}
+
 curve distribution_of(const std::string& name, std::vector<double> values) {
   constexpr std::size_t points_max = 200;
   std::sort(values.begin(), values.end());

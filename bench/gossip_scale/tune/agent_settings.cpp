@@ -1,0 +1,110 @@
+#include "bench/gossip_scale/tune/agent_settings.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <system_error>
+
+#include <fmt/core.h>
+
+#include "actors/runtime/text_file.hpp"
+#include "messages/go_compat/go_duration.hpp"
+#include "messages/hcl/config_text.hpp"
+#include "messages/limits.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::gossip_scale {
+
+namespace {
+
+namespace fs = std::filesystem;
+using actors::gossip::swim::swim_settings;
+
+std::string extension_of(const fs::path& file) {
+  return messages::folded(file.extension().string());
+}
+
+messages::result<std::vector<fs::path>> files_at(const fs::path& path) {
+  std::error_code error;
+  if (!fs::is_directory(path, error))
+    return std::vector{path};
+  std::vector<fs::path> files;
+  for (fs::directory_iterator each(path, error); !error && each != fs::directory_iterator();
+       each.increment(error)) {
+    const auto extension = extension_of(each->path());
+    const bool is_editor_lock = each->path().filename().string().starts_with(".#");
+    std::error_code ignored;
+    if ((extension == ".hcl" || extension == ".json") && !is_editor_lock &&
+        !each->is_directory(ignored))
+      files.push_back(each->path());
+  }
+  if (error)
+    return messages::failure{messages::errc::io, path.string() + ": " + error.message()};
+  if (files.empty())
+    return messages::failure{messages::errc::io, path.string() + " has no .hcl or .json file"};
+  std::ranges::sort(files);
+  return files;
+}
+
+messages::result<void> merge_file(const fs::path& file, bool is_wan, messages::GossipConfig& into) {
+  const auto text =
+      actors::read_text_file(file.string(), {.bytes_max = messages::limits::config_file_bytes_max});
+  if (!text)
+    return text.error();
+  const auto config = messages::hcl::parse_config_text(
+      file.string(), *text, extension_of(file) == ".json", messages::hcl::skip_secret);
+  if (!config)
+    return config.error();
+  into.MergeFrom(is_wan ? config->gossip_wan() : config->gossip_lan());
+  return {};
+}
+
+// As in the agent, a value that is not positive is unset.
+void override_with(const messages::GossipConfig& given, swim_settings& settings) {
+  const auto take = [](auto value, auto& into) {
+    if (value > decltype(value){})
+      into = value;
+  };
+  take(std::chrono::nanoseconds(given.probe_interval()), settings.probe_interval);
+  take(std::chrono::nanoseconds(given.probe_timeout()), settings.probe_timeout);
+  take(std::chrono::nanoseconds(given.gossip_interval()), settings.gossip_interval);
+  take(given.suspicion_mult(), settings.suspicion_multiplier);
+  take(given.gossip_nodes(), settings.gossip_nodes);
+  take(given.retransmit_mult(), settings.retransmit_multiplier);
+  settings.probe_timeout = std::min(settings.probe_timeout, settings.probe_interval);
+}
+
+}  // namespace
+
+messages::result<swim_settings> read_agent_settings(const std::vector<std::string>& paths,
+                                                    bool is_wan) {
+  messages::GossipConfig given;
+  for (const auto& path : paths) {
+    const auto files = files_at(path);
+    if (!files)
+      return files.error();
+    for (const auto& file : *files) {
+      if (auto merged = merge_file(file, is_wan, given); !merged)
+        return merged.error();
+    }
+  }
+  auto settings = is_wan ? swim_settings::wan() : swim_settings::lan();
+  override_with(given, settings);
+  if (auto valid = validate(settings); !valid)
+    return valid.error();
+  return settings;
+}
+
+std::string settings_block(const swim_settings& settings, bool is_wan) {
+  return fmt::format(
+      "gossip_{} {{\n  probe_interval  = \"{}\"\n  probe_timeout   = \"{}\"\n"
+      "  suspicion_mult  = {}\n  gossip_interval = \"{}\"\n  gossip_nodes    = {}\n"
+      "  retransmit_mult = {}\n}}\n",
+      is_wan ? "wan" : "lan", messages::to_go_duration(settings.probe_interval),
+      messages::to_go_duration(settings.probe_timeout),
+      static_cast<int>(settings.suspicion_multiplier),
+      messages::to_go_duration(settings.gossip_interval), settings.gossip_nodes,
+      settings.retransmit_multiplier);
+}
+
+}  // namespace troupe::gossip_scale

@@ -1,0 +1,19 @@
+// The failure detector's settings as an agent's configuration has them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "actors/gossip_member/swim/swim_settings.hpp"
+#include "messages/result.hpp"
+
+namespace troupe::gossip_scale {
+
+// The defaults of the pool, overridden by these files and directories in order.
+messages::result<actors::gossip::swim::swim_settings> read_agent_settings(
+    const std::vector<std::string>& paths, bool is_wan);
+
+// The gossip_lan or gossip_wan block, in HCL.
+std::string settings_block(const actors::gossip::swim::swim_settings& settings, bool is_wan);
+
+}  // namespace troupe::gossip_scale

@@ -1,0 +1,33 @@
+// The operator's question to `gossip_scale tune`.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "actors/gossip_member/swim/swim_settings.hpp"
+#include "messages/result.hpp"
+
+namespace troupe::gossip_scale {
+
+struct tune_options {
+  std::uint32_t members = 0;
+  bool is_wan = false;
+  double loss = 0;
+  std::chrono::nanoseconds round_trip{0};
+  double pauses_per_day = 0;  // of each member
+  std::chrono::nanoseconds pause_mean = std::chrono::seconds{1};
+  double false_positives_per_day = 0;      // tolerated, in the whole pool
+  std::uint64_t bytes_per_second_max = 0;  // of each member; 0: no limit
+  actors::gossip::swim::swim_settings current;
+  std::uint64_t crashes = 32;  // measured for each candidate
+  std::uint64_t seed = 1;
+  std::uint64_t cores = 1;
+  std::string plot_folder;
+  std::string help;  // if it was asked for; then nothing else is set
+};
+
+messages::result<tune_options> parse_tune_options(const std::vector<std::string>& args);
+
+}  // namespace troupe::gossip_scale

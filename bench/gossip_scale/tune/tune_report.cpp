@@ -1,0 +1,151 @@
+#include "bench/gossip_scale/tune/tune_report.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <functional>
+
+#include <fmt/core.h>
+
+#include "bench/gossip_scale/statistics.hpp"
+#include "bench/gossip_scale/svg_plot.hpp"
+#include "bench/gossip_scale/tune/agent_settings.hpp"
+#include "bench/gossip_scale/write_file.hpp"
+#include "messages/go_compat/go_duration.hpp"
+
+namespace troupe::gossip_scale {
+
+namespace {
+
+using messages::to_go_duration;
+
+constexpr double smallest_rate = 0.0001;
+constexpr const char* candidate_format = "{:<12} {:>6} {:>4} {:>10} {:>9} {:>12} {:>11} {:>8}\n";
+
+std::string rate_text(double per_day) {
+  if (per_day > 0 && per_day < smallest_rate)
+    return "~0";
+  return per_day >= 100 ? fmt::format("{:.0f}", per_day) : fmt::format("{:.2g}", per_day);
+}
+
+std::string time_text(double seconds) {
+  return std::isfinite(seconds) ? fmt::format("{:.1f} s", seconds) : "never";
+}
+
+std::string candidate_line(const char* label, const candidate& one) {
+  const bool is_bound = one.from_loss.value_or(0) > 0;
+  const auto loss = one.from_loss
+                        ? (is_bound ? "< " : "") +
+                              rate_text(std::max(*one.from_loss, is_bound ? smallest_rate : 0))
+                        : "-";
+  return fmt::format(fmt::runtime(candidate_format), label,
+                     to_go_duration(one.settings.probe_interval), one.settings.suspicion_multiplier,
+                     time_text(one.first_detection_s), time_text(one.dissemination_s),
+                     rate_text(one.from_pauses), loss, std::lround(one.bytes_per_second));
+}
+
+// Those that are safer than every faster one, until nothing is left to gain.
+std::string candidate_table(const tune_result& result) {
+  auto text =
+      fmt::format("{:<24} {:>20} {:>24}\n", "", "a crash is known to", "false positives a day") +
+      fmt::format(fmt::runtime(candidate_format), "", "probe", "mult", "one member", "all",
+                  "from pauses", "from loss", "bytes/s");
+  double safest = INFINITY;
+  for (const auto& one : result.all) {
+    const bool is_chosen = &one == result.chosen;
+    const bool is_a_step = safest > smallest_rate && one.false_positives() < safest / 2;
+    if (!is_chosen && (!is_a_step || !std::isfinite(one.dissemination_s)))
+      continue;
+    safest = std::min(safest, one.false_positives());
+    text += candidate_line(is_chosen ? "recommended" : "", one);
+  }
+  return text + candidate_line("current", result.current);
+}
+
+std::string rack_text(const figures& rack) {
+  if (rack.undetected > 0 || rack.full_dissemination_s.empty())
+    return fmt::format("{} not known to all", rack.undetected);
+  return "known to all in " + time_text(percentile(rack.full_dissemination_s, 100));
+}
+
+std::string faulty_text(const figures& fault) {
+  double out = 0;
+  for (const auto& [at, percent] : fault.faulty_out)
+    out += percent / static_cast<double>(fault.faulty_out.size());
+  return fmt::format("failed {:.0f}x, out {:.0f} %", percentile(fault.failures_per_faulty, 50),
+                     out);
+}
+
+std::string fault_table(const tune_result& result) {
+  const auto& [rack_members, rack, one_way_loss, flapping] = result.chosen_faults;
+  const auto& now = result.current_faults;
+  const auto line = [](const std::string& fault, const std::string& current,
+                       const std::string& chosen) {
+    return fmt::format("{:<46} {:<24} {}\n", fault, current, chosen);
+  };
+  const auto bystanders = [](const fault_outcomes& of) {
+    return std::to_string(of.rack.wrongly_failed + of.one_way_loss.wrongly_failed +
+                          of.flapping.wrongly_failed);
+  };
+  return line("fault", "current", "recommended") +
+         line(fmt::format("a rack of {} loses its uplink", rack_members), rack_text(now.rack),
+              rack_text(rack)) +
+         line(fmt::format("{:.0f} % inbound loss at one member, {} min", one_way_loss_share * 100,
+                          fault_duration.count()),
+              faulty_text(now.one_way_loss), faulty_text(one_way_loss)) +
+         line(fmt::format("one member's link flaps every {}, {} min",
+                          to_go_duration(scenario{}.flapping_period), fault_duration.count()),
+              faulty_text(now.flapping), faulty_text(flapping)) +
+         line("healthy members declared failed in these", bystanders(now),
+              bystanders(result.chosen_faults));
+}
+
+std::string plot_against(const tune_options& options, const tune_result& result,
+                         const std::string& x_name,
+                         const std::function<double(const candidate&)>& x_of) {
+  std::vector<curve> groups{
+      {"few false positives", {}}, {"too many", {}}, {"recommended", {}}, {"current", {}}};
+  // Much slower ones would crowd the rest into a corner.
+  const double slowest =
+      2 * std::max(result.chosen != nullptr ? result.chosen->dissemination_s : INFINITY,
+                   result.current.dissemination_s);
+  const auto add = [&](std::size_t group, const candidate& one) {
+    if (std::isfinite(one.dissemination_s) && one.dissemination_s <= slowest)
+      groups[group].points.emplace_back(x_of(one), one.dissemination_s);
+  };
+  for (const auto& one : result.all)
+    add(one.false_positives() <= options.false_positives_per_day ? 0 : 1, one);
+  if (result.chosen != nullptr)
+    add(2, *result.chosen);
+  add(3, result.current);
+  return scatter_plot(fmt::format("Detection time of {} members", options.members), x_name,
+                      "seconds until all know of a crash", groups, axis::logarithmic);
+}
+
+}  // namespace
+
+std::string tune_report(const tune_options& options, const tune_result& result) {
+  const auto head = fmt::format(
+      "{} members, loss {}, round trip {}; pauses of each member a day: {}, of {} on average\n"
+      "false positives tolerated in the pool, a day: {}\n\n",
+      options.members, options.loss, to_go_duration(options.round_trip), options.pauses_per_day,
+      to_go_duration(options.pause_mean), options.false_positives_per_day);
+  if (result.chosen == nullptr)
+    return head + candidate_table(result);
+  return head + candidate_table(result) + "\n" + fault_table(result) + "\n" +
+         settings_block(result.chosen->settings, options.is_wan);
+}
+
+bool write_tune_plots(const tune_options& options, const tune_result& result) {
+  const auto false_positives = [](const candidate& one) {
+    return std::max(smallest_rate, one.false_positives());
+  };
+  return write_file(
+             options.plot_folder, "detection_by_false_positives.svg",
+             plot_against(options, result, "false positives a day (at the left edge: or fewer)",
+                          false_positives)) &&
+         write_file(options.plot_folder, "detection_by_bandwidth.svg",
+                    plot_against(options, result, "bytes a second that an idle member sends",
+                                 &candidate::bytes_per_second));
+}
+
+}  // namespace troupe::gossip_scale
