@@ -14,6 +14,7 @@
 #include "actors/replication/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/session/requests.hpp"
+#include "actors/topology/requests.hpp"
 #include "actors/txn/requests.hpp"
 #include "actors/wan_federator/requests.hpp"
 
@@ -24,7 +25,7 @@ using with_request_lists =
     Of<write_requests, acl_requests, ca_requests, catalog_requests, cluster_requests,
        config_entry_requests, gossip_member_requests, intention_requests, kv_shard_requests,
        prepared_query_requests, proxy_config_requests, replication_requests, session_requests,
-       txn_requests, wan_federator_requests>;
+       topology_requests, txn_requests, wan_federator_requests>;
 
 template <class... Lists>
 using joined_requests = decltype((Lists{} + ...));

@@ -24,6 +24,7 @@ route_table kv_routes();
 route_table prepared_query_routes();
 route_table proxy_config_routes();
 route_table session_routes();
+route_table topology_routes();
 route_table txn_routes();
 
 namespace {
@@ -69,8 +70,8 @@ const route_index& by_pattern() {
     for (const auto table :
          {acl_routes(), agent_routes(), ca_routes(), catalog_routes(), cluster_routes(),
           config_entry_routes(), gossip_routes(), intention_routes(), kv_routes(),
-          prepared_query_routes(), proxy_config_routes(), session_routes(), txn_routes(),
-          route_table(routes)}) {
+          prepared_query_routes(), proxy_config_routes(), session_routes(), topology_routes(),
+          txn_routes(), route_table(routes)}) {
       for (const auto& each : table)
         m::ensure(all.emplace(each.pattern, &each).second);
     }

@@ -10,6 +10,7 @@
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/nameless_file.hpp"
 #include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/server_facts.hpp"
 #include "actors/telemetry/log.hpp"
 #include "storage/archive/archive.hpp"
 
@@ -27,6 +28,7 @@ class snapshot_schedule_state {
   snapshot_schedule_actor::behavior_type start(snapshot_schedule_needs needs) {
     needs_ = std::move(needs);
     make_metrics();
+    process_facts().snapshot_interval_ns = needs_.schedule.interval.count();
     runner_ = std::make_unique<schedule_runner>(
         needs_.schedule,
         schedule_host{.now = [this] { return now(); },
@@ -77,10 +79,12 @@ class snapshot_schedule_state {
   void on_event(schedule_event event, const std::string& text) {
     switch (event) {
       case schedule_event::saved:
+        process_facts().last_snapshot_failure = 0;
         publish();
         return log::info("snapshots: saved and verified {}", text);
       case schedule_event::save_failed:
         failed_->add();
+        process_facts().last_snapshot_failure = now().unix_s;
         return log::error("snapshots: scheduled snapshot failed: {}", text);
       case schedule_event::retention_failed:
         retention_failed_->add();
@@ -128,6 +132,7 @@ class snapshot_schedule_state {
   }
 
   void publish() {
+    process_facts().last_snapshot = runner_->core().last_good_unix_s();
     last_good_->set(static_cast<double>(runner_->core().last_good_unix_s()));
     future_dated_->set(static_cast<double>(runner_->core().future_dated()));
   }

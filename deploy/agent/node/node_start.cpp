@@ -30,6 +30,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/server_facts.hpp"
 #include "actors/runtime/signing_limit.hpp"
 #include "actors/session/session_keeper_actor.hpp"
 #include "actors/telemetry/log.hpp"
@@ -249,7 +250,21 @@ actors::router::other_servers node::parts::other_servers() const {
   return others;
 }
 
+namespace {
+
+void publish_facts(const agent_config& config, const std::string& id) {
+  auto& facts = actors::process_facts();
+  const auto& policy = config.default_intention_policy;
+  facts.id.store(std::make_shared<const std::string>(id));
+  facts.intentions_allow_by_default =
+      policy.empty() ? !config.acl.enabled || config.acl.default_policy == "allow"
+                     : policy == "allow";
+}
+
+}  // namespace
+
 void node::parts::start_routers() {
+  publish_facts(config, id);
   const auto signing = std::make_shared<actors::signing_limit>();
   for (std::size_t i = 0; i < threads.size(); ++i) {
     actors::router::router_needs needs;

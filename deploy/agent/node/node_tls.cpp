@@ -1,6 +1,9 @@
 // Certificates, as a node's configuration has them: loaded at the start, and anew by each reload.
+#include <algorithm>
+#include <cstdint>
 #include <utility>
 
+#include "actors/runtime/server_facts.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"
 #include "deploy/agent/config/agent_tls_contexts.hpp"
@@ -36,6 +39,15 @@ messages::result<void> node::parts::load_tls(const agent_config& from) const {
   tls.accepting->store(std::move(loaded->rpc_server));
   tls.dialling->store(std::move(loaded->rpc_client));
   tls.checks->store(std::move(loaded->checks));
+  std::int64_t first_expiry = 0;
+  for (const auto& each : {tls.https, tls.dns, tls.grpc, tls.accepting, tls.dialling}) {
+    const auto context = each->load();
+    if (!context || !context->certificate())
+      continue;
+    const auto expiry = context->certificate()->not_after_unix_s;
+    first_expiry = first_expiry == 0 ? expiry : std::min(first_expiry, expiry);
+  }
+  actors::process_facts().certificate_expires = first_expiry;
   return {};
 }
 

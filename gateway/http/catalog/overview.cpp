@@ -12,14 +12,11 @@ constexpr meta_style as_for_pages{.effective_consistency = false};
 
 std::optional<api_response> what_mesh_page_lacks(const api_request& http) {
   const std::string_view path = http.path;
-  const bool is_topology = path.starts_with("/v1/internal/ui/service-topology/");
   if (path.ends_with("/exported-services"))
     return http.value("peer").empty() ? std::optional(text_response(500, "must provide PeerName"))
                                       : std::nullopt;
   if (http.path_tail().empty())
-    return text_response(400, is_topology ? "Missing service name" : "Missing gateway name");
-  if (is_topology && !http.has("kind"))
-    return text_response(400, "Missing service kind");
+    return text_response(400, "Missing gateway name");
   return std::nullopt;
 }
 

@@ -247,6 +247,9 @@ ROUTES = {
     "/v1/internal/ui/nodes": route(None, READ + " summary"),
     "/v1/internal/ui/node/": route(name, READ),
     "/v1/internal/ui/gateway-services-nodes/": route(name, READ),
+    "/v1/internal/ui/topology": route(None, READ),
+    "/v1/internal/ui/service-topology/": route(name, READ + " kind"),
+    "/v1/internal/ui/datacenter": route(None, READ),
     "/v1/internal/ui/catalog-overview": route(None, READ),
 
     "/v1/operator/raft/configuration": route(None, READ),

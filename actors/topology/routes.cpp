@@ -1,0 +1,35 @@
+// Registers the requests of the topology, with their ACL filters.
+#include <algorithm>
+
+#include "actors/blocking_query/keep_if.hpp"
+#include "actors/blocking_query/visible.hpp"
+#include "actors/rpc/request_types.hpp"
+#include "actors/topology/queries.hpp"
+#include "actors/topology/requests.hpp"
+
+namespace troupe::actors {
+
+// The query filters as it builds the graph. Edges refer to positions, so afterwards the graph can
+// only be kept or dropped as a whole.
+bool leave_visible(const caller& who, m::Topology& answer) {
+  if (std::ranges::any_of(answer.services(), [&](const auto& row) {
+        return may_read(who, resource::service, row.name());
+      }))
+    return false;
+  const bool had_rows = !answer.services().empty();
+  answer.clear_services();
+  answer.clear_edges();
+  return had_rows;
+}
+
+bool leave_visible(const caller& who, m::ServiceTopology& answer) {
+  const auto is_visible = [&](const auto& row) {
+    return may_read(who, resource::service, row.name());
+  };
+  const bool hid_upstreams = reads::keep_if(*answer.mutable_upstreams(), is_visible);
+  return reads::keep_if(*answer.mutable_downstreams(), is_visible) || hid_upstreams;
+}
+
+template void add_request_types<topology_requests>(request_types& all);
+
+}  // namespace troupe::actors

@@ -1,0 +1,126 @@
+#include "actors/topology/service_health.hpp"
+
+#include <algorithm>
+
+#include "actors/topology/declared_links.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/config_entry/read_service_config.hpp"
+#include "storage/peering/tables.hpp"
+
+namespace troupe::actors::topology {
+
+using storage::service_table;
+
+service_health::service_health(const storage::read_transaction& txn, reads::acl_view& view)
+    : txn_(txn), view_(view) {
+  using by_status = storage::check_by_status_table;
+  for (const auto* status : {"warning", "critical"}) {
+    const auto prefix = by_status::of_status(status);
+    for (auto rows = txn.scan<by_status>(prefix); rows.next();) {
+      if (const auto check = txn.get<storage::check_table>(rows.key().substr(prefix.size())))
+        unhealthy_[service_table::key(check->node(), check->service_id())] = severity_of(status);
+    }
+  }
+}
+
+service_health::severity service_health::severity_of(const std::string& status) {
+  if (status == "critical")
+    return severity::critical;
+  return status == "warning" ? severity::warning : severity::passing;
+}
+
+service_health::severity service_health::at(const std::string& node, const std::string& id) const {
+  const auto found = unhealthy_.find(service_table::key(node, id));
+  return found == unhealthy_.end() ? severity::passing : found->second;
+}
+
+service_health::instances service_health::read_local(const std::string& service) {
+  instances found;
+  const auto prefix = storage::service_by_name_table::of_name(service);
+  const auto add = [&](std::string_view key) {
+    const auto row = txn_.get<service_table>(key);
+    if (!row || !shows_instance_at(txn_, view_, key, row->service())) {
+      found.has_hidden = true;
+      return;
+    }
+    const auto node = storage::first_part(key);
+    auto id = row->proxy().destination_service_id();
+    if (id.empty() && row->kind() == "connect-proxy" &&
+        found.visible.contains(service_table::key(node, service)))
+      id = service;  // the default ID
+    auto& state = found.visible[id.empty() ? std::string(key) : service_table::key(node, id)];
+    state = std::max({state, at(node, ""), at(node, row->id())});
+  };
+  for (auto rows = txn_.scan<storage::service_by_name_table>(prefix); rows.next();)
+    add(rows.key().substr(prefix.size()));
+  for (auto rows = txn_.scan<storage::service_by_connect_table>(prefix); rows.next();)
+    add(rows.key().substr(prefix.size()));
+  return found;
+}
+
+// The instances that stand for the peer's mesh gateways are the only way to the others.
+service_health::instances service_health::read_imported(const std::string& peering_id,
+                                                        const std::string& service) const {
+  using table = storage::imported_instance_table;
+  instances found;
+  auto best_gateway = severity::critical;
+  bool has_gateway = false;
+  for (auto rows = txn_.scan<table>(table::of_service(peering_id, service)); rows.next();) {
+    const auto row = rows.value();
+    auto state = severity::passing;
+    for (const auto& check : row.instance().checks())
+      state = std::max(state, severity_of(check.status()));
+    if (row.instance().service().kind() == "connect-proxy") {
+      has_gateway = true;
+      best_gateway = std::min(best_gateway, state);
+    } else {
+      found.visible.emplace(rows.key(), state);
+    }
+  }
+  for (auto& [key, state] : found.visible)
+    state = has_gateway ? std::max(state, best_gateway) : state;
+  return found;
+}
+
+void service_health::fill(m::TopologyService& service) {
+  const auto& name = service.name();
+  if (!service.datacenter().empty() || service.kind() == "prepared-query")
+    return service.set_health("unknown");
+  if (!view_.shows(resource::service, name))
+    return service.set_health("hidden");
+  instances found;
+  if (service.peer().empty()) {
+    found = read_local(name);
+  } else {
+    // Imports are named by another cluster, so only a rule for all names covers them.
+    if (!view_.may_read_all(resource::service) || !view_.may_read_all(resource::node))
+      return service.set_health("hidden");
+    const auto peering =
+        txn_.get<storage::peering_table>(storage::peering_table::key(service.peer()));
+    if (!peering || peering->state() != m::Peering::ACTIVE ||
+        !txn_.contains<storage::imported_service_table>(
+            storage::imported_service_table::key(peering->id(), name)))
+      return service.set_health("unknown");
+    found = read_imported(peering->id(), name);
+  }
+  const auto count = [&](severity wanted) {
+    return static_cast<int>(std::ranges::count_if(
+        found.visible, [&](const auto& each) { return each.second == wanted; }));
+  };
+  service.set_instances(static_cast<int>(found.visible.size()));
+  service.set_failing(count(severity::critical));
+  if (service.failing() > 0)
+    return service.set_health(
+        service.failing() == service.instances() && !found.has_hidden ? "down" : "critical");
+  if (count(severity::warning) > 0)
+    return service.set_health("warning");
+  if (found.has_hidden)
+    return service.set_health("hidden");
+  if (service.instances() > 0)
+    return service.set_health("passing");
+  const auto defaults = storage::read_service_defaults(txn_, name);
+  service.set_health(service.peer().empty() && defaults && defaults->has_destination() ? "external"
+                                                                                       : "missing");
+}
+
+}  // namespace troupe::actors::topology

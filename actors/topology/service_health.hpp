@@ -1,0 +1,40 @@
+// The health of the services in the graph. An instance is as bad as the worst check of its own, of
+// its node and of its sidecar.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <unordered_map>
+
+#include "actors/blocking_query/acl_view.hpp"
+#include "messages/mesh/topology.pb.h"
+#include "storage/lmdb/transaction.hpp"
+
+namespace troupe::actors::topology {
+
+class service_health {
+ public:
+  service_health(const storage::read_transaction& txn, reads::acl_view& view);
+
+  // Sets Health, Instances and Failing, by the name, datacenter and peer.
+  void fill(messages::TopologyService& service);
+
+ private:
+  enum class severity : std::uint8_t { passing, warning, critical };
+  struct instances {
+    std::unordered_map<std::string, severity> visible;  // by key
+    bool has_hidden = false;
+  };
+
+  static severity severity_of(const std::string& status);
+  severity at(const std::string& node, const std::string& id) const;
+  instances read_local(const std::string& service);
+  instances read_imported(const std::string& peering_id, const std::string& service) const;
+
+  const storage::read_transaction& txn_;
+  reads::acl_view& view_;
+  // By the key of an instance; a node's own checks have an empty ID. Without those that pass.
+  std::unordered_map<std::string, severity> unhealthy_;
+};
+
+}  // namespace troupe::actors::topology
