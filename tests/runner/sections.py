@@ -19,7 +19,8 @@ def process_files(names):
 
 
 def lint(with_tidy):
-    return Job(section="lint", arguments=[TESTS / "runner/lint", *(["--tidy"] if with_tidy else [])], needs=("python",), isolate=False)
+    arguments = [TESTS / "runner/lint", *(["--tidy"] if with_tidy else [])]
+    return Job(section="lint", arguments=arguments, needs=("python", "js"), isolate=False)
 
 
 def python_client(library):

@@ -61,8 +61,8 @@ class page:
 
     def __init__(self, url, within=None):
         self.browser, self.is_own, self.session = within or browser(), not within, None
-        tab = self.ask("Target.createTarget", url=url)["targetId"]
-        self.session = self.ask("Target.attachToTarget", targetId=tab, flatten=True)["sessionId"]
+        self.tab = self.ask("Target.createTarget", url=url)["targetId"]
+        self.session = self.ask("Target.attachToTarget", targetId=self.tab, flatten=True)["sessionId"]
 
     def ask(self, method, **what):
         return self.browser.ask(method, self.session, **what)
@@ -93,6 +93,8 @@ class page:
     def close(self):
         if self.is_own:
             self.browser.close()
+        else:
+            self.browser.ask("Target.closeTarget", targetId=self.tab)
 
 
 def axe():

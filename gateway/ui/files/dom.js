@@ -71,44 +71,7 @@ export const some = (count, what) => `${count} ${what}${count === 1 ? "" : "s"}`
 
 export const status = (word, text) => h("span", {class: `status ${word}`}, text || word);
 
-let hiding;
-export function tell(text) {
-  const line = byId("told");
-  line.textContent = text;
-  line.hidden = false;
-  clearTimeout(hiding);
-  hiding = setTimeout(() => { line.hidden = true; }, 6000);
-}
-
-export async function copy(text) {
-  try {
-    await navigator.clipboard.writeText(text);
-  } catch {  // only pages that came over a sealed connection, or from this machine, may
-    const hidden = h("textarea", {class: "hidden"});
-    hidden.value = text;
-    document.body.append(hidden);
-    hidden.select();
-    document.execCommand("copy");
-    hidden.remove();
-  }
-  tell("copied");
-}
-
-// Asks before something is done that cannot be taken back, or for a text. Gives the text, "" if none
-// was asked for, and null if it is not to be done.
-export function question(text, {action, wants, value = ""}) {
-  return new Promise(resolve => {
-    const dialog = byId("question");
-    const field = wants && h("input", {"aria-label": wants, placeholder: wants, value});
-    const end = answer => { dialog.close(); resolve(answer); };
-    const form = h("form", {method: "dialog", onsubmit: event => {
-      event.preventDefault();
-      end(field ? field.value : "");
-    }}, h("p", {}, text), field, h("div", {class: "buttons"},
-      h("button", {type: "submit"}, action), button("cancel", () => end(null))));
-    dialog.replaceChildren(form);
-    dialog.oncancel = () => resolve(null);
-    dialog.showModal();
-    (field || form.querySelector("button")).focus();
-  });
-}
+export {copy, notify as tell} from "./core/dialogs.js";
+import {confirm, prompt} from "./core/dialogs.js";
+export const question = async (text, {action, wants, value}) =>
+  wants ? prompt(text, {action, label: wants, value}) : await confirm(text, "", {action}) ? "" : null;

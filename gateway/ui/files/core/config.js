@@ -1,0 +1,18 @@
+// What the agent wrote into index.html, and where its API is.
+
+/** @type {{ACLsEnabled: boolean, ContentPath: string, LocalDatacenter: string, PrimaryDatacenter: string}} */
+const settings = JSON.parse(document.getElementById("config")?.textContent || "");
+
+export const acls_enabled = settings.ACLsEnabled;
+export const local_datacenter = settings.LocalDatacenter;
+export const primary_datacenter = settings.PrimaryDatacenter || local_datacenter;
+
+/** The URL of the UI's folder, with its final slash. */
+export const ui_root = new URL("..", import.meta.url).href;
+
+// Whatever precedes the content path is the prefix of a reverse proxy, and precedes /v1/ too.
+const content_path = new URL(settings.ContentPath, ui_root).pathname;
+const prefix = ui_root.endsWith(content_path) ? ui_root.slice(0, -content_path.length) : location.origin;
+
+/** The URL of /v1/, with its final slash. */
+export const api_root = `${prefix}/v1/`;

@@ -1,0 +1,59 @@
+// The URL: #/VIEW/NAME?q=TEXT&dc=DATACENTER.
+import {local_datacenter} from "./config.js";
+
+/**
+ * @typedef {object} Route
+ * @property {string} view
+ * @property {string} name Everything after the view, decoded.
+ * @property {string[]} parts The same, split at its slashes before decoding.
+ * @property {URLSearchParams} query
+ * @property {string} dc The selected datacenter; empty for the agent's own.
+ */
+
+/** @param {string} text */
+export function decoded(text) {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text; // typed by hand
+  }
+}
+
+/** @param {string} hash @returns {Route} */
+export function parse_route(hash) {
+  const [path, ...rest] = hash.slice(2).split("?");
+  const [view, ...encoded] = path.split("/");
+  const parts = encoded.map(decoded);
+  const query = new URLSearchParams(rest.join("?"));
+  const dc = query.get("dc") || "";
+  return {view, name: parts.join("/"), parts, query, dc: dc === local_datacenter ? "" : dc};
+}
+
+/** The route that is shown. It changes in place. */
+export const here = parse_route(location.hash);
+
+/** The name of the selected datacenter. */
+export const datacenter = () => here.dc || local_datacenter;
+
+/**
+ * The link to a view, in the selected datacenter unless `query` has `dc`.
+ * @param {string} view
+ * @param {string | string[]} [name] An array gives one path segment for each element.
+ * @param {Record<string, string | undefined>} [query] Empty values are left out.
+ */
+export function place(view, name = "", query = {}) {
+  const parameters = new URLSearchParams();
+  for (const [key, value] of Object.entries({dc: here.dc, ...query})) if (value) parameters.set(key, value);
+  const path = [name].flat().map(encodeURIComponent).join("/");
+  return `#/${view}${path && "/"}${path}${String(parameters) && "?"}${parameters}`;
+}
+
+/**
+ * Records filters in the URL, without a history entry and without opening the view again.
+ * @param {Record<string, string>} changes
+ */
+export function set_query(changes) {
+  const hash = place(here.view, here.parts, {...Object.fromEntries(here.query), ...changes});
+  history.replaceState(history.state, "", hash);
+  here.query = parse_route(hash).query;
+}

@@ -1,0 +1,55 @@
+// The datacenter's recent changes, which say since when things are as they are.
+import {watch} from "./live.js";
+
+const remembered = 1000;
+
+export class Timeline {
+  /** @param {() => void} changed */
+  constructor(changed) {
+    /** @type {any[]} Newest first. */
+    this.entries = [];
+    /** @type {Map<string, any>} */
+    this.newest = new Map();
+    /** @type {"loading" | "failed" | "filtered" | "complete"} */
+    this.state = "loading";
+    const on_error = () => {
+      this.state = "failed";
+      changed();
+    };
+    /** @param {any[] | null} body @param {import("./http.js").Meta} meta */
+    const take = (body, meta) => {
+      this.state = meta.filtered ? "filtered" : "complete";
+      this.newest = new Map();
+      for (const entry of body || []) {
+        this.newest.set(`${entry.Kind}/${entry.Node}`, entry);
+        this.newest.set(`${entry.Kind}/${entry.Node}/${entry.CheckID}`, entry);
+        if (entry.ServiceName) this.newest.set(`service/${entry.ServiceName}`, entry);
+      }
+      this.entries = (body || []).reverse();
+      changed();
+    };
+    this.close = watch(`timeline?limit=${remembered}`, take, {on_error});
+  }
+
+  /** @param {string} key @returns {string} Empty if it was longer ago than the timeline remembers. */
+  time_of(key) {
+    return this.newest.get(key)?.Time || "";
+  }
+
+  /** @param {string} node */
+  of_member(node) {
+    return this.time_of(`member/${node}`);
+  }
+
+  /** @param {{Node: string, CheckID: string}} check */
+  of_check({Node: node, CheckID: id}) {
+    const time = id === "serfHealth" ? this.of_member(node) : this.time_of(`maintenance/${node}/${id}`);
+    return time || this.time_of(`check/${node}/${id}`);
+  }
+
+  /** The last change of a service, or failure of one of its nodes. @param {{name: string, nodes: string[]}} service */
+  of_service({name, nodes}) {
+    const failures = nodes.map(node => this.newest.get(`member/${node}`)).filter(entry => entry?.Now === "failed");
+    return [this.time_of(`service/${name}`), ...failures.map(entry => entry.Time)].sort().pop() || "";
+  }
+}

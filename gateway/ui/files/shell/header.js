@@ -1,0 +1,106 @@
+// The header: the choice of datacenter, its servers, and how current the data is.
+import {get, read} from "../core/api.js";
+import {local_datacenter} from "../core/config.js";
+import {by_id, h, plural} from "../core/dom.js";
+import {cluster, cluster_status, watch} from "../core/live.js";
+import {datacenter, here, place} from "../core/route.js";
+import {duration, since} from "../core/times.js";
+import {causes} from "../catalog/problems.js";
+import {refresh_roster, roster, roster_events} from "../cluster/roster.js";
+import {views} from "../views.js";
+
+const select = /** @type {HTMLSelectElement} */ (by_id("datacenters"));
+/** @type {import("../core/timeline.js").Timeline | null} */
+let timeline = null;
+let stop_counting = () => {};
+let roster_read = 0;
+
+function servers_text() {
+  const status = cluster_status();
+  if (!status || status.agent_down) return "";
+  const {servers = [], tolerance = null} = roster() || {};
+  const leader = servers.find(one => one.role === "leader")?.name || status.leader;
+  const elected = since(timeline?.entries.find(each => each.Kind === "leader")?.Time);
+  const alive = servers.filter(one => one.state === "alive").length;
+  return [
+    status.leader ? `Leader ${leader}${elected && ` for ${elected}`}` : status.error ? "Leader unknown" : "No leader",
+    servers.length > 0 &&
+      `${alive} of ${plural(servers.length, "server")}${tolerance === null ? "" : `, ${tolerance} may fail`}`,
+  ]
+    .filter(Boolean)
+    .join(" · ");
+}
+
+function draw() {
+  const status = cluster_status();
+  const age = status?.error ? `${duration(Date.now() - status.reached)} old` : status?.leader ? "live" : "stale";
+  by_id("servers").textContent = servers_text();
+  by_id("age").textContent = status ? `${status.agent_down ? "" : "· "}${age}` : "";
+}
+
+/** @param {string[]} names */
+function list_datacenters(names) {
+  const all = [...new Set([local_datacenter, ...names, datacenter()])];
+  if (all.join() !== [...select.options].map(option => option.value).join())
+    select.replaceChildren(...all.map(name => h("option", {value: name}, name)));
+  select.value = datacenter();
+}
+
+/** @param {string} dc */
+async function health_of(dc) {
+  try {
+    const {body, filtered, stale} = await read("health/state/critical", {dc, stale: true, timeout_ms: 4000});
+    if (stale) return "no leader";
+    if (body.length) return plural(body.length, "critical check");
+    return filtered ? "" : "no critical checks";
+  } catch (error) {
+    return /** @type {any} */ (error).status === 403 ? "" : "unreachable";
+  }
+}
+
+let is_describing = false;
+
+// The other datacenters, one at a time: those that are unreachable must not use up the browser's connections.
+async function describe_datacenters() {
+  list_datacenters((await get("catalog/datacenters", {dc: ""}).catch(() => null)) || []);
+  if (is_describing) return;
+  is_describing = true;
+  for (const option of [...select.options].filter(each => each.value !== datacenter())) {
+    const health = await health_of(option.value);
+    if (option.value !== datacenter()) option.textContent = option.value + (health && `: ${health}`);
+  }
+  is_describing = false;
+}
+
+/** @param {import("../core/timeline.js").Timeline} changes The selected datacenter's. */
+export function follow_datacenter(changes) {
+  timeline = changes;
+  by_id("brand").setAttribute("href", place("now"));
+  by_id("servers").setAttribute("href", place("servers"));
+  list_datacenters([...select.options].map(option => option.value));
+  for (const option of select.options) option.textContent = option.value;
+  describe_datacenters();
+  const count = by_id("critical-count");
+  count.textContent = "";
+  stop_counting();
+  stop_counting = watch("health/state/critical", checks => {
+    const critical = causes(checks || []).filter(each => each.status === "critical").length;
+    count.textContent = critical ? ` ${critical}` : "";
+  });
+  draw();
+}
+
+select.addEventListener("focus", describe_datacenters);
+select.addEventListener("change", () => {
+  const dc = select.value === local_datacenter ? "" : select.value;
+  select.value = datacenter(); // until the view has really changed: it may have unsaved text
+  location.hash = place(views[here.view]?.of || here.view, "", {dc});
+});
+roster_events.addEventListener("change", draw);
+cluster.addEventListener("status", () => {
+  draw();
+  const interval = cluster_status()?.leader && here.view !== "servers" ? 5000 : 1500;
+  if (roster() && Date.now() - roster_read < interval) return;
+  roster_read = Date.now();
+  refresh_roster();
+});
