@@ -3,6 +3,7 @@
 
 #include "actors/acl/requests.hpp"
 #include "actors/ca/requests.hpp"
+#include "actors/catalog/imported/requests.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/config_entry/requests.hpp"
@@ -23,9 +24,9 @@ namespace troupe::actors {
 template <template <class...> class Of>
 using with_request_lists =
     Of<write_requests, acl_requests, ca_requests, catalog_requests, cluster_requests,
-       config_entry_requests, gossip_member_requests, intention_requests, kv_shard_requests,
-       prepared_query_requests, proxy_config_requests, replication_requests, session_requests,
-       topology_requests, txn_requests, wan_federator_requests>;
+       config_entry_requests, gossip_member_requests, imported_service_requests, intention_requests,
+       kv_shard_requests, prepared_query_requests, proxy_config_requests, replication_requests,
+       session_requests, topology_requests, txn_requests, wan_federator_requests>;
 
 template <class... Lists>
 using joined_requests = decltype((Lists{} + ...));

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/blocking_query/import_access.hpp"
 #include "actors/blocking_query/visible.hpp"
 
 namespace troupe::actors::reads {
@@ -56,6 +57,13 @@ class acl_view {
     if (!found)
       return refuse(found.error());
     substitute_ = *std::move(found);
+    who_ = substitute_.get();
+  }
+  // Continues with the permissions for imported rows. No local row may be read after this.
+  void use_import_rules() {
+    if (who_ == nullptr)
+      return;
+    substitute_ = reader_of_imports(*who_);
     who_ = substitute_.get();
   }
   void refuse(m::failure why) { refusal_ = std::move(why); }

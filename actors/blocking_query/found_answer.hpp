@@ -25,6 +25,8 @@ struct found_answer : shared_answers::kept_answer {
   // The query returns whatever its index: it is refused, or the caller's permissions changed.
   bool is_urgent = false;
   std::uint64_t index_min = 0;  // of this caller's response, unlike `index`
+  // A query that is never shared may set it in `reply` instead.
+  std::int64_t peer_synced_until = 0;
 
   void note_shown(const acl_view& view) {
     is_filtered = view.is_filtered();
@@ -36,6 +38,7 @@ struct found_answer : shared_answers::kept_answer {
     meta.set_index(std::max(meta.index(), index_min));
     meta.set_filtered(is_filtered);
     meta.set_restored(restored);
+    meta.set_peer_synced_until(std::max(peer_synced_until, reply.meta().peer_synced_until()));
     if (reached != 0 || rights != 0) {
       meta.mutable_position()->set_reached(reached);
       meta.mutable_position()->set_rights(rights);

@@ -4,6 +4,7 @@
 #include <type_traits>
 
 #include "actors/blocking_query/followed_changes.hpp"
+#include "messages/peering/peer_of.hpp"
 #include "storage/acl/read_acl.hpp"
 #include "storage/acl/read_permissions_index.hpp"
 
@@ -52,6 +53,8 @@ found_answer<answer_to<Request>> run_query(const reader_needs& needs, const Requ
       how.by.has_changed || (tracks_acls && resumes_after_acl_change(how.txn, request));
   auto found = has_changed ? find_whole(needs, request, how) : find_rows(needs, request, how);
   found.is_urgent = has_changed || found.refused.has_value();
+  if (const auto& peer = messages::peering::peer_of(request); !peer.empty())
+    found.peer_synced_until = peer_synced_until(how.txn, peer, how.by.who.get());
   if (request.options().has_follow())
     found.rights = how.by.state.fingerprint;
   // Watchers ignore a response with the index they sent, so it takes that of the ACL write, and

@@ -30,6 +30,8 @@ bool reads_entry(const caller& who, const m::TimelineEntry& entry) {
   namespace kinds = m::timeline_kinds;
   if (entry.kind() == kinds::leader || entry.kind() == kinds::server)
     return who.may.allow(resource::operator_, {}, access::read);
+  if (entry.kind() == kinds::peering)
+    return who.may.allow(resource::peering, {}, access::read);
   if (entry.kind() == kinds::session)
     return may_read(who, resource::session, entry.node());
   return may_read(who, resource::node, entry.node()) &&

@@ -7,6 +7,7 @@
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/blocking_query/keep_if.hpp"
+#include "actors/catalog/imported/queries.hpp"
 #include "actors/catalog/meta_pairs.hpp"
 #include "actors/catalog/nearest_first.hpp"
 #include "actors/catalog/requests.hpp"
@@ -192,6 +193,8 @@ std::uint64_t read_visible(const m::ServiceSelection& selection, const Read& rea
 
 std::uint64_t query<m::NodesQuery>::run(const read_transaction& txn, const m::NodesQuery& request,
                                         const expression& filter, acl_view& view, m::Nodes& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto found_at = request.at_address().empty()
                             ? storage::read_nodes(txn, out)
                             : storage::read_nodes_at(txn, request.at_address(), out);
@@ -204,7 +207,10 @@ std::uint64_t query<m::NodesQuery>::run(const read_transaction& txn, const m::No
   return found_at;
 }
 
-watch_interest query<m::NodesQuery>::interest(const read_transaction&, const m::NodesQuery&) {
+watch_interest query<m::NodesQuery>::interest(const read_transaction&,
+                                              const m::NodesQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   return in_topics({topics::nodes});
 }
 
@@ -212,6 +218,8 @@ std::uint64_t query<m::NodeServicesQuery>::run(const read_transaction& txn,
                                                const m::NodeServicesQuery& request,
                                                const expression& filter, acl_view& view,
                                                m::NodeServices& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto found_at = storage::read_node_services(txn, request.node(), out);
   // A name that is not registered may match the ID of another node.
   if (!view.is_own_node(request.node()) ||
@@ -225,6 +233,8 @@ std::uint64_t query<m::NodeServicesQuery>::run(const read_transaction& txn,
 
 watch_interest query<m::NodeServicesQuery>::interest(const read_transaction& txn,
                                                      const m::NodeServicesQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   if (!storage::read_node(txn, request.node()).node().empty())
     return with_config(request.options(), in_topics({topics::node(request.node())}));
   // Not known by this name: found, or still to be found, by its id, under whatever name.
@@ -238,6 +248,8 @@ std::uint64_t query<m::ServicesQuery>::run(const read_transaction& txn,
                                            const m::ServicesQuery& request,
                                            const expression& filter, acl_view& view,
                                            m::Services& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto& options = request.options();
   if (!request.at_address().empty()) {
     const auto found_at = storage::read_services_at(txn, request.at_address(), out);
@@ -260,6 +272,8 @@ std::uint64_t query<m::ServicesQuery>::run(const read_transaction& txn,
 
 watch_interest query<m::ServicesQuery>::interest(const read_transaction&,
                                                  const m::ServicesQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   if (!request.options().filter().empty())
     return in_topics({topics::services, topics::nodes});
   return in_topic(topics::services, request.options());
@@ -269,6 +283,8 @@ std::uint64_t query<m::ServiceNodesQuery>::run(const read_transaction& txn,
                                                const m::ServiceNodesQuery& request,
                                                const expression& filter, acl_view& view,
                                                m::ServiceNodes& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto read = [&](const auto& selection) {
     return storage::read_service_nodes(txn, selection, out);
   };
@@ -284,6 +300,8 @@ std::uint64_t query<m::ServiceNodesQuery>::run(const read_transaction& txn,
 
 watch_interest query<m::ServiceNodesQuery>::interest(const read_transaction& txn,
                                                      const m::ServiceNodesQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   return with_config(request.options(), in_selection(txn, request.selection()));
 }
 
@@ -293,6 +311,8 @@ std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
                                                 const m::ServiceHealthQuery& request,
                                                 const expression& filter, acl_view& view,
                                                 m::ServiceHealth& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto read = [&](const auto& selection) {
     return storage::read_service_health(txn, selection, out);
   };
@@ -311,6 +331,8 @@ std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
 
 watch_interest query<m::ServiceHealthQuery>::interest(const read_transaction& txn,
                                                       const m::ServiceHealthQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   return with_config(request.options(), in_selection(txn, request.selection()));
 }
 
@@ -318,6 +340,8 @@ std::uint64_t query<m::NodeChecksQuery>::run(const read_transaction& txn,
                                              const m::NodeChecksQuery& request,
                                              const expression& filter, acl_view& view,
                                              m::HealthChecks& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto found_at = storage::read_node_checks(txn, request.node(), out);
   if (!view.is_own_node(request.node()))
     view.filter(out);
@@ -327,6 +351,8 @@ std::uint64_t query<m::NodeChecksQuery>::run(const read_transaction& txn,
 
 watch_interest query<m::NodeChecksQuery>::interest(const read_transaction&,
                                                    const m::NodeChecksQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   return in_topics({topics::node(request.node())});
 }
 
@@ -334,9 +360,9 @@ std::uint64_t query<m::ServiceChecksQuery>::run(const read_transaction& txn,
                                                 const m::ServiceChecksQuery& request,
                                                 const expression& filter, acl_view& view,
                                                 m::HealthChecks& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto found_at = storage::read_service_checks(txn, request.service(), out);
-  if (!request.peer().empty())
-    out.clear_checks();  // nothing is imported from a peer
   view.filter(out);
   keep_checks(txn, request.options(), filter, out);
   return with_node_meta(txn, request.options(), found_at);
@@ -344,6 +370,8 @@ std::uint64_t query<m::ServiceChecksQuery>::run(const read_transaction& txn,
 
 watch_interest query<m::ServiceChecksQuery>::interest(const read_transaction& txn,
                                                       const m::ServiceChecksQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   const bool has_any = storage::has_checks(txn, request.service());
   return in_topic(has_any ? topics::service(request.service()) : topics::checks, request.options());
 }
@@ -352,6 +380,8 @@ std::uint64_t query<m::ChecksInStateQuery>::run(const read_transaction& txn,
                                                 const m::ChecksInStateQuery& request,
                                                 const expression& filter, acl_view& view,
                                                 m::HealthChecks& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto found_at = request.check_id().empty()
                             ? storage::read_checks_in_state(txn, request.state(), out)
                             : storage::read_checks_with_id(txn, request.check_id(), out);
@@ -362,6 +392,8 @@ std::uint64_t query<m::ChecksInStateQuery>::run(const read_transaction& txn,
 
 watch_interest query<m::ChecksInStateQuery>::interest(const read_transaction&,
                                                       const m::ChecksInStateQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   return in_topic(topics::checks, request.options());
 }
 
@@ -371,39 +403,56 @@ using storage::index_names::checks;
 using storage::index_names::nodes;
 using storage::index_names::services;
 
-std::uint64_t query<m::NodesQuery>::version(const read_transaction& txn, const m::NodesQuery&) {
+std::uint64_t query<m::NodesQuery>::version(const read_transaction& txn,
+                                            const m::NodesQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   return storage::largest_index(txn, {nodes});
 }
 std::uint64_t query<m::ServicesQuery>::version(const read_transaction& txn,
                                                const m::ServicesQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   // A filter may speak of nodes.
   return request.options().filter().empty() ? storage::largest_index(txn, {services})
                                             : storage::largest_index(txn, {services, nodes});
 }
 std::uint64_t query<m::ServiceNodesQuery>::version(const read_transaction& txn,
                                                    const m::ServiceNodesQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   return with_config(txn, request.options(), storage::selection_index(txn, request.selection()));
 }
 std::uint64_t query<m::ServiceHealthQuery>::version(const read_transaction& txn,
                                                     const m::ServiceHealthQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   return with_config(txn, request.options(), storage::selection_index(txn, request.selection()));
 }
 std::uint64_t query<m::ServiceChecksQuery>::version(const read_transaction& txn,
-                                                    const m::ServiceChecksQuery&) {
+                                                    const m::ServiceChecksQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   return storage::largest_index(txn, {checks});
 }
 std::uint64_t query<m::ChecksInStateQuery>::version(const read_transaction& txn,
-                                                    const m::ChecksInStateQuery&) {
+                                                    const m::ChecksInStateQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   return storage::largest_index(txn, {checks});
 }
 
 std::uint64_t query<m::NodeServicesQuery>::version(const read_transaction& txn,
                                                    const m::NodeServicesQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   return with_config(txn, request.options(), storage::largest_index(txn, {nodes, services}));
 }
 
 std::uint64_t query<m::NodeChecksQuery>::version(const read_transaction& txn,
-                                                 const m::NodeChecksQuery&) {
+                                                 const m::NodeChecksQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   return storage::largest_index(txn, {checks});
 }
 
@@ -412,7 +461,9 @@ std::uint64_t query<m::NodeChecksQuery>::version(const read_transaction& txn,
 std::string query<m::ServicesQuery>::followed_topic(const read_transaction&,
                                                     const m::ServicesQuery& request) {
   const auto& options = request.options();
-  return options.filter().empty() && options.node_meta().empty() ? topics::services : std::string();
+  const bool is_whole_list =
+      options.filter().empty() && options.node_meta().empty() && !imported::is_asked(request);
+  return is_whole_list ? topics::services : std::string();
 }
 
 void query<m::ServicesQuery>::add_change(const std::string& row, const m::ServicesQuery&,
@@ -427,7 +478,7 @@ void query<m::ServicesQuery>::add_change(const std::string& row, const m::Servic
 std::string query<m::ServiceHealthQuery>::followed_topic(const read_transaction& txn,
                                                          const m::ServiceHealthQuery& request) {
   const auto& selection = request.selection();
-  if (selection.by() != m::ServiceSelection::NAME || !selection.peer().empty() ||
+  if (selection.by() != m::ServiceSelection::NAME || imported::is_asked(request) ||
       request.options().merge_central_config() ||
       (request.or_elsewhere() && !storage::read_elsewhere(txn, selection.service()).empty()))
     return {};

@@ -7,6 +7,7 @@
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/blocking_query/keep_if.hpp"
+#include "actors/catalog/imported/queries.hpp"
 #include "actors/catalog/requests.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/catalog/read_overview.hpp"
@@ -81,6 +82,8 @@ std::uint64_t query<m::ServicesOverviewQuery>::run(const read_transaction& txn,
                                                    const m::ServicesOverviewQuery& request,
                                                    const expression& filter, acl_view& view,
                                                    kept_overviews& kept, m::ServicesOverview& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto is_chosen = [&](const m::CheckServiceNode& instance) {
     return view.shows_instance(instance.node().node(), instance.service().service()) &&
            filter.matches(instance);
@@ -99,13 +102,17 @@ std::uint64_t query<m::ServicesOverviewQuery>::run(const read_transaction& txn,
 }
 watch_interest query<m::ServicesOverviewQuery>::interest(const read_transaction&,
                                                          const m::ServicesOverviewQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   auto interest = in_the_catalog();
   if (!request.with_failing_count())
     interest.topics.push_back(topics::config_entries);
   return interest;
 }
 std::uint64_t query<m::ServicesOverviewQuery>::version(const read_transaction& txn,
-                                                       const m::ServicesOverviewQuery&) {
+                                                       const m::ServicesOverviewQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   return std::max(storage::overview_index(txn), storage::gateway_links_index(txn));
 }
 
@@ -116,6 +123,8 @@ std::uint64_t query<m::NodesOverviewQuery>::run(const read_transaction& txn,
                                                 const m::NodesOverviewQuery& request,
                                                 const expression& filter, acl_view& view,
                                                 m::NodesOverview& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto found_at = storage::read_nodes_overview(txn, request.node(), out);
   view.filter(out);
   keep_if(*out.mutable_nodes(), [&](const auto& node) { return filter.matches(node); });
@@ -123,13 +132,17 @@ std::uint64_t query<m::NodesOverviewQuery>::run(const read_transaction& txn,
 }
 watch_interest query<m::NodesOverviewQuery>::interest(const read_transaction&,
                                                       const m::NodesOverviewQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   if (request.node().empty())
     return in_the_catalog();
   return {.topics = {topics::node(request.node())}, .prefixes = {}};
 }
 
 std::uint64_t query<m::NodesOverviewQuery>::version(const read_transaction& txn,
-                                                    const m::NodesOverviewQuery&) {
+                                                    const m::NodesOverviewQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   return storage::overview_index(txn);
 }
 
@@ -137,9 +150,11 @@ const google::protobuf::Descriptor* query<m::NodeSummariesQuery>::filter_root() 
   return m::NodeSummary::descriptor();
 }
 std::uint64_t query<m::NodeSummariesQuery>::run(const read_transaction& txn,
-                                                const m::NodeSummariesQuery&,
+                                                const m::NodeSummariesQuery& request,
                                                 const expression& filter, acl_view& view,
                                                 m::NodeSummaries& out) {
+  if (imported::is_asked(request))
+    return imported::run(txn, request, filter, view, out);
   const auto found_at = storage::read_node_summaries(txn, out);
   view.filter(out);
   if (!view.may_read_all(resource::service))
@@ -150,11 +165,15 @@ std::uint64_t query<m::NodeSummariesQuery>::run(const read_transaction& txn,
   return found_at;
 }
 watch_interest query<m::NodeSummariesQuery>::interest(const read_transaction&,
-                                                      const m::NodeSummariesQuery&) {
+                                                      const m::NodeSummariesQuery& request) {
+  if (imported::is_asked(request))
+    return imported::interest(request);
   return in_the_catalog();
 }
 std::uint64_t query<m::NodeSummariesQuery>::version(const read_transaction& txn,
-                                                    const m::NodeSummariesQuery&) {
+                                                    const m::NodeSummariesQuery& request) {
+  if (imported::is_asked(request))
+    return imported::version(txn, request);
   return storage::overview_index(txn);
 }
 

@@ -24,6 +24,12 @@ failure refusal(std::string why) {
 
 }  // namespace
 
+void clear_peer_fields(messages::NodeService& service) {
+  service.clear_peer_name();
+  if (service.has_connect())
+    service.mutable_connect()->clear_peer_meta();
+}
+
 void clear_unset_weights(messages::NodeService& service) {
   if (service.weights().passing() == 0 && service.weights().warning() == 0)
     service.clear_weights();
@@ -69,6 +75,7 @@ result<void> validate_datacenter(std::string_view wanted, std::string_view own) 
 
 result<void> validate_service(messages::NodeService& service) {
   clear_unset_weights(service);
+  clear_peer_fields(service);
   if (service.id().empty())
     service.set_id(service.service());
   if (service.service().empty() && !service.id().empty())
@@ -77,6 +84,7 @@ result<void> validate_service(messages::NodeService& service) {
 }
 
 void fill_check(messages::HealthCheck& check, const std::string& node) {
+  check.clear_peer_name();
   if (check.check_id().empty())
     check.set_check_id(check.name());
   if (check.node().empty())

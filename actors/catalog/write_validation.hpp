@@ -29,4 +29,8 @@ messages::result<void> validate_deregister(messages::DeregisterRequest& request,
                                            std::string_view own_datacenter);
 messages::result<void> validate_virtual_ips(const messages::AssignVirtualIps& command);
 
+// Only imported rows have PeerName and Connect.PeerMeta. Release 0.10.0 accepted them, so they are
+// not refused.
+void clear_peer_fields(messages::NodeService& service);
+
 }  // namespace troupe::actors::router

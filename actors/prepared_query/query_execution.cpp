@@ -9,9 +9,11 @@
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/catalog/meta_pairs.hpp"
 #include "actors/catalog/nearest_first.hpp"
+#include "actors/catalog/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
 #include "messages/prepared_query/query_template.hpp"
 #include "storage/catalog/read_catalog.hpp"
+#include "storage/peering/imported_catalog.hpp"
 #include "storage/prepared_query/read_query.hpp"
 
 namespace troupe::actors::reads {
@@ -80,9 +82,11 @@ std::string node_with_address(const read_transaction& txn, const std::string& ad
   return {};
 }
 
-// The node to be near to; empty: none.
+// The node to be near to; empty: none. Imported nodes have no coordinates.
 std::string near_node(const read_transaction& txn, const m::QueryService& wanted,
                       const m::PreparedQueryExecute& request) {
+  if (!wanted.peer().empty())
+    return {};
   const auto& asked = request.options().near();
   const auto& near = asked.empty() ? wanted.near() : asked;
   if (near == "_agent")
@@ -130,11 +134,19 @@ void execute_query(const read_transaction& txn, const m::PreparedQuery& query,
   const auto& wanted = query.service();
   m::ServiceSelection selection;
   selection.set_service(wanted.service());
-  selection.set_peer(wanted.peer());
   if (request.connect() || wanted.connect())
     selection.set_by(m::ServiceSelection::CONNECT);
   m::ServiceHealth found;
-  storage::read_service_health(txn, selection, found);
+  if (wanted.peer().empty()) {
+    storage::read_service_health(txn, selection, found);
+  } else {
+    const storage::imported_catalog imports(txn, wanted.peer());
+    imports.for_each(selection, [&](auto& row) { *found.add_instances() = std::move(row); });
+    view.use_import_rules();
+    out.set_peer(wanted.peer());
+    if (view.may_read_all(resource::service))
+      out.mutable_meta()->set_peer_synced_until(imports.synced_until());
+  }
   view.filter(found);
   auto& rows = *found.mutable_instances();
   keep_wanted(wanted, rows);

@@ -1,5 +1,5 @@
-// A prepared query on its way: its own datacenter answers it, or else the first of those that it
-// names for that case. Lives on its router's io_thread.
+// A prepared query on its way: its own datacenter answers it, or else the first of the datacenters
+// and peers that it names for that case. Lives on its router's io_thread.
 #pragma once
 
 #include <functional>
@@ -15,6 +15,21 @@
 #include "actors/rpc/router/failover_order.hpp"
 
 namespace troupe::actors::router {
+
+// `known`: the other datacenters, nearest first. A target with both fields means its peer.
+inline std::vector<m::QueryFailoverTarget> failover_targets(const m::QueryFailover& wanted,
+                                                            std::vector<std::string> known) {
+  std::vector<m::QueryFailoverTarget> targets;
+  if (wanted.targets().empty()) {
+    for (const auto& datacenter : failover_order(wanted, known))
+      targets.emplace_back().set_datacenter(datacenter);
+  }
+  for (const auto& target : wanted.targets()) {
+    if (!target.peer().empty() || std::erase(known, target.datacenter()) > 0)
+      targets.push_back(target);
+  }
+  return targets;
+}
 
 template <class Router>
 class query_failover : public std::enable_shared_from_this<query_failover<Router>> {
@@ -45,12 +60,13 @@ class query_failover : public std::enable_shared_from_this<query_failover<Router
   void on_own_answer(m::PreparedQueryResult& answer,
                      const std::function<std::vector<std::string>()>& datacenters) {
     answer_.Swap(&answer);
-    answer_.set_datacenter(datacenter_);
+    if (answer_.peer().empty())
+      answer_.set_datacenter(datacenter_);
     // Whoever was asked by another datacenter leaves the choice to that.
-    if (answer_.has_definition() && datacenters && !request_.has_definition()) {
-      auto known = datacenters();
+    if (answer_.has_definition() && !request_.has_definition()) {
+      auto known = datacenters ? datacenters() : std::vector<std::string>();
       std::erase(known, datacenter_);
-      left_ = failover_order(answer_.definition().service().failover(), known);
+      left_ = failover_targets(answer_.definition().service().failover(), std::move(known));
       request_.mutable_definition()->Swap(answer_.mutable_definition());
     }
     answer_.clear_definition();
@@ -62,7 +78,10 @@ class query_failover : public std::enable_shared_from_this<query_failover<Router
       promise_.deliver(std::move(answer_));
       return;
     }
-    request_.mutable_context()->set_datacenter(left_[next_++]);
+    const auto& target = left_[next_++];
+    request_.mutable_definition()->mutable_service()->set_peer(target.peer());
+    request_.mutable_context()->set_datacenter(target.peer().empty() ? target.datacenter()
+                                                                     : datacenter_);
     router_.request(caf::actor_cast<router_actor>(&router_), caf::infinite, request_)
         .then(
             [self = this->shared_from_this()](m::PreparedQueryResult& answer) {
@@ -85,7 +104,7 @@ class query_failover : public std::enable_shared_from_this<query_failover<Router
   m::PreparedQueryExecute request_;
   promise promise_;
   m::PreparedQueryResult answer_;  // the latest
-  std::vector<std::string> left_;
+  std::vector<m::QueryFailoverTarget> left_;
   std::size_t next_ = 0;
 };
 

@@ -44,6 +44,7 @@ std::string vet_verb(std::string_view of, const std::string& verb) {
 
 std::string vet_node(m::TxnNodeOp& op, const std::string& own_datacenter) {
   auto& node = *op.mutable_node();
+  node.clear_peer_name();
   if (node.datacenter().empty())
     node.set_datacenter(own_datacenter);
   if (auto why = vet_verb("node", op.verb()); !why.empty())
@@ -66,6 +67,7 @@ std::string vet_service(m::TxnServiceOp& op) {
   if (service.id().empty())
     service.set_id(service.service());
   clear_unset_weights(service);
+  clear_peer_fields(service);
   if ((op.verb() == "set" || op.verb() == "cas") && service.service().empty())
     return "Must provide service name (Service.Service) when service ID is provided";
   const auto fits = m::check_tag_count(service);
@@ -74,6 +76,7 @@ std::string vet_service(m::TxnServiceOp& op) {
 
 std::string vet_check(m::TxnCheckOp& op) {
   auto& check = *op.mutable_check();
+  check.clear_peer_name();
   if (check.check_id().empty())
     check.set_check_id(check.name());
   if (check.type().empty())

@@ -17,7 +17,6 @@ constexpr missing_command missing_command_rows[] = {
      "Cluster peering is not supported. Connect datacenters with WAN federation: `$0 secure "
      "federate` or `$0 join -wan`."},
     {"resource", "The v2 resource API is not supported."},
-    {"services imported-services", "Cluster peering is not supported."},
     {"troubleshoot ports",
      "Use `$0 members` and `$0 operator raft list-peers` to see which agents reach each other."},
 };

@@ -137,7 +137,8 @@ bool read_place(name_labels place, asked_name& asked) {
   const bool of_peer =
       place.size() == 2 ? same_label(place[1], "peer") : asked.kind == asked_kind::virtual_ip;
   if (of_peer) {
-    if (asked.kind != asked_kind::service && asked.kind != asked_kind::virtual_ip)
+    if (asked.kind != asked_kind::service && asked.kind != asked_kind::virtual_ip &&
+        asked.kind != asked_kind::node)
       return false;
     asked.peer = place[0];
     return true;
@@ -198,7 +199,11 @@ bool read_what(name_labels what, asked_name& asked) {
 asked_name read_inside(name_labels labels) {
   asked_name asked;
   asked.kind = labels.empty() ? asked_kind::domain : asked_kind::unknown;
-  for (std::size_t at = labels.size(); at-- > 0;) {
+  // So may a peer.
+  const auto count = labels.size();
+  const bool names_peer =
+      count >= 4 && same_label(labels[count - 1], "peer") && kind_named(labels[count - 3]);
+  for (std::size_t at = names_peer ? count - 2 : count; at-- > 0;) {
     const auto kind = kind_named(labels[at]);
     // RFC 2782's form may leave the word "service" out.
     const bool short_form =

@@ -86,6 +86,14 @@ named_address client_of(const question& asked, const client_endpoint& from) {
   return subnet.length != 0 ? subnet : from.ip();
 }
 
+template <class Reply>
+bool is_from_peer([[maybe_unused]] const Reply& reply) {
+  if constexpr (requires { reply.peer(); })
+    return !reply.peer().empty();
+  else
+    return false;
+}
+
 bool is_truncated(const std::vector<std::uint8_t>& response) {
   return !response.empty() && (response[2] & (flag_truncated >> 8)) != 0;
 }
@@ -313,13 +321,14 @@ template <class Target, class Query, class Digest>
 void dns_lane::ask_for_rows(const Target& asked, Query query, const std::string& key,
                             Digest digest) {
   auto known = kept_.to_compare(key);
+  const bool asks_peer = !asked_.peer.empty();
   if (known) {
     query.mutable_context()->set_takes_encoded(true);
     query.mutable_context()->set_known_digest(known->digest);
   }
   request(asked, caf::infinite, std::move(query))
       .then(
-          [this, key, digest, known = std::move(known)](typename Digest::reply& reply) {
+          [this, key, digest, asks_peer, known = std::move(known)](typename Digest::reply& reply) {
             const auto meta = std::move(*reply.mutable_meta());
             if (meta.last_contact_ms() > stale_after_ms)
               stale_answers_.add();
@@ -329,8 +338,10 @@ void dns_lane::ask_for_rows(const Target& asked, Query query, const std::string&
               if (const auto read = actors::decode_answer(meta.encoded(), reply); !read)
                 return not_found(key, read.error());
             }
+            // A peer's datacenter may have this one's name.
             if (settings_.uses_wan_addresses)
-              use_wan_addresses(reply, settings_.datacenter);
+              use_wan_addresses(
+                  reply, asks_peer || is_from_peer(reply) ? std::string() : settings_.datacenter);
             m::result<findings> rows = digest(reply);
             if (!rows)
               return not_found(key, rows.error());
@@ -380,6 +391,7 @@ void dns_lane::ask(wanted what, const std::string& key) {
   if (what == wanted::node) {
     auto query = read_query<m::NodeServicesQuery>();
     query.set_node(asked_.name);
+    query.mutable_options()->set_peer(asked_.peer);
     return ask_for_rows(needs_.router, std::move(query), key, digest_node{});
   }
   if (what == wanted::pointers) {
@@ -416,7 +428,8 @@ void dns_lane::ask_for_instances(const std::string& key) {
   selection.set_peer(asked_.peer);
   if (!asked_.tag.empty())
     selection.add_tags(asked_.tag);
-  query.set_or_elsewhere(selection.by() == m::ServiceSelection::NAME && asked_.datacenter.empty());
+  query.set_or_elsewhere(selection.by() == m::ServiceSelection::NAME && asked_.datacenter.empty() &&
+                         asked_.peer.empty());
   if (asked_.kind == asked_kind::virtual_ip)
     ask_by_cache(std::move(query), key, digest_virtual{asked_.name});
   else

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <limits>
+#include <optional>
 
 #include "gateway/dns/names.hpp"
 #include "gateway/dns/wire.hpp"
@@ -39,15 +40,28 @@ std::uint16_t weight_of(const CheckServiceNode& row) {
 constexpr std::size_t own_labels_bytes_max = name_bytes_max - 64;
 
 // Empty: no DNS name can be made of it.
-std::string name_under(std::string_view first, std::string_view kind, std::string_view datacenter) {
+std::string name_under(std::string_view first, std::string_view kind,
+                       std::optional<std::string_view> place) {
   std::string dotted(first);
-  dotted.append(".").append(kind).append(".").append(messages::folded(datacenter));
+  dotted.append(".").append(kind);
+  if (place)
+    dotted.append(".").append(messages::folded(*place));
   auto labels = wire_labels(dotted).value_or("");
   return labels.size() <= own_labels_bytes_max ? labels : "";
 }
 
 std::string name_of_address(const named_address& address, const Node& node) {
+  if (!node.peer_name().empty())
+    return name_under(address_digits(address), "addr", std::nullopt);
   return name_under(address_digits(address), "addr", node.datacenter());
+}
+
+// A name with dots would not resolve, so the SRV target of such an imported node is its address.
+std::string name_of_node(const Node& node) {
+  if (node.peer_name().empty())
+    return name_under(node.node(), "node", node.datacenter());
+  const bool is_one_label = node.node().find('.') == std::string::npos;
+  return is_one_label ? name_under(node.node(), "node", node.peer_name() + ".peer") : "";
 }
 
 std::vector<std::string> meta_texts(const Node& node) {
@@ -90,7 +104,7 @@ void take_lan_addresses(const Tagged& all, instance& to) {
 bool take_service(const CheckServiceNode& row, instance& to) {
   const auto& service = row.service();
   const auto& node = row.node();
-  to.node = name_under(node.node(), "node", node.datacenter());
+  to.node = name_of_node(node);
   to.port = clamped(service.port());
   to.weight = weight_of(row);
   to.texts = meta_texts(node);
@@ -176,7 +190,7 @@ findings found_node(const messages::NodeServices& answer) {
     return found;
   const auto& node = answer.node();
   instance made;
-  made.node = name_under(node.node(), "node", node.datacenter());
+  made.node = name_of_node(node);
   made.target = made.node;
   made.texts = meta_texts(node);
   take_lan_addresses(node.tagged_addresses(), made);

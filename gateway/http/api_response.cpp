@@ -5,6 +5,7 @@
 #include <charconv>
 #include <utility>
 
+#include "actors/runtime/outside.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/json/json_codec.hpp"
@@ -140,6 +141,10 @@ void add_query_meta(api_response& response, const messages::QueryMeta& meta, met
   if (meta.filtered())
     lines += "X-Consul-Results-Filtered-By-Acls: true\r\n";
   add_cache_headers(response, meta);
+  if (const auto until = meta.peer_synced_until(); until > 0) {
+    const auto age_ns = std::max<std::int64_t>(actors::unix_now_ns() - until, 0);
+    response.header("X-Troupe-Peer-Age", static_cast<std::uint64_t>(age_ns / 1'000'000'000));
+  }
   if (meta.has_position())
     response.header(position_header, text_of_position(meta.position()));
   if (style.effective_consistency)

@@ -41,7 +41,6 @@ constexpr auto no_peering = no_for<actors::resource::peering, actors::access::re
 
 // clang-format off
 constexpr route routes[] = {
-    {"/v1/imported-services", {{no(GET)}}},
     {"/v1/peering/token", {{no(POST)}}},
     {"/v1/peering/establish", {{no(POST)}}},
     {"/v1/peering/", {{no(GET), no(DELETE)}}},

@@ -25,6 +25,8 @@ std::string subject_of(const TimelineEntry& entry) {
     return "maintenance of " + (service.empty() ? entry.node() : service + on_node);
   if (kind == timeline_kinds::session)
     return "session " + called(entry.session_id(), entry.name()) + on_node;
+  if (kind == timeline_kinds::peering)
+    return "peering " + entry.name();
   return kind == timeline_kinds::leader ? kind : kind + " " + entry.node();
 }
 

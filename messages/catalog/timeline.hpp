@@ -22,8 +22,10 @@ inline constexpr std::string_view leader = "leader";  // names of nodes
 inline constexpr std::string_view server = "server";  // voter, non-voter, removed, diverged
 inline constexpr std::string_view maintenance = "maintenance";  // on, off
 inline constexpr std::string_view session = "session";          // ended
+// pending, establishing, active, failing, deleting, terminated, removed
+inline constexpr std::string_view peering = "peering";
 
-inline constexpr std::array all = {check, member, leader, server, maintenance, session};
+inline constexpr std::array all = {check, member, leader, server, maintenance, session, peering};
 
 }  // namespace timeline_kinds
 

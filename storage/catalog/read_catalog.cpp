@@ -107,7 +107,7 @@ std::vector<instance> mesh_instances(const read_transaction& txn, node_reader& n
   return found;
 }
 
-// Ordered by node, then by id of the instance. No service is imported from a peer.
+// Ordered by node, then by id of the instance. Those of a peer are in imported_catalog.
 std::vector<instance> selected(const read_transaction& txn, node_reader& nodes,
                                const ServiceSelection& selection) {
   if (!selection.peer().empty())
@@ -148,38 +148,6 @@ std::uint64_t connect_index(const read_transaction& txn, const ServiceSelection&
   const bool involves_gateways = !gateways.names.empty() || gateways.has_wildcard;
   return std::max(
       {own, gateways.index, involves_gateways ? largest_index(txn, {index_names::services}) : 0});
-}
-
-messages::ServiceNode flat(const Node& node, NodeService&& service) {
-  messages::ServiceNode row;
-  row.set_id(node.id());
-  row.set_node(node.node());
-  row.set_address(node.address());
-  row.set_datacenter(node.datacenter());
-  *row.mutable_tagged_addresses() = node.tagged_addresses();
-  *row.mutable_node_meta() = node.meta();
-  row.set_service_kind(std::move(*service.mutable_kind()));
-  row.set_service_id(std::move(*service.mutable_id()));
-  row.set_service_name(std::move(*service.mutable_service()));
-  row.mutable_service_tags()->Swap(service.mutable_tags());
-  row.set_service_address(std::move(*service.mutable_address()));
-  row.mutable_service_tagged_addresses()->swap(*service.mutable_tagged_addresses());
-  row.mutable_service_weights()->Swap(service.mutable_weights());
-  row.mutable_service_meta()->swap(*service.mutable_meta());
-  row.set_service_port(service.port());
-  row.mutable_service_ports()->Swap(service.mutable_ports());
-  row.set_service_socket_path(std::move(*service.mutable_socket_path()));
-  row.set_service_enable_tag_override(service.enable_tag_override());
-  if (service.has_proxy())
-    row.mutable_service_proxy()->Swap(service.mutable_proxy());
-  if (service.has_connect())
-    row.mutable_service_connect()->Swap(service.mutable_connect());
-  if (service.has_locality())
-    row.mutable_service_locality()->Swap(service.mutable_locality());
-  row.set_peer_name(std::move(*service.mutable_peer_name()));
-  row.set_create_index(service.create_index());
-  row.set_modify_index(service.modify_index());
-  return row;
 }
 
 template <class Table>
@@ -245,6 +213,38 @@ std::optional<Node> node_by_name_or_id(const read_transaction& txn, std::string_
 }
 
 }  // namespace
+
+messages::ServiceNode flat_row(const Node& node, NodeService&& service) {
+  messages::ServiceNode row;
+  row.set_id(node.id());
+  row.set_node(node.node());
+  row.set_address(node.address());
+  row.set_datacenter(node.datacenter());
+  *row.mutable_tagged_addresses() = node.tagged_addresses();
+  *row.mutable_node_meta() = node.meta();
+  row.set_service_kind(std::move(*service.mutable_kind()));
+  row.set_service_id(std::move(*service.mutable_id()));
+  row.set_service_name(std::move(*service.mutable_service()));
+  row.mutable_service_tags()->Swap(service.mutable_tags());
+  row.set_service_address(std::move(*service.mutable_address()));
+  row.mutable_service_tagged_addresses()->swap(*service.mutable_tagged_addresses());
+  row.mutable_service_weights()->Swap(service.mutable_weights());
+  row.mutable_service_meta()->swap(*service.mutable_meta());
+  row.set_service_port(service.port());
+  row.mutable_service_ports()->Swap(service.mutable_ports());
+  row.set_service_socket_path(std::move(*service.mutable_socket_path()));
+  row.set_service_enable_tag_override(service.enable_tag_override());
+  if (service.has_proxy())
+    row.mutable_service_proxy()->Swap(service.mutable_proxy());
+  if (service.has_connect())
+    row.mutable_service_connect()->Swap(service.mutable_connect());
+  if (service.has_locality())
+    row.mutable_service_locality()->Swap(service.mutable_locality());
+  row.set_peer_name(std::move(*service.mutable_peer_name()));
+  row.set_create_index(service.create_index());
+  row.set_modify_index(service.modify_index());
+  return row;
+}
 
 // Every service has an index of its own, so that a watcher does not wake for its neighbours.
 std::uint64_t selection_index(const read_transaction& txn, const ServiceSelection& selection) {
@@ -312,7 +312,7 @@ std::uint64_t read_service_nodes(const read_transaction& txn, const ServiceSelec
                                  messages::ServiceNodes& out) {
   node_reader nodes(txn);
   for (auto& found : selected(txn, nodes, selection))
-    *out.add_nodes() = flat(*found.node, std::move(found.service));
+    *out.add_nodes() = flat_row(*found.node, std::move(found.service));
   return selection_index(txn, selection);
 }
 

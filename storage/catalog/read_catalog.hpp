@@ -49,6 +49,7 @@ std::uint64_t read_service_health(const read_transaction& txn,
                                   const messages::ServiceSelection& selection,
                                   messages::ServiceHealth& out);
 
+messages::ServiceNode flat_row(const messages::Node& node, messages::NodeService&& service);
 bool has_selected_tags(const google::protobuf::RepeatedPtrField<std::string>& tags,
                        const messages::ServiceSelection& selection);
 // Whether there is any, whatever its tags.

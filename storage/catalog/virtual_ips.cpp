@@ -91,14 +91,29 @@ void tag_linked_addresses(apply_context& batch, messages::NodeService& gateway) 
 }
 
 // Gives it one if it has none. Empty: there is none left.
-std::string number_of(apply_context& batch, std::string_view service) {
-  const auto key = virtual_ip_table::of_service(service);
+std::string number_at(apply_context& batch, const std::string& key) {
   if (auto had = batch.txn().get<virtual_ip_table>(key))
     return *had;
   auto number = next_number(batch);
   if (!number.empty())
     batch.txn().put<virtual_ip_table>(key, number);
   return number;
+}
+
+std::string number_of(apply_context& batch, std::string_view service) {
+  return number_at(batch, virtual_ip_table::of_service(service));
+}
+
+std::string imported_address_key(std::string_view peering_id, std::string_view service) {
+  return composite_key({"p", peering_id, folded(service)});
+}
+
+void set_virtual_address_tag(messages::NodeService& row, const std::string& number) {
+  if (number.empty())
+    return;
+  auto& address = (*row.mutable_tagged_addresses())[virtual_address_tag];
+  address.set_address(address_text(number_in(number)));
+  address.set_port(row.port());
 }
 
 bool has_entry_with_address(const transaction& txn, std::string_view service) {
@@ -138,14 +153,8 @@ void tag_virtual_address(apply_context& batch, messages::NodeService& row) {
   if (row.kind() == "terminating-gateway")
     tag_linked_addresses(batch, row);
   const auto service = connect_target(row);
-  if (service.empty())
-    return;
-  const auto number = number_of(batch, service);
-  if (number.empty())
-    return;
-  auto& address = (*row.mutable_tagged_addresses())[virtual_address_tag];
-  address.set_address(address_text(number_in(number)));
-  address.set_port(row.port());
+  if (!service.empty())
+    set_virtual_address_tag(row, number_of(batch, service));
 }
 
 void free_virtual_address_if_unused(apply_context& batch, std::string_view service) {
@@ -161,6 +170,27 @@ void free_virtual_address_if_unused(apply_context& batch, std::string_view servi
   txn.erase<virtual_ip_table>(key);
   txn.erase<virtual_ip_table>(virtual_ip_table::given_to(service));
   txn.put<virtual_ip_table>(virtual_ip_table::of_free(number_in(*number)), *number);
+}
+
+void give_imported_address(apply_context& batch, std::string_view peering_id,
+                           std::string_view service) {
+  (void)number_at(batch, imported_address_key(peering_id, service));
+}
+
+void free_imported_address(apply_context& batch, std::string_view peering_id,
+                           std::string_view service) {
+  auto& txn = batch.txn();
+  const auto key = imported_address_key(peering_id, service);
+  if (const auto number = txn.get<virtual_ip_table>(key)) {
+    txn.erase<virtual_ip_table>(key);
+    txn.put<virtual_ip_table>(virtual_ip_table::of_free(number_in(*number)), *number);
+  }
+}
+
+void tag_imported_address(const transaction& txn, std::string_view peering_id,
+                          messages::NodeService& proxy) {
+  const auto key = imported_address_key(peering_id, proxy.proxy().destination_service_name());
+  set_virtual_address_tag(proxy, txn.get<virtual_ip_table>(key).value_or(""));
 }
 
 messages::CommandResult assign_virtual_addresses(apply_context& batch,

@@ -31,4 +31,13 @@ void give_virtual_address(apply_context& batch, std::string_view service);
 // After an instance of it, a proxy for it, or one of its config entries was erased.
 void free_virtual_address_if_unused(apply_context& batch, std::string_view service);
 
+// An imported service has one from its first proxy until the peer stops exporting it. The tag is
+// added when a proxy is read.
+void give_imported_address(apply_context& batch, std::string_view peering_id,
+                           std::string_view service);
+void free_imported_address(apply_context& batch, std::string_view peering_id,
+                           std::string_view service);
+void tag_imported_address(const transaction& txn, std::string_view peering_id,
+                          messages::NodeService& proxy);
+
 }  // namespace troupe::storage

@@ -56,12 +56,26 @@ struct imported_instance_table {
   static std::string of_peering(std::string_view peering_id) { return key_prefix({peering_id}); }
 };
 
-// Derived from the imports: secondary indexes, and each peering's counts for the import limits.
+// Secondary indexes, and each peering's counts for the import limits.
 struct import_index_table {
   static constexpr const char* name = "import_indexes";
   static constexpr std::size_t slot = 53;
   static constexpr unsigned feature_level = 7;
   using value = std::string;
+  static std::string name_of(std::string_view peering_id) {
+    return composite_key({peering_id, "name"});
+  }
+  // Services, instances and bytes, each as a number_key().
+  static std::string counts_of(std::string_view peering_id) {
+    return composite_key({peering_id, "counts"});
+  }
+  // The rows under these prefixes hold keys of imported_instance_table.
+  static std::string on_node(std::string_view peering_id, std::string_view node) {
+    return key_prefix({peering_id, "node", folded(node)});
+  }
+  static std::string proxies_of(std::string_view peering_id, std::string_view service) {
+    return key_prefix({peering_id, "proxy", folded(service)});
+  }
 };
 
 using peering_tables = table_list<peering_table, peering_secrets_table, imported_service_table,
@@ -70,13 +84,24 @@ using peering_tables = table_list<peering_table, peering_secrets_table, imported
 namespace index_names {
 
 inline const std::string peerings = "peerings";
-// Any import of a peer; one exported name with its proxies; the last removal of a name.
+// These match the topics below.
+inline const std::string imported_names = "imported_names";
+inline std::string peering(std::string_view peer) {
+  return "peering." + folded(peer);
+}
+inline std::string import_listing(std::string_view peer) {
+  return "import_listing." + folded(peer);
+}
 inline std::string imports(std::string_view peer) {
   return "imports." + folded(peer);
 }
 inline std::string imported(std::string_view peer, std::string_view service) {
   return "imported." + folded(peer) + "/" + folded(service);
 }
+inline std::string imported_proxies(std::string_view peer, std::string_view service) {
+  return "imported_proxies." + folded(peer) + "/" + folded(service);
+}
+// The last removal of a name.
 inline std::string import_extinction(std::string_view peer) {
   return "import_extinction." + folded(peer);
 }
@@ -86,12 +111,21 @@ inline std::string import_extinction(std::string_view peer) {
 namespace topics {
 
 inline const std::string peerings = "peerings";  // any Peering row, or its secrets
-// The state of one peering, which decides whether its imports are visible, and their age.
+// Whether the imports of a peer are visible, and their age.
 inline std::string peering(std::string_view peer) {
   return "peering/" + folded(peer);
 }
+// Any imported instance of a peer.
 inline std::string imports(std::string_view peer) {
   return "imports/" + folded(peer);
+}
+// The same without the changes of checks.
+inline std::string import_listing(std::string_view peer) {
+  return "import_listing/" + folded(peer);
+}
+// The proxies that lead to an exported name, and its own instances.
+inline std::string imported_proxies(std::string_view peer, std::string_view service) {
+  return "imported_proxies/" + folded(peer) + "/" + folded(service);
 }
 inline std::string imported(std::string_view peer, std::string_view service) {
   return "imported/" + folded(peer) + "/" + folded(service);

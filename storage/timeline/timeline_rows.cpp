@@ -199,6 +199,23 @@ void note_divergence(apply_context& batch, const messages::StateVerdict& verdict
   }
 }
 
+void note_peering(apply_context& batch, messages::Peering::State was, const messages::Peering* now,
+                  const std::string& name) {
+  if (!batch.has_time())
+    return;
+  const auto text_of = [](messages::Peering::State state) {
+    return state == messages::Peering::UNDEFINED ? std::string()
+                                                 : folded(messages::Peering::State_Name(state));
+  };
+  auto entry =
+      entry_of(kinds::peering, text_of(was), now == nullptr ? "removed" : text_of(now->state()));
+  entry.set_name(name);
+  if (now != nullptr)
+    entry.set_text(
+        std::string(messages::utf8_front(now->problem(), limits::timeline_text_bytes_max)));
+  put_entry(batch, std::move(entry));
+}
+
 void note_leader(apply_context& batch, std::string_view server_id, std::uint64_t new_term) {
   if (!batch.has_time())
     return;

@@ -25,4 +25,8 @@ void note_servers(apply_context& batch, const messages::RaftConfiguration& befor
 void note_divergence(apply_context& batch, const messages::StateVerdict& verdict);
 void note_leader(apply_context& batch, std::string_view server_id, std::uint64_t new_term);
 
+// A null `now`: it was removed.
+void note_peering(apply_context& batch, messages::Peering::State was, const messages::Peering* now,
+                  const std::string& name);
+
 }  // namespace troupe::storage

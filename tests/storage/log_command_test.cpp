@@ -137,6 +137,9 @@ TEST(log_command, says_what_an_earlier_version_would_pass_over) {
   m::Command trust;
   trust.mutable_node_trust()->set_revoke("n2");
   EXPECT_EQ(needed_vocabulary(trust), 7U);
+  m::Command peering;
+  peering.mutable_peering()->set_verb(m::PeeringWrite::PURGE);
+  EXPECT_EQ(needed_vocabulary(peering), 7U);
 }
 
 m::Command set_mesh() {
@@ -203,14 +206,17 @@ TEST(log_command, tables_keep_their_slots) {
       "join_tokens service_names timeline kv_by_end config_entries service_lists usage "
       "node_counts check_counts addresses node_trust revoked_nodes revoked_join_tokens "))
       << names;
+  EXPECT_TRUE(names.ends_with(
+      " peerings peering_secrets imported_services imported_instances import_indexes "));
 }
 
 // A server finds out from the version which of them knows all that stands in the log.
 TEST(log_command, a_new_kind_or_verb_comes_with_a_new_version) {
   EXPECT_EQ(m::troupe_version, "0.11.0");
-  EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 29);
+  EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 30);
   EXPECT_EQ(m::AclWrite::descriptor()->FindOneofByName("kind")->field_count(), 14);
   EXPECT_EQ(m::KvWrite::Verb_descriptor()->value_count(), 7);
+  EXPECT_EQ(m::PeeringWrite::Verb_descriptor()->value_count(), 10);
 }
 
 }  // namespace

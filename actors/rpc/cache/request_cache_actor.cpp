@@ -13,6 +13,7 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/next_tick.hpp"
+#include "messages/peering/peer_of.hpp"
 
 namespace troupe::actors::cache {
 
@@ -115,6 +116,8 @@ class request_cache_state::typed_waiting_request : public waiting_request {
                         promise_for<Request> promise)
       : cache_(cache), asked_for_(query.options().consistency()), promise_(std::move(promise)) {
     *asked_.mutable_context() = query.context();
+    if (const auto& peer = m::peering::peer_of(query); !peer.empty())
+      asked_.mutable_options()->set_peer(peer);
   }
   void deliver(const cached_answer& found) override { deliver_to(std::nullopt, found); }
   void deliver_to(std::optional<audience> who, const cached_answer& found) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/blocking_query/import_access.hpp"
 #include "actors/blocking_query/visible.hpp"
 #include "actors/rpc/cache/request_cache_core.hpp"
 #include "actors/runtime/encoded_answer.hpp"
@@ -24,11 +25,23 @@ inline shared_answers::question_ptr question_for(shared_answers& shown, const me
   });
 }
 
+// Like show_what_may_be_seen(), which is for local rows.
+template <class Answer>
+m::result<bool> show_visible_imports(access_control& rules, const m::RequestContext& asked,
+                                     Answer& answer) {
+  const auto who = rules.find(asked);
+  if (!who)
+    return who.error();
+  return leave_visible(*reads::reader_of_imports(**who), answer) && is_named(**who);
+}
+
 template <class Request>
 m::result<answer_to<Request>> visible_copy(const access_rules& access, const Request& asked,
                                            answer_to<Request> reply) {
   if constexpr (!requires { rule<Request>::is_for_everybody; }) {
-    const auto left_out = show_what_may_be_seen(access, asked, reply);
+    const auto left_out = access && !asked.options().peer().empty()
+                              ? show_visible_imports(*access, asked.context(), reply)
+                              : show_what_may_be_seen(access, asked, reply);
     if (!left_out)
       return left_out.error();
     reply.mutable_meta()->set_filtered(reply.meta().filtered() || *left_out);

@@ -1,4 +1,4 @@
-// services export, exported-services: which services other clusters may use.
+// services export, exported-services, imported-services: the services shared with cluster peers.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -8,6 +8,7 @@
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
+#include "messages/catalog/timeline.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_text.hpp"
 #include "messages/config_entry/kinds/exported_services.hpp"
@@ -158,6 +159,37 @@ int list_exported(const command& self, const std::vector<std::string>& args, con
   return 0;
 }
 
+int list_imported(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  std::string filter;
+  output_format format;
+  api_client client;
+  messages::go_flags flags;
+  format.add_flag(flags);
+  flags.add("filter", &filter, "Filter expression to apply to the imported services.");
+  client.add_flags(flags);
+  if (const auto done = format.read_flags(self, flags, args, with))
+    return *done;
+  api_client::parameters query;
+  if (!filter.empty())
+    query.emplace_back("filter", filter);
+  const auto answer = client.expect("GET", "/v1/imported-services", query);
+  if (!answer)
+    return failed_request(with, "Error reading imported services", answer.error());
+  if (format.is_json()) {
+    show_json(answer->body, with);
+    return 0;
+  }
+  std::vector<std::vector<std::string>> rows{{"Service", "Source Peer"}};
+  for (const auto& each : elements(answer->body)) {
+    // The peer chooses the names, so they may hold terminal control characters.
+    if (each.is_object())
+      rows.push_back({messages::in_one_line(text_at(each.get_object(), "Service")),
+                      text_at(each.get_object(), "SourcePeer")});
+  }
+  with.out(rows.size() > 1 ? table(rows) : "No imported services found\n");
+  return 0;
+}
+
 }  // namespace
 
 std::vector<command> export_commands() {
@@ -169,6 +201,9 @@ std::vector<command> export_commands() {
       {"services exported-services", "List exported services", "[options]",
        "Lists the services in the exported-services config entry, with their consumer peers.",
        "$0 services exported-services -format=json", list_exported},
+      {"services imported-services", "List imported services", "[options]",
+       "Lists the services that cluster peers export to this cluster.",
+       "$0 services imported-services -filter='SourcePeer == east'", list_imported},
   };
 }
 

@@ -179,7 +179,7 @@ std::vector<command> timeline_commands() {
   return {
       {"timeline", "Show recent state changes and their causes", "[options]",
        "Shows the latest state changes in a datacenter, oldest first: health checks, members, "
-       "leader elections, servers, maintenance mode and invalidated sessions.",
+       "leader elections, servers, maintenance mode, invalidated sessions and peerings.",
        "$0 timeline -since=2h -service=web\n$0 timeline -kind=leader -kind=member -follow",
        timeline},
   };

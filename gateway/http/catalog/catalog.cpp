@@ -4,6 +4,7 @@
 #include <set>
 #include <string_view>
 
+#include "gateway/http/catalog/peer_reads.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 #include "messages/config_entry/kinds/setting_rules.hpp"
 
@@ -15,7 +16,8 @@ using m::result;
 namespace {
 
 result<m::NodeServicesQuery> parse_node(const api_request& http) {
-  return read_query(http, &m::NodeServicesQuery::mutable_node, "Missing node name");
+  return with_peer(read_query(http, &m::NodeServicesQuery::mutable_node, "Missing node name"),
+                   http);
 }
 
 api_response json_with_meta(const m::QueryMeta& meta) {
@@ -114,15 +116,16 @@ api_response catalog_datacenters::render(m::Datacenters& answer, const api_reque
 }
 
 result<m::NodesQuery> catalog_nodes::parse(api_request& http) {
-  return read_query<m::NodesQuery>(http);
+  return with_peer(read_query<m::NodesQuery>(http), http);
 }
 
 api_response catalog_nodes::render(m::Nodes& answer, const api_request& http) {
+  translate_imports(answer, http);
   return list_response(answer.meta(), answer.nodes(), http);
 }
 
 result<m::ServicesQuery> catalog_services::parse(api_request& http) {
-  auto query = read_query<m::ServicesQuery>(http);
+  auto query = with_peer(read_query<m::ServicesQuery>(http), http);
   if (query)
     query->set_as_text(!http.pretty);
   return query;
@@ -162,6 +165,7 @@ result<m::ServiceNodesQuery> catalog_service_by<by>::parse(api_request& http) {
 
 template <m::ServiceSelection::By by>
 api_response catalog_service_by<by>::render(m::ServiceNodes& answer, const api_request& http) {
+  translate_imports(answer, http);
   return list_response(answer.meta(), answer.nodes(), http);
 }
 
@@ -173,6 +177,7 @@ result<m::NodeServicesQuery> catalog_node::parse(api_request& http) {
 }
 
 api_response catalog_node::render(m::NodeServices& answer, const api_request& http) {
+  translate_imports(answer, http);
   auto response = json_with_meta(answer.meta());
   if (!answer.has_node()) {
     response.body = "null";
@@ -197,6 +202,7 @@ result<m::NodeServicesQuery> catalog_node_services::parse(api_request& http) {
 }
 
 api_response catalog_node_services::render(m::NodeServices& answer, const api_request& http) {
+  translate_imports(answer, http);
   auto response = json_with_meta(answer.meta());
   m::json_writer out(response.body, http.pretty);
   out.begin_object().key("Node");

@@ -1,6 +1,7 @@
 #include "gateway/http/catalog/health.hpp"
 
 #include "gateway/http/catalog/catalog.hpp"
+#include "gateway/http/catalog/peer_reads.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 
 namespace troupe::gateway {
@@ -26,7 +27,7 @@ result<bool> parse_passing(const api_request& http) {
 }  // namespace
 
 result<m::NodeChecksQuery> health_node::parse(api_request& http) {
-  return read_query(http, &m::NodeChecksQuery::mutable_node, "Missing node name");
+  return with_peer(read_query(http, &m::NodeChecksQuery::mutable_node, "Missing node name"), http);
 }
 
 api_response health_node::render(m::HealthChecks& answer, const api_request& http) {
@@ -45,7 +46,8 @@ api_response health_checks::render(m::HealthChecks& answer, const api_request& h
 }
 
 result<m::ChecksInStateQuery> health_state::parse(api_request& http) {
-  return read_query(http, &m::ChecksInStateQuery::mutable_state, "Missing check state");
+  return with_peer(read_query(http, &m::ChecksInStateQuery::mutable_state, "Missing check state"),
+                   http);
 }
 
 api_response health_state::render(m::HealthChecks& answer, const api_request& http) {
@@ -62,12 +64,14 @@ result<m::ServiceHealthQuery> health_service_by<by>::parse(api_request& http) {
     return only_passing.error();
   query->set_only_passing(*only_passing);
   query->set_or_elsewhere(*only_passing && by == m::ServiceSelection::NAME &&
-                          query->context().datacenter().empty());
+                          query->context().datacenter().empty() &&
+                          query->selection().peer().empty());
   return query;
 }
 
 template <m::ServiceSelection::By by>
 api_response health_service_by<by>::render(m::ServiceHealth& answer, const api_request& http) {
+  translate_imports(answer, http);
   if (!answer.meta().only_changes())
     return list_response(answer.meta(), answer.instances(), http);
   auto response = changes_response(answer.meta());

@@ -1,4 +1,5 @@
 // The routes of this folder's endpoints.
+#include "actors/catalog/imported/requests.hpp"
 #include "actors/runtime/outside.hpp"
 #include "gateway/http/catalog/catalog.hpp"
 #include "gateway/http/catalog/coordinate.hpp"
@@ -28,6 +29,16 @@ void read_timeline(gateway& self, exchange& what) {
   serve_stream(self, what);
 }
 
+struct imported_services {
+  using message = m::ImportedServicesQuery;
+  using reply = m::ImportedServices;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http) { return read_query<message>(http); }
+  static api_response render(reply& answer, const api_request& http) {
+    return list_response(answer.meta(), answer.services(), http, {.effective_consistency = false});
+  }
+};
+
 constexpr method_handler get_mesh_page{http_method::get, &refuse_mesh_page};
 
 // clang-format off
@@ -47,6 +58,7 @@ constexpr route routes[] = {
     {"/v1/health/service/", {{get<health_service>}}},
     {"/v1/health/connect/", {{get<health_connect>}}},
     {"/v1/health/ingress/", {{get<health_ingress>}}},
+    {"/v1/imported-services", {{get<imported_services>}}},
     {"/v1/timeline", {{{GET, &read_timeline}}}},
     {"/v1/coordinate/datacenters", {{{GET, &serve_coordinates<coordinate_datacenters>}}}},
     {"/v1/coordinate/nodes", {{{GET, &serve_coordinates<coordinate_nodes>}}}},

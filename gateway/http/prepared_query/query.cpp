@@ -7,6 +7,7 @@
 
 #include <arpa/inet.h>
 
+#include "messages/catalog/wan_addresses.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/uuid.hpp"
 
@@ -210,6 +211,8 @@ result<m::PreparedQueryExecute> query_execute::parse(api_request& http) {
 api_response query_execute::render(m::PreparedQueryResult& answer, const api_request& http) {
   if (auto refused = refused_read(answer.known(), answer.refused()))
     return *std::move(refused);
+  if (http.uses_wan_addresses && !answer.peer().empty())
+    m::use_wan_addresses(answer, {});  // a peer's datacenter may have this one's name
   api_response response;
   response.content_type = json_type;
   m::json_writer out(response.body, http.pretty);
@@ -218,7 +221,7 @@ api_response query_execute::render(m::PreparedQueryResult& answer, const api_req
   for (const auto& row : answer.instances())
     out.message(row);
   out.end_array().key("DNS").message(answer.dns());
-  out.key("Datacenter").text(answer.datacenter()).key("PeerName").text("");
+  out.key("Datacenter").text(answer.datacenter()).key("PeerName").text(answer.peer());
   out.key("Failovers").number(std::int64_t{answer.failovers()});
   write_query_meta(out, answer.meta(), consistency_name(answer.meta()));
   out.end_object();

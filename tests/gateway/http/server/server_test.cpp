@@ -252,9 +252,10 @@ TEST_F(server, gives_a_failure_the_headers_that_consul_gives_it) {
 
 TEST_F(server, says_what_is_not_there_yet) {
   http_client client(start());
-  const auto imported = client.get("/v1/imported-services");
-  EXPECT_EQ(imported->status, 501U);
-  EXPECT_EQ(imported->body, "/v1/imported-services is not available in this version of troupe");
+  const auto missing = client.get("/v1/internal/federation-states");
+  EXPECT_EQ(missing->status, 501U);
+  EXPECT_EQ(missing->body,
+            "/v1/internal/federation-states is not available in this version of troupe");
   EXPECT_EQ(client.get("/v1/acl/tokens")->status, 401U);
   EXPECT_EQ(client.get("/v1/agent/version")->status, 200U);
 }
