@@ -4,6 +4,7 @@
 #include "actors/rpc/interface.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/agent/metrics.pb.h"
+#include "messages/agent/service_list.pb.h"
 
 namespace troupe::actors {
 
@@ -18,6 +19,7 @@ using local_registry_actor = caf::typed_actor<
     caf::replies_to<m::UpdateTtlCheck>::with<m::Done>,
     caf::replies_to<m::SetMaintenance>::with<m::Done>,
     caf::replies_to<m::LocalServicesQuery>::with<m::LocalServices>,
+    caf::replies_to<m::LocalServicesJsonQuery>::with<m::LocalServicesJson>,
     caf::replies_to<m::LocalServiceQuery>::with<m::LocalService>,
     caf::replies_to<m::LocalChecksQuery>::with<m::LocalChecks>,
     caf::replies_to<m::LocalHealthQuery>::with<m::LocalHealth>,

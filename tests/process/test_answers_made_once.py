@@ -156,3 +156,34 @@ def test_an_address_is_found_among_many_services_without_asking_for_each(agents)
     assert looked_up(client, "-x", "2001:db8::77") == ["s77.service.dc1.consul."]
     assert looked_up(client, "-x", "2001:db8::777") == []
     assert metric(server, "rpc_query") - asked < len(rows) / 2
+
+
+def test_the_agents_service_list_is_what_it_is_without_kept_json_after_each_change(agents):
+    server, agent = datacenter(agents, **DENY)
+    for each in server, agent:
+        assert ask(each, "PUT", "/v1/agent/token/agent", ROOT, {"Token": ROOT}).status == 200
+    of_web = token_for(server, 'service "web" { policy = "read" }')
+
+    def listed():
+        """A filter bypasses what the registry keeps."""
+        for token in None, of_web, ROOT:
+            kept, fresh = (ask(agent, "GET", "/v1/agent/services" + query, token) for query in ("", "?filter=ID%20!%3D%20none"))
+            header = "X-Consul-Results-Filtered-By-Acls"
+            if (kept.status, kept.text, kept.headers.get(header)) != (200, fresh.text, fresh.headers.get(header)):
+                return ""
+        return kept.text
+
+    web = {"Name": "web", "ID": 'w<"b', "Port": 80, "EnableTagOverride": True, "Connect": {"SidecarService": {}}}
+    row = {"Node": agent.get("/v1/agent/self", headers={"X-Consul-Token": ROOT}).json()["Config"]["NodeName"], "SkipNodeUpdate": True}
+    for path, body, shown in [
+        ("/v1/agent/service/register", web, '"Port":80,'),
+        ("/v1/agent/service/register", {"Name": "db", "Port": 1}, '"db":{'),
+        ("/v1/agent/service/register", {"Name": "db", "Port": 5432}, '"Port":5432'),
+        ("/v1/agent/service/update/db", {"AddTags": ["updated"]}, '"updated"'),
+        ("/v1/config", {"Kind": "service-defaults", "Name": "web", "Protocol": "grpc"}, '"grpc"'),
+        ("/v1/catalog/register", {**row, "Service": {"ID": web["ID"], "Service": "web", "Tags": ["adopted"]}}, '"adopted"'),
+    ]:
+        assert ask(agent, "PUT", path, ROOT, body).status == 200
+        wait_for(lambda shown=shown: shown in listed(), what=f"both lists to have {shown}")
+    assert ask(agent, "PUT", "/v1/agent/service/deregister/db", ROOT).status == 200
+    assert listed() and '"db"' not in listed()

@@ -82,6 +82,7 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
       [this](const m::UpdateTtlCheck& report) { return on_ttl_report(report); },
       [this](const m::SetMaintenance& request) { return on_maintenance(request); },
       [this](const m::LocalServicesQuery& query) { return on_services(query); },
+      [this](const m::LocalServicesJsonQuery& query) { return on_services_json(query); },
       [this](const m::LocalServiceQuery& query) { return on_service(query); },
       [this](const m::LocalChecksQuery& query) { return on_checks(query); },
       [this](const m::LocalHealthQuery& query) { return on_health(query); },
@@ -248,6 +249,23 @@ caf::result<m::LocalServices> local_registry_state::on_services(
   }
   if (deadline.has_stopped())
     return to_caf(filter_timed_out());
+  return answer;
+}
+
+caf::result<m::LocalServicesJson> local_registry_state::on_services_json(
+    const m::LocalServicesJsonQuery& query) {
+  const auto who = find_caller(query.context());
+  if (!who)
+    return to_caf(who.error());
+  m::LocalServicesJson answer;
+  auto& json = answer.mutable_json()->assign("{");
+  for (const auto& [id, entry] : state_->services()) {
+    if ((*who)->may.allow(resource::service, entry.service.service(), access::read))
+      json.append(json.size() > 1 ? "," : "").append(state_->json_member(entry));
+    else
+      answer.set_filtered(is_named(**who));
+  }
+  json += '}';
   return answer;
 }
 

@@ -95,6 +95,7 @@ class local_registry_state {
   caf::result<m::Done> on_maintenance(const m::SetMaintenance& request);
   caf::result<m::Done> on_configured(const m::ConfiguredDefinitions& all);
   caf::result<m::LocalServices> on_services(const m::LocalServicesQuery& query);
+  caf::result<m::LocalServicesJson> on_services_json(const m::LocalServicesJsonQuery& query);
   caf::result<m::LocalService> on_service(const m::LocalServiceQuery& query);
   caf::result<m::LocalChecks> on_checks(const m::LocalChecksQuery& query);
   caf::result<m::LocalHealth> on_health(const m::LocalHealthQuery& query);

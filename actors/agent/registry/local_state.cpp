@@ -9,6 +9,7 @@
 #include "actors/agent/registry/service_update.hpp"
 #include "actors/agent/registry/sidecar.hpp"
 #include "messages/catalog/check_ids.hpp"
+#include "messages/json/json_writer.hpp"
 #include "messages/mesh/central_config.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -72,6 +73,7 @@ local_state::local_state(local_state_options options, std::mt19937_64& random)
 
 void local_state::change(const std::string& id, service_entry& service) {
   service.sync = {.in_sync = false, .version = ++versions_};
+  service.json.clear();
   services_to_sync_.insert(id);
 }
 
@@ -347,6 +349,7 @@ void local_state::adopt_tags(const std::string& id,
   if (found == services_.end())
     return;
   *found->second.service.mutable_tags() = tags;
+  found->second.json.clear();
   if (const auto& unsynced = found->second.unsynced_tags)
     update_tags(*unsynced, *found->second.service.mutable_tags());
   if (proxies_.contains(id))
@@ -473,6 +476,15 @@ messages::AgentService local_state::agent_service(const messages::NodeService& s
   if (service.has_locality())
     *shown.mutable_locality() = service.locality();
   return shown;
+}
+
+const std::string& local_state::json_member(const service_entry& entry) const {
+  if (entry.json.empty()) {
+    messages::json_writer(entry.json).text(entry.service.id());
+    entry.json += ':';
+    messages::json_writer(entry.json).message(agent_service(entry.service));
+  }
+  return entry.json;
 }
 
 messages::AgentServiceHealth local_state::health_of(const messages::NodeService& service) const {

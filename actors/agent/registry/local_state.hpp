@@ -50,6 +50,7 @@ class local_state {
     sync_flag sync;
     // With enable_tag_override: tag changes that the catalog lacks, to apply on top of its tags.
     std::optional<messages::ServiceUpdate> unsynced_tags;
+    mutable std::string json;  // for json_member(); cleared whenever `service` changes
   };
   struct proxy_entry {
     messages::ServiceProxy registered;
@@ -178,6 +179,8 @@ class local_state {
   sync_credential credential_of(const std::string& service_id) const;
 
   messages::AgentService agent_service(const messages::NodeService& service) const;
+  // The same as a member of a JSON object: "ID":{...}
+  const std::string& json_member(const service_entry& entry) const;
   // Its own checks and the node's. As /v1/agent/health shows it: the worst status, or
   // "maintenance".
   messages::AgentServiceHealth health_of(const messages::NodeService& service) const;

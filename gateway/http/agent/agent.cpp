@@ -137,6 +137,22 @@ api_response agent_services::render(m::LocalServices& answer, const api_request&
   return with_acl_filter_header(map_response(answer.services(), http), answer.filtered());
 }
 
+result<m::LocalServicesJsonQuery> agent_services_json::parse(api_request& http) {
+  if (auto refused = refuse_enterprise(http); !refused)
+    return refused.error();
+  m::LocalServicesJsonQuery query;
+  *query.mutable_context() = caller_of(http);
+  return query;
+}
+
+api_response agent_services_json::render(m::LocalServicesJson& answer,
+                                         const api_request& /*http*/) {
+  api_response response;
+  response.content_type = json_type;
+  response.body = std::move(*answer.mutable_json());
+  return with_acl_filter_header(std::move(response), answer.filtered());
+}
+
 result<m::LocalServiceQuery> agent_service::parse(api_request& http) {
   const auto options = parse_read_options(http);
   if (!options)

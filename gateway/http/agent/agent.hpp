@@ -5,6 +5,7 @@
 #include "gateway/http/endpoint.hpp"
 #include "gateway/http/gateway_options.hpp"
 #include "messages/agent/agent.pb.h"
+#include "messages/agent/service_list.pb.h"
 
 namespace troupe::gateway {
 
@@ -50,6 +51,15 @@ api_response openapi_description(const api_request& http, const gateway_options&
 struct agent_services {
   using message = m::LocalServicesQuery;
   using reply = m::LocalServices;
+  static constexpr auto ask = target::registry;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
+// The same without ?filter and ?pretty.
+struct agent_services_json {
+  using message = m::LocalServicesJsonQuery;
+  using reply = m::LocalServicesJson;
   static constexpr auto ask = target::registry;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
