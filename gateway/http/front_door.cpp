@@ -128,10 +128,14 @@ admission admit_page(const api_request& request, std::string_view query,
                                      "restart.")};
   if (!options.ui_enabled)
     return {.refused = unknown_path(request.path)};
+  // A browser gets a relative location, which holds behind a proxy that strips a prefix.
+  const auto location = request.accept.find("text/html") == std::string::npos
+                            ? ui
+                            : "." + ui.substr(std::min(request.path.rfind('/'), ui.size()));
   if (request.path == "/" && ui != "/")
-    return {.refused = redirect(request, 301, ui)};
+    return {.refused = redirect(request, 301, location)};
   if (request.path + "/" == ui)
-    return {.refused = redirect(request, 307, with_query(ui, query))};
+    return {.refused = redirect(request, 307, with_query(location, query))};
   if (!request.path.starts_with(ui))
     return {.refused = unknown_path(request.path)};
   if (request.method != http_method::get && request.method != http_method::head)

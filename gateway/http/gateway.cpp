@@ -68,11 +68,12 @@ void serve_ui_file(gateway& self, exchange& what) {
   const auto response = std::make_shared<api_response>();
   api_request request;
   request.path = what.request.path;
+  request.target = what.request.target;
   request.takes_gzip = what.request.takes_gzip;
   const auto ticket = self.wait(what, messages::limits::large_answer_timeout);
   self.thread().run_beside(
       [response, request = std::move(request), &options = self.options()] {
-        *response = ui_file(request.path, options);
+        *response = ui_file(request.path, request.target, options);
         pack(*response, request);
       },
       [&self, alive = self.entry(), ticket, response] {

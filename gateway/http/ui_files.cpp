@@ -76,18 +76,55 @@ api_response page_response(std::string_view type, std::string body) {
   return response;
 }
 
+// The embedded files are also served below "_DIGEST/", where a browser may cache them for good.
+std::string versioned_folder() {
+  return "_" + std::string(ui::find_file(".digest").value_or("")) + "/";
+}
+
+// Relative, so that it holds behind a proxy that strips a prefix. The browser resolves it against
+// the path as sent, in which an escaped slash separates nothing.
+std::string way_to_content_path(std::string_view target, std::string_view content_path) {
+  if (const auto scheme = target.find("://"); !target.starts_with('/') && scheme < target.size())
+    target.remove_prefix(std::min(target.find('/', scheme + 3), target.size()));
+  const auto depth = std::ranges::count(target.substr(0, target.find('?')), '/') -
+                     std::ranges::count(content_path, '/');
+  std::string way;
+  for (std::ptrdiff_t i = 0; i < depth; ++i)
+    way += "../";
+  return way;
+}
+
+std::string embedded_index(std::string_view target, const gateway_options& options) {
+  constexpr std::string_view own_file = "=\"./";
+  const auto moved =
+      "=\"" + way_to_content_path(target, options.ui_content_path) + versioned_folder();
+  std::string page(ui::find_file("index.html").value_or(""));
+  for (auto at = page.find(own_file); at != std::string::npos; at = page.find(own_file, at + 1))
+    page.replace(at, own_file.size(), moved);
+  return fill_in_page(std::move(page), options);
+}
+
+api_response embedded_file(std::string_view name, std::string_view target,
+                           const gateway_options& options) {
+  const bool is_current = name.starts_with(versioned_folder());
+  // During an upgrade, a page of one version can request the files of another.
+  if (name.starts_with('_') && name.find('/') == versioned_folder().size() - 1)
+    name.remove_prefix(versioned_folder().size());
+  const auto file = name == "index.html" ? std::nullopt : ui::find_file(name);
+  auto response = file ? page_response(type_of(name), std::string(*file))
+                       : page_response(type_of(".html"), embedded_index(target, options));
+  response.header("Content-Security-Policy", policy);
+  response.header("Cache-Control", file && is_current ? "max-age=31536000, immutable" : "no-cache");
+  return response;
+}
+
 }  // namespace
 
-api_response ui_file(std::string_view path, const gateway_options& options) {
+api_response ui_file(std::string_view path, std::string_view target,
+                     const gateway_options& options) {
   const auto name = path.substr(std::min(options.ui_content_path.size(), path.size()));
-  if (options.ui_dir.empty()) {
-    const auto file = ui::find_file(name);
-    auto response =
-        file ? page_response(type_of(name), std::string(*file))
-             : page_response(type_of(".html"), std::string(*ui::find_file("index.html")));
-    response.header("Content-Security-Policy", policy);
-    return response;
-  }
+  if (options.ui_dir.empty())
+    return embedded_file(name, target, options);
   for (const std::string_view candidate : {name, std::string_view("index.html")})
     if (const auto file = candidate.empty() ? std::nullopt : inside(options.ui_dir, candidate))
       if (auto text = read_whole(*file))

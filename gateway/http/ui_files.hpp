@@ -10,6 +10,8 @@ namespace troupe::gateway {
 
 // `path` starts with options.ui_content_path. A file that is not there is answered with index.html,
 // because the page keeps its own paths. Nothing outside the folder is ever given out.
-api_response ui_file(std::string_view path, const gateway_options& options);
+// `target` is the request's, as sent.
+api_response ui_file(std::string_view path, std::string_view target,
+                     const gateway_options& options);
 
 }  // namespace troupe::gateway

@@ -1,5 +1,5 @@
 set(page ${CMAKE_CURRENT_BINARY_DIR}/page.cpp)
-file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/files/*)
+file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/files/*)
 add_custom_command(
   OUTPUT ${page}
   COMMAND ${CMAKE_COMMAND} -DDIRECTORY=${CMAKE_CURRENT_SOURCE_DIR}/files -DFUNCTION=find_file -DOUT=${page}
@@ -20,5 +20,7 @@ add_custom_command(
           -DNAMESPACE=troupe::gateway::xds -DOUT=${descriptors} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${CMAKE_SOURCE_DIR}/messages/envoy/descriptors.pb.gz embed.cmake)
 add_library(troupe_ui STATIC ${page} ${reference} ${descriptors})
+# Link-time optimization does not see symbols that assembler statements define.
+target_compile_options(troupe_ui PRIVATE -fno-lto)
 target_include_directories(troupe_ui PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(troupe_ui PRIVATE troupe_warnings)

@@ -1,6 +1,6 @@
 // The shell: opens the view that the URL names, and connects navigation, search and banners to it.
 import {forget_permissions} from "./core/actions.js";
-import {ui_root} from "./core/config.js";
+import {files_root} from "./core/config.js";
 import {confirm} from "./core/dialogs.js";
 import {button, by_id, card, fill, h, link, note} from "./core/dom.js";
 import {Frame} from "./core/frame.js";
@@ -10,7 +10,7 @@ import {session} from "./core/session.js";
 import {Timeline} from "./core/timeline.js";
 import {update_times} from "./core/times.js";
 import {show_banners} from "./shell/banners.js";
-import {current_hash} from "./shell/consul_urls.js";
+import {current_hash, initial_url} from "./shell/consul_urls.js";
 import {follow_datacenter} from "./shell/header.js";
 import {listen_for_shortcuts, show_shortcuts} from "./shell/shortcuts.js";
 import {views} from "./views.js";
@@ -68,7 +68,7 @@ const style_sheets = new Map();
 function load_style(name) {
   const load = () =>
     new Promise(resolve =>
-      document.head.append(h("link", {rel: "stylesheet", href: ui_root + name, onload: resolve, onerror: resolve})),
+      document.head.append(h("link", {rel: "stylesheet", href: files_root + name, onload: resolve, onerror: resolve})),
     );
   if (!style_sheets.has(name)) style_sheets.set(name, load());
   return style_sheets.get(name);
@@ -178,6 +178,6 @@ session.addEventListener("change", () => {
   open_view();
 });
 history.scrollRestoration = "manual";
-history.replaceState({entry}, "");
+history.replaceState({entry}, "", initial_url());
 open_view();
 setInterval(update_times, 1000);

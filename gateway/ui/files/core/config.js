@@ -7,8 +7,11 @@ export const acls_enabled = settings.ACLsEnabled;
 export const local_datacenter = settings.LocalDatacenter;
 export const primary_datacenter = settings.PrimaryDatacenter || local_datacenter;
 
-/** The URL of the UI's folder, with its final slash. */
-export const ui_root = new URL("..", import.meta.url).href;
+/** The URL of the UI's files, with its final slash. The embedded ones are in a folder named after their hash. */
+export const files_root = new URL("..", import.meta.url).href;
+
+/** The URL of the page, with its final slash. */
+export const ui_root = files_root.replace(/\/_[0-9a-f]{12}\/$/, "/");
 
 // Whatever precedes the content path is the prefix of a reverse proxy, and precedes /v1/ too.
 const content_path = new URL(settings.ContentPath, ui_root).pathname;

@@ -1,4 +1,5 @@
-// Other names of our views: Consul's UI paths, which the agent redirects to #/consul/PATH, and earlier routes.
+// Other names of our views: Consul's UI paths, and earlier routes.
+import {ui_root} from "../core/config.js";
 import {decoded, parse_route, place} from "../core/route.js";
 
 /** @typedef {[view: string, name?: string | string[], query?: Record<string, string>]} Target */
@@ -40,10 +41,10 @@ const sections = {
   "routing-config": ([name]) => ["routing", name],
 };
 
-/** @param {string} hash #/consul/[_PARTITION/][~NAMESPACE/][:PEER/]DATACENTER/SECTION/... */
-function from_consul(hash) {
-  const {query} = parse_route(hash);
-  const parts = hash.split("?")[0].split("/").slice(2).map(decoded);
+/** @param {string} path [_PARTITION/][~NAMESPACE/][:PEER/]DATACENTER/SECTION/... */
+function from_consul(path) {
+  const query = new URLSearchParams(location.search);
+  const parts = path.split("/").map(decoded);
   if (parts.at(-1) === "") parts.pop();
   let peer = "";
   while (/^[_~:]/.test(parts[0] || "")) {
@@ -60,7 +61,12 @@ function from_consul(hash) {
 
 /** The route that a URL's fragment stands for. @param {string} hash */
 export function current_hash(hash) {
-  if (hash.startsWith("#/consul/")) return from_consul(hash);
   if (!parse_route(hash).view) return `#/now${hash.includes("?") ? hash.slice(hash.indexOf("?")) : ""}`;
   return hash.replace(/^#\/pool\b/, "#/members");
+}
+
+/** The agent serves the page at any path below the UI's. */
+export function initial_url() {
+  const path = location.pathname.slice(new URL(ui_root).pathname.length);
+  return path && path !== "index.html" ? ui_root + from_consul(path) : location.href;
 }
