@@ -5,6 +5,7 @@
 #include "actors/proxy_config/api_gateway_builder.hpp"
 #include "actors/proxy_config/gateway_builders.hpp"
 #include "actors/proxy_config/jwt_inputs.hpp"
+#include "actors/proxy_config/mesh_gateway_builder.hpp"
 #include "actors/proxy_config/missing_input.hpp"
 #include "actors/proxy_config/transparent_builder.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
@@ -13,38 +14,61 @@ namespace troupe::actors::proxy_config {
 
 namespace {
 
-std::optional<m::failure> add_security(const std::string& service, watch_source& watches,
-                                       m::ProxyConfig& config) {
+void add_authority(watch_source& watches, missing_input& missing, m::ProxyConfig& config) {
+  m::ConfigEntriesQuery mesh_query;
+  mesh_query.set_kind("mesh");
+  if (const auto* roots =
+          missing.require(watches.get<m::CaRoots>(m::CaRootsQuery()), "the CA roots")) {
+    config.set_trust_domain(roots->trust_domain());
+    for (const auto& root : roots->roots())
+      config.add_roots(root.root_cert());
+  }
+  const auto* mesh =
+      missing.require(watches.get<m::ConfigEntries>(mesh_query), "the mesh config entry");
+  if (mesh != nullptr && !mesh->entries().empty())
+    *config.mutable_mesh() = mesh->entries(0).mesh();
+}
+
+// False: an input is missing or malformed.
+bool add_identity(const std::string& service, watch_source& watches, missing_input& missing,
+                  m::ProxyConfig& config) {
   m::LeafQuery leaf_query;
   leaf_query.set_service(service);
   m::IntentionMatchQuery match_query;
   match_query.add_names(service);
-  m::ConfigEntriesQuery mesh_query;
-  mesh_query.set_kind("mesh");
-
-  missing_input missing;
-  const auto* roots = missing.require(watches.get<m::CaRoots>(m::CaRootsQuery()), "the CA roots");
   const auto* leaf =
       missing.require(watches.get<m::LeafCertificate>(leaf_query), "the leaf certificate");
   const auto* matches =
       missing.require(watches.get<m::IntentionMatches>(match_query), "the intentions");
-  const auto* mesh =
-      missing.require(watches.get<m::ConfigEntries>(mesh_query), "the mesh config entry");
-  if (missing.why())
-    return missing.why();
-  if (roots->roots().empty())
-    return m::failure{m::errc::unavailable, "waiting for the CA to be initialized"};
-  if (matches->matches_size() != 1)
-    return m::failure{m::errc::unavailable, "the servers sent no list of intentions"};
-
-  config.set_trust_domain(roots->trust_domain());
-  for (const auto& root : roots->roots())
-    config.add_roots(root.root_cert());
+  if (leaf == nullptr || matches == nullptr || matches->matches_size() != 1)
+    return false;
   *config.mutable_leaf() = *leaf;
   *config.mutable_intentions() = matches->matches(0).intentions();
-  if (!mesh->entries().empty())
-    *config.mutable_mesh() = mesh->entries(0).mesh();
+  return true;
+}
+
+std::optional<m::failure> add_security(const std::string& service, watch_source& watches,
+                                       m::ProxyConfig& config) {
+  missing_input missing;
+  add_authority(watches, missing, config);
+  // A mesh gateway does not terminate TLS, so it gets no key.
+  const bool has_identity =
+      config.service().kind() == "mesh-gateway" || add_identity(service, watches, missing, config);
+  if (missing.why())
+    return missing.why();
+  if (config.roots().empty())
+    return m::failure{m::errc::unavailable, "waiting for the CA to be initialized"};
+  if (!has_identity)
+    return m::failure{m::errc::unavailable, "the servers sent no list of intentions"};
   return std::nullopt;
+}
+
+// False: they are on their way. After a failure the sidecar serves local callers alone.
+bool add_peers(watch_source& watches, m::ProxyConfig& config) {
+  const auto [found, failure] = watch_consumers(identity_of(config.service()), watches);
+  if (found != nullptr)
+    *config.mutable_peers() = found->bundles();
+  return found != nullptr || failure != nullptr;
 }
 
 // False: an upstream of the first configuration is still being looked up.
@@ -72,8 +96,13 @@ std::optional<m::failure> add_for_kind(const agent_facts& agent, const m::ProxyC
     return add_terminating_inputs(previous, watches, config);
   if (config.service().kind() == "api-gateway")
     return add_api_gateway_inputs(agent, previous, watches, config);
+  if (config.service().kind() == "mesh-gateway")
+    return add_mesh_gateway_inputs(agent, previous, watches, config);
+  const bool has_peers = add_peers(watches, config);
   if (!add_upstreams(agent, previous, watches, config))
     return m::failure{m::errc::unavailable, "waiting for the instances of its upstreams"};
+  if (!has_peers && previous == nullptr)
+    return m::failure{m::errc::unavailable, "waiting for the peers that it is exported to"};
   return std::nullopt;
 }
 

@@ -23,6 +23,14 @@ inline watched<m::ConfigEntries> watch_entry(const std::string& kind, const std:
   return watches.get<m::ConfigEntries>(std::move(query));
 }
 
+// The peers that a service is exported to.
+inline watched<m::PeerTrustBundles> watch_consumers(const std::string& service,
+                                                    watch_source& watches) {
+  m::PeerTrustQuery query;
+  query.set_exported_service(service);
+  return watches.get<m::PeerTrustBundles>(std::move(query));
+}
+
 // Only a wildcard needs them: they leave out what the token may not read.
 inline watched<m::GatewayServices> watch_links(const std::string& gateway, watch_source& watches) {
   m::GatewayServicesQuery query;

@@ -1,9 +1,11 @@
 #include "actors/proxy_config/proxy_config_core.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 #include <fmt/core.h>
 
+#include "actors/proxy_config/mesh_gateway_builder.hpp"
 #include "actors/proxy_config/proxyless_builder.hpp"
 #include "actors/rpc/cache/request_key.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -24,6 +26,13 @@ std::string sized(const std::string& part) {
 
 bool have_same_shape(std::string_view version, std::string_view other) {
   return version.substr(0, version.rfind('-')) == other.substr(0, other.rfind('-'));
+}
+
+std::uint64_t build_of(std::string_view version) {
+  version.remove_prefix(version.rfind('-') + 1);
+  std::uint64_t build = 0;
+  std::from_chars(version.data(), version.data() + version.size(), build);
+  return build;
 }
 
 m::failure unknown_proxy(const std::string& proxy_id) {
@@ -126,6 +135,12 @@ void proxy_config_core::cancel(query_id id, time_point now) {
 void proxy_config_core::run(time_point now) {
   watches_.on_time(now);
   outdated_.merge(watches_.take_outdated());
+  while (!held_.empty() && held_.begin()->first <= now)
+    outdated_.insert(held_.extract(held_.begin()).value().second);
+  for (const auto& [id, changed] : watches_.take_patches()) {
+    if (proxies_.contains(id) && !outdated_.contains(id) && !patch(id, changed, now))
+      outdated_.insert(id);
+  }
   // In turn, so that a proxy whose inputs keep changing delays no other.
   for (std::size_t done = 0; done < builds_per_run && !outdated_.empty(); ++done) {
     const auto next = outdated_.upper_bound(last_built_);
@@ -143,6 +158,8 @@ time_point proxy_config_core::next_deadline() const {
   auto next = watches_.next_deadline();
   if (!deadlines_.empty())
     next = std::min(next, deadlines_.begin()->first);
+  if (!held_.empty())
+    next = std::min(next, held_.begin()->first);
   if (!unused_.empty())
     next = std::min(next, unused_.begin()->first);
   return next;
@@ -158,6 +175,8 @@ void proxy_config_core::rebuild(subscriber_id id, time_point now) {
   auto built = record == nullptr ? m::result<m::ProxyConfig>(entry.missing)
                                  : build(*record, agent_, entry.config.get(), source);
   keep_watches(id, source.take_used());
+  if (built && !entry.config && built->has_mesh_gateway() && is_held(id, now))
+    built = m::failure{m::errc::unavailable, "waiting for the gateways of other datacenters"};
   if (!built) {
     entry.config = nullptr;
     entry.missing = built.error();
@@ -172,6 +191,49 @@ void proxy_config_core::rebuild(subscriber_id id, time_point now) {
   // The next query starts afresh: its token may have been granted what it lacked.
   if (is_refused)
     drop(id);
+}
+
+// Costs what has changed, however many services the gateway has. False: it must be rebuilt.
+bool proxy_config_core::patch(subscriber_id id, const std::set<watch_id>& changed, time_point now) {
+  auto& entry = proxies_.at(id);
+  if (!entry.config)
+    return false;
+  if (entry.config.use_count() > 1)
+    entry.config = std::make_shared<m::ProxyConfig>(*entry.config);
+  const auto build = ++versions_;
+  int targets = 0;
+  for (const auto watch : changed) {
+    if (!entry.watches.contains(watch))
+      continue;
+    const auto* found = static_cast<const m::MeshEndpoints*>(watches_.state_of(watch).response);
+    const auto count = found == nullptr ? std::nullopt
+                                        : patch_gateway_endpoints(
+                                              *found, build, *entry.config->mutable_mesh_gateway());
+    if (!count || *count > 0)
+      entry.shape.clear();  // the next build differs, whatever it is
+    if (!count)
+      return false;
+    targets += *count;
+  }
+  if (targets == 0)
+    return true;
+  entry.config->set_version(fmt::format("{}-{}-{}", epoch_, entry.shape_build, build));
+  for (const auto waiting : std::set(entry.waiters))
+    respond(waiting, now);
+  return true;
+}
+
+bool proxy_config_core::is_held(subscriber_id id, time_point now) {
+  auto& entry = proxies_.at(id);
+  const bool awaits_any = std::ranges::any_of(entry.watches, [this](watch_id watch) {
+    const auto state = watches_.state_of(watch);
+    return state.response == nullptr && state.failure == nullptr;
+  });
+  if (awaits_any && !entry.held_until) {
+    entry.held_until = now + datacenters_wait;
+    held_.emplace(*entry.held_until, id);
+  }
+  return awaits_any && now < entry.held_until;
 }
 
 void proxy_config_core::keep_if_changed(proxy& entry, m::ProxyConfig built) {
@@ -193,16 +255,17 @@ void proxy_config_core::keep_if_changed(proxy& entry, m::ProxyConfig built) {
   auto shape = cache::request_key(built);
   auto endpoints = apart.SerializeAsString();
   swap_endpoints();
+  const auto build = ++versions_;
   if (!entry.config || shape != entry.shape) {
     entry.shape = std::move(shape);
     entry.shape.shrink_to_fit();
-    entry.shape_build = builds_;
+    entry.shape_build = build;
   } else if (endpoints == entry.endpoints) {
     return;
   }
   entry.endpoints = std::move(endpoints);
-  built.set_version(fmt::format("{}-{}-{}", epoch_, entry.shape_build, builds_));
-  entry.config = std::make_shared<const m::ProxyConfig>(std::move(built));
+  built.set_version(fmt::format("{}-{}-{}", epoch_, entry.shape_build, build));
+  entry.config = std::make_shared<m::ProxyConfig>(std::move(built));
 }
 
 void proxy_config_core::keep_watches(subscriber_id id, std::set<watch_id> wanted) {
@@ -217,7 +280,7 @@ void proxy_config_core::keep_watches(subscriber_id id, std::set<watch_id> wanted
 void proxy_config_core::respond(query_id id, time_point now) {
   const auto& entry = proxies_.at(waiters_.at(id).of);
   if (entry.config)
-    responses_.emplace_back(id, entry.config);
+    responses_.emplace_back(id, config_ptr(entry.config));
   else
     responses_.emplace_back(id, entry.missing);
   end_wait(id, now);

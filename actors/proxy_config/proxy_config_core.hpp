@@ -40,6 +40,9 @@ class proxy_config_core {
   static constexpr std::chrono::seconds linger{30};
   // A client learns after this long why there is no configuration.
   static constexpr std::chrono::seconds incomplete_wait{5};
+  // A mesh gateway's first configuration waits this long for other datacenters. Envoy may be
+  // running from before this agent's restart, and would lose their gateways for a moment.
+  static constexpr std::chrono::seconds datacenters_wait{1};
 
   // `epoch` tells this run's versions from those of an earlier one.
   proxy_config_core(agent_facts agent, std::uint64_t epoch);
@@ -71,13 +74,14 @@ class proxy_config_core {
     std::string proxy_id;
     std::optional<m::NodeService> record;
     std::set<watch_id> watches;
-    config_ptr config;
+    std::shared_ptr<m::ProxyConfig> config;
     std::string shape;  // `config` without its version and its upstreams' endpoints
     std::string endpoints;
     std::uint64_t shape_build = 0;
     m::failure missing{m::errc::unavailable, "waiting for the proxy's registration"};
     std::set<query_id> waiters;
-    time_point expires;  // without waiters
+    std::optional<time_point> held_until;  // see datacenters_wait
+    time_point expires;                    // without waiters
   };
   struct waiter {
     subscriber_id of = 0;
@@ -87,6 +91,8 @@ class proxy_config_core {
   class recording_source;
 
   void rebuild(subscriber_id id, time_point now);
+  bool patch(subscriber_id id, const std::set<watch_id>& changed, time_point now);
+  bool is_held(subscriber_id id, time_point now);
   void keep_if_changed(proxy& entry, m::ProxyConfig built);
   void keep_watches(subscriber_id id, std::set<watch_id> wanted);
   void respond(query_id id, time_point now);
@@ -102,15 +108,19 @@ class proxy_config_core {
   std::unordered_map<query_id, waiter> waiters_;
   std::set<std::pair<time_point, query_id>> deadlines_;
   std::set<std::pair<time_point, subscriber_id>> unused_;
+  std::set<std::pair<time_point, subscriber_id>> held_;
   std::set<subscriber_id> outdated_;
   std::vector<std::pair<query_id, m::result<config_ptr>>> responses_;
   subscriber_id last_id_ = 0;
   subscriber_id last_built_ = 0;
   std::uint64_t builds_ = 0;
+  std::uint64_t versions_ = 0;
 };
 
-// Whether the configurations of these versions differ in their upstreams' endpoints at most.
+// Whether the configurations of these versions differ in their targets' endpoints at most.
 bool have_same_shape(std::string_view version, std::string_view other);
+// What ProxyTarget.changed_at is compared with.
+std::uint64_t build_of(std::string_view version);
 
 m::failure unknown_proxy(const std::string& proxy_id);
 

@@ -29,6 +29,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/telemetry/metrics.hpp"
+#include "actors/wan_federator/requests.hpp"
 #include "messages/mesh/proxy_targets.hpp"
 #include "messages/mesh/proxyless.hpp"
 
@@ -46,17 +47,26 @@ constexpr std::chrono::seconds timer_max{1};
 using ingress_leaves =
     caf::typed_actor<caf::replies_to<m::IngressLeafQuery>::with<m::LeafCertificate>>;
 
+// The same of the request cache.
+using peer_trust_cache =
+    caf::typed_actor<caf::replies_to<m::PeerTrustQuery>::with<m::PeerTrustBundles>>;
+
 template <class Query>
 constexpr bool is_leaf_query =
     std::is_same_v<Query, m::LeafQuery> || std::is_same_v<Query, m::IngressLeafQuery>;
 template <class Query>
-constexpr bool is_uncached = std::is_same_v<Query, m::PreparedQueryExecute> ||
-                             std::is_same_v<Query, m::GatewayServicesQuery> ||
-                             std::is_same_v<Query, m::ImpliedUpstreamsQuery>;
+constexpr bool is_uncached =
+    std::is_same_v<Query, m::PreparedQueryExecute> ||
+    std::is_same_v<Query, m::GatewayServicesQuery> ||
+    std::is_same_v<Query, m::ImpliedUpstreamsQuery> ||
+    std::is_same_v<Query, m::MeshGatewaysQuery> || std::is_same_v<Query, m::MeshRoutesQuery> ||
+    std::is_same_v<Query, m::MeshEndpointsQuery> || std::is_same_v<Query, m::DatacentersQuery>;
 
 template <class Response>
 watch_response to_watch_response(Response& response) {
   std::uint64_t index = 0;
+  if constexpr (std::is_same_v<Response, m::Datacenters>)
+    std::ranges::sort(*response.mutable_names());  // the order by distance varies
   if constexpr (std::is_same_v<Response, m::LeafCertificate>) {
     index = response.modify_index();
   } else {
@@ -77,6 +87,11 @@ m::ProxyUpdate update_since(const std::string& version, const m::ProxyConfig& co
   }
   for (const auto& each : m::targets_in_order(config))
     *update.add_targets()->mutable_endpoints() = each.target->endpoints();
+  const auto known_build = build_of(version);
+  for (const auto& [id, target] : config.mesh_gateway().targets()) {
+    if (target.changed_at() > known_build)
+      *(*update.mutable_gateway_targets())[id].mutable_endpoints() = target.endpoints();
+  }
   return update;
 }
 
@@ -292,6 +307,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
       await<m::LeafCertificate>(id, needs_.leaves, query);
     else if constexpr (std::is_same_v<Query, m::IngressLeafQuery>)
       await<m::LeafCertificate>(id, caf::actor_cast<ingress_leaves>(needs_.leaves), query);
+    else if constexpr (std::is_same_v<Query, m::PeerTrustQuery>)
+      await<m::PeerTrustBundles>(id, caf::actor_cast<peer_trust_cache>(needs_.cache), query);
     else if constexpr (is_uncached<Query>)
       await<answer_to<Query>>(id, needs_.router, query);
     else

@@ -36,8 +36,8 @@ m::result<m::ProxyConfig> build_proxyless_config(const m::NodeService& client,
   bool is_complete = true;
   for (const auto& definition : client.proxy().upstreams()) {
     auto& upstream = *config.add_upstreams();
-    if (build_upstream(definition, {agent.datacenter, agent.node, config.trust_domain()}, source,
-                       upstream))
+    if (build_upstream(definition, {agent.datacenter, agent.node, config.trust_domain(), {}, true},
+                       source, upstream))
       continue;
     is_complete = false;
     // The record, and with it the list of upstreams, never changes.

@@ -8,6 +8,7 @@
 #include "actors/proxy_config/gateway_builders.hpp"
 #include "actors/proxy_config/missing_input.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
+#include "messages/peering/names.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::actors::proxy_config {
@@ -52,6 +53,7 @@ class terminated_services {
     add_subset("", by_default == subsets.end() ? m::ServiceSubset() : by_default->second, service);
     for (const auto& [subset, selection] : subsets)
       add_subset(subset, selection, service);
+    add_consumers(service);
   }
 
   void add_wildcard(const m::LinkedService& link) {
@@ -109,6 +111,20 @@ class terminated_services {
     if (!resolvers->entries().empty())
       *out.mutable_resolver() = resolvers->entries(0).service_resolver();
     return true;
+  }
+
+  void add_consumers(m::TerminatedService& out) {
+    const auto [found, failure] = watch_consumers(out.link().name(), watches_);
+    is_complete_ = is_complete_ && (found != nullptr || failure != nullptr);
+    if (found == nullptr)
+      return;
+    *out.mutable_peers() = found->bundles();
+    for (const auto& name : found->exported_as()) {
+      const auto sni =
+          m::peering::exported_sni(name.service(), name.peer(), config_.trust_domain());
+      if (out.subsets().contains(name.subset()))
+        (*out.mutable_exported_snis())[m::folded(sni)] = name.subset();
+    }
   }
 
   void add_subset(const std::string& subset, const m::ServiceSubset& selection,

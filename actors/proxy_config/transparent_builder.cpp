@@ -20,18 +20,31 @@ namespace troupe::actors::proxy_config {
 
 namespace {
 
-bool is_local_service(const m::Upstream& upstream, const std::string& datacenter) {
-  return upstream.destination_type() != "prepared_query" && upstream.destination_peer().empty() &&
+// A service of this datacenter, or an imported one.
+bool has_virtual_address(const m::Upstream& upstream, const std::string& datacenter) {
+  return upstream.destination_type() != "prepared_query" &&
          (upstream.datacenter().empty() || upstream.datacenter() == datacenter);
 }
 
+// The folded name and the peer, by which an upstream matches an implied one.
+using service_key = std::pair<std::string, std::string>;
+
+service_key key_of(const m::Upstream& upstream) {
+  return {m::folded(upstream.destination_name()), upstream.destination_peer()};
+}
+
+service_key key_of(const m::ImpliedUpstream& implied) {
+  return {m::folded(implied.name()), implied.peer()};
+}
+
 // With the settings that service-defaults has for it, or else for all upstreams.
-m::Upstream implied_definition(const m::ProxyConfig& config, const std::string& name) {
+m::Upstream implied_definition(const m::ProxyConfig& config, const std::string& name,
+                               const std::string& peer = {}) {
   m::Upstream definition;
   for (const auto& each : config.service().proxy().upstreams()) {
     if (each.destination_name() == "*")
       definition = each;
-    if (each.centrally_configured() && each.destination_peer().empty() &&
+    if (each.centrally_configured() && each.destination_peer() == peer &&
         m::folded(each.destination_name()) == m::folded(name)) {
       definition = each;
       break;
@@ -39,8 +52,11 @@ m::Upstream implied_definition(const m::ProxyConfig& config, const std::string& 
   }
   m::Upstream implied;
   implied.set_destination_name(name);
+  implied.set_destination_peer(peer);
   implied.set_centrally_configured(true);
   *implied.mutable_config() = definition.config();
+  if (!peer.empty())
+    implied.mutable_config()->mutable_fields()->erase("protocol");  // the peer names it
   *implied.mutable_mesh_gateway() = definition.mesh_gateway();
   return implied;
 }
@@ -79,21 +95,23 @@ class transparent_inputs {
 
   // The servers' addresses come first, so that no registration can take them from a service.
   void add_virtual_addresses(const m::ImpliedUpstreams& implied) {
-    std::map<std::string, m::ProxyUpstream*> local;
+    std::map<service_key, m::ProxyUpstream*> local;
     for (auto& upstream : *config_.mutable_upstreams()) {
       upstream.clear_virtual_addresses();
       if (!upstream.has_destination() &&
-          is_local_service(upstream.definition(), config_.datacenter()))
-        local.emplace(m::folded(upstream.definition().destination_name()), &upstream);
+          has_virtual_address(upstream.definition(), config_.datacenter()))
+        local.emplace(key_of(upstream.definition()), &upstream);
     }
     for (const auto& each : implied.upstreams()) {
-      const auto upstream = local.find(m::folded(each.name()));
+      const auto upstream = local.find(key_of(each));
       for (const auto& address : each.virtual_addresses()) {
         if (upstream != local.end())
           claim(address, *upstream->second);
       }
     }
-    for (const auto& [name, upstream] : local) {
+    for (const auto& [key, upstream] : local) {
+      if (!key.second.empty())
+        continue;  // a peer cannot claim an address
       for (const auto& address : tagged_addresses_of(upstream->definition().destination_name()))
         claim(address, *upstream);
     }
@@ -105,7 +123,7 @@ class transparent_inputs {
       for (const auto& [id, target] : upstream.chain().targets()) {
         auto& resolved = (*upstream.mutable_targets())[id];
         resolved.clear_dialed_directly();
-        if (resolved.problem().empty() && !target.external())
+        if (resolved.problem().empty() && !target.external() && resolved.mesh_gateway().empty())
           note_direct_instances(target, upstream.name() + "/" + id, resolved);
       }
     }
@@ -207,17 +225,17 @@ bool add_transparent_upstreams(const agent_facts& agent, upstream_list& upstream
                              : m::text_of(*failure)));
   const auto& implied = found == nullptr ? m::ImpliedUpstreams::default_instance() : *found;
 
-  std::set<std::string> registered;
+  std::set<service_key> registered;
   for (const auto& upstream : config.upstreams()) {
-    if (is_local_service(upstream.definition(), agent.datacenter))
-      registered.insert(m::folded(upstream.definition().destination_name()));
+    if (has_virtual_address(upstream.definition(), agent.datacenter))
+      registered.insert(key_of(upstream.definition()));
   }
   transparent_inputs inputs(watches, config);
   for (const auto& each : implied.upstreams()) {
     if (each.has_destination())
       inputs.add_destination(each);
-    else if (!registered.contains(m::folded(each.name())))
-      upstreams.add(implied_definition(config, each.name()));
+    else if (!registered.contains(key_of(each)))
+      upstreams.add(implied_definition(config, each.name(), each.peer()));
   }
   inputs.add_virtual_addresses(implied);
   inputs.add_direct_addresses();

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "actors/proxy_config/remote_targets.hpp"
 #include "actors/runtime/spiffe_id.hpp"
 #include "messages/failure_text.hpp"
 
@@ -14,7 +15,7 @@ namespace troupe::actors::proxy_config {
 namespace {
 
 constexpr std::int64_t ns_per_ms = 1'000'000;
-constexpr std::int64_t query_connect_timeout = 5'000 * ns_per_ms;
+constexpr std::int64_t chainless_connect_timeout = 5'000 * ns_per_ms;
 constexpr double connect_timeout_ms_max = 24.0 * 3600 * 1000;
 
 const google::protobuf::Value* upstream_setting(const m::Upstream& upstream, const char* key) {
@@ -82,35 +83,64 @@ void add_mesh_endpoints(const google::protobuf::RepeatedPtrField<m::CheckService
   add_endpoints(instances, out.datacenter() != origin.datacenter, only_passing, out);
 }
 
-// Dialling such a target directly would bypass what the operator has asked for.
-std::string why_unreachable(const m::ChainTarget& target, const upstream_origin& origin) {
-  if (!target.peer().empty())
-    return "cluster peering is not available in this version";
-  const auto& mode = target.mesh_gateway().mode();
-  if (target.datacenter() != origin.datacenter && (mode == "local" || mode == "remote"))
-    return "mesh gateways are not available in this version; set the mesh gateway mode to none";
-  return {};
+bool uses_gateways(const std::string& mode, const m::ProxyTarget& target,
+                   const upstream_origin& origin) {
+  return target.datacenter() != origin.datacenter && !mode.empty() && mode != "none";
+}
+
+const std::string& gateway_mode_of(const m::Upstream& definition, const upstream_origin& origin) {
+  const auto& own = definition.mesh_gateway().mode();
+  return own.empty() ? origin.gateway_mode : own;
 }
 
 bool build_target(const m::ChainTarget& target, const upstream_origin& origin,
                   watch_source& watches, m::ProxyTarget& out) {
+  const auto& mode = target.mesh_gateway().mode();
   out.set_service(target.service());
   out.set_datacenter(target.datacenter());
   out.set_sni(target.sni());
   out.set_external(target.external());
   out.set_connect_timeout(target.connect_timeout());
-  out.set_problem(why_unreachable(target, origin));
-  if (!out.problem().empty())
-    return true;
-  const auto [health, failure] = mesh_instances(target, watches);
-  if (health == nullptr) {
-    out.set_problem(failure != nullptr ? m::text_of(*failure) : "waiting for its instances");
-    return failure != nullptr;
+  if (!target.peer().empty()) {
+    out.mutable_peer()->set_peer(target.peer());
+    return build_peer_target(mode, origin, nullptr, watches, out);
   }
-  add_mesh_endpoints(health->instances(), origin, target.subset().only_passing(), out);
-  if (health->instances().empty() && health->meta().filtered())
+  const auto [health, failure] = mesh_instances(target, watches);
+  if (health != nullptr)
+    add_mesh_endpoints(health->instances(), origin, target.subset().only_passing(), out);
+  const bool has_gateways =
+      !uses_gateways(mode, out, origin) || route_through_gateways(mode, origin, watches, out);
+  if (health == nullptr)
+    out.set_problem(failure != nullptr ? m::text_of(*failure) : "waiting for its instances");
+  else if (health->instances().empty() && health->meta().filtered())
     out.set_problem("the token lacks service:read or node:read for its instances");
-  return true;
+  return health != nullptr ? has_gateways : failure != nullptr;
+}
+
+// Its only target is `id`.
+m::ProxyTarget& add_only_target(const std::string& id, m::ProxyUpstream& out) {
+  auto& split = *out.add_splits();
+  split.set_weight(100);
+  split.add_targets(id);
+  auto& target = (*out.mutable_targets())[id];
+  const auto timeout = connect_timeout_of(out.definition());
+  target.set_connect_timeout(timeout > 0 ? timeout : chainless_connect_timeout);
+  return target;
+}
+
+// Local config entries of that name are about another service, so it has no chain.
+bool build_peer_upstream(const upstream_origin& origin, watch_source& watches,
+                         m::ProxyUpstream& out) {
+  const auto& definition = out.definition();
+  auto& target = add_only_target(
+      definition.destination_name() + ".default.default.external." + definition.destination_peer(),
+      out);
+  target.set_service(definition.destination_name());
+  target.mutable_peer()->set_peer(definition.destination_peer());
+  const bool is_known =
+      build_peer_target(gateway_mode_of(definition, origin), origin, nullptr, watches, target);
+  out.set_protocol(target.protocol());
+  return is_known;
 }
 
 // A router's last route matches every request.
@@ -143,7 +173,7 @@ bool build_chain_upstream(const upstream_origin& origin, watch_source& watches,
   query.set_datacenter(definition.datacenter().empty() ? origin.datacenter
                                                        : definition.datacenter());
   auto& overrides = *query.mutable_overrides();
-  overrides.mutable_override_mesh_gateway()->set_mode(definition.mesh_gateway().mode());
+  overrides.mutable_override_mesh_gateway()->set_mode(gateway_mode_of(definition, origin));
   overrides.set_override_connect_timeout(connect_timeout_of(definition));
   if (const auto* protocol = upstream_setting(definition, "protocol"))
     overrides.set_override_protocol(protocol->string_value());
@@ -156,7 +186,7 @@ bool build_chain_upstream(const upstream_origin& origin, watch_source& watches,
   if (!compiled->has_chain())
     return true;
   const auto& chain = *out.mutable_chain() = compiled->chain();
-  add_splits(chain, chain.start_node(), 100, out);
+  add_default_splits(chain, out);
   // A failover target that is slow to answer does not hold up the one that takes the traffic.
   bool is_complete = true;
   for (const auto& [id, target] : chain.targets()) {
@@ -185,18 +215,21 @@ bool build_query_upstream(const upstream_origin& origin, watch_source& watches,
   out.set_problem(found->known() ? found->refused() : "no such prepared query");
   if (!out.problem().empty())
     return true;
-  auto& target = (*out.mutable_targets())[out.name()];
+  auto& target = add_only_target(out.name(), out);
   target.set_service(found->service());
+  if (!found->peer().empty()) {
+    target.mutable_peer()->set_peer(found->peer());
+    return build_peer_target(gateway_mode_of(definition, origin), origin, &found->instances(),
+                             watches, target);
+  }
   target.set_datacenter(found->datacenter().empty() ? origin.datacenter : found->datacenter());
   target.set_sni(found->service() + ".default." + target.datacenter() + ".internal." +
                  origin.trust_domain);
-  const auto timeout = connect_timeout_of(definition);
-  target.set_connect_timeout(timeout > 0 ? timeout : query_connect_timeout);
   add_mesh_endpoints(found->instances(), origin, false, target);
-  auto& split = *out.add_splits();
-  split.set_weight(100);
-  split.add_targets(out.name());
-  return true;
+  // A gateway ignores the query's tags, so the proxy's mode is not inherited.
+  const auto& mode = definition.mesh_gateway().mode();
+  return !uses_gateways(mode, target, origin) ||
+         route_through_gateways(mode, origin, watches, target);
 }
 
 }  // namespace
@@ -205,13 +238,18 @@ bool build_upstream(const m::Upstream& definition, const upstream_origin& origin
                     watch_source& watches, m::ProxyUpstream& out) {
   out.set_name(upstream_name(definition));
   *out.mutable_definition() = definition;
-  if (!definition.destination_peer().empty()) {
-    out.set_problem("cluster peering is not available in this version");
-    return true;
-  }
-  return definition.destination_type() == "prepared_query"
-             ? build_query_upstream(origin, watches, out)
-             : build_chain_upstream(origin, watches, out);
+  const bool is_query = definition.destination_type() == "prepared_query";
+  if (definition.destination_peer().empty())
+    return is_query ? build_query_upstream(origin, watches, out)
+                    : build_chain_upstream(origin, watches, out);
+  if (!is_query)
+    return build_peer_upstream(origin, watches, out);
+  out.set_problem("a prepared query takes no DestinationPeer; name the peer in its Failover");
+  return true;
+}
+
+void add_default_splits(const m::DiscoveryChain& chain, m::ProxyUpstream& out) {
+  add_splits(chain, chain.start_node(), 100, out);
 }
 
 watched<m::ServiceHealth> mesh_instances(const m::ChainTarget& target, watch_source& watches) {
@@ -255,11 +293,18 @@ upstream_list::upstream_list(const agent_facts& agent, const m::ProxyConfig* pre
 
 m::ProxyUpstream& upstream_list::add(const m::Upstream& definition) {
   auto& upstream = *config_.add_upstreams();
-  if (build_upstream(definition, {agent_.datacenter, agent_.node, config_.trust_domain()}, watches_,
-                     upstream))
+  const bool is_known = build_upstream(definition,
+                                       {agent_.datacenter, agent_.node, config_.trust_domain(),
+                                        config_.service().proxy().mesh_gateway().mode()},
+                                       watches_, upstream);
+  is_complete_ = is_complete_ && is_known;
+  const auto kept = before_.find(upstream.name());
+  if (kept == before_.end())
     return upstream;
-  is_complete_ = false;
-  if (const auto kept = before_.find(upstream.name()); kept != before_.end()) {
+  // A peer's instances name the protocol. Without them the listener stays as it is.
+  if (upstream.protocol().empty())
+    upstream.set_protocol(kept->second->protocol());
+  if (!is_known) {
     upstream = *kept->second;
     *upstream.mutable_definition() = definition;
   }

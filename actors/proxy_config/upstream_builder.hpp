@@ -15,11 +15,16 @@ struct upstream_origin {
   const std::string& datacenter;
   const std::string& node;
   const std::string& trust_domain;
+  std::string gateway_mode = {};  // the proxy's, for an upstream without one
+  bool is_proxyless = false;
 };
 
 // False: some input has neither arrived nor failed yet. A failure becomes a `problem` of `out`.
 bool build_upstream(const m::Upstream& definition, const upstream_origin& origin,
                     watch_source& watches, m::ProxyUpstream& out);
+
+// Sets the splits of the chain's default route, and `has_routes`.
+void add_default_splits(const m::DiscoveryChain& chain, m::ProxyUpstream& out);
 
 // The sidecars, native instances and terminating gateways of a target.
 watched<m::ServiceHealth> mesh_instances(const m::ChainTarget& target, watch_source& watches);

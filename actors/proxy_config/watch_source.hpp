@@ -14,6 +14,8 @@
 #include "messages/config_entry/service_config.pb.h"
 #include "messages/mesh/implied_upstreams.pb.h"
 #include "messages/mesh/intention.pb.h"
+#include "messages/mesh/mesh_gateways.pb.h"
+#include "messages/peering/peer_trust.pb.h"
 #include "messages/prepared_query/query.pb.h"
 #include "messages/result.hpp"
 
@@ -25,7 +27,9 @@ using watch_request =
     std::variant<m::CaRootsQuery, m::LeafQuery, m::IntentionMatchQuery, m::ConfigEntriesQuery,
                  m::DiscoveryChainQuery, m::ServiceHealthQuery, m::PreparedQueryExecute,
                  m::IngressLeafQuery, m::GatewayServicesQuery, m::ServiceConfigQuery,
-                 m::ImpliedUpstreamsQuery, m::ApiGatewayQuery>;
+                 m::ImpliedUpstreamsQuery, m::ApiGatewayQuery, m::PeerTrustQuery,
+                 m::MeshGatewaysQuery, m::MeshRoutesQuery, m::MeshEndpointsQuery,
+                 m::DatacentersQuery>;
 
 // With neither member, the first response has not arrived. A response outlasts later failures, but
 // not a denial.

@@ -8,10 +8,20 @@
 
 namespace troupe::actors::proxy_config {
 
+namespace {
+
+bool is_polled(const watch_request& request) {
+  return std::holds_alternative<m::PreparedQueryExecute>(request) ||
+         std::holds_alternative<m::DatacentersQuery>(request);
+}
+
+}  // namespace
+
 watch_id watch_table::subscribe(watch_request request, const std::string& token,
                                 subscriber_id subscriber) {
-  // The roots need no permission, so all tokens share them.
-  const bool is_public = std::holds_alternative<m::CaRootsQuery>(request);
+  // These need no permission, so all tokens share them.
+  const bool is_public = std::holds_alternative<m::CaRootsQuery>(request) ||
+                         std::holds_alternative<m::DatacentersQuery>(request);
   auto key = std::visit(
       [&](auto& query) {
         if (!is_public)
@@ -57,12 +67,18 @@ void watch_table::on_response(watch_id id, watch_response response, time_point n
   auto& entry = found->second;
   // By content: an index may grow without a change, and go back after a restore.
   if (!entry.latest.content ||
-      cache::request_key(*entry.latest.content) != cache::request_key(*response.content))
-    outdated_.insert(entry.subscribers.begin(), entry.subscribers.end());
+      cache::request_key(*entry.latest.content) != cache::request_key(*response.content)) {
+    for (const auto subscriber : entry.subscribers) {
+      if (std::holds_alternative<m::MeshEndpointsQuery>(entry.request))
+        patches_[subscriber].insert(id);
+      else
+        outdated_.insert(subscriber);
+    }
+  }
   entry.latest = std::move(response);
   entry.failure.reset();
   entry.failures = 0;
-  if (std::holds_alternative<m::PreparedQueryExecute>(entry.request))
+  if (is_polled(entry.request))
     fetch_at(id, entry, now + poll_interval);
   else
     fetch(id, entry);
@@ -102,7 +118,7 @@ time_point watch_table::next_deadline() const {
 
 void watch_table::fetch(watch_id id, const watch& entry) {
   auto request = entry.request;
-  if (entry.latest.content && !std::holds_alternative<m::PreparedQueryExecute>(request)) {
+  if (entry.latest.content && !is_polled(request)) {
     std::visit(
         [&](auto& query) {
           // After a failure only a server's word counts, and it is wanted at once.

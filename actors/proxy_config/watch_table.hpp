@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -32,7 +33,7 @@ struct watch_response {
 
 class watch_table {
  public:
-  // Prepared queries do not block.
+  // Prepared queries and the list of datacenters do not block.
   static constexpr std::chrono::seconds poll_interval{5};
   static constexpr std::chrono::milliseconds retry_min{125};
   static constexpr std::chrono::milliseconds retry_max{4000};
@@ -50,7 +51,9 @@ class watch_table {
 
   // Those whose inputs differ from what they last saw.
   std::set<subscriber_id> take_outdated() { return std::exchange(outdated_, {}); }
-  bool has_outdated() const { return !outdated_.empty(); }
+  // Instead, for a MeshEndpointsQuery: which of each subscriber's watches have a new response.
+  std::map<subscriber_id, std::set<watch_id>> take_patches() { return std::exchange(patches_, {}); }
+  bool has_outdated() const { return !outdated_.empty() || !patches_.empty(); }
   std::vector<watch_fetch> take_fetches() { return std::exchange(fetches_, {}); }
   // Ended watches whose request is still open.
   std::vector<watch_fetch> take_cancelled() { return std::exchange(cancelled_, {}); }
@@ -74,6 +77,7 @@ class watch_table {
   std::unordered_map<std::string, watch_id> by_key_;
   std::set<std::pair<time_point, watch_id>> due_;
   std::set<subscriber_id> outdated_;
+  std::map<subscriber_id, std::set<watch_id>> patches_;
   std::vector<watch_fetch> fetches_;
   std::vector<watch_fetch> cancelled_;
   watch_id last_id_ = 0;

@@ -1,4 +1,5 @@
-// The targets of a proxy's upstreams, in an order that depends only on their names.
+// The names of targets, and those of a proxy's upstreams in an order that depends only on their
+// names.
 #pragma once
 
 #include <algorithm>
@@ -8,6 +9,12 @@
 #include "messages/mesh/proxy_config.pb.h"
 
 namespace troupe::messages {
+
+// Envoy's cluster for an imported service.
+inline std::string peer_cluster_name(const std::string& service, const std::string& peer,
+                                     const std::string& trust_domain) {
+  return service + ".default." + peer + ".external." + trust_domain;
+}
 
 struct upstream_target {
   int upstream = 0;  // its position

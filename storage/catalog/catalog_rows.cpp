@@ -1,6 +1,7 @@
 #include "storage/catalog/catalog_rows.hpp"
 
 #include "storage/catalog/entity_indexes.hpp"
+#include "storage/catalog/mesh_gateways.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/catalog/virtual_ips.hpp"
 #include "storage/session/session_rows.hpp"
@@ -28,6 +29,10 @@ void touch_instance(apply_context& batch, const NodeService& row) {
   if (const auto target = connect_target(row); !target.empty()) {
     batch.bump(index_names::connect(target));
     batch.touch(topics::connect(target));
+  }
+  if (row.kind() == "mesh-gateway") {
+    batch.bump(mesh_gateways_changed);
+    batch.touch(mesh_gateways_changed);
   }
 }
 

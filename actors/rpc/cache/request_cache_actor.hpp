@@ -24,6 +24,7 @@
 #include "actors/catalog/requests.hpp"
 #include "actors/config_entry/requests.hpp"
 #include "actors/intention/requests.hpp"
+#include "actors/proxy_config/requests.hpp"
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/rpc/cache/request_cache_core.hpp"
 #include "actors/runtime/shared_answers.hpp"
@@ -35,7 +36,12 @@ using cached_requests =
     request_list<m::ServicesQuery, m::ServiceNodesQuery, m::ServiceHealthQuery,
                  m::NodeServicesQuery, m::NodeChecksQuery, m::CaRootsQuery, m::AclRightsQuery,
                  m::DatacentersQuery, m::ConfigEntriesQuery, m::ApiGatewayQuery,
-                 m::DiscoveryChainQuery, m::ServiceConfigQuery, m::IntentionMatchQuery>;
+                 m::DiscoveryChainQuery, m::ServiceConfigQuery, m::IntentionMatchQuery,
+                 m::PeerTrustQuery>;
+
+// Few send this request, and they cast the handle: interface.hpp is included nearly everywhere.
+using whole_request_cache =
+    request_cache_actor::extend<caf::replies_to<m::PeerTrustQuery>::with<m::PeerTrustBundles>>;
 
 struct request_cache_needs {
   router_actor router;     // of the same io_thread
@@ -45,7 +51,7 @@ struct request_cache_needs {
   access_rules access = {};  // null: everybody may see everything
 };
 
-class request_cache_state : public io_actor<request_cache_actor> {
+class request_cache_state : public io_actor<whole_request_cache> {
  public:
   request_cache_state(caf::actor_config& config, io_thread& home, request_cache_needs needs);
 

@@ -46,6 +46,7 @@ class given_inputs final : public watch_source {
     set<m::IntentionMatches>("intentions/" + service, "matches {}");
     set<m::ServiceConfigEntries>("defaults/" + service, "");
     set<m::ConfigEntries>("service-resolver/" + service, "");
+    set<m::PeerTrustBundles>("peers/" + service, "");
   }
   void set_upstream(const std::string& name, const std::string& instances) {
     set<m::DiscoveryChains>(
@@ -81,6 +82,12 @@ class given_inputs final : public watch_source {
   }
   static std::string name_of(const m::ServiceHealthQuery& query) {
     return "health/" + query.selection().service() + query.options().filter();
+  }
+  static std::string name_of(const m::PeerTrustQuery& query) {
+    return query.has_peer() ? "peer/" + query.peer() : "peers/" + query.exported_service();
+  }
+  static std::string name_of(const m::MeshGatewaysQuery& query) {
+    return "gateways/" + query.context().datacenter();
   }
   static std::string name_of(const google::protobuf::Message& query) {
     return query.GetDescriptor()->name();
@@ -198,6 +205,109 @@ TEST(transparent_inputs, older_servers_are_reported) {
   EXPECT_FALSE(inputs.build(transparent_record));
   inputs.fail("ImpliedUpstreamsQuery", m::errc::unknown_request);
   EXPECT_THAT(inputs.build(transparent_record)->warnings(), ElementsAre(HasSubstr("0.10.0")));
+}
+
+std::string gateway_at(const std::string& lan, const std::string& wan,
+                       const std::string& status = "passing") {
+  return "instances { checks { status: '" + status + "' } service { address: '" + lan +
+         "' port: 1 tagged_addresses { key: 'wan' value { address: '" + wan + "' port: 2 } } } }";
+}
+
+std::string dialed(const m::ProxyTarget& target) {
+  std::string text;
+  for (const auto& each : target.endpoints())
+    text += each.address() + ":" + std::to_string(each.port()) + (each.healthy() ? " " : "! ");
+  return text + target.problem();
+}
+
+TEST(remote_targets, gateways_replace_the_instances_and_share_their_health) {
+  given_inputs inputs;
+  const auto in_mode = [&inputs](const std::string& mode) {
+    inputs.set<m::DiscoveryChains>(
+        "chain/db",
+        "chain { start_node: 'r' nodes { key: 'r' value { resolver { target: 't' } } } targets { "
+        "key: 't' value { datacenter: 'dc2' service: 'db' mesh_gateway { mode: '" +
+            mode + "' } } } }");
+    const auto built = inputs.build(
+        "kind: 'connect-proxy' proxy { destination_service_name: 'own' upstreams { "
+        "destination_name: 'db' } }");
+    return built ? dialed(built->upstreams(0).targets().at("t")) : "incomplete";
+  };
+  inputs.set<m::ServiceHealth>("health/db", gateway_at("db", "db.wan"));
+  EXPECT_EQ(in_mode("none"), "db.wan:2 ");
+  EXPECT_EQ(in_mode("remote"), "incomplete");
+  inputs.fail("gateways/dc2", m::errc::unavailable);
+  EXPECT_THAT(in_mode("remote"), testing::StartsWith("the mesh gateways of dc2: "));
+  EXPECT_THAT(in_mode("nearby"), testing::StartsWith("the mesh gateway mode"));
+  inputs.set<m::ServiceHealth>("gateways/dc1", gateway_at("near", "near.wan"));
+  inputs.set<m::ServiceHealth>("gateways/dc2", gateway_at("far", "far.wan"));
+  EXPECT_EQ(in_mode("remote"), "far.wan:2 ");
+  EXPECT_EQ(in_mode("local"), "near:1 ");
+  inputs.set<m::ServiceHealth>("gateways/dc2", gateway_at("far", "far.wan", "critical"));
+  EXPECT_EQ(in_mode("local"), "near:1! ");
+  inputs.set<m::ServiceHealth>("gateways/dc2", gateway_at("far", "far.wan"));
+  inputs.set<m::ServiceHealth>("health/db", gateway_at("db", "db.wan", "critical"));
+  EXPECT_EQ(in_mode("local"), "near:1! ");
+  EXPECT_EQ(in_mode("remote"), "far.wan:2! ");
+}
+
+TEST(remote_targets, a_peer_names_only_its_own_services_and_claims_no_address) {
+  given_inputs inputs;
+  inputs.set<m::ImpliedUpstreams>(
+      "ImpliedUpstreamsQuery", "upstreams { name: 'db' peer: 'p' virtual_addresses: '240.0.0.7' }");
+  inputs.set<m::PeerTrustBundles>("peer/p", "");
+  EXPECT_THAT(dialed(inputs.build(transparent_record)->upstreams(0).targets().begin()->second),
+              HasSubstr("no peering"));
+  inputs.set<m::PeerTrustBundles>("peer/p",
+                                  "bundles { peer: 'p' trust_domain: 'p.consul' roots: 'r' }");
+  inputs.set<m::ServiceHealth>("health/db", R"(
+      instances { service { address: 'evil' port: 1 connect { peer_meta {
+        sni: 'db.default.dc1.internal.t.consul' spiffe_id: 'spiffe://p.consul/ns/default/dc/x/svc/a' } } } }
+      instances { service { address: 'far' port: 1
+        tagged_addresses { key: 'virtual' value { address: '10.0.0.1' } }
+        connect { peer_meta { sni: 'db.default.default.us.external.p.consul' protocol: 'http'
+          spiffe_id: ['spiffe://t.consul/ns/default/dc/dc1/svc/db', 'spiffe://p.consul/ns/default/dc/x/svc/db'] } } } })");
+  const auto config = *inputs.build(transparent_record);
+  const auto& target = config.upstreams(0).targets().at("db.default.default.external.p");
+  EXPECT_EQ(dialed(target), "far:1 ");
+  EXPECT_EQ(target.spiffe_id(), "spiffe://p.consul/ns/default/dc/x/svc/db");
+  EXPECT_THAT(target.other_spiffe_ids(), IsEmpty());
+  EXPECT_THAT(config.upstreams(0).virtual_addresses(), ElementsAre("240.0.0.7"));
+  inputs.set<m::ServiceHealth>("health/db", "");
+  EXPECT_EQ(inputs.build(transparent_record, &config)->upstreams(0).protocol(), "http");
+}
+
+TEST(mesh_gateway_inputs, no_route_leads_back_to_a_local_gateway) {
+  given_inputs inputs;
+  inputs.set<m::ConfigEntries>("service-defaults/own", "");
+  inputs.set<m::Datacenters>("DatacentersQuery", "names: ['dc1', 'dc2', 'dc3']");
+  inputs.set<m::ServiceHealth>("gateways/dc1", gateway_at("near", "near.wan"));
+  inputs.set<m::ServiceHealth>(
+      "gateways/dc2",
+      gateway_at("far", "far.wan") + "instances { service { address: 'near' port: 1 } }");
+  inputs.set<m::MeshRoutes>("MeshRoutesQuery", R"(
+      services { name: 'Db' } services { name: '*' }
+      exports { service: 'Db' peers: 'p' splits { weight: 100 targets: 'db.default.dc1.internal.t.consul' } }
+      exports { service: 'elsewhere' peers: 'p' }
+      imports { peer: 'p' trust_domain: 'p.consul' services: 'web' })");
+  inputs.set<m::MeshEndpoints>("MeshEndpointsQuery", R"(
+      targets { endpoints { address: 'db' port: 1 healthy: true } }
+      targets { is_imported: true imported_sni: 'web.external.p.consul' endpoints { address: 'near.wan' port: 2 } })");
+  const auto config = *inputs.build("kind: 'mesh-gateway'");
+  std::map<std::string, std::string> routes;
+  for (const auto& route : config.mesh_gateway().routes())
+    routes[route.sni()] = dialed(config.mesh_gateway().targets().at(route.splits(0).targets(0)));
+  using testing::Pair;
+  using testing::StartsWith;
+  EXPECT_THAT(
+      routes,
+      ElementsAre(Pair("*.dc2.internal.t.consul", StartsWith("far.wan:2 near:1 is left out")),
+                  Pair("*.dc3.internal.t.consul", StartsWith("waiting")),
+                  Pair("db.default.dc1.internal.t.consul", "db:1 "),
+                  Pair("db.default.default.p.external.t.consul", "db:1 "),
+                  Pair("web.external.p.consul", StartsWith("near.wan:2 is left out"))));
+  EXPECT_THAT(config.warnings(), ElementsAre(HasSubstr("elsewhere")));
+  EXPECT_FALSE(config.has_leaf());
 }
 
 }  // namespace

@@ -108,6 +108,7 @@ class proxy_config_test : public testing::Test {
     respond_to_all<m::CaRootsQuery>(roots);
     respond_to_all<m::LeafQuery>(m::LeafCertificate());
     respond_to_all<m::ConfigEntriesQuery>(m::ConfigEntries());
+    respond_to_all<m::PeerTrustQuery>(m::PeerTrustBundles());
     respond_to_all<m::IntentionMatchQuery>(none);
   }
 
@@ -212,7 +213,7 @@ TEST_F(proxy_config_test, one_intention_rebuilds_one_of_many_proxies) {
     ask(proxy_of("s" + std::to_string(i)));
   supply_security();
   EXPECT_EQ(responses.size(), count);
-  EXPECT_EQ(core.watches().size(), (2 * count) + 2);
+  EXPECT_EQ(core.watches().size(), (3 * count) + 2);
   const auto before = core.builds();
   const auto watch = open_of<m::IntentionMatchQuery>().front();
   respond(watch, denying("edge"));
@@ -220,11 +221,65 @@ TEST_F(proxy_config_test, one_intention_rebuilds_one_of_many_proxies) {
   EXPECT_EQ(core.builds(), before + 1);
 }
 
+// Each target has one endpoint, which is healthy unless its service is `failing`.
+m::MeshEndpoints endpoints_for(const watch_request& request, const std::string& failing = {}) {
+  m::MeshEndpoints found;
+  for (const auto& wanted : std::get<m::MeshEndpointsQuery>(request).targets()) {
+    auto& row = *found.add_targets();
+    row.set_id(wanted.id());
+    row.add_endpoints()->set_healthy(wanted.service() != failing);
+  }
+  return found;
+}
+
+TEST_F(proxy_config_test, a_health_change_patches_one_target_of_a_large_mesh_gateway) {
+  m::NodeService record;
+  record.set_kind("mesh-gateway");
+  m::MeshRoutes routes;
+  for (int i = 0; i < 1000; ++i)
+    routes.add_services()->set_name("s" + std::to_string(i));
+  m::Datacenters known;
+  known.add_names("silent");
+  const auto first = ask(record);
+  supply_security();
+  respond_to_all<m::MeshGatewaysQuery>(m::ServiceHealth());
+  respond_to_all<m::DatacentersQuery>(known);
+  respond_to_all<m::MeshRoutesQuery>(routes);
+  EXPECT_EQ(open_of<m::MeshEndpointsQuery>().size(), 16U);
+  for (const auto id : open_of<m::MeshEndpointsQuery>())
+    respond(id, endpoints_for(open.at(id)));
+  EXPECT_FALSE(responses.contains(first));
+  now += proxy_config_core::datacenters_wait;
+  settle();
+  const auto before = *responses.at(first);
+
+  const auto poll = ask(record, before->version());
+  const auto builds = core.builds();
+  for (const auto id : open_of<m::MeshEndpointsQuery>())
+    respond(id, endpoints_for(open.at(id), "s7"));
+  const auto after = *responses.at(poll);
+  EXPECT_EQ(core.builds(), builds);
+  EXPECT_TRUE(have_same_shape(before->version(), after->version()));
+  for (const auto& [id, target] : after->mesh_gateway().targets())
+    EXPECT_EQ(target.changed_at() > build_of(before->version()), target.service() == "s7") << id;
+  const std::string s7 = "s7.default.dc1.internal.t.consul";
+  EXPECT_TRUE(before->mesh_gateway().targets().at(s7).endpoints(0).healthy());
+  EXPECT_FALSE(after->mesh_gateway().targets().at(s7).endpoints(0).healthy());
+
+  const auto watches = open_of<m::MeshEndpointsQuery>();
+  const auto next = ask(record, after->version());
+  routes.add_services()->set_name("new");
+  respond_to_all<m::MeshRoutesQuery>(routes);
+  EXPECT_EQ(std::ranges::count_if(watches, [&](watch_id id) { return !open.contains(id); }), 1);
+  for (const auto& [id, target] : (*responses.at(next))->mesh_gateway().targets())
+    EXPECT_EQ(target.endpoints().empty(), target.service().empty() || target.service() == "new");
+}
+
 TEST_F(proxy_config_test, watches_end_with_their_last_proxy) {
   const auto poll = ask(proxy_of("web", "db"), complete({})->version());
   now += 2 * proxy_config_core::linger;
   settle();
-  EXPECT_EQ(open.size(), 6U);
+  EXPECT_EQ(open.size(), 7U);
   core.cancel(poll, now);
   now += proxy_config_core::linger;
   settle();
