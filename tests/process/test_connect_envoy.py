@@ -157,7 +157,12 @@ def test_it_execs_envoy_which_serves_metrics_with_consuls_labels(agents, envoys,
     assert "lacks agent:read" in said
     assert "No sidecar proxy registered for nobody" in refusal(agent, "-sidecar-for=nobody")
     assert "not a Connect proxy" in refusal(agent, "-proxy-id=front")
-    assert "Mesh gateways are not available" in refusal(agent, "-gateway=mesh", "-register")
+    assert "do not federate through mesh gateways" in refusal(agent, "-gateway=mesh", "-register", "-expose-servers")
+    assert "cannot be used with the gateway flag" in refusal(agent, "-gateway=ingress", "-mesh-gateway")
+    done = envoy(agent, "-mesh-gateway", "-register", "-address=127.0.0.1:8444", "-wan-address=198.51.100.1:443", "-bootstrap")
+    assert done.returncode == 0, done.stderr
+    gateway = api(agent, "GET", "agent/service/mesh-gateway")
+    assert (gateway["Kind"], gateway["Port"], gateway["TaggedAddresses"]["wan"]["Address"]) == ("mesh-gateway", 8444, "198.51.100.1")
 
 
 def test_tls_and_unix_sockets_to_the_agent(agents, envoys, tmp_path):

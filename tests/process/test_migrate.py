@@ -107,7 +107,7 @@ def test_check_reports_blockers_and_what_it_could_not_read(consul, tmp_path):
         config_entry("service-resolver", Name="far", Redirect={"Service": "db", "Peer": "other"}),
         (27, {"Name": "iam", "Type": "aws-iam"}),
     ]
-    gateway = {"Kind": "mesh-gateway", "ID": "gw", "Service": "gw", "Port": 1}
+    gateway = {"Kind": "mesh-gateway", "ID": "gw", "Service": "gw", "Port": 1, "Meta": {"consul-wan-federation": "1"}}
     check = {"CheckID": "unit", "Name": "unit", "Type": "os_service"}
     records += [(REGISTER, {"Node": "far", "Address": "127.0.0.9", **more}) for more in ({}, {"Service": gateway}, {"Check": check})]
     consul.snapshot = write_snapshot(tmp_path / "more.snap", sample + records)

@@ -331,7 +331,7 @@ def test_check_and_verify_read_a_running_consul(hosts, agents, tmp_path):
         consul, "PUT", "catalog/register", {"Node": "far", "Address": HOST, "Service": {"Kind": "mesh-gateway", "Service": "gw", "Port": 1}}
     )
     found = json.loads(consul.cli(BINARY, ROOT, "migrate", "check", "-format=json", exits=2))["Findings"]
-    assert {each["Topic"] for each in found if each["Severity"] == "blocker"} == {"auth-methods", "mesh-gateways", "peering"}
+    assert {each["Topic"] for each in found if each["Severity"] == "blocker"} == {"auth-methods", "peering"}
     found = json.loads(consul.cli(BINARY, "", "migrate", "check", "-format=json", exits=2))["Findings"]
     assert {each["Topic"] for each in found if each["Severity"] == "unchecked"} == {"agent", "members", "snapshot"}
 

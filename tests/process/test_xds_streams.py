@@ -91,7 +91,6 @@ def test_a_stream_needs_a_proxy_and_a_token_for_as_long_as_it_lasts(agents, stre
         ("web-proxy", reader, "PERMISSION_DENIED", "'service:write' on \"web\""),
         ("web-proxy", "unknown", "UNAUTHENTICATED", "ACL not found"),
         ("edge", reader, "PERMISSION_DENIED", "'service:write' on \"edge\""),
-        ("edge", ROOT, "UNIMPLEMENTED", "mesh gateways"),
         ("plain", ROOT, "FAILED_PRECONDITION", "not a proxy"),
         ("nobody", ROOT, "NOT_FOUND", 'no proxy with the service ID "nobody"'),
         ("", ROOT, "INVALID_ARGUMENT", "node.id"),

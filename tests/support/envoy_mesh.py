@@ -107,7 +107,7 @@ class EnvoyMesh(Mesh):
         application.proxy = self.envoy(agent, application.id, "-sidecar-for", application.id, token=token)
 
     def gateway(self, agent, kind, name, token=ROOT, **fields):
-        """`kind`: ingress, terminating or api."""
+        """`kind`: ingress, terminating, api or mesh."""
         api(
             agent,
             "PUT",

@@ -81,12 +81,6 @@ void check_mesh_fields(const json::value& value, const std::string& subject, fin
     found.add({severity::warning, "peering", "References to a peer are kept, but lead nowhere.",
                peering_remedy},
               subject);
-  if (const auto mode = text_at(object_at(*fields, "MeshGateway"), "Mode");
-      mode == "local" || mode == "remote")
-    found.add({severity::warning, "mesh-gateways",
-               "With a mesh gateway mode, connections to other datacenters fail.",
-               "Set MeshGateway.Mode to \"none\", and let the proxies reach each other directly."},
-              subject);
   for (const auto& extension : gateway::cli::objects_in(*fields, "EnvoyExtensions"))
     check_extension(extension, subject, found);
   for (const auto& [name, field] : *fields) {
@@ -99,9 +93,10 @@ void check_mesh_fields(const json::value& value, const std::string& subject, fin
 
 void check_service(const messages::NodeService& service, findings& found) {
   const auto subject = service.node() + "/" + service.id();
-  if (service.kind() == "mesh-gateway")
-    found.add({severity::blocker, "mesh-gateways", "Mesh gateways are not supported.",
-               "Route traffic between the datacenters directly, and deregister the gateways."},
+  if (service.kind() == "mesh-gateway" && service.meta().contains("consul-wan-federation"))
+    found.add({severity::blocker, "mesh-gateways",
+               "WAN federation through mesh gateways is not supported.",
+               "Let the servers of all datacenters reach each other's RPC and WAN gossip ports."},
               subject);
   if (!service.kind().empty())
     check_mesh_fields(gateway::cli::object_of(messages::to_json(service.proxy())), subject, found);

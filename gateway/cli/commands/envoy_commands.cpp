@@ -138,8 +138,6 @@ class envoy_setup {
     if (!service)
       return service.error();
     const auto kind = text_at(*service, "Kind");
-    if (kind == "mesh-gateway")
-      return messages::failure{messages::errc::bad_request, "Mesh gateways are not available yet."};
     if (!given_.gateway.empty() && kind != given_.gateway_kind())
       return messages::failure{messages::errc::bad_request,
                                fmt::format("{} is registered as {}, not as {}", input_.proxy_id,
@@ -213,6 +211,8 @@ int run_connect_envoy(const host_network& host, const command& self,
   if (!flags.rest().empty() && !flags.rest().front().starts_with('-'))
     return fail(fmt::format("Unexpected argument {}. Envoy's own options go after --.",
                             messages::go_quote(flags.rest().front())));
+  if (given.mesh_gateway && given.gateway.empty())
+    given.gateway = "mesh";
   if (const auto why = given.conflict(); !why.empty())
     return fail(why);
   const auto options = read_api_options(flags, args);
@@ -244,6 +244,8 @@ std::vector<command> envoy_commands(const host_network& host) {
        "$0 connect envoy -sidecar-for=web\n"
        "$0 connect envoy -sidecar-for=web -admin-bind=localhost:19001 -- --log-level debug\n"
        "$0 connect envoy -gateway=ingress -register -service=edge -address=10.0.0.1:8888\n"
+       "$0 connect envoy -gateway=mesh -register -address=10.0.0.1:8443 "
+       "-wan-address=198.51.100.1:443\n"
        "$0 connect envoy -proxy-id=web-sidecar-proxy -bootstrap",
        [host](const command& self, const std::vector<std::string>& args, const terminal& with) {
          return run_connect_envoy(host, self, args, with);

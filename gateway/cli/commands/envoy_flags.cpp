@@ -69,7 +69,7 @@ void declare_grpc_flags(envoy_flags& to, messages::go_flags& flags) {
 }
 
 void declare_gateway_flags(envoy_flags& to, messages::go_flags& flags) {
-  flags.add("gateway", &to.gateway, "Run as a gateway: api, ingress or terminating.")
+  flags.add("gateway", &to.gateway, "Run as a gateway: api, ingress, mesh or terminating.")
       .add("register", &to.registers, "Register the gateway with the agent first.")
       .add("service", &to.service, "Service name of the gateway. Default: its kind.")
       .add("address", &to.address,
@@ -80,9 +80,9 @@ void declare_gateway_flags(envoy_flags& to, messages::go_flags& flags) {
            "Address to listen on instead of the registered one, as name=IP:port. Can be repeated.")
       .add("deregister-after-critical", &to.deregister_after,
            "How long the gateway's check may fail before the gateway is deregistered.")
-      .add("mesh-gateway", &to.mesh_gateway, "Not supported: mesh gateways are not available yet.")
+      .add("mesh-gateway", &to.mesh_gateway, "The same as -gateway=mesh.")
       .add("expose-servers", &to.expose_servers,
-           "Not supported: mesh gateways are not available yet.");
+           "Not supported: servers do not federate through mesh gateways.");
 }
 
 void declare_metrics_flags(envoy_flags& to, messages::go_flags& flags) {
@@ -118,12 +118,16 @@ std::string envoy_flags::conflict() const {
   constexpr std::int64_t highest_port = 65'535;
   if (!node_name.empty() && proxy_id.empty())
     return "'-node-name' requires '-proxy-id'";
-  if (mesh_gateway || gateway == "mesh")
-    return "Mesh gateways are not available yet. Proxies reach other datacenters directly.";
+  if (mesh_gateway && gateway != "mesh")
+    return "The mesh-gateway flag is deprecated and cannot be used with the gateway flag";
+  if (expose_servers && gateway == "mesh")
+    return "'-expose-servers' is not supported: servers do not federate through mesh gateways. "
+           "Join them directly, or use cluster peering.";
   if (expose_servers)
     return "'-expose-servers' can only be used for mesh gateways";
-  if (!gateway.empty() && gateway != "api" && gateway != "ingress" && gateway != "terminating")
-    return "Gateway must be one of: api, terminating, or ingress";
+  if (!gateway.empty() && gateway != "api" && gateway != "ingress" && gateway != "mesh" &&
+      gateway != "terminating")
+    return "Gateway must be one of: api, terminating, mesh, or ingress";
   if (proxy_id.empty() && sidecar_for.empty() && gateway.empty())
     return "No proxy ID specified. One of -proxy-id, -sidecar-for, or -gateway is required";
   if (registers && !node_name.empty())

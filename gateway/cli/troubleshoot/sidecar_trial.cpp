@@ -1,5 +1,6 @@
 #include "gateway/cli/troubleshoot/sidecar_trial.hpp"
 
+#include <algorithm>
 #include <cstring>
 #include <memory>
 
@@ -34,11 +35,11 @@ std::string spiffe_id_of(X509* certificate) {
 
 // `chain` begins with the leaf.
 sidecar_trial verify_chain(STACK_OF(X509) * chain, const messages::ProxyConfig& config,
-                           const std::string& spiffe_id) {
+                           const messages::ProxyTarget& target) {
   namespace certificates = messages::certificates;
   X509* leaf = sk_X509_value(chain, 0);
   const openssl_owned<X509_STORE, X509_STORE_free> roots(X509_STORE_new());
-  for (const auto& pem : config.roots()) {
+  for (const auto& pem : target.has_peer() ? target.peer().roots() : config.roots()) {
     if (const auto root = certificates::read_certificate(pem))
       X509_STORE_add_cert(roots.get(), root->get());
   }
@@ -58,8 +59,9 @@ sidecar_trial verify_chain(STACK_OF(X509) * chain, const messages::ProxyConfig& 
     return {sidecar_fault::roots, std::string("is not signed by the mesh's CA roots: ") +
                                       X509_verify_cert_error_string(error)};
   }
-  if (const auto found = spiffe_id_of(leaf); found != spiffe_id)
-    return {sidecar_fault::identity, "names " + found + ", not " + spiffe_id};
+  if (const auto found = spiffe_id_of(leaf);
+      found != target.spiffe_id() && std::ranges::count(target.other_spiffe_ids(), found) == 0)
+    return {sidecar_fault::identity, "names " + found + ", not " + target.spiffe_id()};
   return {};
 }
 
@@ -85,7 +87,7 @@ sidecar_trial try_sidecar(const std::string& host, int port, const messages::Pro
     const char* reason = ERR_reason_error_string(ERR_peek_error());
     return {sidecar_fault::no_tls, reason != nullptr ? reason : "no response"};
   }
-  auto trial = verify_chain(chain, caller, target.spiffe_id());
+  auto trial = verify_chain(chain, caller, target);
   trial.is_envoy = sk_X509_NAME_num(SSL_get0_peer_CA_list(connection.get())) > 0;
   return trial;
 }
@@ -97,7 +99,9 @@ sidecar_trial verify_own_leaf(const messages::ProxyConfig& config) {
   STACK_OF(X509)* chain = sk_X509_new_null();
   for (const auto& each : *certificates)
     sk_X509_push(chain, each.get());
-  auto trial = verify_chain(chain, config, config.leaf().service_uri());
+  messages::ProxyTarget own;
+  own.set_spiffe_id(config.leaf().service_uri());
+  auto trial = verify_chain(chain, config, own);
   sk_X509_free(chain);
   return trial;
 }

@@ -55,6 +55,8 @@ const messages::ChainTarget& chain_target(const messages::ProxyUpstream& upstrea
 }
 
 std::string target_label(const messages::ProxyTarget& target, const messages::ChainTarget& chain) {
+  if (target.has_peer())
+    return fmt::format("{} of peer {}", target.service(), target.peer().peer());
   const auto& subset = chain.service_subset();
   return fmt::format("{}{} in {}", subset.empty() ? "" : "subset " + subset + " of ",
                      target.service(), target.datacenter());
@@ -83,6 +85,13 @@ const char* sidecar_remedy(sidecar_fault fault) {
   }
 }
 
+bool is_not_critical(const boost::json::value& instance) {
+  return instance.is_object() &&
+         std::ranges::none_of(objects_in(instance.as_object(), "Checks"), [](const auto& check) {
+           return text_at(check, "Status") == "critical";
+         });
+}
+
 class upstream_checker {
  public:
   upstream_checker(const api_client& client, const messages::ProxyConfig& config, diagnosis& to)
@@ -98,7 +107,10 @@ class upstream_checker {
                "Correct the upstream or its config entries.");
     std::set<std::string> services;
     for (const auto& [id, target] : upstream.targets()) {
-      if (!chain_target(upstream, id).external())
+      if (target.has_peer())
+        to_.note("Not checked: the intentions of peer " + target.peer().peer() +
+                 ", which decide about " + target.service());
+      else if (!chain_target(upstream, id).external())
         services.insert(upstream.has_destination() ? upstream.definition().destination_name()
                                                    : target.service());
     }
@@ -166,10 +178,39 @@ class upstream_checker {
       to_.note(fmt::format(
           "{} has no healthy instance, so traffic fails over",
           target_label(targets.at(list.front()), chain_target(upstream, list.front()))));
-    to_.pass(fmt::format("{} has {} healthy of {} instances", label, healthy_count(target),
-                         target.endpoints_size()));
-    if (!target.external())
+    const auto& mode = target.mesh_gateway();
+    to_.pass(fmt::format("{} has {} healthy of {} {}", label, healthy_count(target),
+                         target.endpoints_size(),
+                         mode.empty() ? "instances" : mode + " mesh gateways"));
+    if (!mode.empty())
+      check_gateways(target);
+    else if (!target.external())
       check_sidecars(target);
+  }
+
+  // A gateway passes the handshake on, so the certificate is that of a sidecar behind it.
+  void check_gateways(const messages::ProxyTarget& target) {
+    int tried = 0;
+    for (const auto& endpoint : target.endpoints()) {
+      if (!endpoint.healthy() || ++tried > instances_examined)
+        continue;
+      const auto trial = try_sidecar(endpoint.address(), endpoint.port(), config_, target);
+      const auto place =
+          "the mesh gateway at " +
+          messages::host_port(endpoint.address(), static_cast<std::uint16_t>(endpoint.port()));
+      const auto detail = excerpt(trial.detail);
+      if (trial.fault == sidecar_fault::none)
+        to_.pass("A sidecar with a valid certificate responds through " + place);
+      else if (trial.fault == sidecar_fault::unreachable)
+        to_.fail(fmt::format("Cannot connect to {}: {}", place, detail),
+                 "Start that gateway, and check its address and the firewalls on the way.");
+      else if (trial.fault == sidecar_fault::no_tls)
+        to_.fail(fmt::format("No sidecar responds through {}: {}", place, detail),
+                 "Troubleshoot the gateways on both sides, and the destination's proxy.");
+      else
+        to_.fail(fmt::format("The certificate of the sidecar behind {} {}", place, detail),
+                 sidecar_remedy(trial.fault));
+    }
   }
 
   void check_sidecars(const messages::ProxyTarget& target) {
@@ -237,6 +278,8 @@ class upstream_checker {
   messages::result<std::vector<boost::json::value>> instances(
       const char* view, const messages::ProxyTarget& target, const std::string& filter = {}) const {
     api_client::parameters query{{"dc", target.datacenter()}};
+    if (target.has_peer())
+      query = {{"peer", target.peer().peer()}};
     if (!filter.empty())
       query.emplace_back("filter", filter);
     const auto answer = client_.expect(
@@ -255,7 +298,7 @@ class upstream_checker {
     if (!target.problem().empty())
       return to_.fail("The instances of " + label + " are not known: " + excerpt(target.problem()),
                       "Correct what it names.");
-    const auto& filter = chain.subset().filter();
+    const auto filter = target.has_peer() ? std::string() : chain.subset().filter();
     const auto selected = instances("connect", target, filter);
     const auto in_mesh = selected ? instances("connect", target) : selected.error();
     const auto all = in_mesh ? instances("service", target) : in_mesh.error();
@@ -263,6 +306,9 @@ class upstream_checker {
       to_.fail(label + " has no healthy instance, and the cause is not known: " +
                    excerpt(all.error().detail),
                "Check that the datacenter is reachable.");
+    else if (!target.mesh_gateway().empty() && std::ranges::any_of(*selected, is_not_critical))
+      to_.fail(label + " has healthy instances, but a mesh gateway on the way is not healthy",
+               "See the checks of the mesh gateways on both sides.");
     else if (!selected->empty())
       report_failing_checks(label, *selected);
     else if (!in_mesh->empty())

@@ -124,9 +124,6 @@ messages::result<void> ads_stream::identify_as(const std::string& kind,
                                                const std::string& service) {
   service_ = service;
   is_gateway_ = kind != "connect-proxy";
-  if (kind == "mesh-gateway")
-    return messages::failure{messages::errc::unknown_request,
-                             "mesh gateways are not available in this version of troupe"};
   if (is_gateway_ && !kind.ends_with("-gateway"))
     return messages::failure{
         messages::errc::conflict,
@@ -168,7 +165,8 @@ void ads_stream::apply(const messages::ProxyConfig& config, resource_pool& pool,
   for (const auto& warning : current)
     warnings_.try_emplace(warning, now + warning_delay);
   endpoint_plan_.reset();
-  if (built.problem.empty() && !client_.is_proxyless)
+  has_gateway_targets_ = built.problem.empty() && config.has_mesh_gateway();
+  if (built.problem.empty() && !client_.is_proxyless && !has_gateway_targets_)
     endpoint_plan_ = plan_endpoint_updates(config, built.resources);
   if (!built.problem.empty()) {
     xds_metrics().failures.add();
@@ -182,6 +180,10 @@ void ads_stream::apply(const messages::ProxyConfig& config, resource_pool& pool,
 }
 
 bool ads_stream::apply_endpoints(messages::ProxyUpdate& update, resource_pool& pool) {
+  if (has_gateway_targets_) {
+    auto changed = build_gateway_endpoints(update);
+    return changed && core_.update_endpoints(*std::move(changed), pool);
+  }
   auto endpoints = endpoint_plan_ ? build_endpoints(*endpoint_plan_, update) : std::nullopt;
   if (!endpoints)
     return false;

@@ -48,7 +48,7 @@ class ads_stream {
   bool is_admitted() const { return is_admitted_; }
 
   void apply(const messages::ProxyConfig& config, resource_pool& pool, time_point now);
-  bool takes_endpoints() const { return endpoint_plan_.has_value(); }
+  bool takes_endpoints() const { return endpoint_plan_.has_value() || has_gateway_targets_; }
   // False: it needs the whole configuration after all.
   bool apply_endpoints(messages::ProxyUpdate& update, resource_pool& pool);
   // The proxy keeps what it has, except its inbound listeners unless the cause is temporary.
@@ -68,6 +68,7 @@ class ads_stream {
   grpc::call& call_;
   stream_core core_;
   std::optional<endpoint_plan> endpoint_plan_;
+  bool has_gateway_targets_ = false;  // of a mesh gateway, whose endpoints come one by one
   client_node client_;
   std::string service_;  // empty: not known yet, or a proxyless client
   std::string problem_;

@@ -86,6 +86,17 @@ bool resource_store::replace(resource_type type, resource_set::by_name resources
   return stored != of(type);
 }
 
+bool resource_store::update(resource_type type, resource_set::by_name resources,
+                            resource_pool& pool) {
+  if (!std::ranges::all_of(resources, [&](const auto& each) { return has(type, each.first); }))
+    return false;
+  auto& stored = all_[static_cast<std::size_t>(type)];
+  for (auto& [name, content] : resources)
+    *std::ranges::lower_bound(stored, name, {}, &stored_resource::name) =
+        pool.share(name, std::move(content));
+  return true;
+}
+
 bool resource_store::has(resource_type type, std::string_view name) const {
   return std::ranges::binary_search(
       of(type), name, {}, [](const resource_ptr& each) { return std::string_view(each->name); });

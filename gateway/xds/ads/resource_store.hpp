@@ -53,6 +53,8 @@ class resource_store {
 
   // False: they are the same as before.
   bool replace(resource_type type, resource_set::by_name resources, resource_pool& pool);
+  // Replaces only these. False, and no change: one of them is not in the store.
+  bool update(resource_type type, resource_set::by_name resources, resource_pool& pool);
 
   // Sorted by name.
   const std::vector<resource_ptr>& of(resource_type type) const {

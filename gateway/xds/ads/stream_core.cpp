@@ -39,6 +39,13 @@ void stream_core::set_endpoints(resource_set::by_name endpoints, resource_pool& 
   prune(resource_type::endpoints);
 }
 
+bool stream_core::update_endpoints(resource_set::by_name endpoints, resource_pool& pool) {
+  if (!store_.update(resource_type::endpoints, std::move(endpoints), pool))
+    return false;
+  of(resource_type::endpoints).is_dirty = true;
+  return true;
+}
+
 bool stream_core::is_full_state(resource_type type) const {
   return variant_ == protocol_variant::sotw && is_root_type(type);
 }

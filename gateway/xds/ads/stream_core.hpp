@@ -39,6 +39,8 @@ class stream_core {
   // Nothing is sent before the first call.
   void set_store(resource_store store);
   void set_endpoints(resource_set::by_name endpoints, resource_pool& pool);
+  // Leaves the others as they are. False: one of them is new.
+  bool update_endpoints(resource_set::by_name endpoints, resource_pool& pool);
   const resource_store& store() const { return store_; }
   bool has_store() const { return has_store_; }
 

@@ -69,7 +69,7 @@ m::result<void> authorize_connections(const m::ProxyConfig& config, protected_se
   warn_of_intentions(config, service, rbac_scope::connections, out);
   envoy::extensions::filters::network::rbac::v3::RBAC filter;
   filter.set_stat_prefix("connect_authz");
-  *filter.mutable_rules() = intention_rbac(config, service.intentions, rbac_scope::connections);
+  *filter.mutable_rules() = intention_rbac(config, service, rbac_scope::connections);
   prepend_discovered_filter("intentions.connections." + actors::percent_encoded(service.name),
                             filter, *chain.mutable_filters(), out);
   return authorize_handshakes(config, service, chain, out);
@@ -81,7 +81,7 @@ m::result<void> authorize_requests(const m::ProxyConfig& config, protected_servi
   const auto name = actors::percent_encoded(service.name);
   auto& filters = *manager.mutable_http_filters();
   http_rbac_v3::RBAC filter;
-  *filter.mutable_rules() = intention_rbac(config, service.intentions, rbac_scope::requests);
+  *filter.mutable_rules() = intention_rbac(config, service, rbac_scope::requests);
   prepend_discovered_filter("intentions.requests." + name, filter, filters, out);
   // Also without providers, so that the first JWT requirement does not change the listener.
   m::config_entries::provider_names providers;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "gateway/xds/resources/listeners.hpp"
+#include "gateway/xds/resources/peer_trust.hpp"
 #include "messages/envoy/route.pb.h"
 
 namespace troupe::gateway::xds {
@@ -12,6 +13,7 @@ namespace troupe::gateway::xds {
 struct protected_service {
   const std::string& name;
   const google::protobuf::RepeatedPtrField<m::Intention>& intentions;
+  const peer_list& peers = m::ProxyConfig::default_instance().peers();  // that it is exported to
 };
 
 // Each inserts filters at the front. Their rules are ECDS resources, so a new intention leaves the

@@ -6,6 +6,7 @@
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/opaque_config.hpp"
 #include "gateway/xds/resources/tls.hpp"
+#include "messages/envoy/aggregate_cluster.pb.h"
 #include "messages/envoy/upstream_http.pb.h"
 #include "messages/go_compat/go_quote.hpp"
 
@@ -83,6 +84,11 @@ cluster_message target_cluster(const std::string& name, const m::ProxyTarget& ta
   }
   cluster.set_type(cluster_message::EDS);
   set_ads_source(*cluster.mutable_eds_cluster_config()->mutable_eds_config());
+  const auto& all = out.of(resource_type::endpoints);
+  if (const auto known = all.find(name);
+      target.has_peer() && known != all.end() && known->second.bytes != serialized(assignment))
+    out.warn("cluster " + m::go_quote(name) +
+             " is used with different mesh gateway modes; the first one applies");
   out.add(resource_type::endpoints, name, assignment);
   return cluster;
 }
@@ -133,6 +139,22 @@ cluster_message make_cluster(const std::string& name, const m::ProxyTarget& targ
 cluster_message make_failover_member(const std::string& name, const m::ProxyTarget& target,
                                      const std::string& protocol, resource_set& out) {
   return target_cluster(name, target, protocol, true, out);
+}
+
+cluster_message make_aggregate_cluster(const std::string& name,
+                                       const std::vector<std::string>& members,
+                                       std::int64_t connect_timeout) {
+  envoy::extensions::clusters::aggregate::v3::ClusterConfig settings;
+  settings.mutable_clusters()->Assign(members.begin(), members.end());
+  cluster_message aggregate;
+  aggregate.set_name(name);
+  aggregate.set_alt_stat_name(name);
+  if (connect_timeout > 0)
+    values::set_duration(connect_timeout, *aggregate.mutable_connect_timeout());
+  aggregate.set_lb_policy(cluster_message::CLUSTER_PROVIDED);
+  aggregate.mutable_cluster_type()->set_name("envoy.clusters.aggregate");
+  pack(settings, *aggregate.mutable_cluster_type()->mutable_typed_config());
+  return aggregate;
 }
 
 cluster_message make_static_cluster(const std::string& name, const core_v3::Address& address,

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "gateway/xds/resources/proxy_resources.hpp"
 #include "messages/envoy/cluster.pb.h"
@@ -30,6 +31,10 @@ void add_endpoints(const std::string& name, const m::ProxyTarget& target, resour
 // For a cluster that takes traffic before those that it fails over to.
 cluster_message make_failover_member(const std::string& name, const m::ProxyTarget& target,
                                      const std::string& protocol, resource_set& out);
+// Sends traffic to the first of `members` that has a healthy endpoint.
+cluster_message make_aggregate_cluster(const std::string& name,
+                                       const std::vector<std::string>& members,
+                                       std::int64_t connect_timeout);
 // With one address, which needs no EDS.
 cluster_message make_static_cluster(const std::string& name,
                                     const envoy::config::core::v3::Address& address,

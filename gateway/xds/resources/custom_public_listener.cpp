@@ -65,8 +65,9 @@ m::result<void> protect_requests(const m::ProxyConfig& config, protected_service
 m::result<void> protect_chain(const m::ProxyConfig& config, const std::string& protocol,
                               listener_v3::FilterChain& chain, resource_set& out) {
   const protected_service service{config.service().proxy().destination_service_name(),
-                                  config.intentions()};
-  if (auto required = require_mtls(config, config.leaf(), protocol, chain, out); !required)
+                                  config.intentions(), config.peers()};
+  if (auto required = require_mtls(config, {config.leaf(), config.peers()}, protocol, chain, out);
+      !required)
     return required;
   // The filter that ends a chain is its last.
   http_manager manager;

@@ -54,4 +54,16 @@ std::optional<resource_set::by_name> build_endpoints(const endpoint_plan& plan,
   return std::move(out.of(resource_type::endpoints));
 }
 
+std::optional<resource_set::by_name> build_gateway_endpoints(m::ProxyUpdate& update) {
+  resource_set out;
+  for (auto& [name, changed] : *update.mutable_gateway_targets()) {
+    m::ProxyTarget target;
+    target.mutable_endpoints()->Swap(changed.mutable_endpoints());
+    make_failover_member(name, target, {}, out);
+  }
+  if (out.of(resource_type::endpoints).size() != update.gateway_targets().size())
+    return std::nullopt;
+  return std::move(out.of(resource_type::endpoints));
+}
+
 }  // namespace troupe::gateway::xds

@@ -26,5 +26,7 @@ std::optional<endpoint_plan> plan_endpoint_updates(const messages::ProxyConfig& 
 // Nothing: a cluster has to change too, because an instance has a host name.
 std::optional<resource_set::by_name> build_endpoints(const endpoint_plan& plan,
                                                      messages::ProxyUpdate& update);
+// The same for a mesh gateway, but only of the targets that have changed.
+std::optional<resource_set::by_name> build_gateway_endpoints(messages::ProxyUpdate& update);
 
 }  // namespace troupe::gateway::xds

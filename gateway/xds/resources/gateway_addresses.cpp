@@ -138,14 +138,19 @@ std::vector<std::string> bind_hosts_of(const m::ProxyConfig& config, resource_se
 cluster_message make_gateway_cluster(const m::ProxyConfig& config, const std::string& name,
                                      const m::ProxyTarget& target, const std::string& protocol,
                                      resource_set& out) {
-  const opaque_config options(config.service().proxy().config());
   auto cluster = make_cluster(name, target, protocol, out);
+  set_gateway_options(config, target, cluster, out);
+  return cluster;
+}
+
+void set_gateway_options(const m::ProxyConfig& config, const m::ProxyTarget& target,
+                         cluster_message& cluster, resource_set& out) {
+  const opaque_config options(config.service().proxy().config());
   if (const auto ms = options.number("connect_timeout_ms").value_or(0);
       ms > 0 && target.connect_timeout() <= 0)
     values::set_duration(ms * values::ns_per_ms, *cluster.mutable_connect_timeout());
   set_dns_discovery(options, cluster, out);
   set_gateway_keepalive(options, cluster, out);
-  return cluster;
 }
 
 }  // namespace troupe::gateway::xds

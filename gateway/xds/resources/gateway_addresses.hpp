@@ -24,5 +24,8 @@ std::vector<std::string> bind_hosts_of(const m::ProxyConfig& config, resource_se
 cluster_message make_gateway_cluster(const m::ProxyConfig& config, const std::string& name,
                                      const m::ProxyTarget& target, const std::string& protocol,
                                      resource_set& out);
+// These settings alone.
+void set_gateway_options(const m::ProxyConfig& config, const m::ProxyTarget& target,
+                         cluster_message& cluster, resource_set& out);
 
 }  // namespace troupe::gateway::xds

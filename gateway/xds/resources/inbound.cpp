@@ -155,7 +155,8 @@ class inbound_builder {
   }
 
   m::result<void> add_public_filters(listener_v3::FilterChain& chain) {
-    const protected_service service{proxy_.destination_service_name(), config_.intentions()};
+    const protected_service service{proxy_.destination_service_name(), config_.intentions(),
+                                    config_.peers()};
     if (protocol_ == "tcp") {
       add_tcp_proxy(config_, public_listener, local_app_, chain);
       return authorize_connections(config_, service, chain, out_);
@@ -211,7 +212,9 @@ class inbound_builder {
     if (settings_.text("balance_inbound_connections") == "exact_balance")
       listener.mutable_connection_balance_config()->mutable_exact_balance();
     auto& chain = *listener.add_filter_chains();
-    if (auto required = require_mtls(config_, config_.leaf(), protocol_, chain, out_); !required)
+    if (auto required =
+            require_mtls(config_, {config_.leaf(), config_.peers()}, protocol_, chain, out_);
+        !required)
       return required.error();
     if (auto added = add_public_filters(chain); !added)
       return added.error();

@@ -30,6 +30,17 @@ void require_mesh_service(const std::string& trust_domain, Principal::Set& all) 
   add_identity_match(all).mutable_safe_regex()->set_regex(service_id_pattern);
 }
 
+// A principal matches any SAN, and the subject too, all of which a peer's CA chooses freely. The
+// first URI alone decides which roots Envoy verifies a certificate with.
+void require_issuer(const std::string& trust_domain, rbac_v3::Policy& policy) {
+  auto& call = *policy.mutable_condition()->mutable_call_expr();
+  call.set_function("startsWith");
+  auto& first_uri = *call.mutable_target()->mutable_select_expr();
+  first_uri.mutable_operand()->mutable_ident_expr()->set_name("connection");
+  first_uri.set_field("uri_san_peer_certificate");
+  call.add_args()->mutable_const_expr()->set_string_value("spiffe://" + trust_domain + "/");
+}
+
 void add_source_name(const std::string& name, bool in_any_case, Principal::Set& any) {
   for (const auto& spelling : spellings_in_certificates(name)) {
     auto& match = add_identity_match(any);
@@ -47,10 +58,25 @@ void exclude_sources(const std::vector<const m::Intention*>& earlier, Principal:
     add_source_name(intention->source_name(), true, any);
 }
 
+// For the callers of one trust domain.
 class policy_writer {
  public:
-  policy_writer(const m::ProxyConfig& config, rbac_scope scope) : config_(config), scope_(scope) {}
+  policy_writer(const m::ProxyConfig& config, rbac_scope scope, const trusted_domain& domain,
+                rbac_v3::RBAC& rules)
+      : config_(config), scope_(scope), domain_(domain), rules_(rules) {}
 
+  void add_all(const google::protobuf::RepeatedPtrField<m::Intention>& intentions) {
+    for (const auto& intention : intentions) {
+      if (!has_source_in(intention, domain_.peer))
+        continue;
+      if (intention.source_name() == m::intentions::any_service)
+        return finish(&intention);
+      add_named(intention);
+    }
+    finish(nullptr);
+  }
+
+ private:
   // Only an earlier intention with the same name can override it.
   void add_named(const m::Intention& intention) {
     auto& earlier = overriding_[m::folded(intention.source_name())];
@@ -64,7 +90,7 @@ class policy_writer {
   }
 
   // `wildcard` is null if the default policy decides about the callers that no intention names.
-  rbac_v3::RBAC finish(const m::Intention* wildcard) && {
+  void finish(const m::Intention* wildcard) {
     std::vector<const m::Intention*> named;
     for (const auto& [name, intentions] : overriding_)
       named.insert(named.end(), intentions.begin(), intentions.end());
@@ -77,10 +103,8 @@ class policy_writer {
       *all.add_ids()->mutable_or_ids() = std::move(unconditional_);
       write("consul-intentions-layer4", std::move(all), constant_rule(true));
     }
-    return std::move(rules_);
   }
 
- private:
   rbac_v3::Permission allowed_by(const m::Intention& intention) const {
     return scope_ == rbac_scope::requests ? allowed_requests(intention, config_.default_allow())
                                           : constant_rule(is_plain_allow(intention));
@@ -100,17 +124,27 @@ class policy_writer {
   }
 
   void write(const std::string& name, Principal::Set callers, rbac_v3::Permission allowed) {
-    require_mesh_service(config_.trust_domain(), callers);
-    auto& policy = (*rules_.mutable_policies())[name];
+    require_mesh_service(domain_.name, callers);
+    const bool is_local = domain_.peer.empty();
+    if (!is_local) {
+      // The application would see a local ID in x-forwarded-client-cert.
+      auto& local =
+          *callers.add_ids()->mutable_not_id()->mutable_authenticated()->mutable_principal_name();
+      local.set_prefix("spiffe://" + config_.trust_domain() + "/");
+      local.set_ignore_case(true);
+    }
+    auto& policy = (*rules_.mutable_policies())[is_local ? name : name + "-peer-" + domain_.peer];
+    require_issuer(domain_.name, policy);
     *policy.add_principals()->mutable_and_ids() = std::move(callers);
     *policy.add_permissions() = std::move(allowed);
   }
 
   const m::ProxyConfig& config_;
   rbac_scope scope_;
+  const trusted_domain& domain_;
+  rbac_v3::RBAC& rules_;
   std::map<std::string, std::vector<const m::Intention*>> overriding_;  // by folded source name
   Principal::Set unconditional_;
-  rbac_v3::RBAC rules_;
 };
 
 }  // namespace
@@ -119,8 +153,8 @@ bool is_plain_allow(const m::Intention& intention) {
   return intention.action() == "allow" && intention.permissions().empty() && !intention.has_jwt();
 }
 
-bool has_local_source(const m::Intention& intention) {
-  return intention.source_peer().empty() && intention.source_sameness_group().empty();
+bool has_source_in(const m::Intention& intention, const std::string& peer) {
+  return m::folded(intention.source_peer()) == peer && intention.source_sameness_group().empty();
 }
 
 // Consul's CA, whose certificates may still be in use, encodes fewer characters.
@@ -128,18 +162,12 @@ std::set<std::string> spellings_in_certificates(const std::string& name) {
   return {actors::percent_encoded(name), actors::percent_encoded(name, "$&+,:;=@")};
 }
 
-rbac_v3::RBAC intention_rbac(const m::ProxyConfig& config,
-                             const google::protobuf::RepeatedPtrField<m::Intention>& intentions,
+rbac_v3::RBAC intention_rbac(const m::ProxyConfig& config, protected_service service,
                              rbac_scope scope) {
-  policy_writer policies(config, scope);
-  for (const auto& intention : intentions) {
-    if (!has_local_source(intention))
-      continue;
-    if (intention.source_name() == m::intentions::any_service)
-      return std::move(policies).finish(&intention);
-    policies.add_named(intention);
-  }
-  return std::move(policies).finish(nullptr);
+  rbac_v3::RBAC rules;
+  for (const auto& domain : trusted_domains(config, service.peers))
+    policy_writer(config, scope, domain, rules).add_all(service.intentions);
+  return rules;
 }
 
 }  // namespace troupe::gateway::xds

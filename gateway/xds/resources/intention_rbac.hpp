@@ -5,13 +5,15 @@
 #include <set>
 #include <string>
 
+#include "gateway/xds/resources/authorization.hpp"
 #include "gateway/xds/resources/request_rules.hpp"
 
 namespace troupe::gateway::xds {
 
 // It allows whatever its source sends.
 bool is_plain_allow(const m::Intention& intention);
-bool has_local_source(const m::Intention& intention);
+// An empty `peer` stands for this cluster. Not even "*" matches a service of another.
+bool has_source_in(const m::Intention& intention, const std::string& peer);
 // How a SPIFFE ID may spell the name of a service.
 std::set<std::string> spellings_in_certificates(const std::string& name);
 
@@ -19,9 +21,8 @@ std::set<std::string> spellings_in_certificates(const std::string& name);
 enum class rbac_scope : std::uint8_t { connections, requests };
 
 // Lists what is allowed under either default policy, so a certificate that is no service of this
-// trust domain is always denied. `intentions` has the highest precedence first.
-rbac_v3::RBAC intention_rbac(const m::ProxyConfig& config,
-                             const google::protobuf::RepeatedPtrField<m::Intention>& intentions,
+// cluster or of one of the service's peers is always denied.
+rbac_v3::RBAC intention_rbac(const m::ProxyConfig& config, protected_service service,
                              rbac_scope scope);
 
 }  // namespace troupe::gateway::xds

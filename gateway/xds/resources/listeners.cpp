@@ -84,6 +84,9 @@ void set_tracing(const opaque_config& settings, http_manager& manager) {
 }
 
 std::string upstream_stat_prefix(const m::ProxyUpstream& upstream) {
+  if (const auto& wanted = upstream.definition(); !wanted.destination_peer().empty())
+    return fmt::format("upstream_peered.{}.default.{}", wanted.destination_name(),
+                       wanted.destination_peer());
   if (!upstream.has_chain() || upstream.definition().destination_type() == "prepared_query")
     return "upstream." + upstream.name();
   return fmt::format("upstream.{}.default.default.{}", upstream.chain().service_name(),
@@ -124,9 +127,23 @@ void add_listener(const listener_v3::Listener& listener, resource_set& out) {
 
 void add_tcp_proxy(const m::ProxyConfig& config, const std::string& stat_prefix,
                    const std::string& cluster, listener_v3::FilterChain& chain) {
+  add_weighted_tcp_proxy(config, stat_prefix, {{cluster, 1}}, chain);
+}
+
+void add_weighted_tcp_proxy(const m::ProxyConfig& config, const std::string& stat_prefix,
+                            const std::map<std::string, std::uint32_t>& clusters,
+                            listener_v3::FilterChain& chain) {
   envoy::extensions::filters::network::tcp_proxy::v3::TcpProxy proxy;
   proxy.set_stat_prefix(without_colons(stat_prefix));
-  proxy.set_cluster(cluster);
+  if (clusters.size() == 1) {
+    proxy.set_cluster(clusters.begin()->first);
+  } else {
+    for (const auto& [name, weight] : clusters) {
+      auto& added = *proxy.mutable_weighted_clusters()->add_clusters();
+      added.set_name(name);
+      added.set_weight(weight);
+    }
+  }
   add_access_log(config, proxy);
   auto& filter = *chain.add_filters();
   filter.set_name("envoy.filters.network.tcp_proxy");

@@ -1,6 +1,8 @@
 // The parts that all listeners are made of.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
 
 #include "gateway/xds/resources/proxy_resources.hpp"
@@ -29,6 +31,10 @@ void add_listener(const listener_v3::Listener& listener, resource_set& out);
 // Each ends a filter chain.
 void add_tcp_proxy(const m::ProxyConfig& config, const std::string& stat_prefix,
                    const std::string& cluster, listener_v3::FilterChain& chain);
+// At least one cluster, each with a weight of at least 1.
+void add_weighted_tcp_proxy(const m::ProxyConfig& config, const std::string& stat_prefix,
+                            const std::map<std::string, std::uint32_t>& clusters,
+                            listener_v3::FilterChain& chain);
 // Appends the router to the HTTP filters first.
 void add_http_manager(http_manager manager, listener_v3::FilterChain& chain);
 

@@ -19,7 +19,7 @@ m::result<void> add_resources_of_kind(const m::ProxyConfig& config, resource_set
   if (kind == "api-gateway")
     return add_api_gateway(config, out);
   if (kind == "mesh-gateway")
-    return m::failure{m::errc::failed, "mesh gateways are not available in this version"};
+    return add_mesh_gateway(config, out);
   return m::failure{m::errc::failed,
                     "service " + m::go_quote(config.service().id()) + " is no proxy or gateway"};
 }
@@ -30,7 +30,7 @@ m::result<resource_set> build_resources(const m::ProxyConfig& config) {
   resource_set out;
   if (auto reported = report_settings(config, out); !reported)
     return reported.error();
-  // A terminating gateway has only the leaves of its services.
+  // A terminating gateway has only the leaves of its services, and a mesh gateway has none.
   if (config.has_leaf())
     add_leaf_secret(config.leaf(), out);
   add_roots_secret(config, out);

@@ -17,6 +17,7 @@ m::result<resource_set> build_resources(const m::ProxyConfig& config);
 m::result<void> add_sidecar(const m::ProxyConfig& config, resource_set& out);
 m::result<void> add_ingress_gateway(const m::ProxyConfig& config, resource_set& out);
 m::result<void> add_terminating_gateway(const m::ProxyConfig& config, resource_set& out);
+m::result<void> add_mesh_gateway(const m::ProxyConfig& config, resource_set& out);
 m::result<void> add_api_gateway(const m::ProxyConfig& config, resource_set& out);
 
 // Part of a sidecar in transparent mode: the outbound listener and its passthrough clusters. The

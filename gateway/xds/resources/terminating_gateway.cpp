@@ -64,6 +64,7 @@ class linked_service {
       if (auto added = add_target(target, !link_.disable_auto_host_rewrite(), chains); !added)
         return added;
     }
+    add_exported_names(chains);
     const auto& destination = service_.defaults().destination();
     for (const auto& address : destination.addresses()) {
       m::ProxyTarget target;
@@ -107,6 +108,23 @@ class linked_service {
     return {};
   }
 
+  // A mesh gateway passes on the SNI that the peer's proxy sent. Each has a chain of its own, so
+  // that an export leaves the other connections open.
+  void add_exported_names(chains_by_sni& chains) {
+    for (const auto& [sni, subset] : service_.exported_snis()) {
+      const auto target = service_.subsets().find(subset);
+      const auto own = target == service_.subsets().end()
+                           ? chains.end()
+                           : chains.find(m::folded(target->second.sni()));
+      if (own == chains.end() || sni.find('*') != std::string::npos)
+        continue;
+      auto chain = own->second;
+      chain.mutable_filter_chain_match()->set_server_names(0, sni);
+      if (!chains.emplace(sni, std::move(chain)).second)
+        warn("the SNI " + m::go_quote(sni) + " is already in use");
+    }
+  }
+
   m::result<void> add_target(const m::ProxyTarget& target, bool rewrites_host,
                              chains_by_sni& chains) {
     const auto& name = target.sni();
@@ -118,7 +136,9 @@ class linked_service {
     listener_v3::FilterChain chain;
     chain.mutable_filter_chain_match()->add_server_names(server_name);
     const auto& protocol = service_.protocol();
-    if (auto set = require_mtls(config_, service_.leaf(), protocol, chain, out_); !set)
+    if (auto set =
+            require_mtls(config_, {service_.leaf(), service_.peers()}, protocol, chain, out_);
+        !set)
       return set;
     if (auto added = protocol == "http" || values::is_http2(protocol)
                          ? add_request_filters(name, rewrites_host, chain)
@@ -138,7 +158,8 @@ class linked_service {
   m::result<void> add_connection_filters(const std::string& cluster,
                                          listener_v3::FilterChain& chain) {
     add_tcp_proxy(config_, stat_prefix(), cluster, chain);
-    return authorize_connections(config_, {link_.name(), service_.intentions()}, chain, out_);
+    return authorize_connections(config_, {link_.name(), service_.intentions(), service_.peers()},
+                                 chain, out_);
   }
 
   m::result<void> add_request_filters(const std::string& cluster, bool rewrites_host,
@@ -149,8 +170,8 @@ class linked_service {
     set_inbound_http_rules(config_, *manager);
     if (const auto size = service_.defaults().max_request_headers_kb(); size > 0)
       manager->mutable_max_request_headers_kb()->set_value(std::min(size, largest_headers_kb));
-    if (auto added =
-            authorize_requests(config_, {link_.name(), service_.intentions()}, *manager, out_);
+    if (auto added = authorize_requests(
+            config_, {link_.name(), service_.intentions(), service_.peers()}, *manager, out_);
         !added)
       return added;
     add_http_manager(*std::move(manager), chain);

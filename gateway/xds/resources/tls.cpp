@@ -46,6 +46,63 @@ m::result<tls_v3::TlsParameters::TlsProtocol> tls_version_of(const std::string& 
   return version;
 }
 
+// Also without peers, so that an export does not change the listener.
+std::string add_caller_roots(const m::ProxyConfig& config, served_identity served,
+                             resource_set& out) {
+  auto name = std::string(roots_secret) + ":" + served.leaf.service();
+  if (out.has(resource_type::secret, name))
+    return name;
+  const auto domains = trusted_domains(config, served.peers);
+  for (const auto& peer : served.peers) {
+    if (std::ranges::find(domains, peer.peer(), &trusted_domain::peer) == domains.end())
+      out.warn("peer " + m::go_quote(peer.peer()) +
+               " has no usable roots or trust domain, so its services are denied");
+  }
+  tls_v3::Secret secret;
+  secret.set_name(name);
+  trust_callers_of(domains, *secret.mutable_validation_context());
+  out.add(resource_type::secret, name, secret);
+  return name;
+}
+
+// Empty: it has none.
+std::string add_peer_roots(const m::PeerTrustBundle& peer, resource_set& out) {
+  auto name = "peer-roots:" + peer.peer();
+  if (out.has(resource_type::secret, name))
+    return name;
+  const auto roots = peer_roots(peer);
+  if (roots.empty())
+    return {};
+  tls_v3::Secret secret;
+  secret.set_name(name);
+  secret.mutable_validation_context()->mutable_trusted_ca()->set_inline_string(roots);
+  out.add(resource_type::secret, name, secret);
+  return name;
+}
+
+void require_server_identity(const m::ProxyConfig& config, const m::ProxyTarget& target,
+                             tls_v3::CommonTlsContext& common, resource_set& out) {
+  auto& validation = *common.mutable_combined_validation_context();
+  const auto accept = [&validation](const std::string& id) {
+    auto& name =
+        *validation.mutable_default_validation_context()->add_match_typed_subject_alt_names();
+    name.set_san_type(tls_v3::SubjectAltNameMatcher::URI);
+    name.mutable_matcher()->set_exact(id);
+  };
+  const auto roots = target.has_peer() ? add_peer_roots(target.peer(), out) : roots_secret;
+  refer_to_secret(roots.empty() ? roots_secret : roots,
+                  *validation.mutable_validation_context_sds_secret_config());
+  if (target.has_peer() && (roots.empty() || target.spiffe_id().empty()))
+    return accept("the peer has named no service");
+  // A target has no ID until its instances are known, and their arrival should not change it.
+  accept(target.spiffe_id().empty()
+             ? actors::format_service_spiffe_id(config.trust_domain(), target.datacenter(),
+                                                target.service())
+             : target.spiffe_id());
+  for (const auto& id : target.other_spiffe_ids())
+    accept(id);
+}
+
 }  // namespace
 
 std::string add_leaf_secret(const m::LeafCertificate& leaf, resource_set& out) {
@@ -106,7 +163,7 @@ void set_tls_socket(const google::protobuf::Message& context,
   pack(context, *into.mutable_typed_config());
 }
 
-m::result<void> require_mtls(const m::ProxyConfig& config, const m::LeafCertificate& leaf,
+m::result<void> require_mtls(const m::ProxyConfig& config, served_identity served,
                              const std::string& protocol,
                              envoy::config::listener::v3::FilterChain& chain, resource_set& out) {
   tls_v3::DownstreamTlsContext context;
@@ -114,8 +171,10 @@ m::result<void> require_mtls(const m::ProxyConfig& config, const m::LeafCertific
   if (auto set = set_tls_parameters(config.mesh().tls().incoming(), *common.mutable_tls_params());
       !set)
     return set;
-  refer_to_secret(add_leaf_secret(leaf, out), *common.add_tls_certificate_sds_secret_configs());
-  refer_to_secret(roots_secret, *common.mutable_validation_context_sds_secret_config());
+  refer_to_secret(add_leaf_secret(served.leaf, out),
+                  *common.add_tls_certificate_sds_secret_configs());
+  refer_to_secret(add_caller_roots(config, served, out),
+                  *common.mutable_validation_context_sds_secret_config());
   if (values::is_http2(protocol))
     common.add_alpn_protocols("h2");
   if (values::is_http2(protocol) || protocol == "http")
@@ -129,7 +188,7 @@ m::result<void> require_mtls(const m::ProxyConfig& config, const m::LeafCertific
 }
 
 m::result<void> dial_with_mtls(const m::ProxyConfig& config, const m::ProxyTarget& target,
-                               envoy::config::core::v3::TransportSocket& into) {
+                               envoy::config::core::v3::TransportSocket& into, resource_set& out) {
   constexpr std::size_t longest_sni = 255;
   tls_v3::UpstreamTlsContext context;
   auto& common = *context.mutable_common_tls_context();
@@ -142,16 +201,7 @@ m::result<void> dial_with_mtls(const m::ProxyConfig& config, const m::ProxyTarge
     parameters.set_tls_maximum_protocol_version(tls_v3::TlsParameters::TLSv1_3);
   refer_to_secret(leaf_secret_name(config.leaf()),
                   *common.add_tls_certificate_sds_secret_configs());
-  auto& validation = *common.mutable_combined_validation_context();
-  refer_to_secret(roots_secret, *validation.mutable_validation_context_sds_secret_config());
-  auto& name =
-      *validation.mutable_default_validation_context()->add_match_typed_subject_alt_names();
-  name.set_san_type(tls_v3::SubjectAltNameMatcher::URI);
-  // A target has no ID until its instances are known, and their arrival should not change it.
-  name.mutable_matcher()->set_exact(
-      target.spiffe_id().empty() ? actors::format_service_spiffe_id(
-                                       config.trust_domain(), target.datacenter(), target.service())
-                                 : target.spiffe_id());
+  require_server_identity(config, target, common, out);
   if (target.sni().size() <= longest_sni && values::is_single_line(target.sni()))
     context.set_sni(target.sni());
   context.mutable_max_session_keys()->set_value(0);

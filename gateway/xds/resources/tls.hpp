@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "gateway/xds/resources/peer_trust.hpp"
 #include "gateway/xds/resources/proxy_resources.hpp"
 #include "messages/envoy/listener.pb.h"
 #include "messages/envoy/tls.pb.h"
@@ -25,12 +26,18 @@ m::result<void> set_tls_parameters(const m::MeshDirectionalTls& wanted,
 void set_tls_socket(const google::protobuf::Message& context,
                     envoy::config::core::v3::TransportSocket& into);
 
-// Presents `leaf` and requires a client certificate of the mesh.
-m::result<void> require_mtls(const m::ProxyConfig& config, const m::LeafCertificate& leaf,
+struct served_identity {
+  const m::LeafCertificate& leaf;
+  const peer_list& peers;  // that its service is exported to
+};
+
+// Presents the leaf and requires a client certificate of the mesh, or of one of the peers.
+m::result<void> require_mtls(const m::ProxyConfig& config, served_identity served,
                              const std::string& protocol,
                              envoy::config::listener::v3::FilterChain& chain, resource_set& out);
-// Presents the proxy's own leaf and requires the target's SPIFFE ID.
+// Presents the proxy's own leaf and requires the target's SPIFFE ID, under its peer's roots if it
+// has one.
 m::result<void> dial_with_mtls(const m::ProxyConfig& config, const m::ProxyTarget& target,
-                               envoy::config::core::v3::TransportSocket& into);
+                               envoy::config::core::v3::TransportSocket& into, resource_set& out);
 
 }  // namespace troupe::gateway::xds

@@ -113,7 +113,8 @@ class outbound_listener {
         continue;
       auto cluster =
           original_destination_cluster("passthrough~" + target->sni(), target->connect_timeout());
-      if (auto set = dial_with_mtls(config_, *target, *cluster.mutable_transport_socket()); !set)
+      if (auto set = dial_with_mtls(config_, *target, *cluster.mutable_transport_socket(), out_);
+          !set)
         return set;
       add_cluster(cluster, out_);
       add_tcp_proxy(
@@ -134,7 +135,8 @@ class outbound_listener {
       gateways.set_sni(destination_sni(config_, gateways.service(), address));
       auto cluster = make_cluster(gateways.sni(), gateways, protocol_of(upstream), out_);
       set_upstream_limits(upstream.definition(), cluster);
-      if (auto set = dial_with_mtls(config_, gateways, *cluster.mutable_transport_socket()); !set)
+      if (auto set = dial_with_mtls(config_, gateways, *cluster.mutable_transport_socket(), out_);
+          !set)
         return set;
       add_cluster(cluster, out_);
       if (auto added = add_destination_address(upstream, address, cluster.name()); !added)

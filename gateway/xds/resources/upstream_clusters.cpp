@@ -13,7 +13,7 @@
 #include "gateway/xds/resources/routes.hpp"
 #include "gateway/xds/resources/settings_report.hpp"
 #include "gateway/xds/resources/tls.hpp"
-#include "messages/envoy/aggregate_cluster.pb.h"
+#include "messages/mesh/proxy_targets.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -74,25 +74,21 @@ class upstream_cluster_builder {
       if (std::ranges::find(ids, id) == ids.end())
         ids.push_back(id);
     }
-    envoy::extensions::clusters::aggregate::v3::ClusterConfig members;
+    std::vector<std::string> members;
     for (const auto& id : ids) {
       const auto name = "failover-target~" + target_cluster_name(upstream_, id);
       const auto& target = target_of(upstream_, id);
-      members.add_clusters(name);
-      if (auto added = add_generated(make_failover_member(name, target, protocol_, out_), target,
-                                     node.load_balancer());
-          !added)
+      members.push_back(name);
+      auto member = make_failover_member(name, target, protocol_, out_);
+      // The health of a disconnected peer's services is not known, so errors must lead onward.
+      if (target.has_peer() && id != ids.back())
+        member.mutable_outlier_detection()->mutable_max_ejection_percent()->set_value(100);
+      if (auto added = add_generated(std::move(member), target, node.load_balancer()); !added)
         return added;
     }
-    cluster_message aggregate;
-    aggregate.set_name(target_cluster_name(upstream_, resolver.target()));
-    aggregate.set_alt_stat_name(aggregate.name());
-    if (resolver.connect_timeout() > 0)
-      values::set_duration(resolver.connect_timeout(), *aggregate.mutable_connect_timeout());
-    aggregate.set_lb_policy(cluster_message::CLUSTER_PROVIDED);
-    aggregate.mutable_cluster_type()->set_name("envoy.clusters.aggregate");
-    pack(members, *aggregate.mutable_cluster_type()->mutable_typed_config());
-    add_cluster(aggregate, out_);
+    add_cluster(make_aggregate_cluster(target_cluster_name(upstream_, resolver.target()), members,
+                                       resolver.connect_timeout()),
+                out_);
     return {};
   }
 
@@ -111,7 +107,8 @@ class upstream_cluster_builder {
   }
 
   m::result<void> add_with_mtls(cluster_message& cluster, const m::ProxyTarget& target) {
-    if (auto dialed = dial_with_mtls(config_, target, *cluster.mutable_transport_socket()); !dialed)
+    if (auto dialed = dial_with_mtls(config_, target, *cluster.mutable_transport_socket(), out_);
+        !dialed)
       return dialed;
     add_cluster(cluster, out_);
     return {};
@@ -128,10 +125,14 @@ class upstream_cluster_builder {
 std::string target_cluster_name(const m::ProxyUpstream& upstream, const std::string& id) {
   const auto& chain = upstream.chain();
   const auto found = chain.targets().find(id);
-  if (found == chain.targets().end())
-    return target_of(upstream, id).sni();
-  // A target in a peer has no name.
-  const auto& name = found->second.name().empty() ? id : found->second.name();
+  const auto& target = target_of(upstream, id);
+  auto name = found == chain.targets().end() ? target.sni() : found->second.name();
+  if (target.has_peer() && (found == chain.targets().end() || name.empty())) {
+    const auto& peer = target.peer();
+    name = peer.trust_domain().empty()
+               ? id
+               : m::peer_cluster_name(target.service(), peer.peer(), peer.trust_domain());
+  }
   return chain.customization_hash().empty() ? name : chain.customization_hash() + "~" + name;
 }
 

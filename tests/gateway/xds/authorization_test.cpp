@@ -37,7 +37,7 @@ std::string filters_of(const m::ProxyConfig& config, const std::string& name, re
   listener_v3::FilterChain chain;
   http_manager manager;
   add_roots_secret(config, out);
-  EXPECT_TRUE(require_mtls(config, config.leaf(), "tcp", chain, out));
+  EXPECT_TRUE(require_mtls(config, {config.leaf(), config.peers()}, "tcp", chain, out));
   add_tcp_proxy(config, "in", "local_app", chain);
   EXPECT_TRUE(authorize_connections(config, {name, config.intentions()}, chain, out));
   EXPECT_TRUE(authorize_requests(config, {name, config.intentions()}, manager, out));

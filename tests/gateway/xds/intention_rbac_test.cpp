@@ -3,6 +3,7 @@
 #include <array>
 #include <random>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -38,12 +39,12 @@ m::Intention& add_intention(m::ProxyConfig& config, const std::string& source,
 }
 
 v3::RBAC rules_of(const m::ProxyConfig& config, rbac_scope scope = rbac_scope::requests) {
-  return intention_rbac(config, config.intentions(), scope);
+  return intention_rbac(config, {"db", config.intentions(), config.peers()}, scope);
 }
 
 std::vector<string_matcher> handshake_of(const m::ProxyConfig& config) {
   resource_set out;
-  return admitted_identities(config, {"db", config.intentions()}, out);
+  return admitted_identities(config, {"db", config.intentions(), config.peers()}, out);
 }
 
 bool admits(const std::vector<string_matcher>& matchers, const std::string& identity) {
@@ -275,6 +276,43 @@ TEST(intention_rbac, many_permissions_stay_within_the_nesting_that_protobuf_pars
   request given{id_of("web"), "/3998"};
   given.metadata[verified_key("p") + "/alg/"] = "RS256";
   EXPECT_TRUE(allows(parsed, given));
+}
+
+TEST(intention_rbac, each_peer_has_its_own_intentions_and_default) {
+  const std::string east = "aaaaaaaa-2222-3333-4444-555555555555.consul";
+  const std::string long_name(63, 'n');
+  for (const bool default_allow : {false, true}) {
+    auto config = config_with(default_allow);
+    for (const auto& [peer, root] :
+         {std::pair("east", some_root), std::pair("west", std::string("?"))}) {
+      auto& added = *config.add_peers();
+      added.set_peer(peer);
+      added.set_trust_domain(root == some_root ? east : "west.consul");
+      added.add_roots(root);
+    }
+    add_intention(config, "web", "allow").set_source_peer("east");
+    add_intention(config, long_name, "allow").set_source_peer("east");
+    add_intention(config, "web", "deny");
+    add_intention(config, "api", "deny").set_source_peer("east");
+    add_intention(config, "*", "allow").set_source_peer("west");
+    add_intention(config, "*", "allow");
+    const auto rules = rules_of(config, rbac_scope::connections);
+    const auto handshake = handshake_of(config);
+    for (const auto& [of, name, is_allowed] :
+         std::vector<std::tuple<std::string, std::string, bool>>{{east, "web", true},
+                                                                 {east, long_name, true},
+                                                                 {east, "api", false},
+                                                                 {east, "other", default_allow},
+                                                                 {domain, "web", false},
+                                                                 {domain, "api", true},
+                                                                 {"west.consul", "web", false}}) {
+      const auto id = actors::format_service_spiffe_id(of, "dc9", name);
+      EXPECT_EQ(allows(rules, {id}), is_allowed) << id;
+      EXPECT_EQ(admits(handshake, id), is_allowed) << id;
+    }
+    for (const auto& matcher : handshake)
+      EXPECT_LE(compiled(matcher.safe_regex().regex()).ProgramSize(), 100);
+  }
 }
 
 }  // namespace

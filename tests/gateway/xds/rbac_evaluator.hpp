@@ -16,6 +16,19 @@ namespace troupe::gateway::xds::rbac_model {
 namespace v3 = envoy::config::rbac::v3;
 using string_matcher = envoy::type::matcher::v3::StringMatcher;
 
+// Any certificate that can be read.
+inline const std::string some_root = R"(-----BEGIN CERTIFICATE-----
+MIIBdTCCARugAwIBAgIUe8E4e21JLFxPH06xC2hXn3LEjQIwCgYIKoZIzj0EAwIw
+DzENMAsGA1UEAwwEcGVlcjAgFw0yNjEyMjYxMzM5MTJaGA8yMTI2MTIwMjEzMzkx
+MlowDzENMAsGA1UEAwwEcGVlcjBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABI4o
+JSdvLP3Vq0/StILdMtwbf9Gw3t0dZiFVY0kQdQurQKFzvmgDF6w+3FoyD9dVSUz8
+rEZ/sNYmIIAivlJPQEijUzBRMB0GA1UdDgQWBBSIFJroZg/QJK1s6DpWJUlY1JdX
+mDAfBgNVHSMEGDAWgBSIFJroZg/QJK1s6DpWJUlY1JdXmDAPBgNVHRMBAf8EBTAD
+AQH/MAoGCCqGSM49BAMCA0gAMEUCIGH/vRg/8SK0qpg1n7SGZ8KVR+fAZRCTHK83
+OretnxRZAiEA2Phb99UJWV+MaRB6UK3kGH6noOolvTUjY7bQoJW0sXY=
+-----END CERTIFICATE-----
+)";
+
 struct request {
   std::string identity;
   std::string path = "/";

@@ -204,8 +204,52 @@ TEST_F(sidecar_resources, what_cannot_be_enforced_fails_the_build) {
   EXPECT_EQ(build(), "Envoy has no cipher suite \"TLS_NULL\"");
   set_text(proxy().mutable_config(), "bind_address", "eth0");
   EXPECT_TRUE(build().starts_with("Config key \"bind_address\""));
-  config.mutable_service()->set_kind("mesh-gateway");
-  EXPECT_EQ(build(), "mesh gateways are not available in this version");
+}
+
+TEST_F(sidecar_resources, a_peer_without_usable_roots_is_never_verified_with_the_local_ones) {
+  merge_text(R"(peer { peer: "p" trust_domain: "p.consul" roots: "no certificate" }
+                spiffe_id: "spiffe://p.consul/ns/default/dc/x/svc/back")",
+             back().mutable_targets()->at("t"));
+  back().mutable_chain()->mutable_targets()->at("t").clear_name();
+  ASSERT_EQ(build(), "");
+  tls_v3::UpstreamTlsContext context;
+  ASSERT_TRUE(cluster("back.default.p.external.p.consul")
+                  .transport_socket()
+                  .typed_config()
+                  .UnpackTo(&context));
+  const auto& names = context.common_tls_context()
+                          .combined_validation_context()
+                          .default_validation_context()
+                          .match_typed_subject_alt_names();
+  ASSERT_EQ(names.size(), 1);
+  EXPECT_FALSE(names[0].matcher().exact().starts_with("spiffe"));
+}
+
+TEST_F(sidecar_resources, a_mesh_gateway_has_one_chain_for_all_local_services) {
+  config.clear_upstreams();
+  merge_text(R"(service { kind: "mesh-gateway" } mesh_gateway { max_connections: 9
+      routes { sni: "a.default.dc1.internal.td.consul" splits { weight: 100 targets: "a" } }
+      routes { sni: "a.default.default.p.external.td.consul"
+               splits { weight: 90 targets: "a" } splits { weight: 10 targets: ["b", "a"] } }
+      targets { key: "a" value { load_balancer { policy: "maglev" } } }
+      targets { key: "b" value { endpoints { address: "b.example" port: 1 } } } })",
+             config);
+  ASSERT_EQ(build(), "");
+  const auto gateway =
+      get<listener_v3::Listener>(resource_type::listener, "default:10.0.0.1:21000");
+  ASSERT_EQ(gateway.filter_chains_size(), 2);
+  EXPECT_EQ(gateway.filter_chains(0).filter_chain_match().server_names(0),
+            "*.default.dc1.internal.td.consul");
+  envoy::extensions::filters::network::tcp_proxy::v3::TcpProxy exported;
+  ASSERT_TRUE(gateway.filter_chains(1).filters(0).typed_config().UnpackTo(&exported));
+  EXPECT_EQ(exported.stat_prefix(), "mesh_gateway_local_peered.a.default.default.dc1");
+  const auto& shares = exported.weighted_clusters().clusters();
+  ASSERT_EQ(shares.size(), 2);
+  EXPECT_EQ(shares[0].weight(), 9 * shares[1].weight());
+  EXPECT_TRUE(cluster(shares[1].name()).has_cluster_type());
+  EXPECT_EQ(cluster("a").lb_policy(), cluster_message::ROUND_ROBIN);
+  EXPECT_EQ(cluster("a").circuit_breakers().thresholds(0).max_connections().value(), 9U);
+  EXPECT_EQ(cluster("b").type(), cluster_message::LOGICAL_DNS);
 }
 
 TEST_F(sidecar_resources, failover_is_an_aggregate_and_host_names_are_resolved_by_envoy) {
