@@ -15,17 +15,17 @@ const old = async file => (await import(`${"./source.js"}`)).adapted(await impor
 
 /** @type {Record<string, Entry>} */
 export const views = {
-  now: {name: "Now", letter: "n", load: () => old("./now.js")},
-  search: {of: "now", load: () => old("./search.js")},
-  services: {name: "Services", letter: "s", load: () => old("./services.js")},
-  service: {of: "services", load: () => old("./service.js")},
+  now: {name: "Now", letter: "n", load: () => import("./catalog/now.js")},
+  search: {of: "now", load: () => import("./catalog/search.js")},
+  services: {name: "Services", letter: "s", load: () => import("./catalog/services.js")},
+  service: {of: "services", load: () => import("./catalog/service.js")},
 
-  nodes: {name: "Nodes", letter: "o", load: () => old("./nodes.js")},
-  node: {of: "nodes", load: () => old("./node.js")},
+  nodes: {name: "Nodes", letter: "o", load: () => import("./catalog/nodes.js")},
+  node: {of: "nodes", load: () => import("./catalog/node.js")},
   keys: {name: "Key/Value", letter: "k", load: () => old("./keys.js")},
 
   access: {name: "ACLs", letter: "a", load: () => old("./access.js")},
 
-  servers: {name: "Servers", letter: "r", load: () => old("./servers.js")},
-  members: {name: "Members", letter: "m", load: () => old("./pool.js")},
+  servers: {name: "Servers", letter: "r", load: () => import("./cluster/servers.js")},
+  members: {name: "Members", letter: "m", load: () => import("./cluster/members.js")},
 };

@@ -1,7 +1,7 @@
 // Who the servers of the selected datacenter are and how they are, also without a leader.
 import {get, message_of, read} from "../core/api.js";
 import {by_text} from "../core/health.js";
-import {cluster_status} from "../core/live.js";
+import {cluster, cluster_status} from "../core/live.js";
 import {datacenter, here} from "../core/route.js";
 
 /** @type {Record<number, string>} */
@@ -92,8 +92,6 @@ export const failed_servers = roster =>
 
 // -- The latest roster, for the header and the views --
 
-/** Fires "change". */
-export const roster_events = new EventTarget();
 /** @type {{dc: string, leader: string | undefined, roster: Roster} | null} */
 let latest = null;
 let is_reading = false;
@@ -107,5 +105,8 @@ export async function refresh_roster() {
   is_reading = true;
   latest = {dc: here.dc, leader: cluster_status()?.leader, roster: await read_roster()};
   is_reading = false;
-  roster_events.dispatchEvent(new Event("change"));
+  cluster.dispatchEvent(new Event("status"));
 }
+
+/** Without a leader nobody updates the catalog, which then shows these servers as passing. */
+export const failed_during_outage = () => (cluster_status()?.leader ? [] : failed_servers(roster()));

@@ -1,7 +1,7 @@
 // What the shell lends to a view. Everything started through it ends with the view.
 import {read} from "./api.js";
 import {message_of} from "./http.js";
-import {watch} from "./live.js";
+import {cluster, watch} from "./live.js";
 
 /** @typedef {import("./http.js").Meta} Meta */
 /**
@@ -104,6 +104,13 @@ export class Frame {
       }
       await new Promise(resolve => setTimeout(resolve, ms));
     }
+  }
+
+  /** Calls `listener` now, and whenever the datacenter's status has been polled. @param {() => void} listener */
+  on_status(listener) {
+    cluster.addEventListener("status", listener);
+    this.on_close(() => cluster.removeEventListener("status", listener));
+    listener();
   }
 
   /** @param {() => void} cleanup */

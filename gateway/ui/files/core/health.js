@@ -4,7 +4,7 @@
  *   ServiceID: string, ServiceName: string}} Check */
 
 /** @type {Record<string, number>} */
-export const rank = {critical: 0, warning: 1, maintenance: 2, passing: 3};
+export const rank = {critical: 0, warning: 1, maintenance: 2, unknown: 3, passing: 4};
 
 /** @param {{Status: string}[]} checks */
 export const worst = checks =>

@@ -34,7 +34,7 @@ export const shapes = {
       total: row.InstanceCount,
       failing: row.FailingCount || 0,
       status: row.FailingCount ? "critical" : row.ChecksWarning ? "warning" : row.InstanceCount ? "passing" : "unknown",
-      nodes: row.FailingCount ? [...new Set(row.Nodes)] : [],
+      nodes: row.FailingCount ? row.Nodes || [] : [], // one for each instance
       words: searchable([row.Name, ...(row.Tags || [])]),
     })),
   // From internal/ui/nodes?summary.

@@ -6,7 +6,7 @@ import {cluster, cluster_status, watch} from "../core/live.js";
 import {datacenter, here, place} from "../core/route.js";
 import {duration, since} from "../core/times.js";
 import {causes} from "../catalog/problems.js";
-import {refresh_roster, roster, roster_events} from "../cluster/roster.js";
+import {refresh_roster, roster} from "../cluster/roster.js";
 import {views} from "../views.js";
 
 const select = /** @type {HTMLSelectElement} */ (by_id("datacenters"));
@@ -96,7 +96,6 @@ select.addEventListener("change", () => {
   select.value = datacenter(); // until the view has really changed: it may have unsaved text
   location.hash = place(views[here.view]?.of || here.view, "", {dc});
 });
-roster_events.addEventListener("change", draw);
 cluster.addEventListener("status", () => {
   draw();
   const interval = cluster_status()?.leader && here.view !== "servers" ? 5000 : 1500;

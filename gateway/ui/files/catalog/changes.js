@@ -1,0 +1,55 @@
+// Entries of the timeline as sentences.
+import {h, link, note, quiet, user_text} from "../core/dom.js";
+import {place} from "../core/route.js";
+import {at} from "../core/times.js";
+import {first_line} from "./problems.js";
+
+/** @param {any} entry */
+function subject_of({Kind: kind, Node: node, ServiceName: service, Name: name}) {
+  if (kind === "leader") return "Leader";
+  if (kind === "peering") return ["Peering with ", user_text(name)];
+  if (kind === "check") return [user_text(service || node), ": ", user_text(name)];
+  if (kind === "member") return ["Node ", user_text(node)];
+  if (kind === "server") return ["Server ", user_text(node)];
+  if (kind === "session") return ["Session ", name && [user_text(name), " "], "on ", user_text(node)];
+  if (kind === "maintenance") return ["Maintenance of ", service && [user_text(service), " on "], user_text(node)];
+  return [`${kind} `, user_text(name || node)];
+}
+
+/** @param {any} entry */
+function place_of({Kind: kind, Node: node, ServiceName: service}) {
+  if (kind === "peering") return place("datacenters");
+  if (service) return place("service", service);
+  return kind === "leader" || kind === "server" ? place("servers") : place("node", node);
+}
+
+const without_entries = {
+  loading: "Loading…",
+  failed: "The timeline could not be loaded.",
+  filtered: "No changes are visible with your permissions.",
+  complete: "No changes have been recorded.",
+};
+
+/** @param {import("../core/timeline.js").Timeline} timeline @param {number} count @param {string[]} [kinds] */
+export function change_list(timeline, count, kinds) {
+  const entries = timeline.entries.filter(entry => !kinds || kinds.includes(entry.Kind)).slice(0, count);
+  if (entries.length === 0) return note(without_entries[timeline.state]);
+  /** @param {any} entry */
+  const item = entry =>
+    h(
+      "li",
+      {},
+      h("time", {datetime: entry.Time}, at(entry.Time)),
+      h(
+        "span",
+        {},
+        link(place_of(entry), subject_of(entry)),
+        " ",
+        entry.Was && [user_text(entry.Was), " → "],
+        h("strong", {}, user_text(entry.Now)),
+        " ",
+        quiet(user_text(first_line(entry.Text))),
+      ),
+    );
+  return h("ol", {class: "events"}, entries.map(item));
+}

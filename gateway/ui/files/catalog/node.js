@@ -1,0 +1,182 @@
+// One node: its checks, instances and sessions.
+import {action} from "../core/actions.js";
+import {get, part, write} from "../core/api.js";
+import {notify, prompt} from "../core/dialogs.js";
+import {card, h, link, note, quiet, redraw, status, table, tag, user_text} from "../core/dom.js";
+import {is_down, worst} from "../core/health.js";
+import {here, place} from "../core/route.js";
+import {force_leave_action, round_trip_ms} from "../cluster/gossip.js";
+import {failed_during_outage} from "../cluster/roster.js";
+import {check_list, since_text} from "./checks.js";
+import {order} from "./filters.js";
+
+/**
+ * @typedef {{Node: string, Address: string, Meta: object, Services: any[],
+ *   Checks: import("../core/health.js").Check[]}} Info
+ */
+
+const sessions_asked_max = 50; // for the keys that they hold
+const keys_shown_max = 5;
+
+/** @param {Info} node */
+function instance_table({Services: services, Checks: checks}) {
+  const rows = services.map(one => ({
+    one,
+    name: one.Service,
+    status: worst(checks.filter(check => !check.ServiceID || check.ServiceID === one.ID)),
+  }));
+  const cells = rows
+    .sort(order(""))
+    .map(({one, name, status: state}) => [
+      link(place("service", name), user_text(name)),
+      user_text(one.ID),
+      one.Port || "-",
+      status(state, is_down(checks) ? "down with its node" : state),
+    ]);
+  return table(["Service", "ID", "Port", "Health"], cells, "None are visible.");
+}
+
+/** @param {string[] | undefined} keys */
+function held_keys(keys) {
+  if (!keys?.length) return keys ? "-" : "";
+  const links = keys
+    .slice(0, keys_shown_max)
+    .map((key, i) => [i > 0 && ", ", link(place("keys", key), user_text(key))]);
+  return [links, keys.length > keys_shown_max && ` and ${keys.length - keys_shown_max} more`];
+}
+
+/** @param {any[]} sessions @param {Map<string, string[]>} held */
+function session_table(sessions, held) {
+  const cells = sessions.map(one => [
+    user_text(one.Name || "-"),
+    one.ID,
+    held_keys(held.get(one.ID)),
+    one.TTL || "-",
+    one.Behavior,
+  ]);
+  return table(["Name", "ID", "Locks", "TTL", "Behavior"], cells, "None are visible.");
+}
+
+/** @param {Info} node */
+function actions({Node: name, Checks: checks}) {
+  if (is_down(checks) || failed_during_outage().includes(name)) return force_leave_action(name);
+  const {dc} = here;
+  const in_maintenance = checks.some(check => check.CheckID === "_node_maintenance");
+  async function set_maintenance() {
+    const text = [
+      "All instances on ",
+      user_text(name),
+      " will be left out of DNS and of queries for healthy instances.",
+    ];
+    const reason = in_maintenance ? "" : await prompt("Start maintenance", {action: "Start", label: "Reason", text});
+    if (reason === null) return;
+    await write(
+      "PUT",
+      `agent/maintenance?enable=${!in_maintenance}&reason=${part(reason)}&node=${part(name)}`,
+      undefined,
+      {dc},
+    );
+    notify(in_maintenance ? "Maintenance ended" : "Maintenance started");
+  }
+  return action(in_maintenance ? "End maintenance" : "Start maintenance", set_maintenance, {
+    needs: {resource: "node", segment: name},
+    unavailable: checks.some(check => check.CheckID === "serfHealth") ? "" : "No agent runs on this node.",
+  });
+}
+
+/** Coordinates of different datacenters cannot be compared. @param {string} name */
+async function distance_text(name) {
+  if (here.dc) return "";
+  const [self, found] = await Promise.all([get("agent/self"), get(`coordinate/node/${part(name)}`)]);
+  if (!self?.Coord || !found?.[0] || self.Config.NodeName === name) return "";
+  return `, ${round_trip_ms(self.Coord, found[0].Coord).toFixed(1)} ms from this agent`;
+}
+
+/**
+ * @param {import("../core/route.js").Route} here
+ * @param {import("../core/frame.js").Frame} frame
+ * @returns {import("../core/frame.js").View}
+ */
+export function open(here, frame) {
+  const {name} = here;
+  /** @type {Info | null} */
+  let node = null;
+  /** @type {any[] | null} */
+  let sessions = null;
+  /** @type {Map<string, string[]>} */
+  const held = new Map();
+  let distance = "";
+  let has_failed = false;
+  const head = h("div", {class: "head"}, h("h2", {}, user_text(name)));
+  const body = h("div", {}, note("Loading…"));
+
+  function draw() {
+    if (!node) return;
+    const own = node.Checks.filter(check => !check.ServiceID);
+    const state = has_failed
+      ? status("critical", "failed")
+      : [status(worst(own)), " ", quiet(since_text(frame.timeline.of_member(name)))];
+    const labels = Object.entries(node.Meta || {}).filter(([, value]) => value);
+    redraw(head, h("h2", {}, user_text(name), " ", state), actions(node));
+    redraw(
+      body,
+      h(
+        "p",
+        {},
+        user_text(node.Address),
+        distance,
+        " ",
+        labels.map(each => tag(each.join("="))),
+      ),
+      has_failed &&
+        h(
+          "p",
+          {class: "callout"},
+          "Gossip reports this server as failed. Without a leader, its checks are not updated.",
+        ),
+      check_list(own, frame.timeline),
+      h("h3", {}, `Instances: ${node.Services.length}`),
+      instance_table(node),
+      sessions && [h("h3", {}, `Sessions: ${sessions.length}`), session_table(sessions, held)],
+    );
+  }
+
+  /** @param {Info | null} info */
+  function take_node(info) {
+    node = info && {...info, Services: info.Services || [], Checks: info.Checks || []};
+    if (node) return draw();
+    redraw(head, h("h2", {}, user_text(name)));
+    redraw(body, note("This node is not in the catalog, or not visible with your permissions."));
+  }
+
+  /** @param {any[] | null} all */
+  async function take_sessions(all) {
+    const current = (sessions = all || []);
+    draw();
+    for (const {ID: id} of current.slice(0, sessions_asked_max)) {
+      if (frame.closed || sessions !== current) return;
+      await get(`kv/?keys&session=${part(id)}`).then(
+        keys => held.set(id, keys || []),
+        () => {},
+      );
+      draw();
+    }
+  }
+
+  frame.watch(`internal/ui/node/${part(name)}`, take_node, {
+    on_error: () => node || redraw(body, note("Could not be loaded.")),
+  });
+  frame.watch(`session/node/${part(name)}`, take_sessions);
+  frame.on_status(() => {
+    if (has_failed === failed_during_outage().includes(name)) return;
+    has_failed = !has_failed;
+    draw();
+  });
+  distance_text(name)
+    .catch(() => "")
+    .then(text => {
+      distance = text;
+      draw();
+    });
+  return {element: card(null, head, body), redraw: draw};
+}

@@ -1,0 +1,131 @@
+// All services of the datacenter, or those imported from a peer.
+import {get} from "../core/api.js";
+import {h, link, plural, quiet, status, tag, user_text} from "../core/dom.js";
+import {List, Memory} from "../core/list.js";
+import {place} from "../core/route.js";
+import {ago} from "../core/times.js";
+import {choice, count_text, has_health, health_choice, order, sort_choice} from "./filters.js";
+import {after_typing, instance_filter} from "./instance_search.js";
+import {of_peer, peer_notice} from "./peers.js";
+
+/** @typedef {import("../core/shapes.js").ServiceRow & {gone?: boolean, since?: string}} Row */
+
+const shown_tags = 6;
+
+/** @param {Row} row */
+function health_text({status: state, total, failing}) {
+  if (total === 0) return "No instances";
+  return state === "warning"
+    ? `${plural(total, "instance")}, with a warning`
+    : `${total - failing} of ${total} healthy`;
+}
+
+/** @param {Row} a @param {Row} b */
+const by_impact = (a, b) => b.failing * a.total - a.failing * b.total || b.failing - a.failing;
+
+/** Offered only where there are peers. @param {string} peer @param {() => void} changed */
+function source_choice(peer, changed) {
+  const slot = h("span", {hidden: true});
+  get("peerings")
+    .catch(() => null)
+    .then((/** @type {{Name: string}[] | null} */ peerings) => {
+      const names = [...new Set([...(peerings || []).map(each => each.Name), peer])].filter(Boolean);
+      /** @type {[string, string][]} */
+      const options = names.map(name => [name, `Imported from ${name}`]);
+      if (names.length) slot.replaceWith(choice("Source", "peer", [["", "This datacenter"], ...options], changed));
+    });
+  return slot;
+}
+
+/**
+ * @param {import("../core/route.js").Route} here
+ * @param {import("../core/frame.js").Frame} frame
+ * @returns {import("../core/frame.js").View}
+ */
+export function open(here, frame) {
+  const peer = here.query.get("peer") || "";
+  let is_loaded = false;
+  let wanted = "";
+  /** The services that have an instance with `text` in its ID or address. */
+  let by_instance = {text: "", names: new Set()};
+  /** @type {Memory<Row>} */
+  const memory = new Memory(show);
+  const title = peer ? `Services imported from ${peer}` : "Services";
+  const heading = h("h2", {}, title);
+  const notice = peer_notice();
+  const health = health_choice(show);
+  const sort = sort_choice(show, [["instances", "Most instances"]]);
+  /** @type {List<Row>} */
+  const list = new List({
+    label: "Services",
+    place: row => place("service", row.name, {peer}),
+    complete: row => (row.status === "passing" || peer ? row : {...row, since: frame.timeline.of_service(row)}),
+    draw: row => [
+      h(
+        "span",
+        {class: "what"},
+        link(list.place(row), user_text(row.name)),
+        " ",
+        row.kind && quiet(row.kind, " "),
+        row.tags.slice(0, shown_tags).map(tag),
+      ),
+      status(row.status, health_text(row)),
+      h("span", {class: "when quiet"}, ago(row.since)),
+      memory.dismissal(row),
+    ],
+  });
+
+  /** @param {number} count */
+  function why_empty(count) {
+    if (count > 0) return wanted && by_instance.text !== wanted ? "Searching…" : "No service matches.";
+    if (frame.has("filtered")) return "No services are visible with your permissions.";
+    return peer ? "No services are imported from this peer." : "No services are registered.";
+  }
+
+  function show() {
+    if (!is_loaded) return;
+    const text = wanted.toLowerCase();
+    const all = memory.rows;
+    const found = by_instance.text === wanted ? by_instance.names : new Set();
+    const kept = all.filter(
+      row => has_health(row.status, health.value) && (row.words.includes(text) || found.has(row.name)),
+    );
+    heading.textContent = `${title}: ${count_text(kept.filter(row => !row.gone).length, memory.present.length)}`;
+    list.show(kept.sort(order(sort.value, by_impact, row => row.total)), why_empty(all.length));
+  }
+
+  const search_instances = after_typing(frame, async () => {
+    const text = wanted;
+    let names = {};
+    try {
+      if (text) names = await get(of_peer(`catalog/services?${instance_filter(text)}`, peer));
+      frame.report("instances", {});
+    } catch (error) {
+      frame.report("instances", {error});
+    }
+    if (text === wanted) by_instance = {text, names: new Set(Object.keys(names || {}))};
+    show();
+  });
+
+  /** @param {Row[]} rows @param {import("../core/http.js").Meta} meta */
+  const take = (rows, meta) => {
+    is_loaded = true;
+    memory.take(rows);
+    notice.update(meta);
+    show();
+  };
+  const path = peer ? of_peer("internal/ui/services?failing", peer) : "internal/ui/services?failing&changed";
+  frame.watch(path, take, {shape: "services", on_error: error => list.fail(error)});
+  const head = h("div", {class: "head"}, heading, memory.dismiss_all, source_choice(peer, frame.reopen), health, sort);
+  return {
+    element: h("section", {}, head, notice.element, list.whole),
+    list,
+    redraw: () => list.render(),
+    search: "Filter by name, tag, address or ID",
+    filter: text => {
+      wanted = text.trim();
+      search_instances();
+      show();
+    },
+  };
+}

@@ -1,0 +1,104 @@
+// The servers: which one leads, how far behind the others are, and how many may fail.
+import {action} from "../core/actions.js";
+import {part, write} from "../core/api.js";
+import {confirm, notify} from "../core/dialogs.js";
+import {card, h, link, note, plural, redraw, status, table, user_text} from "../core/dom.js";
+import {cluster_status} from "../core/live.js";
+import {datacenter, here, place} from "../core/route.js";
+import {ago, at} from "../core/times.js";
+import {change_list} from "../catalog/changes.js";
+import {outage_card} from "./outage.js";
+import {refresh_roster, roster} from "./roster.js";
+
+const shown_changes = 20;
+
+/** @param {import("./roster.js").Server} server */
+function actions({id, name, role, state}) {
+  if (!role || role === "leader") return "-";
+  const {dc} = here;
+  const needs = {resource: "operator"};
+
+  async function transfer() {
+    const text = ["Make ", user_text(name), ` the leader of ${datacenter()}?`];
+    if (!(await confirm("Transfer leadership", text, {action: "Transfer"}))) return;
+    await write("POST", `operator/raft/transfer-leader?id=${part(id)}`, undefined, {dc});
+    notify("Leadership transferred");
+    refresh_roster();
+  }
+
+  async function remove() {
+    const text = [
+      "Remove ",
+      user_text(name),
+      ` from the Raft configuration of ${datacenter()}? Do this only if it will not return.`,
+    ];
+    if (!(await confirm("Remove server", text, {action: "Remove", danger: true}))) return;
+    await write("DELETE", `operator/raft/peer?id=${part(id)}`, undefined, {dc});
+    notify(`${name} was removed`);
+    refresh_roster();
+  }
+
+  return h(
+    "div",
+    {class: "buttons", "data-key": id},
+    state === "alive" && role === "voter" && action("Transfer leadership", transfer, {needs}),
+    action("Remove", remove, {needs, class: "danger"}),
+  );
+}
+
+/** @param {import("./roster.js").Roster} known */
+function server_table({servers, tolerance, error}) {
+  const has_details = tolerance !== null;
+  const newest = Math.max(...servers.map(one => one.autopilot?.LastIndex || 0));
+  const rows = servers.map(one => [
+    link(place("node", one.name), user_text(one.name)),
+    status(one.state === "alive" ? "passing" : one.state === "unknown" ? "unknown" : "critical", one.state),
+    one.role || "-",
+    one.address,
+    ...(has_details
+      ? [
+          plural(newest - one.autopilot.LastIndex, "entry", "entries"),
+          one.autopilot.LastContact.replace(/(\.\d)\d+/, "$1"),
+          [`${at(one.autopilot.StableSince)}, `, ago(one.autopilot.StableSince)],
+        ]
+      : []),
+    actions(one),
+  ]);
+  const voters = plural(servers.filter(one => one.role === "voter" || one.role === "leader").length, "voter");
+  const details = has_details ? ["Behind by", "Last contact", "Stable since"] : [];
+  return [
+    has_details &&
+      h("p", {}, `${voters}. ${tolerance ? `${tolerance} may fail` : "None may fail"} without losing the quorum.`),
+    error && note(`The Raft configuration could not be read, so only gossip's view is shown. ${error}`),
+    table(["Server", "Health", "Role", "Address", ...details, "Actions"], rows, "No servers are visible."),
+  ];
+}
+
+/**
+ * @param {import("../core/route.js").Route} here
+ * @param {import("../core/frame.js").Frame} frame
+ * @returns {import("../core/frame.js").View}
+ */
+export function open(here, frame) {
+  const servers = h("div");
+  const changes = h("div");
+
+  function draw() {
+    const known = roster();
+    if (known) redraw(servers, server_table(known));
+    else redraw(servers, note(cluster_status()?.agent_down ? "Could not be loaded." : "Loading…"));
+    redraw(changes, change_list(frame.timeline, shown_changes, ["leader", "server"]));
+  }
+
+  frame.on_status(draw);
+  return {
+    element: h(
+      "div",
+      {},
+      card("Servers", servers),
+      outage_card(frame, true),
+      card("Leader and server changes", changes),
+    ),
+    redraw: draw,
+  };
+}
