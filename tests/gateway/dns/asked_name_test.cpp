@@ -43,6 +43,8 @@ TEST(asked_name, reads_every_form) {
   EXPECT_EQ(told("_web._udp.service.consul"), "service/web/udp//");
   EXPECT_EQ(told("_web._v1.dc1.consul"), "service/web/v1/dc1/");
   EXPECT_EQ(told("web.service.east.peer.consul"), "service/web///east");
+  EXPECT_EQ(told("n1.node.east.peer.consul"), "node/n1///east");
+  EXPECT_EQ(told("web.service.query.peer.consul"), "service/web///query");
   EXPECT_EQ(told("web.connect.consul"), "connect/web///");
   EXPECT_EQ(told("web.ingress.consul"), "ingress/web///");
   EXPECT_EQ(told("web.virtual.east.consul"), "virtual/web///east");
@@ -55,7 +57,7 @@ TEST(asked_name, does_not_know_what_consul_does_not) {
   for (const auto* name :
        {"foo.consul", "service.consul", "ns.consul", "a.b.node.consul",
         "web.service.dc1.foo.consul", "web.service.dc1.dc.x.consul", "web.service.team.ns.consul",
-        "zz000001.addr.consul", "7f0001.addr.consul", "n1.node.east.peer.consul", "_web.consul"})
+        "zz000001.addr.consul", "7f0001.addr.consul", "q.query.east.peer.consul", "_web.consul"})
     EXPECT_EQ(told(name), "unknown////") << name;
 }
 

@@ -102,7 +102,7 @@ COMMANDS = {
     "reload": texts, "rtt": lambda f, _: [f.text(b"n1"), f.text(b"n1")],
     "secure": None,  # writes files: see test_secure.py
     "services deregister": file_of(lambda f: {"service": bodies.agent_service(f)}),
-    "services export": texts, "services exported-services": texts,
+    "services export": texts, "services exported-services": texts, "services imported-services": texts,
     "services register": file_of(lambda f: {"service": bodies.agent_service(f)}),
     "services update": lambda f, _: [b"-id=" + f.text(), b"-add-tag=" + f.text()],
     "session create": texts, "session destroy": texts, "session list": texts, "session read": texts, "session renew": texts,

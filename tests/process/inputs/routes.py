@@ -178,6 +178,7 @@ ROUTES = {
     "/v1/config": route(None, "cas dc", PUT=bodies.config_entry),
     "/v1/config/": route(lambda f: f.any_of([b"", b"service-resolver", b"exported-services"]) + f.any_of([b"", b"/" + f.text()]), READ + " cas"),
     "/v1/exported-services": route(None, READ),
+    "/v1/imported-services": route(None, READ),
     "/v1/discovery-chain/": route(name, READ + " compile-dc", POST=lambda f: f.each_of({
         "OverrideMeshGateway": lambda: {"Mode": f.word(b"local")}, "OverrideProtocol": lambda: f.word(b"grpc"), "OverrideConnectTimeout": f.duration})),
     "/v1/connect/ca/configuration": route(None, "pretty", PUT=bodies.authority),
