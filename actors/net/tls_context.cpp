@@ -265,8 +265,7 @@ tls_context::~tls_context() {
 
 result<std::shared_ptr<const tls_context>> tls_context::make(const tls_settings& settings,
                                                              tls_side side) {
-  if (settings.cert_file.empty() != settings.key_file.empty() ||
-      (side == tls_side::accepts && settings.cert_file.empty()))
+  if (settings.cert_file.empty() != settings.key_file.empty())
     return refused("cert_file, key_file", "both must be set");
   ERR_clear_error();
   auto* context = SSL_CTX_new(side == tls_side::dials ? TLS_client_method() : TLS_server_method());

@@ -28,6 +28,7 @@ const std::map<std::string_view, group> groups{
     {"connect", {"Run service mesh proxies and manage the CA", "connect ca get-config"}},
     {"connect ca", {"Manage the service mesh CA", "connect ca get-config"}},
     {"intention", {"Manage service mesh intentions", "intention create -deny web db"}},
+    {"peering", {"Manage peerings with other clusters", "peering list"}},
     {"troubleshoot", {"Diagnose service mesh connections", "troubleshoot proxy -sidecar-for=web"}},
     {"secure", {"Set up TLS, gossip encryption and ACLs", "secure -bind=10.0.0.1"}},
     {"tls", {"Create a CA and certificates for agent TLS", "tls ca create"}},

@@ -13,9 +13,6 @@ constexpr missing_command missing_command_rows[] = {
     {"operator area", enterprise_only},
     {"operator audit", enterprise_only},
     {"partition", enterprise_only},
-    {"peering",
-     "Cluster peering is not supported. Connect datacenters with WAN federation: `$0 secure "
-     "federate` or `$0 join -wan`."},
     {"resource", "The v2 resource API is not supported."},
     {"troubleshoot ports",
      "Use `$0 members` and `$0 operator raft list-peers` to see which agents reach each other."},

@@ -77,6 +77,20 @@ struct bound_address {
   std::string socket_file;
 };
 
+// Carries a socket from the listener to where its protocol is decided.
+class undecided_stream final : public actors::net::byte_stream {
+ public:
+  using byte_stream::byte_stream;
+  actors::net::connected_socket take_socket() { return std::move(socket_); }
+
+  step read(std::span<char> /*into*/) override { return {.what = outcome::ended}; }
+  step write(std::span<const std::string_view> /*pieces*/) override {
+    return {.what = outcome::ended};
+  }
+  void end_writing() override {}
+  bool holds_unread() const override { return false; }
+};
+
 }  // namespace
 
 struct server::parts {
@@ -112,6 +126,32 @@ struct server::parts {
                 }};
   }
 
+  actors::net::listener_settings shared_settings_of(const actors::net::stream_maker& make_stream,
+                                                    const actors::net::socket_claim& claim) {
+    auto settings = settings_of(make_stream);
+    const auto decide = [serve = settings.on_connected, make_stream, claim, open = is_listening](
+                            actors::net::connected_socket socket,
+                            const actors::net::first_bytes& first) {
+      if (!*open || claim(socket, first))
+        return;
+      if (auto stream = make_stream(std::move(socket)))
+        serve(std::move(stream));
+    };
+    settings.make_stream = [](actors::net::connected_socket socket) {
+      return std::make_unique<undecided_stream>(std::move(socket));
+    };
+    settings.on_connected = [this, decide](std::unique_ptr<actors::net::byte_stream> stream) {
+      peek_first_bytes(context.io, static_cast<undecided_stream&>(*stream).take_socket(),
+                       limits::grpc_handshake_timeout, decide);
+    };
+    return settings;
+  }
+
+  void close_listeners() {
+    *is_listening = false;
+    addresses.clear();
+  }
+
   void run_at_home(const std::function<void()>& work) {
     std::latch done(1);
     home.post([&] {
@@ -127,6 +167,8 @@ struct server::parts {
   std::shared_ptr<actors::net::client_counts> counts =
       std::make_shared<actors::net::client_counts>();
   std::vector<std::unique_ptr<bound_address>> addresses;
+  // Undecided connections may outlive the server.
+  std::shared_ptr<bool> is_listening = std::make_shared<bool>(true);
 };
 
 server::server(actors::io_thread& home, keepalive_settings keepalive, socket_file_rights rights)
@@ -134,7 +176,7 @@ server::server(actors::io_thread& home, keepalive_settings keepalive, socket_fil
 
 server::~server() {
   parts_->run_at_home([this] {
-    parts_->addresses.clear();
+    parts_->close_listeners();
     auto& context = parts_->context;
     for (const auto& each : std::exchange(context.open, {}))
       each->shut_down();
@@ -143,11 +185,13 @@ server::~server() {
 }
 
 result<void> server::listen(const std::vector<std::string>& addresses, std::uint16_t port,
-                            const actors::net::stream_maker& make_stream) {
+                            const actors::net::stream_maker& make_stream,
+                            const actors::net::socket_claim& claim) {
   std::vector<std::unique_ptr<bound_address>> opened;
   for (const auto& address : addresses) {
-    auto& made = *opened.emplace_back(
-        std::make_unique<bound_address>(parts_->context.io, parts_->settings_of(make_stream)));
+    auto& made = *opened.emplace_back(std::make_unique<bound_address>(
+        parts_->context.io,
+        claim ? parts_->shared_settings_of(make_stream, claim) : parts_->settings_of(make_stream)));
     auto done = address.starts_with(unix_scheme) ? made.open_unix(address, parts_->rights)
                                                  : made.open_tcp(address, port);
     if (!done)
@@ -166,7 +210,7 @@ void server::start(method_table methods) {
 }
 
 void server::stop_listening() {
-  parts_->run_at_home([this] { parts_->addresses.clear(); });
+  parts_->run_at_home([this] { parts_->close_listeners(); });
 }
 
 }  // namespace troupe::gateway::grpc

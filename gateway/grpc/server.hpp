@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/net/byte_stream.hpp"
+#include "actors/net/client_hello.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "gateway/grpc/call.hpp"
 #include "gateway/http/server/socket_file.hpp"
@@ -29,9 +30,12 @@ class server {
   server(const server&) = delete;
   server& operator=(const server&) = delete;
 
-  // Binds all of the IP addresses and unix:///paths, or none. Only before start().
+  // Binds all of the IP addresses and unix:///paths, or none. Only before start(). `claim`, if
+  // given, may take each connection for another protocol; `make_stream` may then return null to
+  // close one.
   messages::result<void> listen(const std::vector<std::string>& addresses, std::uint16_t port,
-                                const actors::net::stream_maker& make_stream);
+                                const actors::net::stream_maker& make_stream,
+                                const actors::net::socket_claim& claim = nullptr);
   // Accepts connections, also those that have waited since listen().
   void start(method_table methods);
   // Open connections go on.

@@ -41,6 +41,7 @@ struct gateway_options {
   bool acl_enabled = false;  // else /v1/acl says that there is none
   std::string acl_default_policy = "allow";
   bool connect_enabled = true;
+  bool peering_enabled = true;
   std::string default_intention_policy;  // empty: the ACL default policy
   std::string acl_down_policy = "extend-cache";
   std::shared_ptr<actors::agent_tokens> tokens = {};  // this agent's own; null: none

@@ -21,7 +21,7 @@ std::string facts_of(const gateway_options& options) {
   out.key("ContentPath").text(options.ui_content_path);
   out.key("HCPEnabled").boolean(false);
   out.key("LocalDatacenter").text(options.datacenter);
-  out.key("PeeringEnabled").boolean(false);
+  out.key("PeeringEnabled").boolean(options.peering_enabled);
   out.key("PrimaryDatacenter").text(options.primary_datacenter);
   out.key("UIConfig").begin_object();
   out.key("dashboard_url_templates").begin_object().end_object();

@@ -21,6 +21,7 @@ route_table config_entry_routes();
 route_table gossip_routes();
 route_table intention_routes();
 route_table kv_routes();
+route_table peering_routes();
 route_table prepared_query_routes();
 route_table proxy_config_routes();
 route_table session_routes();
@@ -33,18 +34,9 @@ namespace {
 constexpr method_handler no(http_method method) {
   return {method, [](gateway& self, exchange& what) { not_available(self, what); }};
 }
-template <actors::resource of, actors::access wanted>
-constexpr method_handler no_for(http_method method) {
-  return {method, [](gateway& self, exchange& what) { not_available(self, what, of, wanted); }};
-}
-constexpr auto no_peering = no_for<actors::resource::peering, actors::access::read>;
 
 // clang-format off
 constexpr route routes[] = {
-    {"/v1/peering/token", {{no(POST)}}},
-    {"/v1/peering/establish", {{no(POST)}}},
-    {"/v1/peering/", {{no(GET), no(DELETE)}}},
-    {"/v1/peerings", {{no_peering(GET)}}},
     {"/v1/internal/federation-states", {{no(GET)}}},
     {"/v1/internal/federation-states/mesh-gateways", {{no(GET)}}},
     {"/v1/internal/federation-state/", {{no(GET)}}},
@@ -68,7 +60,7 @@ const route_index& by_pattern() {
     using namespace routing;
     for (const auto table :
          {acl_routes(), agent_routes(), ca_routes(), catalog_routes(), cluster_routes(),
-          config_entry_routes(), gossip_routes(), intention_routes(), kv_routes(),
+          config_entry_routes(), gossip_routes(), intention_routes(), kv_routes(), peering_routes(),
           prepared_query_routes(), proxy_config_routes(), session_routes(), topology_routes(),
           txn_routes(), route_table(routes)}) {
       for (const auto& each : table)

@@ -196,7 +196,8 @@ result<LeafCertificate> sign_leaf(const CaRoot& root, const std::string& request
       X509_set_pubkey(x, key) == 1 &&
       add_extension(x, NID_key_usage,
                     "critical,digitalSignature,keyEncipherment,dataEncipherment,keyAgreement") &&
-      add_extension(x, NID_ext_key_usage, "clientAuth,serverAuth") &&
+      add_extension(x, NID_ext_key_usage,
+                    terms.server_only ? "serverAuth" : "clientAuth,serverAuth") &&
       add_extension(x, NID_basic_constraints, "critical,CA:FALSE") && add_subject_key_id(x, *id) &&
       add_extension(x, NID_authority_key_identifier, "keyid", issuer) && add_names(x, terms) &&
       sign_certificate(x, by->key.get());

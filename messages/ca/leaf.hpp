@@ -31,10 +31,11 @@ struct leaf_terms {
   std::int64_t valid_s = 0;
   std::int64_t clock_slack_s = 60;
   std::vector<std::string> more_uris = {};
+  bool server_only = false;  // it cannot authenticate a client
 };
-// Good for both ends of a connection. Behind it stand the certificates that link its root to
-// earlier ones. Fails with errc::bad_request for a request that nobody signed with its key, and
-// with errc::failed once the CA has expired.
+// By default good for both ends of a connection. Behind it stand the certificates that link its
+// root to earlier ones. Fails with errc::bad_request for a request that nobody signed with its key,
+// and with errc::failed once the CA has expired.
 result<LeafCertificate> sign_leaf(const CaRoot& root, const std::string& request,
                                   const leaf_terms& terms);
 

@@ -3,9 +3,11 @@
 #include <array>
 #include <string>
 #include <tuple>
+#include <utility>
 
 #include <fmt/format.h>
 
+#include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/config/agent_config_take.hpp"
 
 namespace troupe::agent {
@@ -53,13 +55,18 @@ void yield_default_port(const char* key, std::int32_t& port, agent_config& to) {
   port = -1;
 }
 
-void take_tls_port(agent_config& to) {
+void take_tls_port(const messages::Config& from, agent_config& to) {
   auto& port = to.ports.grpc_tls;
   const auto& settings = to.tls.grpc;
   const bool is_default = to.grpc.tls_port_is_default;
   if (port <= 0)
     return;
-  if (settings.cert_file.empty() && !(to.enrollment.wanted && to.tls.grpc_uses_enrolled)) {
+  const bool accepts_peers = to.server && to.connect_enabled && is_peering_enabled(from) &&
+                             std::in_range<std::uint16_t>(port);
+  if (!has_grpc_certificate(to) && accepts_peers) {
+    // Like a default port, it never stops the agent from starting: it may not peer at all.
+    to.grpc.tls_port_is_default = true;
+  } else if (!has_grpc_certificate(to)) {
     port = -1;
     if (!is_default)
       to.warnings.emplace_back("ports.grpc_tls: not listening: TLS needs cert_file and key_file");
@@ -86,7 +93,7 @@ messages::result<void> take_grpc(const messages::Config& from, agent_config& to)
         "ports.grpc: not listening: gRPC has a certificate, but this port does not use TLS. Set "
         "ports.grpc_tls to a port for TLS, or to -1 to serve plaintext only");
   }
-  take_tls_port(to);
+  take_tls_port(from, to);
   if (to.grpc.port_is_default)
     yield_default_port("grpc", to.ports.grpc, to);
   if (to.grpc.tls_port_is_default)

@@ -8,6 +8,7 @@
 #include <sys/un.h>
 
 #include "deploy/agent/config/agent_addresses.hpp"
+#include "deploy/agent/config/agent_config_peering.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/network/host_port.hpp"
 
@@ -47,7 +48,7 @@ std::vector<planned_listener> planned_listeners(const agent_config& config) {
   add("http", at.http, ports.http, true);
   add("https", at.https, ports.https, enrolls || !config.tls.https.cert_file.empty());
   add("grpc", at.grpc, ports.grpc, true);
-  add("grpc_tls", at.grpc_tls, ports.grpc_tls, true);
+  add("grpc_tls", at.grpc_tls, grpc_tls_api_port(config), true);
   add("dns", at.dns, ports.dns, true);
   add("dns_tls", at.dns, ports.dns_tls, enrolls || !config.tls.dns.cert_file.empty());
   return all;

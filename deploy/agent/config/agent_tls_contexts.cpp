@@ -8,6 +8,7 @@
 #include "actors/net/pem_files.hpp"
 #include "actors/net/tls_http2.hpp"
 #include "actors/telemetry/log.hpp"
+#include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/enrollment/credential_files.hpp"
 
 namespace troupe::agent {
@@ -102,7 +103,7 @@ result<void> load_listener_contexts(const agent_config& started, const tls_optio
 
 result<void> load_grpc_context(const agent_config& started, const tls_options& wanted,
                                tls_contexts& into) {
-  if (started.ports.grpc_tls <= 0)
+  if (grpc_tls_api_port(started) <= 0)
     return {};
   if (wanted.grpc.cert_file.empty()) {
     const bool awaits_enrollment = started.tls.grpc.cert_file.empty() && wanted.grpc_uses_enrolled;
@@ -145,7 +146,7 @@ result<void> check_tls_settings(const agent_config& config) {
     if (auto valid = actors::net::check_tls_parameters(*each); !valid)
       return valid;
   }
-  if (config.ports.grpc_tls > 0 && !config.grpc.tls_port_is_default) {
+  if (grpc_tls_api_port(config) > 0 && !config.grpc.tls_port_is_default) {
     if (auto valid = actors::net::check_tls_parameters(tls.grpc); !valid)
       return valid;
   }
@@ -159,7 +160,7 @@ result<void> check_tls_settings(const agent_config& config) {
   }
   for (const auto& [name, port, settings] :
        {std::tuple("verify_incoming for HTTPS", config.ports.https, &tls.https),
-        std::tuple("verify_incoming for gRPC", config.ports.grpc_tls, &tls.grpc),
+        std::tuple("verify_incoming for gRPC", grpc_tls_api_port(config), &tls.grpc),
         std::tuple("verify_incoming for DNS", config.ports.dns_tls, &tls.dns)}) {
     if (port > 0 && settings->wanted == wanted_certificate::always && !settings->names_ca_files())
       return tls_lacks_ca(name);

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
+#include "deploy/agent/config/agent_config_peering.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/network/host_port.hpp"
 #include "messages/text/ascii.hpp"
@@ -140,6 +141,7 @@ void show_grpc(const agent_config& config, shown_object& to) {
       each = each.starts_with("unix://") ? each : tcp_address(each, port);
     return addresses;
   };
+  to.set("PeeringEnabled", is_peering_enabled(config.source));
   to.set("ConnectEnabled", config.connect_enabled);
   to.set("ExposeMaxPort", config.ports.expose_max);
   to.set("ExposeMinPort", config.ports.expose_min);

@@ -7,6 +7,7 @@
 
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/config/agent_config_mesh.hpp"
+#include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/config/agent_config_take.hpp"
 #include "messages/ca/authority.hpp"
 #include "messages/ca/authority_update.hpp"
@@ -343,6 +344,7 @@ void put_tls(const agent_config& config, setting_values& to) {
 }
 
 void put_mesh(const agent_config& config, setting_values& to) {
+  to.put("peering.enabled", is_peering_enabled(config.source));
   to.put("connect.enabled", config.connect_enabled);
   to.put("connect.hosted_sidecars", config.hosted_sidecars);
   to.put("enable_central_service_config", config.central_service_config);

@@ -5,6 +5,8 @@
 
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
+#include "actors/telemetry/log_limit.hpp"
+#include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/node/dns_settings.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "gateway/dns/dns_actor.hpp"
@@ -22,6 +24,7 @@ struct grpc_port {
   std::int32_t& number;
   bool& is_default;
   actors::net::stream_maker make_stream;
+  actors::net::socket_claim claim = nullptr;
 };
 
 messages::result<void> bind_port(gateway::grpc::server& server, const grpc_port& port) {
@@ -31,8 +34,8 @@ messages::result<void> bind_port(gateway::grpc::server& server, const grpc_port&
     port.number = -1;
     return {};
   }
-  const auto bound =
-      server.listen(port.addresses, static_cast<std::uint16_t>(port.number), port.make_stream);
+  const auto bound = server.listen(port.addresses, static_cast<std::uint16_t>(port.number),
+                                   port.make_stream, port.claim);
   if (bound)
     return {};
   if (!is_optional)
@@ -41,6 +44,18 @@ messages::result<void> bind_port(gateway::grpc::server& server, const grpc_port&
                     bound.error().detail);
   port.number = -1;
   return {};
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): it closes the socket
+std::unique_ptr<actors::net::byte_stream> refuse_without_certificate(
+    actors::net::connected_socket socket) {
+  static actors::log_limit limit;
+  if (limit.may_tell())
+    actors::log::warn(
+        "agent: ports.grpc_tls: closed a connection from {}: without cert_file and key_file this "
+        "port serves only cluster peers",
+        socket.peer.text());
+  return nullptr;
 }
 
 // A resolver of its own, because the DNS port may be closed.
@@ -68,15 +83,26 @@ messages::result<void> node::parts::open_grpc() {
                                         config.grpc.keepalive_timeout},
       gateway::socket_file_rights{sockets.user, sockets.group, sockets.mode});
   // load_tls() has warned of a default port whose files are unusable.
-  const bool awaits_enrollment = config.enrollment.wanted && config.tls.grpc.cert_file.empty();
-  if (tls.grpc->load() == nullptr && !awaits_enrollment)
+  if (tls.grpc->load() == nullptr && !config.tls.grpc.cert_file.empty())
     config.ports.grpc_tls = -1;
+  if (!has_grpc_certificate(config))  // peers have no use for a socket file
+    std::erase_if(config.addresses.grpc_tls,
+                  [](const auto& at) { return at.starts_with("unix://"); });
   if (auto bound = bind_port(*grpc, {"ports.grpc", config.addresses.grpc, config.ports.grpc,
                                      config.grpc.port_is_default, actors::net::make_plain_stream});
       !bound)
     return bound;
-  return bind_port(*grpc, {"ports.grpc_tls", config.addresses.grpc_tls, config.ports.grpc_tls,
-                           config.grpc.tls_port_is_default, actors::net::accept_tls(tls.grpc)});
+  grpc_port secure{"ports.grpc_tls", config.addresses.grpc_tls, config.ports.grpc_tls,
+                   config.grpc.tls_port_is_default, actors::net::accept_tls(tls.grpc)};
+  if (config.server && is_peering_enabled(config.source)) {
+    peering_claim = std::make_shared<actors::net::socket_claim>();
+    secure.claim = [slot = peering_claim](auto& socket, const auto& first) {
+      return *slot && (*slot)(socket, first);
+    };
+    if (!has_grpc_certificate(config))
+      secure.make_stream = refuse_without_certificate;
+  }
+  return bind_port(*grpc, secure);
 }
 
 // After the configured services are registered, so that their proxies are found.
@@ -95,7 +121,7 @@ void node::parts::start_grpc() {
        .access = access,
        .tokens = tokens},
       methods);
-  if (config.server && (config.ports.grpc > 0 || config.ports.grpc_tls > 0)) {
+  if (config.server && (config.ports.grpc > 0 || grpc_tls_api_port(config) > 0)) {
     const auto resolver = spawn_grpc_dns(*system, home, config,
                                          {routers.back(), actors::random_seed(), cache}, tokens);
     grpc_services =

@@ -8,6 +8,7 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
+#include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/logging/audit_sinks.hpp"
 #include "gateway/http/audit/auditor.hpp"
 #include "gateway/http/gateway.hpp"
@@ -42,6 +43,7 @@ gateway::gateway_options gateway_options_of(const agent_config& config) {
   options.acl_default_policy = config.acl.enabled ? config.acl.default_policy : "allow";
   options.default_intention_policy = config.default_intention_policy;
   options.connect_enabled = config.connect_enabled;
+  options.peering_enabled = is_peering_enabled(config.source);
   options.acl_down_policy = config.acl.down_policy;
   options.validates_keys = !config.disable_kv_key_validation;
   options.filters_unprintable_paths = !config.disable_http_unprintable_char_filter;

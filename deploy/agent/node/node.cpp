@@ -65,7 +65,7 @@ void node::parts::stop() {
     };
     (end_one(actors), ...);
   };
-  end(autopilot, federator, server_keeper, duties, coordinate_sender, events, leaves, self,
+  end(peering, autopilot, federator, server_keeper, duties, coordinate_sender, events, leaves, self,
       registry, keeper, cache, links);
   for (auto& replicator : replicators)
     end(replicator);
@@ -118,6 +118,7 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
     made->start_readers();
     made->start_autopilot();
     made->start_archives();
+    made->start_peering();
     if (auto started = made->start_snapshot_schedule(); !started)
       return started.error();
   }

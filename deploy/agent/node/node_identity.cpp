@@ -7,6 +7,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/config/debug_config.hpp"
 #include "gateway/grpc/envoy_versions.hpp"
 #include "messages/ensure.hpp"
@@ -181,8 +182,10 @@ messages::AgentSelf self_description(const agent_config& config, const std::stri
   *self.mutable_member() = lan_member(config, id);
   *self.mutable_meta() = catalog_node(config, id).meta();
   describe_program(config, self);
-  if (config.ports.grpc > 0 || config.ports.grpc_tls > 0)
-    describe_xds(config.ports, *self.mutable_xds());
+  auto served = config.ports;
+  served.grpc_tls = grpc_tls_api_port(config);
+  if (served.grpc > 0 || served.grpc_tls > 0)
+    describe_xds(served, *self.mutable_xds());
   return self;
 }
 

@@ -14,6 +14,7 @@
 #include "actors/agent/remote_exec/remote_executor.hpp"
 #include "actors/agent/self/agent_self_actor.hpp"
 #include "actors/kv_shard/interface.hpp"
+#include "actors/net/client_hello.hpp"
 #include "actors/raft_peer/raft_group.hpp"
 #include "actors/replication/replicators.hpp"
 #include "actors/rpc/router/router_actor.hpp"
@@ -94,6 +95,8 @@ struct node::parts {
   std::shared_ptr<gateway::grpc::server> grpc;
   caf::actor xds;
   caf::actor grpc_services;
+  std::shared_ptr<actors::net::socket_claim> peering_claim;  // null: this agent does not peer
+  caf::actor peering;
 
   std::unique_ptr<gossip_pools> gossip;
   std::unique_ptr<actors::raft::raft_threads> raft_threads;
@@ -151,6 +154,7 @@ struct node::parts {
   void start_readers();
   void start_autopilot();
   void start_archives();
+  void start_peering();
   messages::result<void> start_snapshot_schedule();
   void start_routers();
   actors::router::other_servers other_servers() const;

@@ -195,8 +195,8 @@ int list_imported(const command& self, const std::vector<std::string>& args, con
 std::vector<command> export_commands() {
   return {
       {"services export", "Export a service to cluster peers", "[options]",
-       "Adds a service to the exported-services config entry. The entry is stored, but has no "
-       "effect on traffic: cluster peering is not implemented.",
+       "Adds a service to the exported-services config entry. The named peers can then "
+       "discover it, and reach it through a mesh gateway if intentions allow.",
        "$0 services export -name=web -consumer-peers=east,west", export_service},
       {"services exported-services", "List exported services", "[options]",
        "Lists the services in the exported-services config entry, with their consumer peers.",

@@ -1,4 +1,4 @@
-// The commands that set up and diagnose proxies.
+// The commands that set up and diagnose proxies, and that peer clusters.
 #pragma once
 
 #include <functional>
@@ -20,6 +20,7 @@ struct host_network {
 
 std::vector<command> envoy_commands(const host_network& host);
 std::vector<command> expose_commands();
+std::vector<command> peering_commands();
 std::vector<command> redirect_commands();
 std::vector<command> troubleshoot_commands();
 

@@ -57,6 +57,9 @@ constexpr auto audited_messages = std::to_array<audited_fields>({
     {"AssignVirtualIps", "service", "service", ""},
     {"ConnectAuthorization", "service", "target", ""},
     {"IntentionWrite", "intention", "destination", "id"},
+    {"PeeringTokenRequest", "peering", "peer_name", ""},
+    {"PeeringEstablishRequest", "peering", "peer_name", ""},
+    {"PeeringDeleteRequest", "peering", "peer_name", ""},
     {"SourceIntention", "intention-source", "name", ""},
 });
 

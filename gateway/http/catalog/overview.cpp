@@ -36,10 +36,6 @@ api_response overview_response(const m::QueryMeta& meta, const Rows& rows, const
 }  // namespace
 
 std::optional<api_response> what_mesh_page_lacks(const api_request& http) {
-  const std::string_view path = http.path;
-  if (path.ends_with("/exported-services"))
-    return http.value("peer").empty() ? std::optional(text_response(500, "must provide PeerName"))
-                                      : std::nullopt;
   if (http.path_tail().empty())
     return text_response(400, "Missing gateway name");
   return std::nullopt;

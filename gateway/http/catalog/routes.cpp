@@ -69,7 +69,6 @@ constexpr route routes[] = {
     {"/v1/internal/ui/nodes", {{{GET, &read_nodes_overview}}}},
     {"/v1/internal/ui/node/", {{get<node_overview>}}},
     {"/v1/internal/ui/catalog-overview", {{get<catalog_overview>}}},
-    {"/v1/internal/ui/exported-services", {{get_mesh_page}}},
     {"/v1/internal/ui/gateway-intentions/", {{get_mesh_page}}},
     {"/v1/internal/ui/metrics-proxy/", {{{GET, &refuse_metrics_proxy}}}},
 };

@@ -73,6 +73,10 @@ std::string validate_tls_settings(const MeshDirectionalTls& tls) {
 }
 
 std::string kind_traits<MeshEntry>::validate(const MeshEntry& entry) {
+  if (entry.peering().peer_through_mesh_gateways())
+    return "Peering.PeerThroughMeshGateways is not supported: servers connect to their peers' "
+           "servers directly. Remove it, and if needed generate peering tokens with the address "
+           "of a TCP load balancer (ServerExternalAddresses)";
   if (const auto why = validate_tls_settings(entry.tls().incoming()); !why.empty())
     return "error in incoming TLS configuration: " + why;
   if (const auto why = validate_tls_settings(entry.tls().outgoing()); !why.empty())

@@ -1,0 +1,61 @@
+// What the parts of the peering actor share. All of them live on its I/O thread, and none uses CAF.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "actors/peering/identity.hpp"
+#include "actors/peering/sync_session.hpp"
+#include "actors/runtime/name_lookup.hpp"
+#include "storage/lmdb/transaction.hpp"
+
+namespace troupe::actors::peering {
+
+using done_handler = std::function<void(const m::result<void>&)>;
+
+struct local_server {
+  std::string id;
+  std::string datacenter;
+  std::string wan_address;  // "host:port" of its peering listener; empty: it has none
+  bool connect_enabled = true;
+};
+
+struct peering_context {
+  boost::asio::io_context& io;
+  name_lookup& names;
+  const storage::environment& state;
+  local_server self;
+  sync_factory make_session;
+  std::function<std::string()> new_uuid;
+  // Both call back later, and never after the actor has exited.
+  std::function<void(m::PeeringWrite, done_handler)> propose;
+  // Waits until the local state has every committed write.
+  std::function<void(done_handler)> catch_up;
+  // Names with an ESTABLISH in flight. News from their former connection must not overtake it.
+  std::set<std::string> establishing = {};
+
+  // What `reader` returns for the current state.
+  template <class Reader>
+  auto read(Reader reader) const
+      -> m::result<std::invoke_result_t<Reader, const storage::read_transaction&>> {
+    const auto txn = storage::read_transaction::open(state);
+    if (!txn)
+      return txn.error();
+    auto found = reader(*txn);
+    if (const auto& failed = txn->failed())
+      return *failed;
+    return found;
+  }
+};
+
+// Without a peering ID, and with the active root first. Its trust domain is empty until there is a
+// CA.
+m::PeerIdentity own_identity(const storage::read_transaction& txn, const local_server& self);
+
+// The LAN address of a server's peering listener; empty: unknown.
+std::string listener_of(const storage::read_transaction& txn, const std::string& server_id);
+
+}  // namespace troupe::actors::peering

@@ -1,0 +1,22 @@
+// The peering actor of a server. With peering.enabled = false there is none.
+#pragma once
+
+#include <caf/atom.hpp>
+
+#include "actors/rpc/interface.hpp"
+#include "messages/peering/peering_api.pb.h"
+
+namespace troupe::actors {
+
+using peering_actor =
+    caf::typed_actor<caf::replies_to<m::PeeringTokenRequest>::with<m::PeeringTokenIssued>,
+                     caf::replies_to<m::PeeringEstablishRequest>::with<m::PeeringChanged>,
+                     caf::replies_to<m::PeeringDeleteRequest>::with<m::PeeringChanged>,
+                     // Adds the figures of the open connections.
+                     caf::replies_to<m::PeeringList>::with<m::PeeringList>,
+                     caf::reacts_to<m::LeadershipChanged>, caf::reacts_to<m::ChangeSet>>;
+
+// Its key in the actor system's registry, where routers find it.
+inline constexpr auto peering_actor_name = caf::atom("peering");
+
+}  // namespace troupe::actors

@@ -1,0 +1,239 @@
+#include "actors/peering/peering_actor.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <caf/actor_registry.hpp>
+#include <sys/socket.h>
+
+#include "actors/peering/peering_metrics.hpp"
+#include "actors/peering/peering_service.hpp"
+#include "actors/peering/requests.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/runtime/patience.hpp"
+#include "storage/ca/tables.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/peering/tables.hpp"
+
+namespace troupe::actors::peering {
+
+namespace {
+
+constexpr std::chrono::milliseconds tick_interval{100};
+constexpr std::chrono::seconds metrics_interval{5};
+// Of an establish request's time, to store the peering in.
+constexpr std::chrono::seconds commit_margin{2};
+
+class peering_state final : public io_actor<peering_actor> {
+ public:
+  peering_state(caf::actor_config& config, io_thread& home, peering_needs needs)
+      : io_actor(config, home), needs_(std::move(needs)) {}
+
+  behavior_type make_behavior() override {
+    start();
+    return {
+        // From routers.
+        [this](m::PeeringTokenRequest& request) { return on_token(request); },
+        [this](m::PeeringEstablishRequest& request) { return on_establish(request); },
+        [this](const m::PeeringDeleteRequest& request) { return on_delete(request); },
+        [this](m::PeeringList& list) { return on_list(list); },
+        // From the raft_peer.
+        [this](const m::LeadershipChanged& change) { on_leadership(change); },
+        // From the state machine.
+        [this](const m::ChangeSet& change) { on_change(change); },
+    };
+  }
+
+  void on_exit() override {
+    system().registry().erase(peering_actor_name);
+    *needs_.claim = nullptr;
+    running_.reset();
+    metrics_.show({}, 0);
+    needs_ = {};
+  }
+
+ private:
+  struct running {
+    running(peering_state& self, boost::asio::io_context& io)
+        : names(io),
+          context{io,
+                  names,
+                  *self.needs_.state,
+                  self.needs_.self,
+                  self.needs_.make_session,
+                  self.needs_.new_uuid,
+                  std::bind_front(&peering_state::propose, &self),
+                  std::bind_front(&peering_state::catch_up, &self)},
+          service(context) {}
+
+    name_lookup names;
+    peering_context context;
+    peering_service service;
+  };
+  using changed_promise = caf::typed_response_promise<m::PeeringChanged>;
+
+  void start() {
+    running_ = std::make_unique<running>(*this, home().context());
+    *needs_.claim = std::bind_front(&peering_state::claim, this);
+    send(needs_.state_machine, m::SubscribeToChanges{});
+    send(needs_.raft_peer, m::SubscribeToLeadership{});
+    keep_ticking();
+  }
+
+  caf::typed_response_promise<m::PeeringTokenIssued> on_token(m::PeeringTokenRequest& request) {
+    auto promise = make_response_promise<m::PeeringTokenIssued>();
+    service().operations().generate_token(std::move(request),
+                                          [promise](m::result<std::string> token) mutable {
+                                            if (!token) {
+                                              promise.deliver(to_caf(token.error()));
+                                              return;
+                                            }
+                                            m::PeeringTokenIssued issued;
+                                            issued.set_peering_token(*std::move(token));
+                                            promise.deliver(std::move(issued));
+                                          });
+    return promise;
+  }
+
+  changed_promise on_establish(m::PeeringEstablishRequest& request) {
+    auto promise = make_response_promise<m::PeeringChanged>();
+    const auto timeout = patience_of(request);
+    const auto deadline = steady_now() + std::max(timeout - commit_margin, timeout / 2);
+    service().operations().establish(std::move(request), deadline, responding_to(promise));
+    return promise;
+  }
+
+  changed_promise on_delete(const m::PeeringDeleteRequest& request) {
+    auto promise = make_response_promise<m::PeeringChanged>();
+    service().operations().remove(request.peer_name(), responding_to(promise));
+    return promise;
+  }
+
+  m::PeeringList on_list(m::PeeringList& list) {
+    service().describe(list);
+    return std::move(list);
+  }
+
+  void on_leadership(const m::LeadershipChanged& change) {
+    service().on_leadership(change.is_leader(), change.term(), change.leader_id());
+    metrics_at_ = {};
+    keep_ticking();
+  }
+
+  // Topics come sorted.
+  void on_change(const m::ChangeSet& change) {
+    static const auto servers = storage::topics::service("consul");
+    const auto touches = [&](const std::string& topic) {
+      return change.everything() || std::ranges::binary_search(change.topics(), topic);
+    };
+    if (!touches(storage::topics::peerings) && !touches(storage::topics::ca_roots) &&
+        !touches(servers))
+      return;
+    service().reload();
+    metrics_at_ = {};
+    keep_ticking();
+  }
+
+  bool claim(net::connected_socket& socket, const net::first_bytes& first) {
+    const bool is_relayed = first.first == relay_marker;
+    if (!is_relayed && !is_peering_server_name(first.server_name))
+      return false;
+    char marker = 0;
+    if (!is_relayed || ::recv(socket.descriptor(), &marker, 1, 0) == 1)
+      service().accept(std::move(socket), is_relayed);
+    keep_ticking();
+    return true;
+  }
+
+  static done_handler responding_to(changed_promise promise) {
+    return [promise = std::move(promise)](const m::result<void>& done) mutable {
+      if (done)
+        promise.deliver(m::PeeringChanged());
+      else
+        promise.deliver(to_caf(done.error()));
+    };
+  }
+
+  // The raft_peer limits how long these two wait.
+  void propose(m::PeeringWrite write, const done_handler& handler) {
+    auto proposal = as_this_node<m::Propose>();
+    *proposal.mutable_command()->mutable_peering() = std::move(write);
+    request(needs_.raft_peer, caf::infinite, std::move(proposal))
+        .then(
+            [this, handler](const m::CommandResult& outcome) {
+              // The state may be ahead of its change notification.
+              service().reload();
+              resume(handler, outcome.error().empty()
+                                  ? m::result<void>()
+                                  : m::failure{m::errc::failed, outcome.error()});
+            },
+            [this, handler](const caf::error& why) { resume(handler, from_caf(why)); });
+  }
+
+  void catch_up(const done_handler& handler) {
+    request(needs_.raft_peer, caf::infinite, m::ReadIndexQuery())
+        .then([this, handler](const m::ReadIndexReply& /*reached*/) { resume(handler, {}); },
+              [this, handler](const caf::error& why) { resume(handler, from_caf(why)); });
+  }
+
+  void resume(const done_handler& handler, const m::result<void>& outcome) {
+    handler(outcome);
+    keep_ticking();
+  }
+
+  // A server without peerings does not wake up.
+  void keep_ticking() {
+    if ((service().is_idle() && metrics_.is_empty()) || std::exchange(is_ticking_, true))
+      return;
+    home().post_after(tick_interval, [this, alive = caf::weak_actor_ptr(ctrl())] {
+      const auto keep = alive.lock();
+      if (!keep || !running_)
+        return;
+      is_ticking_ = false;
+      service().advance();
+      refresh_metrics();
+      keep_ticking();
+    });
+  }
+
+  // The reader counts a large export on a worker thread.
+  void refresh_metrics() {
+    if (!service().leads())
+      return metrics_.show({}, 0);
+    if (steady_now() < metrics_at_)
+      return;
+    metrics_at_ = steady_now() + metrics_interval;
+    auto query = as_this_node<m::PeeringsQuery>();
+    query.mutable_options()->set_consistency(m::STALE);
+    request(needs_.reader, caf::infinite, std::move(query))
+        .then(
+            [this](m::PeeringList& list) {
+              service().describe(list);
+              metrics_.show(list, unix_now_ns());
+              keep_ticking();
+            },
+            [this](const caf::error& /*why*/) { metrics_.show({}, 0); });
+  }
+
+  peering_service& service() { return running_->service; }
+
+  peering_needs needs_;
+  std::unique_ptr<running> running_;  // null: it has exited
+  peering_metrics metrics_;
+  link_time metrics_at_ = {};
+  bool is_ticking_ = false;
+};
+
+}  // namespace
+
+peering_actor spawn_peering(caf::actor_system& system, io_thread& home, peering_needs needs) {
+  auto made = system.spawn<peering_state>(std::ref(home), std::move(needs));
+  system.registry().put(peering_actor_name, caf::actor_cast<caf::strong_actor_ptr>(made));
+  return made;
+}
+
+}  // namespace troupe::actors::peering

@@ -1,0 +1,271 @@
+// peering generate-token, establish, list, read, delete, exported-services.
+#include <algorithm>
+#include <map>
+#include <ranges>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/commands/mesh_commands.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "gateway/cli/table.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+namespace json = boost::json;
+
+// The flags of a command about one peering.
+struct peering_flags {
+  peering_flags() { flags.add("name", &name, "This cluster's name for the peer. Required."); }
+  peering_flags(const peering_flags&) = delete;
+  peering_flags& operator=(const peering_flags&) = delete;
+
+  void add_meta() {
+    flags.add("meta", &meta, "Metadata of the peering, as key=value. May be repeated.");
+  }
+
+  std::optional<int> read(const command& self, const std::vector<std::string>& args,
+                          const terminal& with) {
+    client.add_flags(flags);
+    if (const auto done = format.read_flags(self, flags, args, with))
+      return done;
+    if (name.empty())
+      return wrong_words(self, flags, "Missing the required -name flag", with);
+    if (!flags.rest().empty())
+      return wrong_words(self, flags, "This command takes no arguments", with);
+    return std::nullopt;
+  }
+
+  json::object body() const { return {{"PeerName", name}, {"Meta", json::value_from(meta)}}; }
+  std::string path() const { return "/v1/peering/" + escape(name, false); }
+
+  std::string name;
+  std::map<std::string, std::string> meta;
+  output_format format;
+  api_client client;
+  messages::go_flags flags;
+};
+
+int generate_peering_token(const command& self, const std::vector<std::string>& args,
+                           const terminal& with) {
+  peering_flags given;
+  std::vector<std::string> lists;
+  given.add_meta();
+  given.format.add_flag(given.flags);
+  given.flags.add("server-external-addresses", &lists,
+                  "Comma-separated HOST:PORT addresses that the peer dials instead of this "
+                  "cluster's servers, such as a TCP load balancer. May be repeated.");
+  if (const auto done = given.read(self, args, with))
+    return *done;
+  auto body = given.body();
+  auto& addresses = body["ServerExternalAddresses"].emplace_array();
+  for (const auto& list : lists) {
+    for (const auto address : std::views::split(list, ','))
+      addresses.emplace_back(std::string(address.begin(), address.end()));
+  }
+  const auto answer = given.client.expect("POST", "/v1/peering/token", {}, json::serialize(body));
+  if (!answer)
+    return failed_request(with, "Error generating peering token for " + given.name, answer.error());
+  if (given.format.is_json())
+    show_json(answer->body, with);
+  else
+    with.out(text_at(object_of(answer->body), "PeeringToken") + "\n");
+  return 0;
+}
+
+int establish_peering(const command& self, const std::vector<std::string>& args,
+                      const terminal& with) {
+  peering_flags given;
+  std::string argument;
+  given.add_meta();
+  given.flags.add("peering-token", &argument,
+                  "The token from the other cluster, @FILE, or - for standard input. Required.");
+  if (const auto done = given.read(self, args, with))
+    return *done;
+  if (argument.empty())
+    return wrong_words(self, given.flags, "Missing the required -peering-token flag", with);
+  const auto token = text_argument(argument, with);
+  if (!token)
+    return failed_request(with, "Error reading the peering token", token.error());
+  auto body = given.body();
+  body["PeeringToken"] = *token;
+  const auto answer =
+      given.client.expect("POST", "/v1/peering/establish", {}, json::serialize(body));
+  if (!answer)
+    return failed_request(with, "Error establishing peering for " + given.name, answer.error());
+  with.out(fmt::format("Successfully established peering connection with {}\n", given.name));
+  return 0;
+}
+
+std::string count_of(const json::object& status, std::string_view name) {
+  return std::to_string(strings_in(status, name).size());
+}
+
+// Without a round trip there is no connection, or the response is not the leader's.
+std::string lag_of(const json::object& status) {
+  return status.contains("RoundTripMs") ? number_at(status, "LagMs") + "ms" : "-";
+}
+
+int list_peerings(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  output_format format;
+  api_client client;
+  messages::go_flags flags;
+  format.add_flag(flags);
+  client.add_flags(flags);
+  if (const auto done = format.read_flags(self, flags, args, with))
+    return *done;
+  const auto answer = client.expect("GET", "/v1/peerings");
+  if (!answer)
+    return failed_request(with, "Error listing peerings", answer.error());
+  if (format.is_json()) {
+    show_json(answer->body, with);
+    return 0;
+  }
+  std::vector<std::vector<std::string>> rows{
+      {"Name", "State", "Imported Svcs", "Exported Svcs", "Meta", "Lag"}};
+  std::string problems;
+  for (const auto& each : elements(answer->body)) {
+    if (!each.is_object())
+      continue;
+    const auto& peering = each.get_object();
+    const auto status = object_at(peering, "StreamStatus");
+    rows.push_back({text_at(peering, "Name"), text_at(peering, "State"),
+                    count_of(status, "ImportedServices"), count_of(status, "ExportedServices"),
+                    pairs_of(object_at(peering, "Meta")), lag_of(status)});
+    if (const auto problem = text_at(status, "Problem"); !problem.empty())
+      problems += fmt::format("{}: {}\n", text_at(peering, "Name"), problem);
+  }
+  with.out(rows.size() > 1 ? table(rows) : "There are no peering connections.\n");
+  // Standard output stays a table.
+  with.err(problems);
+  return 0;
+}
+
+std::string line_if_set(std::string_view label, const std::string& value) {
+  return value.empty() ? std::string() : fmt::format("{}{}\n", label, value);
+}
+
+std::string peering_text(const json::object& peering) {
+  const auto status = object_at(peering, "StreamStatus");
+  auto text = fmt::format("Name:         {}\nID:           {}\n", text_at(peering, "Name"),
+                          text_at(peering, "ID")) +
+              line_if_set("DeletedAt:    ", text_at(peering, "DeletedAt")) +
+              line_if_set("State:        ", text_at(peering, "State")) +
+              line_if_set("Problem:      ", text_at(status, "Problem"));
+  const auto meta = object_at(peering, "Meta");
+  text += meta.empty() ? "" : "Meta:\n";
+  for (const auto& [key, value] : meta)
+    text += fmt::format("    {}={}\n", std::string_view(key), text_at(meta, key));
+  text += fmt::format(
+      "\nPeer ID:               {}\nPeer Server Name:      {}\nPeer CA Pems:          {}\n",
+      text_at(peering, "PeerID"), text_at(peering, "PeerServerName"),
+      count_of(peering, "PeerCAPems"));
+  text += line_if_set("Peer CA Expires:       ", text_at(status, "RootsExpire"));
+  if (const auto addresses = strings_in(peering, "PeerServerAddresses"); !addresses.empty())
+    text += fmt::format("Peer Server Addresses:\n    {}\n", fmt::join(addresses, "\n    "));
+  text += fmt::format(
+      "\nImported Services: {}\nExported Services: {}\n\nLast Heartbeat:    {}\n"
+      "Last Send:         {}\nLast Receive:      {}\n",
+      count_of(status, "ImportedServices"), count_of(status, "ExportedServices"),
+      text_at(status, "LastHeartbeat"), text_at(status, "LastSend"),
+      text_at(status, "LastReceive"));
+  if (const auto* trip = status.if_contains("RoundTripMs"); trip != nullptr && trip->is_number())
+    text += fmt::format("Round Trip:        {:.1f}ms\nLag:               {}\n",
+                        trip->to_number<double>(), lag_of(status));
+  return text + line_if_set("Synced Until:      ", text_at(status, "SyncedUntil")) +
+         fmt::format("\nCreate Index: {}\nModify Index: {}\n", number_at(peering, "CreateIndex"),
+                     number_at(peering, "ModifyIndex"));
+}
+
+// Unset: the error has been shown.
+std::optional<std::string> fetch_peering(const peering_flags& given, const terminal& with) {
+  auto answer = given.client.expect("GET", given.path(), {}, {}, {200, 404});
+  if (answer && answer->status == 200)
+    return std::move(answer->body);
+  if (answer)
+    with.err(fmt::format("No peering with name {} found.\n", given.name));
+  else
+    failed_request(with, "Error reading peering", answer.error());
+  return std::nullopt;
+}
+
+int read_peering(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  peering_flags given;
+  given.format.add_flag(given.flags);
+  if (const auto done = given.read(self, args, with))
+    return *done;
+  const auto found = fetch_peering(given, with);
+  if (!found)
+    return 1;
+  if (given.format.is_json())
+    show_json(*found, with);
+  else
+    with.out(peering_text(object_of(*found)));
+  return 0;
+}
+
+int list_peering_exports(const command& self, const std::vector<std::string>& args,
+                         const terminal& with) {
+  peering_flags given;
+  given.format.add_flag(given.flags);
+  if (const auto done = given.read(self, args, with))
+    return *done;
+  const auto found = fetch_peering(given, with);
+  if (!found)
+    return 1;
+  const auto names = strings_in(object_at(object_of(*found), "StreamStatus"), "ExportedServices");
+  if (given.format.is_json())
+    show_json(json::value_from(names), with);
+  else if (!names.empty())
+    with.out(fmt::format("{}\n", fmt::join(names, "\n")));
+  return 0;
+}
+
+int delete_peering(const command& self, const std::vector<std::string>& args,
+                   const terminal& with) {
+  peering_flags given;
+  if (const auto done = given.read(self, args, with))
+    return *done;
+  if (const auto answer = given.client.expect("DELETE", given.path()); !answer)
+    return failed_request(with, "Error deleting peering for " + given.name, answer.error());
+  with.out(
+      fmt::format("Successfully submitted peering connection, {}, for deletion\n", given.name));
+  return 0;
+}
+
+}  // namespace
+
+std::vector<command> peering_commands() {
+  return {
+      {"peering generate-token", "Generate a token for another cluster to peer with this one",
+       "[options]",
+       "Creates a peering, or replaces its unused token. The token is a secret that works once, "
+       "for seven days. Pass it to `$0 peering establish` in the other cluster, whose servers "
+       "must reach this cluster's gRPC TLS port.",
+       "$0 peering generate-token -name=east\n"
+       "$0 peering generate-token -name=east -server-external-addresses=lb.example.com:8503",
+       generate_peering_token},
+      {"peering establish", "Peer with the cluster that generated a token", "[options]",
+       "Redeems a peering token at the other cluster's servers. From then on this cluster's "
+       "leader keeps a connection to them, over which both sides export their services.",
+       "$0 peering establish -name=west -peering-token=@west.token", establish_peering},
+      {"peering list", "List peerings", "[options]",
+       "Lists the peerings with their state, service counts and lag. Their problems go to "
+       "standard error.",
+       "$0 peering list", list_peerings},
+      {"peering read", "Show a peering", "[options]",
+       "Shows a peering's state and problem, its peer, and the figures of its connection.",
+       "$0 peering read -name=west", read_peering},
+      {"peering delete", "Delete a peering", "[options]",
+       "Closes the connection and tells the peer. Both clusters remove what they have imported.",
+       "$0 peering delete -name=west", delete_peering},
+      {"peering exported-services", "List the services exported to a peer", "[options]",
+       "Lists the services that an established peering exports, with wildcards resolved.",
+       "$0 peering exported-services -name=west", list_peering_exports},
+  };
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,25 @@
+// The routes of this folder's endpoints.
+#include "gateway/http/peering/peering.hpp"
+#include "gateway/http/route_table.hpp"
+
+namespace troupe::gateway::routing {
+
+namespace {
+
+// clang-format off
+constexpr route routes[] = {
+    {"/v1/peering/token", {{post<peering_token>}}},
+    {"/v1/peering/establish", {{post<peering_establish>}}},
+    {"/v1/peering/", {{get<peering_read>, del<peering_delete>}}},
+    {"/v1/peerings", {{get<peering_list>}}},
+    {"/v1/internal/ui/exported-services", {{get<peer_exports>}}},
+};
+// clang-format on
+
+}  // namespace
+
+route_table peering_routes() {
+  return routes;
+}
+
+}  // namespace troupe::gateway::routing
