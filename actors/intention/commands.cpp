@@ -21,12 +21,14 @@ namespace {
 
 // Why it cannot be recorded; empty: it can.
 std::string observed_row_error(const m::ObservedConnection& row) {
-  if (row.source().empty() || row.destination().empty())
-    return row.source().empty() ? "Source is required" : "Destination is required";
-  for (const auto& [field, name] :
-       {std::pair{"Source", &row.source()}, std::pair{"Destination", &row.destination()},
-        std::pair{"SourceDatacenter", &row.source_datacenter()}}) {
-    if (!m::intentions::is_observable_name(*name))
+  using named = std::pair<const char*, std::string_view>;
+  const auto [source, peer] = m::intentions::split_source_text(row.source());
+  if (source.empty() || row.destination().empty())
+    return source.empty() ? "Source is required" : "Destination is required";
+  for (const auto& [field, name] : {named{"Source", source}, named{"The peer in Source", peer},
+                                    named{"Destination", row.destination()},
+                                    named{"SourceDatacenter", row.source_datacenter()}}) {
+    if (!m::intentions::is_observable_name(name))
       return fmt::format("{} must have at most {} bytes, and no '*', '/' or control character",
                          field, m::intentions::observed_name_bytes_max);
   }

@@ -109,11 +109,13 @@ std::uint64_t query<m::IntentionCheckQuery>::run(const read_transaction& txn,
                                                  m::IntentionCheck& out) {
   storage::intention_rows rules;
   storage::match_destination(txn, request.destination(), rules);
+  const auto parts = m::intentions::split_source_text(request.source());
+  const auto source = parts.first;
+  const auto peer = parts.second;
   out.set_allowed(
-      m::intentions::decide(rules, request.source(), request.by_default().allowed()).is_allowed);
+      m::intentions::decide(rules, source, request.by_default().allowed(), peer).is_allowed);
   if (request.explain()) {
-    keep_if(rules,
-            [&](const auto& each) { return m::intentions::applies_to(each, request.source()); });
+    keep_if(rules, [&](const auto& each) { return m::intentions::applies_to(each, source, peer); });
     *out.mutable_intentions() = std::move(rules);
     *out.mutable_by_default() = request.by_default();
   }

@@ -94,14 +94,14 @@ std::string to_json_line(const access_record& record) {
     line.append(line.empty() ? "{\"" : ",\"").append(key).append("\":");
     messages::append_json_text(line, text);
   };
-  const bool is_inbound = record.way == direction::inbound;
   std::string start_time;
   messages::append_go_time(start_time, record.start_unix_ns);
   add("start_time", start_time);
   add("proxy", record.proxy);
   add("service", record.service);
-  add("direction", is_inbound ? "inbound" : "upstream");
-  add(is_inbound ? "source" : "upstream", record.peer);
+  add("direction", name_of(record.way));
+  add(peer_label_of(record.way), record.peer);
+  add("server_name", record.server_name);
   add("client_address", record.client_address);
   add("server_address", record.server_address);
   add("outcome", record.outcome);

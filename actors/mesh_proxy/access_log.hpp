@@ -17,7 +17,8 @@ struct access_record {
   std::string_view proxy;
   std::string_view service;
   direction way = direction::inbound;
-  std::string_view peer;  // the source or the upstream
+  std::string_view peer;  // the source, the upstream or the route
+  std::string_view server_name;
   std::string_view client_address;
   std::string_view server_address;
   std::uint64_t received_bytes = 0;

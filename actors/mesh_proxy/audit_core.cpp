@@ -2,14 +2,16 @@
 
 #include "messages/limit_reached.hpp"
 #include "messages/mesh/intention_limits.hpp"
+#include "messages/mesh/intention_rules.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
-bool audit_core::observe(const std::string& source, const std::string& datacenter,
-                         bool is_allowed) {
-  const std::pair key{source, is_allowed};
+bool audit_core::observe(const std::string& source, const std::string& datacenter, bool is_allowed,
+                         std::string_view peer) {
+  const std::pair key{messages::intentions::source_text(source, peer), is_allowed};
   // The servers would refuse every report that has such a name, and the other sources with it.
   if (!messages::intentions::is_observable_name(source) ||
+      !messages::intentions::is_observable_name(peer) ||
       !messages::intentions::is_observable_name(datacenter))
     return false;
   if (entries_.size() >= sources_max && !entries_.contains(key)) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "messages/mesh/intention_commands.pb.h"
@@ -21,7 +22,8 @@ class audit_core {
   static constexpr std::size_t sources_max = 8'192;
 
   // True: it is new, and so due at once.
-  bool observe(const std::string& source, const std::string& datacenter, bool is_allowed);
+  bool observe(const std::string& source, const std::string& datacenter, bool is_allowed,
+               std::string_view peer = {});
   // What is due counts as reported from now on. Forgets the sources that are no longer in use.
   messages::ConnectionsObserved take_due(const std::string& destination, time_point now);
   // Makes the sources of a report due again.

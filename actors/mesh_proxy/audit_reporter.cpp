@@ -26,7 +26,7 @@ audit_reporter::audit_reporter(event_loop& loop, std::string destination,
 }
 
 void audit_reporter::observe(const service_identity& source, bool is_allowed) {
-  if (core_.observe(source.service, source.datacenter, is_allowed) &&
+  if (core_.observe(source.service, source.datacenter, is_allowed, source.peer) &&
       std::exchange(is_idle_, false))
     timer_.start(audit_batch_delay);
 }

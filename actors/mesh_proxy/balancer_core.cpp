@@ -5,18 +5,22 @@
 namespace troupe::actors::mesh_proxy {
 
 void balancer::update(const messages::ProxyUpstream& upstream) {
-  splits_.clear();
-  for (const auto& split : upstream.splits()) {
-    if (split.weight() > 0)
-      splits_.push_back(split);
-  }
+  splits_ = upstream.splits();
+  update(upstream.targets());
+}
+
+void balancer::update(const google::protobuf::Map<std::string, messages::ProxyTarget>& targets) {
   auto before = std::exchange(targets_, {});
-  for (const auto& [id, given] : upstream.targets()) {
+  for (const auto& [id, given] : targets) {
     if (given.external())  // see settings_core
       continue;
     auto& made = targets_[id];
     made.sni = given.sni();
-    made.spiffe_id = given.spiffe_id();
+    made.spiffe_ids.push_back(given.spiffe_id());
+    for (const auto& other : given.other_spiffe_ids())
+      made.spiffe_ids.push_back(other);
+    if (given.has_peer())
+      made.peer_trust_domain = given.peer().trust_domain();
     made.connect_timeout = std::chrono::nanoseconds(given.connect_timeout());
     for (const auto& each : given.endpoints()) {
       if (each.healthy() && !each.address().empty() && each.port() > 0 && each.port() <= 65'535)
@@ -33,14 +37,19 @@ void balancer::update(const messages::ProxyUpstream& upstream) {
   }
 }
 
-dial_plan balancer::plan() {
+dial_plan balancer::plan(const split_list& splits) {
   double total = 0;
-  for (const auto& split : splits_)
-    total += split.weight();
+  const messages::ProxySplit* last = nullptr;
+  for (const auto& split : splits) {
+    if (split.weight() > 0) {
+      total += split.weight();
+      last = &split;
+    }
+  }
   double point = std::uniform_real_distribution<double>(0, 1)(random_) * total;
-  for (const auto& split : splits_) {
-    point -= split.weight();
-    if (point < 0 || &split == &splits_.back())
+  for (const auto& split : splits) {
+    point -= std::max(split.weight(), 0.0);
+    if (point < 0 || &split == last)
       return {.targets = {split.targets().begin(), split.targets().end()}, .tried = {}};
   }
   return {};
@@ -92,7 +101,8 @@ std::optional<endpoint_choice> balancer::pick(const std::string& id, const dial_
   return endpoint_choice{.target = id,
                          .address = {.host = best->first.first, .port = best->first.second},
                          .sni = from.sni,
-                         .spiffe_id = from.spiffe_id,
+                         .spiffe_ids = from.spiffe_ids,
+                         .peer_trust_domain = from.peer_trust_domain,
                          .connect_timeout = from.connect_timeout};
 }
 

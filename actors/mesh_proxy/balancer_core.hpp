@@ -1,4 +1,5 @@
-// Which endpoint of an upstream gets a connection, and which is tried next. Pure.
+// Which endpoint of an upstream, or of a gateway's route, gets a connection, and which is tried
+// next. Pure.
 #pragma once
 
 #include <chrono>
@@ -20,7 +21,8 @@ struct endpoint_choice {
   std::string target;
   socket_address address;
   std::string sni;
-  std::string spiffe_id;
+  std::vector<std::string> spiffe_ids;
+  std::optional<std::string> peer_trust_domain;  // unset: it is in this cluster
   std::chrono::nanoseconds connect_timeout{0};
 };
 
@@ -33,6 +35,7 @@ struct dial_plan {
 class balancer {
  public:
   using time_point = std::chrono::steady_clock::time_point;
+  using split_list = google::protobuf::RepeatedPtrField<messages::ProxySplit>;
 
   static constexpr std::size_t attempts_per_target = 5;
   static constexpr std::chrono::seconds ejection_time{5};
@@ -41,9 +44,11 @@ class balancer {
 
   // Endpoints that stay keep their turn and their ejection.
   void update(const messages::ProxyUpstream& upstream);
+  void update(const google::protobuf::Map<std::string, messages::ProxyTarget>& targets);
 
   // Chooses a split by weight.
-  dial_plan plan();
+  dial_plan plan() { return plan(splits_); }
+  dial_plan plan(const split_list& splits);
   // Smooth weighted round robin within the first target that has an endpoint left. Ejected
   // endpoints come after those of all targets. Unset: nothing is left to try.
   std::optional<endpoint_choice> next(dial_plan& plan, time_point now);
@@ -60,7 +65,8 @@ class balancer {
   };
   struct target {
     std::string sni;
-    std::string spiffe_id;
+    std::vector<std::string> spiffe_ids;
+    std::optional<std::string> peer_trust_domain;
     std::chrono::nanoseconds connect_timeout{0};
     std::map<endpoint_key, endpoint> endpoints;  // the healthy ones
   };
@@ -69,7 +75,7 @@ class balancer {
   void set_ejection(const endpoint_choice& choice, time_point until);
 
   std::minstd_rand random_;
-  std::vector<messages::ProxySplit> splits_;  // those with a weight
+  split_list splits_;
   std::map<std::string, target> targets_;
 };
 

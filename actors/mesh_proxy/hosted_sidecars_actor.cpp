@@ -63,7 +63,8 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     for (const auto& id : changes.removed())
       stop(id);
     for (const auto& changed : changes.changed()) {
-      if (changed.service().kind() == "connect-proxy" && m::is_hosted(changed.service()))
+      const auto& kind = changed.service().kind();
+      if ((kind == "connect-proxy" || kind == "mesh-gateway") && m::is_hosted(changed.service()))
         run(changed.service().id(), presented_token(changed.caller()));
       else
         stop(changed.service().id());

@@ -1,5 +1,5 @@
-// The sidecars that an agent runs itself. Each gets its configuration as `troupe connect proxy`
-// does, with the token of its registration, but by message.
+// The sidecars and mesh gateways that an agent runs itself. Each gets its configuration as `troupe
+// connect proxy` does, with the token of its registration, but by message.
 #pragma once
 
 #include <caf/actor_system.hpp>

@@ -11,6 +11,7 @@ struct service_identity {
   std::string trust_domain;  // in lower case
   std::string datacenter;
   std::string service;
+  std::string peer = {};  // whose roots have verified it; empty: this cluster's
 
   bool is_in(std::string_view domain) const;
   bool operator==(const service_identity&) const = default;

@@ -7,13 +7,12 @@ namespace troupe::actors::mesh_proxy {
 
 namespace {
 
-constexpr std::size_t cached_sources_max = 1'024;
-
 std::string denial_reason(const messages::intentions::decision& decided) {
   if (decided.rule == nullptr)
     return "no intention allows it, and the default is deny";
-  const auto rule = fmt::format("the intention {} => {}", decided.rule->source_name(),
-                                decided.rule->destination_name());
+  const auto source =
+      messages::intentions::source_text(decided.rule->source_name(), decided.rule->source_peer());
+  const auto rule = fmt::format("the intention {} => {}", source, decided.rule->destination_name());
   return rule + (decided.needs_l7 ? " has L7 rules, which need Envoy" : " denies it");
 }
 
@@ -58,7 +57,7 @@ void inbound_connection::shake_hands() {
   source_ = tls_->authenticate(*state_.server_tls);
   if (!source_)
     return give_up_handshake("handshake", tls_->error());
-  peer_ = source_->service;
+  peer_ = messages::intentions::source_text(source_->service, source_->peer);
   state_.metrics->count_handshake(direction::inbound, tls_->is_resumed());
   if (!authorize())
     return;
@@ -77,13 +76,18 @@ void inbound_connection::give_up_handshake(std::string_view cause, const std::st
 }
 
 bool inbound_connection::authorize() {
-  const auto decided =
-      messages::intentions::decide(state_.intentions, source_->service, state_.default_allow);
+  const auto peer = state_.exported_to.find(source_->peer);
+  const bool is_admitted =
+      source_->peer.empty() || (peer != state_.exported_to.end() && source_->is_in(peer->second));
+  const auto decided = messages::intentions::decide(state_.intentions, source_->service,
+                                                    state_.default_allow, source_->peer);
+  const bool is_allowed = is_admitted && decided.is_allowed;
   if (state_.audit)
-    state_.audit->observe(*source_, decided.is_allowed);
-  if (decided.is_allowed)
+    state_.audit->observe(*source_, is_allowed);
+  if (is_allowed)
     return true;
-  const auto reason = denial_reason(decided);
+  const auto reason =
+      is_admitted ? denial_reason(decided) : "the service is no longer exported to that peer";
   if (state_.denial_lines.may_tell())
     state_.log(log_level::warn, fmt::format("denied a connection from {} at {}: {}",
                                             messages::go_quote(peer_), client_address_, reason));
@@ -108,13 +112,7 @@ void inbound_connection::refuse_at_limit() {
 void inbound_connection::dial_service(std::string_view early_input) {
   const auto& settings = state_.settings.inbound;
   move_to(state_.inbound);
-  auto& cache = state_.source_metrics;
-  if (!cache.contains(peer_)) {
-    if (cache.size() >= cached_sources_max)
-      cache.clear();
-    cache.emplace(peer_, state_.metrics->of_peer(direction::inbound, peer_));
-  }
-  count_established(cache.at(peer_));
+  count_established(state_.metrics_of(direction::inbound, peer_));
   tls_->offer_resumption();
   server_address_ = settings.local_service.text();
   timer_.start(settings.connect_timeout);

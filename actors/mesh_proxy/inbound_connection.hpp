@@ -16,10 +16,9 @@ class inbound_connection final : public proxy_connection {
   void start(int descriptor);
   // Once it is in proxy_state::inbound.
   const service_identity& source() const { return *source_; }
-  // Decides by the present intentions. False: it is denied, and has ended.
+  // Decides by the present intentions and exports. False: it is denied, and has ended.
   bool authorize();
-  // Before it is authenticated. One that has sent nothing leaves no trace.
-  void give_up_handshake(std::string_view cause, const std::string& why);
+  void give_up_handshake(std::string_view cause, const std::string& why) override;
 
  private:
   void set_up() override;

@@ -8,9 +8,11 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <openssl/bio.h>
 #include <openssl/types.h>
+#include <openssl/x509.h>
 
 #include "actors/mesh_proxy/byte_buffer.hpp"
 #include "actors/mesh_proxy/identity_core.hpp"
@@ -23,7 +25,8 @@ namespace troupe::actors::mesh_proxy {
 
 enum class tls_role : std::uint8_t { server, client };
 
-// One leaf, set of roots and TLS policy. Sessions are resumed only within one context.
+// One leaf, TLS policy, and the roots of each trust domain: this cluster's, and those of the peers
+// that may connect (server) or are upstreams (client). Sessions resume only within one context.
 class mesh_tls_context {
  public:
   static messages::result<std::shared_ptr<mesh_tls_context>> make(
@@ -37,13 +40,18 @@ class mesh_tls_context {
   friend class mesh_tls_session;
   using session_pointer = std::unique_ptr<ssl_session_st, void (*)(ssl_session_st*)>;
 
+  struct trust_domain {
+    std::string peer;  // empty: this cluster
+    std::shared_ptr<STACK_OF(X509)> roots;
+    std::set<std::string> fingerprints;
+  };
+
   // Each says why it fails.
   std::string load_leaf(const messages::LeafCertificate& leaf);
-  std::string load_roots(const messages::ProxyConfig& config);
+  std::string load_roots(const messages::ProxyConfig& config, tls_role role);
 
   std::shared_ptr<SSL_CTX> native_;
-  std::string trust_domain_;
-  std::set<std::string> root_fingerprints_;
+  std::map<std::string, trust_domain> domains_;             // by name, in lower case
   std::map<std::string, session_pointer> client_sessions_;  // by peer
   std::int64_t leaf_expiry_unix_s_ = 0;
 };
@@ -52,7 +60,8 @@ class mesh_tls_context {
 struct tls_peer {
   std::string address;
   std::string sni;
-  std::string spiffe_id;
+  std::vector<std::string> spiffe_ids;                // any of them
+  std::optional<std::string> peer_trust_domain = {};  // unset: it is in this cluster
 };
 
 enum class tls_status : std::uint8_t { needs_input, done, failed };
@@ -70,7 +79,7 @@ class mesh_tls_session {
   // Leaves in `input` what follows the handshake.
   tls_status handshake(std::string_view& input);
   // After every handshake, resumed ones too: the peer, if its chain is unexpired and its root is
-  // among those of `current`.
+  // among those that `current` has for its trust domain.
   std::optional<service_identity> authenticate(const mesh_tls_context& current);
   // A server lets this client resume.
   void offer_resumption();
@@ -99,7 +108,8 @@ class mesh_tls_session {
   byte_buffer& output_;
   std::string_view input_;
   SSL* ssl_ = nullptr;
-  std::string expected_uri_;
+  std::vector<std::string> expected_uris_;
+  std::optional<std::string> expected_peer_domain_;
   std::string session_key_;  // empty: it is the server
   std::string error_;
   bool peer_authorizes_resumption_ = false;

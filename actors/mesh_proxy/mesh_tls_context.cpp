@@ -9,6 +9,7 @@
 #include "actors/mesh_proxy/certificate_facts.hpp"
 #include "actors/mesh_proxy/mesh_tls.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -41,6 +42,25 @@ std::vector<certificate_pointer> read_certificates(const std::string& pem) {
 
 const messages::MeshDirectionalTls& policy_of(const messages::ProxyConfig& config, tls_role role) {
   return role == tls_role::server ? config.mesh().tls().incoming() : config.mesh().tls().outgoing();
+}
+
+// By name, in a stable order.
+std::map<std::string, const messages::PeerTrustBundle*> peers_of(
+    const messages::ProxyConfig& config, tls_role role) {
+  std::map<std::string, const messages::PeerTrustBundle*> all;
+  if (role == tls_role::server) {
+    for (const auto& bundle : config.peers())
+      all.emplace(bundle.peer(), &bundle);
+  } else {
+    for (const auto& upstream : config.upstreams()) {
+      for (const auto& [id, target] : upstream.targets()) {
+        if (!target.peer().roots().empty())
+          all.emplace(target.peer().peer(), &target.peer());
+      }
+    }
+  }
+  all.erase("");
+  return all;
 }
 
 // Zero: unknown.
@@ -100,7 +120,6 @@ messages::result<std::shared_ptr<mesh_tls_context>> mesh_tls_context::make(
   made->native_ = {native, SSL_CTX_free};
   if (native == nullptr || !mesh_tls_session::add_resumption_extension(native))
     return messages::failure{messages::errc::failed, take_openssl_error()};
-  made->trust_domain_ = config.trust_domain();
   SSL_CTX_set_options(native, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_clear_options(native, SSL_OP_ENABLE_MIDDLEBOX_COMPAT);
   SSL_CTX_set_mode(native, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
@@ -116,7 +135,7 @@ messages::result<std::shared_ptr<mesh_tls_context>> mesh_tls_context::make(
   if (why.empty())
     why = made->load_leaf(config.leaf());
   if (why.empty())
-    why = made->load_roots(config);
+    why = made->load_roots(config, role);
   if (!why.empty())
     return messages::failure{messages::errc::failed, std::move(why)};
   return made;
@@ -126,6 +145,8 @@ std::string mesh_tls_context::digest_of(const messages::ProxyConfig& config, tls
   messages::ProxyConfig inputs;
   inputs.set_trust_domain(config.trust_domain());
   *inputs.mutable_roots() = config.roots();
+  for (const auto& [name, bundle] : peers_of(config, role))
+    *inputs.add_peers() = *bundle;
   inputs.mutable_leaf()->set_cert_pem(config.leaf().cert_pem());
   inputs.mutable_leaf()->set_private_key_pem(config.leaf().private_key_pem());
   *inputs.mutable_mesh()->mutable_tls()->mutable_incoming() = policy_of(config, role);
@@ -154,18 +175,29 @@ std::string mesh_tls_context::load_leaf(const messages::LeafCertificate& leaf) {
   return {};
 }
 
-std::string mesh_tls_context::load_roots(const messages::ProxyConfig& config) {
-  auto* store = SSL_CTX_get_cert_store(native_.get());
+// The context's own store stays empty: verify_chain() chooses the roots by trust domain.
+std::string mesh_tls_context::load_roots(const messages::ProxyConfig& config, tls_role role) {
   // A configured root may itself be signed by an outside CA.
-  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-  for (const auto& pem : config.roots()) {
-    for (const auto& root : read_certificates(pem)) {
-      if (X509_STORE_add_cert(store, root.get()) != 1)
-        return "a CA root is unusable: " + take_openssl_error();
-      root_fingerprints_.insert(fingerprint_of(root.get()));
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(native_.get()), X509_V_FLAG_PARTIAL_CHAIN);
+  const auto read_domain = [](const std::string& peer, const auto& pems) {
+    const auto free_all = [](STACK_OF(X509) * all) { sk_X509_pop_free(all, X509_free); };
+    trust_domain made{.peer = peer, .roots = {sk_X509_new_null(), free_all}, .fingerprints = {}};
+    for (const auto& pem : pems) {
+      for (const auto& root : read_certificates(pem)) {
+        if (X509_add_cert(made.roots.get(), root.get(), X509_ADD_FLAG_UP_REF) == 1)
+          made.fingerprints.insert(fingerprint_of(root.get()));
+      }
     }
-  }
-  return root_fingerprints_.empty() ? "there is no CA root" : "";
+    return made;
+  };
+  // A peer's unusable roots affect only that peer, and it cannot add to another trust domain.
+  auto own = read_domain({}, config.roots());
+  if (own.fingerprints.empty())
+    return "there is no CA root";
+  domains_.emplace(messages::folded(config.trust_domain()), std::move(own));
+  for (const auto& [name, bundle] : peers_of(config, role))
+    domains_.emplace(messages::folded(bundle->trust_domain()), read_domain(name, bundle->roots()));
+  return {};
 }
 
 }  // namespace troupe::actors::mesh_proxy

@@ -17,6 +17,7 @@ namespace {
 constexpr std::int64_t session_lifetime_s = 3'600;
 constexpr std::size_t client_sessions_max = 1'024;
 constexpr unsigned resumption_extension = 0xff74;  // from the range for private use
+constexpr std::size_t spiffe_id_bytes = 2'048;  // the standard's limit; a peer's CA signs anything
 
 // What a full handshake has verified. It stays with the session, for those that resume it.
 struct verified_chain {
@@ -106,8 +107,11 @@ mesh_tls_session::mesh_tls_session(std::shared_ptr<mesh_tls_context> context, by
     return;
   }
   SSL_set_connect_state(ssl_);
-  expected_uri_ = peer->spiffe_id;
-  session_key_ = peer->address + ' ' + peer->sni + ' ' + peer->spiffe_id;
+  expected_uris_ = peer->spiffe_ids;
+  expected_peer_domain_ = peer->peer_trust_domain;
+  session_key_ = peer->address + ' ' + peer->sni;
+  for (const auto& uri : expected_uris_)
+    session_key_.append(" ").append(uri);
   if (!peer->sni.empty() && SSL_set_tlsext_host_name(ssl_, peer->sni.c_str()) != 1)
     error_ = "invalid SNI: " + take_openssl_error();
   const auto kept = context_->client_sessions_.find(session_key_);
@@ -170,16 +174,21 @@ int mesh_tls_session::verify_chain(X509_STORE_CTX* store, void* /*unused*/) {
   auto* ssl =
       static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
   auto& self = *static_cast<mesh_tls_session*>(SSL_get_app_data(ssl));
-  if (X509_verify_cert(store) != 1) {
-    self.error_ = std::string("the peer's certificate is not trusted: ") +
-                  X509_verify_cert_error_string(X509_STORE_CTX_get_error(store));
-    return 0;
-  }
   const auto uris = uri_names_of(X509_STORE_CTX_get0_cert(store));
   if (uris.size() != 1)
     self.error_ = "the peer's certificate must have exactly one URI SAN";
-  if (uris.size() != 1 || !self.check_uri(uris.front(), *self.context_)) {
+  const auto claimed =
+      uris.size() == 1 ? self.check_uri(uris.front(), *self.context_) : std::nullopt;
+  if (!claimed) {
     X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
+    return 0;
+  }
+  // No other root takes part in building the chain, whatever intermediates the peer has sent.
+  X509_STORE_CTX_set0_trusted_stack(store,
+                                    self.context_->domains_.at(claimed->trust_domain).roots.get());
+  if (X509_verify_cert(store) != 1) {
+    self.error_ = std::string("the peer's certificate is not trusted: ") +
+                  X509_verify_cert_error_string(X509_STORE_CTX_get_error(store));
     return 0;
   }
   const auto* chain = X509_STORE_CTX_get0_chain(store);
@@ -200,28 +209,45 @@ int mesh_tls_session::verify_chain(X509_STORE_CTX* store, void* /*unused*/) {
 std::optional<service_identity> mesh_tls_session::check_uri(const std::string& uri,
                                                             const mesh_tls_context& by) {
   auto identity = parse_service_identity(uri);
+  const auto domain = identity ? by.domains_.find(identity->trust_domain) : by.domains_.end();
+  const bool is_client = !session_key_.empty();
+  const bool is_of_peer = domain != by.domains_.end() && !domain->second.peer.empty();
+  // A peer names the IDs of its services itself, so they must not lead into another trust domain.
+  const auto is_in_expected_domain = [&] {
+    return expected_peer_domain_ ? is_of_peer && identity->is_in(*expected_peer_domain_)
+                                 : !is_of_peer;
+  };
+  const auto is_it = [&](const auto& each) { return identity == parse_service_identity(each); };
   std::string fault;
-  if (!identity)
+  if (!identity || (is_of_peer && uri.size() > spiffe_id_bytes)) {
     fault = "which is not a service";
-  else if (!identity->is_in(by.trust_domain_))
-    fault = "which is in another trust domain";
-  else if (!session_key_.empty() && identity != parse_service_identity(expected_uri_))
-    fault = "not for " + messages::go_quote(expected_uri_);
-  else
+  } else if (domain == by.domains_.end() || (is_client && !is_in_expected_domain())) {
+    fault = is_client ? "which is in another trust domain"
+                      : "which is in another trust domain, and not in that of a peer that this "
+                        "service is exported to";
+  } else if (is_client && std::ranges::none_of(expected_uris_, is_it)) {
+    fault = "not for " + messages::go_quote(expected_uris_.empty() ? "" : expected_uris_.front());
+  } else {
+    identity->peer = domain->second.peer;
     return identity;
+  }
   error_ = "the peer's certificate is for " + messages::go_quote(uri.substr(0, 512)) + ", " + fault;
   return std::nullopt;
 }
 
 std::optional<service_identity> mesh_tls_session::authenticate(const mesh_tls_context& current) {
   const auto verified = verified_chain::of(SSL_get_session(ssl_));
-  if (now_unix_s() > verified.expiry_unix_s)
+  if (now_unix_s() > verified.expiry_unix_s) {
     error_ = "the peer's certificate has expired";
-  else if (!current.root_fingerprints_.contains(verified.root_fingerprint))
+    return std::nullopt;
+  }
+  auto identity = check_uri(verified.uri, current);
+  if (identity && !current.domains_.at(identity->trust_domain)
+                       .fingerprints.contains(verified.root_fingerprint)) {
     error_ = "the root of the peer's certificate is no longer trusted";
-  else
-    return check_uri(verified.uri, current);
-  return std::nullopt;
+    return std::nullopt;
+  }
+  return identity;
 }
 
 bool mesh_tls_session::is_resumed() const {

@@ -82,19 +82,35 @@ void proxy_connection::send_tls_output() {
 }
 
 void proxy_connection::receive(std::string_view ciphertext) {
+  if (!tls_) {
+    local_.write(ciphertext);
+    return count_received(ciphertext.size());
+  }
   auto& buffer = state_.loop->buffers.plaintext;
   const auto status = tls_->decrypt(ciphertext, buffer);
   send_tls_output();
   const auto plaintext = buffer.take();
   local_.write(plaintext);
-  if (!plaintext.empty()) {
-    received_bytes_ += plaintext.size();
-    metrics_->received_bytes.add(static_cast<double>(plaintext.size()));
-  }
+  if (!plaintext.empty())
+    count_received(plaintext.size());
   if (status == tls_status::done)
     from_remote_ = flow::ended;
   else if (status == tls_status::failed || remote_.pending_bytes() > pending_tls_bytes_max)
     from_remote_ = flow::truncated;
+}
+
+void proxy_connection::send(std::string_view plaintext) {
+  sent_bytes_ += plaintext.size();
+  metrics_->sent_bytes.add(static_cast<double>(plaintext.size()));
+  if (!tls_)
+    remote_.write(plaintext);
+  else if (!tls_->encrypt(plaintext))
+    from_remote_ = flow::truncated;
+}
+
+void proxy_connection::count_received(std::size_t bytes) {
+  received_bytes_ += bytes;
+  metrics_->received_bytes.add(static_cast<double>(bytes));
 }
 
 void proxy_connection::count_established(const peer_metrics& metrics) {
@@ -140,6 +156,8 @@ void proxy_connection::relay_to_local() {
       return;
     if (read == read_status::data)
       receive(buffer.take());
+    else if (read == read_status::end && !tls_)
+      from_remote_ = flow::ended;
     else
       from_remote_ = flow::truncated;  // a clean end is a close_notify
   }
@@ -156,14 +174,11 @@ void proxy_connection::relay_to_remote() {
     if (read == read_status::would_block)
       return;
     if (read == read_status::data) {
-      const auto plaintext = buffer.take();
-      sent_bytes_ += plaintext.size();
-      metrics_->sent_bytes.add(static_cast<double>(plaintext.size()));
-      if (!tls_->encrypt(plaintext))
-        from_remote_ = flow::truncated;
+      send(buffer.take());
     } else if (read == read_status::end) {
       from_local_ = flow::ended;
-      tls_->send_close_notify();
+      if (tls_)
+        tls_->send_close_notify();
     } else {
       from_local_ = flow::truncated;
     }
@@ -180,6 +195,8 @@ void proxy_connection::finish_if_over() {
   }
   if (from_remote_ == flow::ended)
     local_.shut_down();
+  if (from_local_ == flow::ended && !tls_)
+    remote_.shut_down();
   if (from_local_ == flow::truncated || from_remote_ == flow::truncated || local_.is_broken() ||
       remote_.is_broken())
     wind_down();
@@ -201,7 +218,7 @@ void proxy_connection::wind_down() {
     return timer_.start(wind_down_poll);
   if (!remote_failed)
     return abort("local_reset", local_.error());
-  if (!tls_->error().empty())
+  if (tls_ && !tls_->error().empty())
     return abort("remote_reset", tls_->error());
   abort("remote_reset", remote_.is_broken() ? remote_.error() : "closed without close_notify");
 }
@@ -238,6 +255,7 @@ void proxy_connection::write_access_log(std::string_view outcome, std::string_vi
                             .service = state_.service,
                             .way = way_,
                             .peer = peer_,
+                            .server_name = server_name_,
                             .client_address = client_address_,
                             .server_address = server_address_,
                             .received_bytes = received_bytes_,

@@ -1,4 +1,5 @@
 // One proxied connection: a plaintext socket to the application and a TLS socket to the peer.
+// A gateway's has no TLS session, and passes bytes on as they are.
 // Subclasses set it up; this class relays and ends it.
 #pragma once
 
@@ -24,6 +25,10 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   void abort(std::string_view outcome, std::string_view detail = {});
   // As abort(), and counted as a failure with that cause.
   void fail(std::string_view cause, std::string_view detail);
+  // While it is in proxy_state::handshaking. One that has sent nothing leaves no trace.
+  virtual void give_up_handshake(std::string_view cause, const std::string& why) {
+    fail(cause, why);
+  }
 
  protected:
   proxy_connection(proxy_state& state, direction way, const native_address& client);
@@ -40,7 +45,10 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   tls_status continue_handshake(std::string_view& early_input, std::string& error);
   // Decrypts for the application, and sends the TLS output that is due.
   void receive(std::string_view ciphertext);
+  // The other way; the TLS output is not sent yet.
+  void send(std::string_view plaintext);
   void send_tls_output();
+  void count_received(std::size_t bytes);
   void count_established(const peer_metrics& metrics);
   void start_relay(std::chrono::milliseconds idle_timeout);
 
@@ -51,7 +59,8 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   loop_timer timer_;
   std::string client_address_;
   std::string server_address_;
-  std::string peer_;  // the source or the upstream
+  std::string peer_;         // the source, the upstream or the route
+  std::string server_name_;  // that a gateway's client asked for
   std::uint64_t received_bytes_ = 0;
   bool has_tls_input_ = false;
 

@@ -26,14 +26,26 @@ metric_name within_budget(metric_name name) {
 }
 
 std::string path_of(direction way, std::string_view last) {
-  return std::string(way == direction::inbound ? "inbound." : "upstream.").append(last);
+  return std::string(name_of(way)).append(".").append(last);
 }
 
 metric_labels peer_label(direction way, const std::string& peer) {
-  return {{way == direction::inbound ? "source" : "upstream", peer}};
+  return {{std::string(peer_label_of(way)), peer}};
 }
 
 }  // namespace
+
+std::string_view name_of(direction way) {
+  if (way == direction::gateway)
+    return "gateway";
+  return way == direction::inbound ? "inbound" : "upstream";
+}
+
+std::string_view peer_label_of(direction way) {
+  if (way == direction::gateway)
+    return "route";
+  return way == direction::inbound ? "source" : "upstream";
+}
 
 proxy_metrics::proxy_metrics(const std::string& proxy, const std::string& service)
     : labels_{{"proxy", proxy}, {"service", service}} {}
@@ -71,9 +83,9 @@ void proxy_metrics::count_failure(direction way, const std::string& peer,
       .add();
 }
 
-void proxy_metrics::count_failed_attempt(const std::string& upstream) const {
+void proxy_metrics::count_failed_attempt(direction way, const std::string& peer) const {
   process_metrics()
-      .counter(name("upstream.failed_attempts", peer_label(direction::upstream, upstream)),
+      .counter(name(path_of(way, "failed_attempts"), peer_label(way, peer)),
                "Attempts to reach an endpoint that failed, whether or not a retry succeeded.")
       .add();
 }

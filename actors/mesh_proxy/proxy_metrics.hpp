@@ -9,9 +9,13 @@
 
 namespace troupe::actors::mesh_proxy {
 
-enum class direction : std::uint8_t { inbound, upstream };
+enum class direction : std::uint8_t { inbound, upstream, gateway };
 
-// Of one source or upstream.
+std::string_view name_of(direction way);
+// What its connections are grouped by: "source", "upstream" or "route".
+std::string_view peer_label_of(direction way);
+
+// Of one source, upstream or route.
 struct peer_metrics {
   counter_metric& connections;
   gauge_metric& active;
@@ -27,7 +31,7 @@ class proxy_metrics {
   void count_denial(const std::string& source) const;
   // `peer` is empty if it is not known yet.
   void count_failure(direction way, const std::string& peer, std::string_view cause) const;
-  void count_failed_attempt(const std::string& upstream) const;
+  void count_failed_attempt(direction way, const std::string& peer) const;
   void count_handshake(direction way, bool is_resumed);
   void count_dropped_log_line() const;
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "actors/mesh_proxy/access_log.hpp"
@@ -16,6 +17,7 @@
 #include "actors/mesh_proxy/mesh_tls.hpp"
 #include "actors/mesh_proxy/proxy_metrics.hpp"
 #include "actors/mesh_proxy/settings_core.hpp"
+#include "actors/mesh_proxy/sni_routes_core.hpp"
 #include "actors/telemetry/log_limit.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -36,13 +38,33 @@ struct upstream_state {
   log_limit failure_lines;
 };
 
+struct gateway_state {
+  explicit gateway_state(std::uint64_t seed) : endpoints(seed) {}
+
+  sni_routes routes;
+  balancer endpoints;             // of all routes
+  std::set<std::size_t> dialing;  // hashes of the ClientHellos that have no response yet
+  log_limit attempt_lines;
+  log_limit failure_lines;
+};
+
 struct proxy_state {
-  explicit proxy_state(std::shared_ptr<event_loop> shared) : loop(std::move(shared)) {}
+  proxy_state(std::shared_ptr<event_loop> shared, std::uint64_t seed)
+      : loop(std::move(shared)), gateway(seed) {}
 
   // "proxy NAME:", which begins its log lines.
   std::string label() const { return "proxy " + name + ":"; }
   void log(log_level level, const std::string& text) const {
     loop->log(level, label() + ' ' + text);
+  }
+  // Of a source or a route.
+  const peer_metrics& metrics_of(direction way, const std::string& peer) {
+    constexpr std::size_t cached_at_most = 1'024;
+    if (const auto found = cached_metrics.find(peer); found != cached_metrics.end())
+      return found->second;
+    if (cached_metrics.size() >= cached_at_most)
+      cached_metrics.clear();
+    return cached_metrics.emplace(peer, metrics->of_peer(way, peer)).first->second;
   }
 
   std::shared_ptr<event_loop> loop;
@@ -55,11 +77,13 @@ struct proxy_state {
   std::shared_ptr<mesh_tls_context> client_tls;
   google::protobuf::RepeatedPtrField<messages::Intention> intentions;
   bool default_allow = false;
+  std::map<std::string, std::string> exported_to;  // peers' trust domains, by name
   bool accepts_inbound = false;
+  gateway_state gateway;
 
   std::optional<proxy_metrics> metrics;
-  std::map<std::string, peer_metrics> source_metrics;  // a cache
-  std::unique_ptr<access_log> access;                  // null if hosted
+  std::map<std::string, peer_metrics> cached_metrics;
+  std::unique_ptr<access_log> access;  // null if hosted
   std::shared_ptr<audit_reporter> audit;
   log_limit handshake_lines;
   log_limit denial_lines;
@@ -67,9 +91,9 @@ struct proxy_state {
   log_limit local_lines;
 
   // Each connection is in one of them, oldest first.
-  connection_list handshaking;  // inbound, not yet authenticated
+  connection_list handshaking;  // inbound and not yet authenticated, or a gateway's without a route
   connection_list inbound;
-  connection_list outbound;
+  connection_list outbound;  // to upstreams, or through a gateway
   std::function<void()> on_connection_end;
 };
 

@@ -1,14 +1,12 @@
 #include "actors/mesh_proxy/settings_core.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <cmath>
 
 #include <fmt/format.h>
 
-#include "messages/go_compat/go_flags.hpp"
+#include "actors/mesh_proxy/config_reader.hpp"
+#include "actors/mesh_proxy/gateway_binds_core.hpp"
 #include "messages/go_compat/go_quote.hpp"
-#include "messages/text/ascii.hpp"
 #include "messages/text/nearest_word.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -16,103 +14,7 @@ namespace troupe::actors::mesh_proxy {
 namespace {
 
 using google::protobuf::Struct;
-using google::protobuf::Value;
 using messages::go_quote;
-
-constexpr std::int64_t config_number_max = 2'147'483'647;
-constexpr std::int64_t port_max = 65'535;
-
-std::optional<std::int64_t> parse_whole(std::string_view text, std::int64_t max, int base = 10) {
-  std::int64_t number = 0;
-  const auto* end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, number, base);
-  if (read.ec != std::errc{} || read.ptr != end || number < 0 || number > max)
-    return std::nullopt;
-  return number;
-}
-
-// Consul reads max_connections and MaxConnections alike.
-std::string folded_key(std::string_view key) {
-  auto folded = messages::folded(key);
-  std::erase(folded, '_');
-  return folded;
-}
-
-// Reads an opaque Config. A value of the wrong type reads as absent and adds a line to `errors`.
-class config_reader {
- public:
-  config_reader(const Struct& config, std::string prefix, std::vector<std::string>& errors)
-      : config_(config), prefix_(std::move(prefix)), errors_(errors) {}
-
-  const Value* find(const std::string& key) const {
-    auto found = config_.fields().find(key);
-    if (found == config_.fields().end())
-      found = std::find_if(config_.fields().begin(), config_.fields().end(),
-                           [wanted = folded_key(key)](const auto& field) {
-                             return folded_key(field.first) == wanted;
-                           });
-    const bool is_set = found != config_.fields().end() && !found->second.has_null_value();
-    return is_set ? &found->second : nullptr;
-  }
-
-  std::optional<std::int64_t> number(const std::string& key, std::int64_t max = config_number_max) {
-    const auto* value = find(key);
-    if (value == nullptr)
-      return std::nullopt;
-    const double given = value->number_value();
-    if (value->has_number_value() && given >= 0 && given <= static_cast<double>(max) &&
-        given == std::floor(given))
-      return static_cast<std::int64_t>(given);
-    if (const auto parsed = parse_whole(value->string_value(), max))
-      return parsed;
-    reject(key, fmt::format("a whole number from 0 to {}", max));
-    return std::nullopt;
-  }
-
-  // Zero selects the default, as in Consul.
-  void timeout(const std::string& key, std::chrono::milliseconds& into) {
-    if (const auto given = number(key).value_or(0); given > 0)
-      into = std::chrono::milliseconds(given);
-  }
-
-  std::string text(const std::string& key) {
-    const auto* value = find(key);
-    if (value != nullptr && !value->has_string_value())
-      reject(key, "a string");
-    return value == nullptr ? "" : value->string_value();
-  }
-
-  bool flag(const std::string& key) {
-    const auto* value = find(key);
-    if (value == nullptr || value->has_bool_value())
-      return value != nullptr && value->bool_value();
-    const auto parsed = messages::parse_go_bool(value->string_value());
-    if (!parsed)
-      reject(key, "true or false");
-    return parsed.value_or(false);
-  }
-
-  // An HCL block arrives as a list of one object.
-  const Struct& object(const std::string& key) {
-    const auto* value = find(key);
-    if (value == nullptr)
-      return Struct::default_instance();
-    if (value->list_value().values_size() == 1)
-      value = &value->list_value().values(0);
-    if (!value->has_struct_value())
-      reject(key, "an object");
-    return value->struct_value();
-  }
-
-  void reject(const std::string& key, std::string_view wanted) {
-    errors_.push_back(fmt::format("{}{} must be {}", prefix_, key, wanted));
-  }
-
- private:
-  const Struct& config_;
-  std::string prefix_;
-  std::vector<std::string>& errors_;
-};
 
 std::string joined_causes(const std::vector<std::string>& causes) {
   return fmt::format("{}", fmt::join(causes, "; "));
@@ -166,7 +68,7 @@ void warn_of_envoy_keys(const Struct& config, const std::string& prefix,
                         std::vector<std::string>& warnings) {
   for (const auto& [key, value] : config.fields()) {
     if (key.starts_with("envoy_") && key != "envoy_prometheus_bind_addr" &&
-        key != "envoy_public_listener_json")
+        key != "envoy_public_listener_json" && !is_gateway_bind_key(key))
       warnings.push_back(fmt::format("{}Config key {} needs Envoy", prefix, go_quote(key)));
   }
 }
@@ -202,6 +104,24 @@ socket_address local_service_of(const messages::ServiceProxy& proxy, bool is_hos
           .port = static_cast<std::uint16_t>(proxy.local_service_port())};
 }
 
+std::vector<socket_address> public_binds(const messages::NodeService& service,
+                                         std::vector<std::string>& refusals,
+                                         std::vector<std::string>& warnings) {
+  config_reader strict(service.proxy().config(), "Config.", refusals);
+  const auto host = strict.text("bind_address");
+  auto port = strict.number("bind_port", port_max).value_or(0);
+  if (port == 0)
+    port = service.port();
+  if (port < 0 || port > port_max)
+    refusals.emplace_back("Port must be from 1 to 65535");
+  if (port != 0)
+    return {socket_address{.host = host.empty() ? service.address() : host,
+                           .port = static_cast<std::uint16_t>(port)}};
+  if (!service.socket_path().empty())
+    warnings.emplace_back("the public listener needs a port; SocketPath is not supported");
+  return {};
+}
+
 inbound_settings read_inbound(const messages::NodeService& service, bool is_hosted,
                               std::vector<std::string>& warnings) {
   const auto& proxy = service.proxy();
@@ -210,22 +130,16 @@ inbound_settings read_inbound(const messages::NodeService& service, bool is_host
   config_reader strict(proxy.config(), "Config.", refusals);
   inbound_settings made;
   lenient.timeout("handshake_timeout_ms", made.handshake_timeout);
-  lenient.timeout("local_connect_timeout_ms", made.connect_timeout);
   lenient.timeout("idle_timeout_ms", made.idle_timeout);
   made.connections_max = strict.number("max_inbound_connections").value_or(0);
-
-  const auto host = strict.text("bind_address");
-  auto port = strict.number("bind_port", port_max).value_or(0);
-  if (port == 0)
-    port = service.port();
-  if (port < 0 || port > port_max)
-    refusals.emplace_back("Port must be from 1 to 65535");
-  if (port != 0)
-    made.bind = {.host = host.empty() ? service.address() : host,
-                 .port = static_cast<std::uint16_t>(port)};
-  else if (!service.socket_path().empty())
-    warnings.emplace_back("the public listener needs a port; SocketPath is not supported");
-  made.local_service = local_service_of(proxy, is_hosted, refusals);
+  if (service.kind() == "mesh-gateway") {
+    lenient.timeout("connect_timeout_ms", made.connect_timeout);
+    made.binds = gateway_binds(service, refusals);
+  } else {
+    lenient.timeout("local_connect_timeout_ms", made.connect_timeout);
+    made.binds = public_binds(service, refusals, warnings);
+    made.local_service = local_service_of(proxy, is_hosted, refusals);
+  }
 
   for (const auto& extension : proxy.envoy_extensions()) {
     if (extension.required())
@@ -329,6 +243,14 @@ void read_access_log(const messages::AccessLogs& logs, bool is_hosted, proxy_set
     into.warnings.emplace_back("custom access log formats need Envoy; the default format is used");
 }
 
+void warn_of_gateway(const messages::ProxyConfig& config, std::vector<std::string>& warnings) {
+  warnings.insert(warnings.end(), config.warnings().begin(), config.warnings().end());
+  for (const auto& [id, target] : config.mesh_gateway().targets()) {
+    if (const auto problem = problem_of(target); !problem.empty())
+      warnings.push_back(fmt::format("target {}: {}", go_quote(id), problem));
+  }
+}
+
 void warn_of_proxy(const messages::ServiceProxy& proxy, std::vector<std::string>& warnings) {
   warn_of_envoy_keys(proxy.config(), "", warnings);
   warn_of_misspelled_keys(proxy.config(), "", warnings);
@@ -346,12 +268,15 @@ proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted
   const auto& proxy = config.service().proxy();
   proxy_settings made;
   made.inbound = read_inbound(config.service(), is_hosted, made.warnings);
-  for (int index = 0; index < config.upstreams_size(); ++index)
+  made.is_gateway = config.service().kind() == "mesh-gateway";
+  for (int index = 0; !made.is_gateway && index < config.upstreams_size(); ++index)
     read_upstream(config, index, is_hosted, made);
+  if (made.is_gateway)
+    warn_of_gateway(config, made.warnings);
   config_reader lenient(proxy.config(), "Config.", made.warnings);
   if (!is_hosted && lenient.flag("hosted"))
     made.warnings.emplace_back("the agent already hosts this sidecar, so its ports are taken");
-  made.audits = lenient.flag("audit_connections");
+  made.audits = lenient.flag("audit_connections") && !made.is_gateway;
   if (const auto address = lenient.text("envoy_prometheus_bind_addr"); !address.empty()) {
     made.metrics_bind = parse_socket_address(address);
     if (!made.metrics_bind)

@@ -14,8 +14,9 @@
 namespace troupe::actors::mesh_proxy {
 
 // In both, a refusal says why the listener must stay closed. Zero limits and timeouts mean none.
+// A mesh gateway's listeners have inbound settings too.
 struct inbound_settings {
-  std::optional<socket_address> bind;  // unset: no public listener
+  std::vector<socket_address> binds;  // a sidecar has at most one
   socket_address local_service;
   std::chrono::milliseconds handshake_timeout{10'000};
   std::chrono::milliseconds connect_timeout{5'000};
@@ -36,6 +37,7 @@ struct upstream_settings {
 };
 
 struct proxy_settings {
+  bool is_gateway = false;
   inbound_settings inbound;
   std::vector<upstream_settings> upstreams;
   bool audits = false;

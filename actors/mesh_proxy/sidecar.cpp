@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "actors/mesh_proxy/gateway_connection.hpp"
 #include "actors/mesh_proxy/inbound_connection.hpp"
 #include "actors/mesh_proxy/socket_listener.hpp"
 #include "actors/mesh_proxy/upstream_connection.hpp"
@@ -67,9 +68,10 @@ class sidecar::impl {
     std::unique_ptr<socket_listener> listener;
   };
 
-  void apply_identity(const std::string& service);
+  void apply_identity(const messages::NodeService& proxy);
   void apply_tls(const messages::ProxyConfig& config, tls_role role);
   void apply_listeners(const messages::ProxyConfig& config);
+  void open_public_listeners();
   void apply_upstream(const upstream_settings& settings, const messages::ProxyUpstream& upstream);
   void apply_reporting();
   void log_new_findings();
@@ -84,7 +86,7 @@ class sidecar::impl {
   proxy_state state_;
   tls_side server_side_;
   tls_side client_side_;
-  std::unique_ptr<socket_listener> public_listener_;
+  std::vector<std::unique_ptr<socket_listener>> public_listeners_;
   std::map<std::string, upstream_listener> upstreams_;  // by bind address
   std::vector<std::string> refusals_;
   std::set<std::string> logged_findings_;
@@ -98,7 +100,7 @@ class sidecar::impl {
 
 sidecar::impl::impl(boost::asio::io_context& context, sidecar_options options)
     : options_(std::move(options)),
-      state_(event_loop::of(context)),
+      state_(event_loop::of(context), random_seed()),
       connections_max_(connections_by_descriptors(options_.is_hosted)),
       drain_timer_(*state_.loop, [this] { abort_all("shutdown"); }),
       suspension_timer_(*state_.loop, [this] { abort_all("refused"); }) {
@@ -120,10 +122,14 @@ void sidecar::impl::apply(const messages::ProxyConfig& config) {
   suspension_timer_.cancel();
   if (!is_draining_) {
     closed_because_.clear();
-    apply_identity(config.service().proxy().destination_service_name());
+    apply_identity(config.service());
     state_.settings = read_settings(config, options_.is_hosted);
-    apply_tls(config, tls_role::server);
-    apply_tls(config, tls_role::client);
+    if (!state_.settings.is_gateway) {
+      apply_tls(config, tls_role::server);
+      apply_tls(config, tls_role::client);
+    }
+    state_.gateway.routes.update(config.mesh_gateway());
+    state_.gateway.endpoints.update(config.mesh_gateway().targets());
     apply_reporting();
     apply_listeners(config);
     log_new_findings();
@@ -131,12 +137,17 @@ void sidecar::impl::apply(const messages::ProxyConfig& config) {
   }
   state_.intentions = config.intentions();
   state_.default_allow = config.default_allow();
+  state_.exported_to.clear();
+  for (const auto& bundle : config.peers())
+    state_.exported_to.emplace(bundle.peer(), bundle.trust_domain());
   for (const auto& each : connection_list(state_.inbound))
     static_cast<inbound_connection&>(*each).authorize();
 }
 
-void sidecar::impl::apply_identity(const std::string& service) {
-  if (state_.metrics && service == state_.service)
+void sidecar::impl::apply_identity(const messages::NodeService& proxy) {
+  const bool is_gateway = proxy.kind() == "mesh-gateway";
+  const auto& service = is_gateway ? proxy.service() : proxy.proxy().destination_service_name();
+  if (state_.metrics && service == state_.service && is_gateway == state_.settings.is_gateway)
     return;
   if (state_.metrics) {
     // They were authorized for, or as, the other service.
@@ -146,7 +157,9 @@ void sidecar::impl::apply_identity(const std::string& service) {
   }
   state_.service = service;
   state_.metrics.emplace(state_.name, service);
-  state_.source_metrics.clear();
+  state_.cached_metrics.clear();
+  server_side_ = client_side_ = {};
+  state_.server_tls = state_.client_tls = nullptr;
   state_.audit.reset();
 }
 
@@ -190,11 +203,12 @@ void sidecar::impl::apply_listeners(const messages::ProxyConfig& config) {
   refusals_.clear();
   const auto& inbound = state_.settings.inbound;
   const auto& refusal = inbound.refusal.empty() ? server_side_.refusal : inbound.refusal;
-  if (inbound.bind && !refusal.empty())
+  if ((!inbound.binds.empty() || state_.settings.is_gateway) && !refusal.empty())
     refusals_.push_back("the public listener stays closed: " + refusal);
-  state_.accepts_inbound = inbound.bind && refusal.empty();
-  if (public_listener_ && (!state_.accepts_inbound || public_listener_->address() != *inbound.bind))
-    public_listener_.reset();
+  state_.accepts_inbound = !inbound.binds.empty() && refusal.empty();
+  std::erase_if(public_listeners_, [&](const auto& each) {
+    return !state_.accepts_inbound || std::ranges::count(inbound.binds, each->address()) == 0;
+  });
 
   std::map<std::string, const upstream_settings*> wanted;
   for (const auto& each : state_.settings.upstreams) {
@@ -210,14 +224,22 @@ void sidecar::impl::apply_listeners(const messages::ProxyConfig& config) {
            found->second->name != each.second.state->settings.name;
   });
 
-  if (state_.accepts_inbound && !public_listener_)
-    public_listener_ = std::make_unique<socket_listener>(
-        *state_.loop, *inbound.bind, state_.label() + " the public listener",
-        [this](int descriptor, const native_address& client) {
-          accept_inbound(descriptor, client);
-        });
+  if (state_.accepts_inbound)
+    open_public_listeners();
   for (const auto& [address, settings] : wanted)
     apply_upstream(*settings, config.upstreams(settings->index));
+}
+
+void sidecar::impl::open_public_listeners() {
+  for (const auto& bind : state_.settings.inbound.binds) {
+    const auto has_it = [&bind](const auto& each) { return each->address() == bind; };
+    if (std::ranges::none_of(public_listeners_, has_it))
+      public_listeners_.push_back(std::make_unique<socket_listener>(
+          *state_.loop, bind, state_.label() + " the public listener",
+          [this](int descriptor, const native_address& client) {
+            accept_inbound(descriptor, client);
+          }));
+  }
 }
 
 void sidecar::impl::apply_upstream(const upstream_settings& settings,
@@ -257,13 +279,12 @@ void sidecar::impl::log_new_findings() {
 bool sidecar::impl::has_room(direction way) {
   const auto is_full = [this] { return state_.loop->connections >= connections_max_; };
   const bool has_too_many =
-      way == direction::inbound && state_.handshaking.size() >= pending_handshakes_max;
+      way != direction::upstream && state_.handshaking.size() >= pending_handshakes_max;
   if (has_too_many)
     messages::limit_reached<"pending_handshakes_max">();
   if ((has_too_many || is_full()) && !state_.handshaking.empty()) {
     const auto oldest = state_.handshaking.front();
-    static_cast<inbound_connection&>(*oldest).give_up_handshake("handshake_evicted",
-                                                                "too many pending handshakes");
+    oldest->give_up_handshake("handshake_evicted", "too many pending handshakes");
   }
   if (!is_full())
     return true;
@@ -275,14 +296,19 @@ bool sidecar::impl::has_room(direction way) {
 }
 
 void sidecar::impl::accept_inbound(int descriptor, const native_address& client) {
-  if (has_room(direction::inbound))
-    return std::make_shared<inbound_connection>(state_, client)->start(descriptor);
-  state_.metrics->count_failure(direction::inbound, {}, "descriptors");
-  reset_descriptor(descriptor);
+  const auto way = state_.settings.is_gateway ? direction::gateway : direction::inbound;
+  if (!has_room(way)) {
+    state_.metrics->count_failure(way, {}, "descriptors");
+    reset_descriptor(descriptor);
+  } else if (way == direction::gateway) {
+    std::make_shared<gateway_connection>(state_, client)->start(descriptor);
+  } else {
+    std::make_shared<inbound_connection>(state_, client)->start(descriptor);
+  }
 }
 
 void sidecar::impl::close_listeners() {
-  public_listener_.reset();
+  public_listeners_.clear();
   upstreams_.clear();
 }
 
@@ -312,8 +338,8 @@ void sidecar::impl::set_config_current(bool is_current) {
 }
 
 void sidecar::impl::drain(std::chrono::milliseconds timeout, std::function<void()> done) {
-  if (public_listener_)
-    public_listener_->accept_backlog();
+  for (const auto& each : public_listeners_)
+    each->accept_backlog();
   for (const auto& [address, each] : upstreams_)
     each.listener->accept_backlog();
   close_listeners();
@@ -340,8 +366,10 @@ std::string sidecar::impl::problem() const {
     return closed_because_;
   if (!refusals_.empty())
     return refusals_.front();
-  if (public_listener_ && !public_listener_->problem().empty())
-    return "the public listener: " + public_listener_->problem();
+  for (const auto& each : public_listeners_) {
+    if (!each->problem().empty())
+      return "the public listener: " + each->problem();
+  }
   for (const auto& [address, each] : upstreams_) {
     if (!each.listener->problem().empty())
       return upstream_label(each.state->settings.name) + ": " + each.listener->problem();

@@ -1,5 +1,5 @@
-// The built-in L4 proxy of one service instance. `troupe connect proxy` runs one; an agent may host
-// many on one thread.
+// The built-in L4 proxy of one service instance, or a mesh gateway. `troupe connect proxy` runs
+// one; an agent may host many on one thread.
 #pragma once
 
 #include <chrono>
@@ -42,7 +42,7 @@ class sidecar {
   sidecar& operator=(const sidecar&) = delete;
 
   // Nothing listens before the first call. Open connections stay, unless an intention now denies
-  // them.
+  // them or the service is no longer exported to their peer.
   void apply(const messages::ProxyConfig& config);
 
   // Closes the listeners until the next apply(), so that health checks fail. Open connections are

@@ -59,7 +59,8 @@ void upstream_connection::set_up() {
     return give_up("refused", "the TLS configuration is unusable");
   std::string_view early_input;
   if (!tls_ && remote_.is_connected()) {
-    const tls_peer expected{server_address_, endpoint_->sni, endpoint_->spiffe_id};
+    const tls_peer expected{server_address_, endpoint_->sni, endpoint_->spiffe_ids,
+                            endpoint_->peer_trust_domain};
     tls_.emplace(state_.client_tls, state_.loop->buffers.ciphertext, &expected);
     const bool has_failed = tls_->handshake(early_input) == tls_status::failed;
     send_tls_output();
@@ -98,7 +99,7 @@ void upstream_connection::note_failed_attempt(std::string why) {
   if (upstream_->attempt_lines.may_tell())
     state_.log(log_level::warn, fmt::format("upstream {}: cannot connect to {}",
                                             messages::go_quote(peer_), last_error_));
-  state_.metrics->count_failed_attempt(peer_);
+  state_.metrics->count_failed_attempt(direction::upstream, peer_);
   upstream_->endpoints.eject(*endpoint_, steady_now());
   if (tls_)
     tls_->forget_session();

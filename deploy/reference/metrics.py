@@ -61,8 +61,9 @@ def names_of(file: str, argument: str, source: str) -> list[str]:
     """The metrics that a name argument stands for; none if it cannot be read."""
     first = [*literals(argument), ""][0]
     if file == "proxy_metrics.cpp":
-        directions = ["inbound.", "upstream."] if re.match(r"named\(|name\(path_of\(", argument) else [""]
-        return [f"mesh.proxy.{direction}{first}" for direction in directions]
+        directions = ["inbound.", "upstream.", "gateway."] if re.match(r"named\(|name\(path_of\(", argument) else [""]
+        never = ("inbound.failed_attempts", "gateway.handshakes")
+        return [f"mesh.proxy.{direction}{first}" for direction in directions if direction + first not in never]
     if file == "replicator_actor.cpp":
         return [f"leader.replication.KIND{first}"]
     if file == "raft_metrics.cpp" and not first:

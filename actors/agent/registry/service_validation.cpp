@@ -151,8 +151,8 @@ result<void> validate_hosting(const NodeService& service, const service_plan_con
     return refused("Proxy.Config.hosted must be true or false");
   if (!messages::is_hosted(service))
     return {};
-  if (service.kind() != "connect-proxy")
-    return refused("Hosted is only valid for a SidecarService or a connect-proxy");
+  if (service.kind() != "connect-proxy" && service.kind() != "mesh-gateway")
+    return refused("Hosted is only valid for a SidecarService, a connect-proxy or a mesh-gateway");
   if (!context.hosted_sidecars)
     return refused("This agent does not host proxies: connect.hosted_sidecars is false");
   if (uses_unix_socket(service))

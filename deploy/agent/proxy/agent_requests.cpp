@@ -106,6 +106,31 @@ messages::result<std::string> agent_requests::find_sidecar(const std::string& se
                                 service_id, fmt::join(ids, ", "))};
 }
 
+messages::result<std::string> agent_requests::find_gateway(const std::string& name) {
+  const auto body = send("GET", "/v1/agent/services");
+  google::protobuf::Struct services;
+  const auto read = body ? messages::from_json(*body, services) : body.error();
+  if (!read)
+    return messages::failure{read.error().code,
+                             "Failed looking up the mesh gateway: " + read.error().detail};
+  std::vector<std::string> ids;
+  for (const auto& [id, service] : services.fields()) {
+    if (member_of(service, "Kind").string_value() == "mesh-gateway" &&
+        (name.empty() || member_of(service, "Service").string_value() == name))
+      ids.push_back(id);
+  }
+  if (ids.size() == 1)
+    return ids.front();
+  std::ranges::sort(ids);
+  const auto what = fmt::format("mesh-gateway{} is registered with this agent",
+                                name.empty() ? "" : " named " + name);
+  return messages::failure{
+      messages::errc::forbidden,
+      ids.empty() ? "No " + what + ", or the token lacks service:read on it. -register adds one"
+                  : fmt::format("More than one {}.\n    Use -proxy-id with one of these IDs: {}",
+                                what, fmt::join(ids, ", "))};
+}
+
 messages::result<std::string> agent_requests::report(
     const messages::ConnectionsObserved& observed) {
   std::vector<std::string> rows;

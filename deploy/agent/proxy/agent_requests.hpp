@@ -30,6 +30,8 @@ class agent_requests {
 
   // The ID of the one proxy that is registered for this service instance.
   messages::result<std::string> find_sidecar(const std::string& service_id);
+  // The ID of the agent's one mesh gateway with this name; empty: with any.
+  messages::result<std::string> find_gateway(const std::string& name);
   messages::result<std::string> report(const messages::ConnectionsObserved& observed);
   // With a TTL check, which pass_check() keeps passing.
   messages::result<std::string> register_proxy(const messages::NodeService& proxy);

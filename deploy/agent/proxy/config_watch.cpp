@@ -15,7 +15,8 @@ constexpr std::chrono::seconds poll_timeout{330};  // the wait of 5m, and the ag
 messages::result<messages::ProxyConfig> poll_config(agent_requests& agent, proxy_subject& subject,
                                                     const std::string& version) {
   if (subject.proxy_id.empty() && !subject.described) {
-    auto found = agent.find_sidecar(subject.sidecar_for);
+    auto found = subject.gateway_name ? agent.find_gateway(*subject.gateway_name)
+                                      : agent.find_sidecar(subject.sidecar_for);
     if (!found)
       return found.error();
     subject.proxy_id = *std::move(found);
@@ -33,6 +34,10 @@ messages::result<messages::ProxyConfig> poll_config(agent_requests& agent, proxy
   // The parser's message could quote the private key.
   if (!messages::from_json(*body, config, {.ignore_unknown = true}) || config.version().empty())
     return messages::failure{messages::errc::io, "the response is not a proxy configuration"};
+  if (const auto& kind = config.service().kind(); subject.gateway_name && kind != "mesh-gateway")
+    return messages::failure{
+        messages::errc::forbidden,
+        fmt::format("{} is registered as {}, not as mesh-gateway", subject.proxy_id, kind)};
   return config;
 }
 
@@ -42,9 +47,13 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
   std::string version;  // empty after a failure, so that the recovery shows at once
   std::string logged_failure;
   bool has_started = false;
+  bool is_registered = false;
   auto pause = poll_retry_min;
   while (true) {
-    auto config = poll_config(agent, subject, version);
+    const auto ready = is_registered ? messages::result<void>() : events.register_gateway();
+    auto config = ready ? poll_config(agent, subject, version) : ready.error();
+    is_registered =
+        ready && (config || config.error().detail.find("code: 404") == std::string::npos);
     if (agent.is_stopped())
       return;
     if (config) {

@@ -18,6 +18,8 @@ struct config_events {
   std::function<void()> on_outage;                     // the last configuration still holds
   std::function<void(const std::string&)> on_refusal;  // it no longer does
   std::function<void(const std::string&)> on_failure;  // before the first one; the watch ends
+  // Before the first request, and after the agent has lost the registration.
+  std::function<messages::result<void>()> register_gateway;
 };
 
 // Until the requests are stopped.

@@ -24,6 +24,7 @@ std::string proxy_banner(const proxy_subject& subject) {
       text += fmt::format("{:>22}: {}\n", name, value);
   };
   add("Configuration mode", subject.described ? "Flags" : "Agent API");
+  add("Gateway", subject.gateway_name ? "mesh" : "");
   add("Sidecar for ID", subject.sidecar_for);
   add("Proxy ID", subject.proxy_id);
   if (const auto& service = subject.described) {
@@ -41,6 +42,19 @@ std::string proxy_banner(const proxy_subject& subject) {
   return text + "\n==> Log data will now stream in as it occurs:\n\n";
 }
 
+gateway::cli::host_network network_of_this_host() {
+  const auto expand = [](std::string_view text) {
+    return address_template::expand(text, address_template::read_local_network());
+  };
+  const auto addresses = [] {
+    std::vector<std::string> all;
+    for (const auto& each : address_template::read_local_network().addresses)
+      all.push_back(messages::address_text(each.ip));
+    return all;
+  };
+  return {expand, addresses};
+}
+
 // What can fail before the proxy runs. An agent that is not up yet is no failure.
 messages::result<proxy_plan> prepare_proxy(const proxy_flags& given,
                                            const gateway::cli::api_client& client) {
@@ -50,7 +64,7 @@ messages::result<proxy_plan> prepare_proxy(const proxy_flags& given,
         errc::bad_request,
         fmt::format("-log-level must be trace, debug, info, warn or error, not {}",
                     messages::go_quote(given.log_level))};
-  auto plan = plan_proxy(given);
+  auto plan = plan_proxy(given, network_of_this_host());
   if (!plan)
     return plan;
   if (!given.access_log.empty()) {
@@ -109,31 +123,21 @@ int run_connect_proxy(const gateway::cli::command& self, const std::vector<std::
   return 0;
 }
 
-gateway::cli::host_network network_of_this_host() {
-  const auto expand = [](std::string_view text) {
-    return address_template::expand(text, address_template::read_local_network());
-  };
-  const auto addresses = [] {
-    std::vector<std::string> all;
-    for (const auto& each : address_template::read_local_network().addresses)
-      all.push_back(messages::address_text(each.ip));
-    return all;
-  };
-  return {expand, addresses};
-}
-
 }  // namespace
 
 std::vector<gateway::cli::command> proxy_commands() {
   auto all = gateway::cli::envoy_commands(network_of_this_host());
-  all.push_back({"connect proxy", "Run the built-in mTLS proxy", "[options]",
-                 "Runs a service's L4 proxy until it gets SIGTERM or SIGINT. It accepts the mTLS "
-                 "connections that intentions allow, and forwards the service's connections to its "
-                 "upstreams. The ACL token needs service:write on the service.",
-                 "$0 connect proxy -sidecar-for=web\n"
-                 "$0 connect proxy -service=web -upstream=db:8181\n"
-                 "$0 connect proxy -service=db -listen=:8443 -service-addr=:5432 -register",
-                 run_connect_proxy});
+  all.push_back(
+      {"connect proxy", "Run the built-in mTLS proxy or mesh gateway", "[options]",
+       "Runs a service's L4 proxy until it gets SIGTERM or SIGINT. It accepts the mTLS "
+       "connections that intentions allow, and forwards the service's connections to its "
+       "upstreams. With -gateway=mesh it routes other proxies' connections by their TLS server "
+       "name instead. The ACL token needs service:write on the service or gateway.",
+       "$0 connect proxy -sidecar-for=web\n"
+       "$0 connect proxy -service=web -upstream=db:8181\n"
+       "$0 connect proxy -service=db -listen=:8443 -service-addr=:5432 -register\n"
+       "$0 connect proxy -gateway=mesh -register -address=10.0.0.1 -wan-address=192.0.2.1",
+       run_connect_proxy});
   return all;
 }
 

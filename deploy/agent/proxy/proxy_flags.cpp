@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "actors/mesh_proxy/settings_core.hpp"
+#include "gateway/cli/commands/envoy_gateway.hpp"
 #include "gateway/cli/environment.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
@@ -99,6 +100,64 @@ messages::result<proxy_subject> subject_of(const proxy_flags& given) {
   return made;
 }
 
+messages::result<void> plan_sidecar(const proxy_flags& given, proxy_plan& into) {
+  if (!given.address.empty() || !given.wan_address.empty() || !given.bind_addresses.empty() ||
+      given.deregister_after)
+    return bad_proxy_flags(
+        "-address, -wan-address, -bind-address and -deregister-after-critical need -gateway=mesh");
+  auto subject = subject_of(given);
+  if (!subject)
+    return subject.error();
+  into.subject = *std::move(subject);
+  const bool is_described = into.subject.described.has_value();
+  into.registers = given.registers;
+  if (given.registers && (!is_described || given.listen.empty()))
+    return bad_proxy_flags("-register may only be specified with -service and -listen");
+  if (!is_described && (!given.service.empty() || !given.upstreams.empty() ||
+                        !given.listen.empty() || !given.service_address.empty()))
+    into.warnings.emplace_back(
+        "-service, -upstream, -listen and -service-addr have no effect on a registered proxy");
+  return {};
+}
+
+messages::result<void> plan_gateway(const proxy_flags& given,
+                                    const gateway::cli::host_network& host, proxy_plan& into) {
+  if (given.gateway != "mesh")
+    return bad_proxy_flags("-gateway must be mesh; the other gateways need `connect envoy`");
+  if (!given.sidecar_for.empty() || !given.upstreams.empty() || !given.listen.empty() ||
+      !given.service_address.empty() || !given.register_id.empty())
+    return bad_proxy_flags(
+        "-sidecar-for, -upstream, -listen, -service-addr and -register-id cannot be used with "
+        "-gateway");
+  auto& id = into.subject.proxy_id;
+  id = given.proxy_id.empty() ? gateway::cli::from_environment("CONNECT_PROXY_ID") : given.proxy_id;
+  into.subject.gateway_name = given.service;
+  if (!given.registers) {
+    // Else it would listen elsewhere than the operator has said.
+    if (!given.address.empty() || !given.wan_address.empty() || !given.bind_addresses.empty() ||
+        given.deregister_after)
+      return bad_proxy_flags(
+          "-address, -wan-address, -bind-address and -deregister-after-critical need -register");
+    return {};
+  }
+  gateway::cli::envoy_flags same;
+  same.gateway = given.gateway;
+  same.service = given.service;
+  same.address = given.address;
+  same.wan_address = given.wan_address;
+  same.bind_addresses = given.bind_addresses;
+  same.deregister_after = given.deregister_after.value_or(same.deregister_after);
+  if (id.empty())
+    id = same.gateway_name();
+  auto service = gateway::cli::gateway_registration(same, id, host);
+  if (!service)
+    return service.error();
+  // It gets no traffic until its check has passed, and a probe costs it next to nothing.
+  service->at("Check").as_object()["Interval"] = "2s";
+  into.gateway_registration = boost::json::serialize(*service);
+  return {};
+}
+
 }  // namespace
 
 void proxy_flags::declare(messages::go_flags& flags) {
@@ -106,14 +165,27 @@ void proxy_flags::declare(messages::go_flags& flags) {
       .add("sidecar-for", &sidecar_for,
            "ID of the local service instance whose registered sidecar to run.")
       .add("proxy-id", &proxy_id, "ID of the registered proxy to run.")
-      .add("service", &service, "Name of the service to represent, without a registered proxy.")
+      .add("service", &service,
+           "Name of the service to represent, without a registered proxy. With -gateway: the "
+           "gateway's name; to register, mesh-gateway by default.")
       .add("upstream", &upstreams,
            "With -service: an upstream as name:port or name:host:port; name.query for a prepared "
            "query. Can be repeated.")
       .add("listen", &listen, "With -service: host:port of the public listener.")
       .add("service-addr", &service_address, "With -listen: host:port of the local service.")
-      .add("register", &registers, "With -listen: register the proxy while it runs.")
+      .add("register", &registers, "With -listen or -gateway: register the proxy while it runs.")
       .add("register-id", &register_id, "Suffix of the service ID that -register uses.")
+      .add("gateway", &gateway, "Run as a gateway. The only kind is mesh.")
+      .add("address", &address,
+           "LAN address that a gateway registers, as IP, IP:port or a go-sockaddr template. "
+           "Default: port 8443.")
+      .add("wan-address", &wan_address,
+           "WAN address that a gateway registers, in the form of -address.")
+      .add("bind-address", &bind_addresses,
+           "Address that a gateway listens on instead of the registered ones, as name=IP:port. Can "
+           "be repeated.")
+      .add("deregister-after-critical", &deregister_after,
+           "How long a gateway's check may fail before it is deregistered. Default: 6h.")
       .add("log-level", &log_level, "Minimum log level: trace, debug, info, warn or error.")
       .add("log-json", &log_json, "Write the log as JSON.")
       .add("metrics-addr", &metrics_address, "host:port to serve /metrics and /ready on.")
@@ -126,16 +198,13 @@ void proxy_flags::declare(messages::go_flags& flags) {
       .variable("CONNECT_PROXY_ID", "Default for -proxy-id.");
 }
 
-messages::result<proxy_plan> plan_proxy(const proxy_flags& given) {
-  auto subject = subject_of(given);
-  if (!subject)
-    return subject.error();
+messages::result<proxy_plan> plan_proxy(const proxy_flags& given,
+                                        const gateway::cli::host_network& host) {
   proxy_plan made;
-  made.subject = *std::move(subject);
-  const bool is_described = made.subject.described.has_value();
-  made.registers = given.registers;
-  if (given.registers && (!is_described || given.listen.empty()))
-    return bad_proxy_flags("-register may only be specified with -service and -listen");
+  const auto planned =
+      given.gateway.empty() ? plan_sidecar(given, made) : plan_gateway(given, host, made);
+  if (!planned)
+    return planned.error();
   if (given.drain_timeout.count() < 0)
     return bad_proxy_flags("-drain-timeout must not be negative");
   made.drain_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(given.drain_timeout);
@@ -148,10 +217,6 @@ messages::result<proxy_plan> plan_proxy(const proxy_flags& given) {
   }
   if (!given.pprof_address.empty())
     made.warnings.emplace_back("-pprof-addr has no effect: the proxy serves no profiles");
-  if (!is_described && (!given.service.empty() || !given.upstreams.empty() ||
-                        !given.listen.empty() || !given.service_address.empty()))
-    made.warnings.emplace_back(
-        "-service, -upstream, -listen and -service-addr have no effect on a registered proxy");
   return made;
 }
 

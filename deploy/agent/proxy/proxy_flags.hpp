@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "actors/mesh_proxy/socket_address.hpp"
+#include "gateway/cli/commands/mesh_commands.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/go_compat/go_flags.hpp"
 #include "messages/result.hpp"
@@ -24,6 +25,11 @@ struct proxy_flags {
   std::string service_address;
   bool registers = false;
   std::string register_id;
+  std::string gateway;
+  std::string address;
+  std::string wan_address;
+  std::vector<std::string> bind_addresses;
+  std::optional<std::string> deregister_after;
   std::string log_level = "info";
   bool log_json = false;
   std::string pprof_address;
@@ -33,16 +39,18 @@ struct proxy_flags {
   std::chrono::nanoseconds drain_timeout = std::chrono::seconds(5);
 };
 
-// Which proxy to be. Exactly one of the three is set.
+// Which proxy to be. Exactly one of the three is set, or none for a gateway that is looked up.
 struct proxy_subject {
   std::string proxy_id;
   std::string sidecar_for;
   std::optional<messages::NodeService> described;
+  std::optional<std::string> gateway_name;  // of a mesh gateway; empty: any
 };
 
 struct proxy_plan {
   proxy_subject subject;
   bool registers = false;
+  std::string gateway_registration;  // JSON; empty: none
   std::optional<actors::mesh_proxy::socket_address> metrics_address;
   std::string access_log;
   std::chrono::milliseconds drain_timeout{0};
@@ -50,6 +58,7 @@ struct proxy_plan {
 };
 
 // Reads CONNECT_PROXY_ID and CONNECT_SIDECAR_FOR where no flag names the proxy.
-messages::result<proxy_plan> plan_proxy(const proxy_flags& given);
+messages::result<proxy_plan> plan_proxy(const proxy_flags& given,
+                                        const gateway::cli::host_network& host);
 
 }  // namespace troupe::agent

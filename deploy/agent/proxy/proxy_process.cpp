@@ -1,5 +1,7 @@
 #include "deploy/agent/proxy/proxy_process.hpp"
 
+#include <atomic>
+
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -41,6 +43,9 @@ class proxy_process {
   void finish_step();
   void to_data_plane(std::function<void()> work) { boost::asio::post(data_, std::move(work)); }
 
+  // On the watch's thread.
+  messages::result<void> register_gateway();
+
   // On the control thread.
   void send_report(const messages::ConnectionsObserved& observed, const mesh::report_done& done);
   void keep_registered();
@@ -64,14 +69,15 @@ class proxy_process {
   boost::asio::io_context control_{1};
   boost::asio::steady_timer heartbeat_{control_};
   std::string registration_error_;
-  bool is_registered_ = false;
-  bool is_leaving_ = false;
+  // A gateway registers on the watch's thread, which sees its deregistration as a 404.
+  std::atomic<bool> is_registered_ = false;
+  std::atomic<bool> is_leaving_ = false;
   bool has_report_failed_ = false;
 };
 
 messages::result<void> proxy_process::run() {
-  actors::export_limit_metrics({"mesh_series_max", "observed_sources_max", "pending_handshakes_max",
-                                "queued_access_bytes_max"});
+  actors::export_limit_metrics({"client_hello_bytes_max", "mesh_series_max", "observed_sources_max",
+                                "pending_handshakes_max", "queued_access_bytes_max"});
   signal_events_.assign(signals_.descriptor());
   await_signal();
   serve_status(plan_.metrics_address);
@@ -81,6 +87,8 @@ messages::result<void> proxy_process::run() {
       [this] { watch_proxy_config(watching_, plan_.subject, events()); });
   data_.run();
   sidecar_.reset();
+  if (!outcome_)  // a gateway that cannot start leaves no registration
+    deregister();
   signal_events_.release();
   stop_.ring();
   control_.stop();
@@ -114,7 +122,8 @@ config_events proxy_process::events() {
               outcome_ = messages::failure{messages::errc::failed, why};
               data_.stop();
             });
-          }};
+          },
+      .register_gateway = [this] { return register_gateway(); }};
 }
 
 void proxy_process::apply(const messages::ProxyConfig& config) {
@@ -208,11 +217,24 @@ void proxy_process::keep_registered() {
   heartbeat_.async_wait([this](const boost::system::error_code&) { keep_registered(); });
 }
 
+messages::result<void> proxy_process::register_gateway() {
+  if (plan_.gateway_registration.empty() || is_leaving_)
+    return {};
+  const auto& id = plan_.subject.proxy_id;
+  const auto done =
+      watching_.send("PUT", "/v1/agent/service/register", {}, plan_.gateway_registration);
+  if (!done)
+    return messages::failure{done.error().code, fmt::format("Error registering the service {}: {}",
+                                                            id, done.error().detail)};
+  is_registered_ = true;
+  actors::log::info("proxy: registered the service {}", id);
+  return {};
+}
+
 void proxy_process::deregister() {
-  is_leaving_ = true;
-  if (!is_registered_)
+  if (is_leaving_.exchange(true) || !is_registered_)
     return;
-  const auto& id = plan_.subject.described->id();
+  const auto& id = plan_.registers ? plan_.subject.described->id() : plan_.subject.proxy_id;
   if (const auto done = writing_.deregister(id); !done)
     actors::log::warn("proxy: cannot deregister the service {}: {}", id, done.error().detail);
 }

@@ -14,6 +14,7 @@
 #include "gateway/cli/output_format.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_codec.hpp"
+#include "messages/mesh/intention_rules.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -42,6 +43,15 @@ std::string intention_path(std::string_view id) {
 
 api_client::parameters pair_query(const std::string& source, const std::string& destination) {
   return {{"source", source}, {"destination", destination}};
+}
+
+// As in Consul, the intention API only reads a peer's sources.
+result<void> refuse_peer_source(std::string_view source) {
+  if (messages::intentions::split_source_text(source).second.empty())
+    return {};
+  return failure{errc::bad_request,
+                 "a source with a peer is changed in the destination's service-intentions config "
+                 "entry; use `config write`"};
 }
 
 // `names`: an ID, or source and destination. Unset: there is none.
@@ -87,6 +97,8 @@ result<intention_rows> intention_of_arguments(const word_list& names,
                                               const create_options& options) {
   if (names.size() != 2)
     return failure{errc::bad_request, "Must specify two arguments: source and destination"};
+  if (auto local = refuse_peer_source(names[0]); !local)
+    return local.error();
   intention_rows rules;
   auto& rule = *rules.Add();
   if (auto split = split_target(names[0], *rule.mutable_source_partition(),
@@ -246,6 +258,8 @@ int get_intention(const command& self, const word_list& args, const terminal& wi
 result<http_answer> remove_intention(const api_client& client, const word_list& names) {
   if (names.size() == 1)
     return client.expect("DELETE", intention_path(names[0]));
+  if (auto local = refuse_peer_source(names[0]); !local)
+    return local.error();
   const auto found = find_intention(client, names);
   if (found && *found && !(*found)->id().empty())
     return client.expect("DELETE", intention_path((*found)->id()));
@@ -343,7 +357,7 @@ std::vector<command> intention_commands() {
        "$0 intention list", list_intentions},
       {"intention get", "Show an intention", "[options] SRC DST | ID",
        "Shows the intention with exactly this source and destination, or this ID.",
-       "$0 intention get web db", get_intention},
+       "$0 intention get web db\n$0 intention get peer:east/web db", get_intention},
       {"intention delete", "Delete an intention", "[options] SRC DST | ID",
        "Deletes the intention with exactly this source and destination, or this ID.",
        "$0 intention delete web db", delete_intention},
@@ -354,7 +368,7 @@ std::vector<command> intention_commands() {
       {"intention check", "Check whether a connection is allowed", "[options] SRC DST",
        "Checks whether SRC may connect to DST. Exits with 0 if the connection is allowed, 1 if it "
        "is denied, and 2 on an error.",
-       "$0 intention check web db", check_connection<false>},
+       "$0 intention check web db\n$0 intention check peer:east/web db", check_connection<false>},
       {"intention why", "Explain why a connection is allowed or denied", "[options] SRC DST",
        "Names the intention or default policy that decides whether SRC may connect\n"
        "to DST, and what it overrides. Exits with 0 if it is allowed, 1 if it is\n"

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "messages/mesh/intention_limits.hpp"
+#include "messages/mesh/intention_rules.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::cli {
@@ -37,8 +38,8 @@ std::string shell_word(std::string_view text) {
 suggestions suggest_intentions(const observed_rows& observed, const intention_rows& existing) {
   std::map<destination_and_source, messages::Intention> taken;
   for (const auto& rule : existing) {
-    if (rule.source_peer().empty())
-      taken[intention_slot(rule.destination_name(), rule.source_name())] = rule;
+    const auto source = messages::intentions::source_text(rule.source_name(), rule.source_peer());
+    taken[intention_slot(rule.destination_name(), source)] = rule;
   }
   std::map<destination_and_source, bool> was_allowed;
   for (const auto& pair : observed)
@@ -53,12 +54,18 @@ suggestions suggest_intentions(const observed_rows& observed, const intention_ro
     }
     const auto [at, is_new] = taken.try_emplace(intention_slot(destination, source));
     auto& rule = at->second;
-    if (is_new) {
+    const auto [service, peer] = messages::intentions::split_source_text(source);
+    if (is_new && !peer.empty()) {
+      taken.erase(at);
+      found.notes.push_back(label +
+                            " was allowed; add a source with this Peer to the destination's "
+                            "service-intentions config entry");
+    } else if (is_new) {
       rule.set_source_name(source);
       rule.set_destination_name(destination);
       rule.set_action("allow");
       found.to_create.push_back(rule);
-    } else if (rule.action() != "allow" || rule.source_name() != source) {
+    } else if (rule.action() != "allow" || rule.source_name() != service) {
       found.notes.push_back(label + " was allowed, but conflicts with " + intention_summary(rule));
     }
   }

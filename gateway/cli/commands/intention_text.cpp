@@ -13,15 +13,14 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/json/json_scanner.hpp"
+#include "messages/mesh/intention_rules.hpp"
 
 namespace troupe::gateway::cli {
 
 namespace {
 
 std::string intention_source_text(const messages::Intention& rule) {
-  const auto& peer = rule.source_peer();
-  return printable_name(peer.empty() ? rule.source_name()
-                                     : "peer:" + peer + "/" + rule.source_name());
+  return printable_name(messages::intentions::source_text(rule.source_name(), rule.source_peer()));
 }
 
 std::string intention_effect(const messages::Intention& rule) {

@@ -60,13 +60,14 @@ void check_own_application(const messages::ProxyConfig& config, diagnosis& to) {
       (proxy.local_service_port() == 0 && proxy.local_service_socket_path().empty()))
     return;
   // A loopback address is on every host, so only the certificate shows that the sidecar is here.
-  if (const auto bind = actors::mesh_proxy::read_settings(config, false).inbound.bind) {
-    const bool is_any = bind->host.empty() || bind->host == "0.0.0.0" || bind->host == "::";
-    const auto host = is_any ? std::string(bind->host == "::" ? "::1" : "127.0.0.1") : bind->host;
+  const auto settings = actors::mesh_proxy::read_settings(config, false);
+  for (const auto& bind : settings.inbound.binds) {
+    const bool is_any = bind.host.empty() || bind.host == "0.0.0.0" || bind.host == "::";
+    const auto host = is_any ? std::string(bind.host == "::" ? "::1" : "127.0.0.1") : bind.host;
     messages::ProxyTarget own;
     own.set_spiffe_id(config.leaf().service_uri());
     if (is_address_of_this_host(host) &&
-        try_sidecar(host, bind->port, config, own).fault == sidecar_fault::none)
+        try_sidecar(host, bind.port, config, own).fault == sidecar_fault::none)
       return check_application(proxy, to);
   }
   to.note(

@@ -85,12 +85,13 @@ void check_without_stream(const messages::ProxyConfig& config, diagnosis& to) {
     return to.fail(
         "No Envoy is connected to the agent as this gateway",
         "Start it with `connect envoy -proxy-id=" + service.id() + "`. " + stream_remedy);
-  const auto bind = actors::mesh_proxy::read_settings(config, false).inbound.bind;
-  if (!bind) {
+  const auto binds = actors::mesh_proxy::read_settings(config, false).inbound.binds;
+  if (binds.empty()) {
     to.skip("Whether the proxy runs: it has no xDS stream and no public port",
             "If it is Envoy, add -envoy-admin-endpoint.");
     return check_built_in_settings(config, to);
   }
+  const auto bind = binds.begin();
   const auto reachable = [](const std::string& host) {
     return !host.empty() && host != "0.0.0.0" && host != "::";
   };

@@ -19,9 +19,12 @@ std::string matched_reason(const messages::intentions::decision& decided) {
   const auto effect = decided.needs_l7
                           ? fmt::format("Permissions: {}", rule.permissions_size())
                           : fmt::format("Action: {}", decided.is_allowed ? "ALLOW" : "DENY");
-  return fmt::format("Matched {} intention: default/{} => default/{} ({}Precedence: {}, {})",
-                     decided.needs_l7 ? "L7" : "L4", rule.source_name(), rule.destination_name(),
-                     rule.id().empty() ? "" : "ID: " + rule.id() + ", ", rule.precedence(), effect);
+  return fmt::format(
+      "Matched {} intention: {} => default/{} ({}Precedence: {}, {})",
+      decided.needs_l7 ? "L7" : "L4",
+      messages::intentions::source_text("default/" + rule.source_name(), rule.source_peer()),
+      rule.destination_name(), rule.id().empty() ? "" : "ID: " + rule.id() + ", ",
+      rule.precedence(), effect);
 }
 
 }  // namespace
@@ -42,7 +45,8 @@ messages::result<client_identity> parse_client_identity(std::string_view uri) {
 }
 
 authorization authorize_client(const client_identity& client, std::string_view trust_domain,
-                               const messages::IntentionList& matching, bool default_allow) {
+                               const messages::IntentionList& matching, bool default_allow,
+                               std::string_view peer) {
   const auto mismatch = [](std::string_view what, std::string_view given, std::string_view own) {
     return authorization{false, fmt::format("Mismatched {}: {} != {}", what,
                                             messages::go_quote(given), messages::go_quote(own))};
@@ -54,7 +58,7 @@ authorization authorize_client(const client_identity& client, std::string_view t
   if (!is_default_tenancy(client.name_space))
     return mismatch("namespaces", client.name_space, "default");
   const auto decided =
-      messages::intentions::decide(matching.intentions(), client.service, default_allow);
+      messages::intentions::decide(matching.intentions(), client.service, default_allow, peer);
   return {decided.is_allowed, decided.rule == nullptr ? "Default behavior configured by ACLs"
                                                       : matched_reason(decided)};
 }

@@ -20,7 +20,9 @@ struct authorization {
   std::string reason;
 };
 
+// `trust_domain` is that of `peer`, or without one of this cluster.
 authorization authorize_client(const client_identity& client, std::string_view trust_domain,
-                               const messages::IntentionList& matching, bool default_allow);
+                               const messages::IntentionList& matching, bool default_allow,
+                               std::string_view peer = {});
 
 }  // namespace troupe::gateway

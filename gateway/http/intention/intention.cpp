@@ -11,6 +11,7 @@
 
 #include "gateway/http/intention/intention_names.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/mesh/intention_rules.hpp"
 #include "messages/text/uuid.hpp"
 
 namespace troupe::gateway {
@@ -170,14 +171,14 @@ result<m::IntentionCheckQuery> intention_check::parse(api_request& http) {
   auto query = read_query<message>(http);
   if (!query)
     return query;
-  const auto source = required_intention_name(http, "source");
+  const auto source = required_intention_name(http, "source", true);
   const auto destination = required_intention_name(http, "destination");
   if (!source || !destination)
     return source ? destination.error() : source.error();
   if (const auto type = http.value("source-type"); http.has("source-type") && type != "consul")
     return failure{errc::failed, "unsupported SourceType: " + m::go_quote(type)};
   query->mutable_options()->clear_min_index();  // the response has no index to wait on
-  query->set_source(source->service);
+  query->set_source(m::intentions::source_text(source->service, source->peer));
   query->set_destination(destination->service);
   query->set_explain(http.has("explain"));
   return query;

@@ -41,6 +41,8 @@ messages::result<intention_name> parse_intention_name(std::string_view parameter
   intention_name name{.peer = {}, .service = std::string(service)};
   if (has_peer) {
     name.peer = scopes.front().substr(peer_prefix.size());
+    if (name.peer.empty())  // it would stand for the local service of that name
+      return invalid("need to specify the peer name as well");
     scopes.erase(scopes.begin());
   }
   if (scopes.size() == 2 && !is_default_tenancy(scopes.front()))

@@ -13,14 +13,14 @@ namespace {
 namespace pki = messages::certificates;
 using context_pointer = std::shared_ptr<mesh_tls_context>;
 
-std::string uri_of(const std::string& service) {
-  return "spiffe://a.consul/ns/default/dc/dc1/svc/" + service;
+std::string uri_of(const std::string& service, const std::string& domain = "a.consul") {
+  return "spiffe://" + domain + "/ns/default/dc/dc1/svc/" + service;
 }
 
 // Both ends of a connection, after as much of the handshake as succeeds.
 struct tls_pair {
   tls_pair(const context_pointer& dialling, const context_pointer& listening,
-           const tls_peer& expected = {"10.0.0.1:1", "db.sni", uri_of("db")})
+           const tls_peer& expected = {"10.0.0.1:1", "db.sni", {uri_of("db")}})
       : client(dialling, to_server, &expected), server(listening, to_client) {
     for (int flight = 0; flight < 3; ++flight) {
       auto input = to_client.take();
@@ -49,14 +49,15 @@ struct tls_pair {
 class mesh_tls_test : public testing::Test {
  protected:
   messages::CaRoot new_root() const { return pki::first_root({}, "", now_s - 60)->root(); }
-  messages::ProxyConfig config_of(const std::string& service,
-                                  const messages::CaRoot& signer) const {
+  messages::ProxyConfig config_of(const std::string& service, const messages::CaRoot& signer,
+                                  const std::string& domain = "a.consul") const {
     messages::ProxyConfig config;
     config.set_trust_domain("a.consul");
     config.add_roots(root.root_cert());
     const auto request = pki::make_leaf_request();
-    *config.mutable_leaf() = *pki::sign_leaf(
-        signer, request->request, {.uri = uri_of(service), .now_unix_s = now_s, .valid_s = 3'600});
+    *config.mutable_leaf() =
+        *pki::sign_leaf(signer, request->request,
+                        {.uri = uri_of(service, domain), .now_unix_s = now_s, .valid_s = 3'600});
     config.mutable_leaf()->set_private_key_pem(request->key);
     return config;
   }
@@ -98,7 +99,7 @@ TEST_F(mesh_tls_test, a_session_is_not_resumed_for_another_service) {
   const auto dialling = client();
   const auto listening = server();
   ASSERT_TRUE(tls_pair(dialling, listening).is_established());
-  const tls_pair other(dialling, listening, {"10.0.0.1:1", "db.sni", uri_of("other")});
+  const tls_pair other(dialling, listening, {"10.0.0.1:1", "db.sni", {uri_of("other")}});
   EXPECT_FALSE(other.is_established());
   EXPECT_THAT(other.client.error(), testing::HasSubstr("not for"));
 }
@@ -148,6 +149,93 @@ TEST_F(mesh_tls_test, records_may_arrive_in_pieces_and_each_direction_ends_alone
   ASSERT_TRUE(pair.server.encrypt("reply"));
   EXPECT_EQ(pair.client.decrypt(pair.to_client.take(), pair.plaintext), tls_status::needs_input);
   EXPECT_EQ(pair.plaintext.take(), "reply");
+}
+
+// `web` and `db` trust the peers b and c. Each other end trusts all, so that it is not what fails.
+class mesh_tls_peers_test : public mesh_tls_test {
+ protected:
+  mesh_tls_peers_test() {
+    for (const auto& [name, ca] : {std::pair{"b", &b_root}, std::pair{"c", &c_root}}) {
+      auto& bundle = *db.add_peers();
+      bundle.set_peer(name);
+      bundle.set_trust_domain(name + std::string(".consul"));
+      bundle.add_roots(ca->root_cert());
+      *(*web.add_upstreams()->mutable_targets())["db"].mutable_peer() = bundle;
+    }
+  }
+  // The peer that db takes a caller for.
+  std::string inbound(const messages::CaRoot& signer, const std::string& domain,
+                      const std::string& intermediates = "") const {
+    auto caller = config_of("web", signer, domain);
+    *caller.mutable_leaf()->mutable_cert_pem() += intermediates;
+    const auto listening = server();
+    tls_pair pair(*mesh_tls_context::make(caller, tls_role::client), listening);
+    return pair.is_established() ? pair.server.authenticate(*listening).value().peer : "refused";
+  }
+  // Whether web accepts a db of that domain, which is among the IDs of its target.
+  bool outbound(const messages::CaRoot& signer, const std::string& domain,
+                const std::optional<std::string>& target_domain) const {
+    const auto listening =
+        mesh_tls_context::make(config_of("db", signer, domain), tls_role::server);
+    const tls_peer expected{"a", "sni", {uri_of("x", domain), uri_of("db", domain)}, target_domain};
+    return tls_pair(client(), *listening, expected).is_established();
+  }
+
+  messages::CaRoot b_root = new_root();
+  messages::CaRoot c_root = new_root();
+};
+
+TEST_F(mesh_tls_peers_test, each_root_counts_only_for_its_own_trust_domain) {
+  EXPECT_EQ(inbound(root, "a.consul"), "");
+  EXPECT_EQ(inbound(b_root, "B.consul"), "b");
+  EXPECT_EQ(inbound(c_root, "c.consul"), "c");
+  for (const char* domain : {"a.consul", "A.consul", "c.consul", "d.consul"})
+    EXPECT_EQ(inbound(b_root, domain, b_root.root_cert()), "refused") << domain;
+  EXPECT_EQ(inbound(root, "b.consul"), "refused");
+}
+
+TEST_F(mesh_tls_peers_test, a_cross_signed_root_counts_for_the_domain_of_its_signer) {
+  const auto next = new_root();
+  const auto link = *pki::cross_sign(next, b_root, now_s);
+  EXPECT_EQ(inbound(next, "b.consul"), "refused");
+  EXPECT_EQ(inbound(next, "b.consul", link), "b");
+  EXPECT_EQ(inbound(next, "a.consul", link + root.root_cert()), "refused");
+}
+
+TEST_F(mesh_tls_peers_test, a_bad_bundle_affects_only_its_peer) {
+  db.mutable_peers(0)->set_trust_domain("A.consul");
+  db.mutable_peers(1)->set_roots(0, "no certificate");
+  EXPECT_EQ(inbound(b_root, "a.consul"), "refused");
+  EXPECT_EQ(inbound(c_root, "c.consul"), "refused");
+  EXPECT_EQ(inbound(root, "a.consul"), "");
+}
+
+TEST_F(mesh_tls_peers_test, a_session_ends_with_the_export_or_the_root) {
+  const auto dialling =
+      *mesh_tls_context::make(config_of("web", b_root, "b.consul"), tls_role::client);
+  const auto before = server();
+  const auto digest = mesh_tls_context::digest_of(db, tls_role::server);
+  ASSERT_TRUE(tls_pair(dialling, before).is_established());
+  tls_pair resumed(dialling, before);
+  ASSERT_TRUE(resumed.server.is_resumed());
+  EXPECT_EQ(resumed.server.authenticate(*before).value().peer, "b");
+  db.mutable_peers(0)->mutable_roots()->Swap(db.mutable_peers(1)->mutable_roots());
+  EXPECT_NE(mesh_tls_context::digest_of(db, tls_role::server), digest);
+  EXPECT_FALSE(resumed.server.authenticate(*server()));
+  db.clear_peers();
+  EXPECT_FALSE(resumed.server.authenticate(*server()));
+  EXPECT_FALSE(tls_pair(dialling, server()).is_established());
+}
+
+TEST_F(mesh_tls_peers_test, an_upstream_must_be_in_the_domain_of_its_target) {
+  EXPECT_TRUE(outbound(b_root, "b.consul", "b.consul"));
+  EXPECT_TRUE(outbound(root, "a.consul", std::nullopt));
+  EXPECT_FALSE(outbound(root, "b.consul", "b.consul"));
+  EXPECT_FALSE(outbound(c_root, "b.consul", "b.consul"));
+  EXPECT_FALSE(outbound(root, "a.consul", "b.consul"));
+  EXPECT_FALSE(outbound(c_root, "c.consul", "b.consul"));
+  EXPECT_FALSE(outbound(b_root, "a.consul", std::nullopt));
+  EXPECT_FALSE(outbound(b_root, "b.consul", std::nullopt));
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ proxy_settings settings_with(const std::string& proxy,
 
 TEST(proxy_settings, defaults_come_from_the_service) {
   const auto made = settings_with(R"("Config":{})");
-  EXPECT_EQ(made.inbound.bind->text(), "10.0.0.1:21000");
+  EXPECT_EQ(made.inbound.binds.at(0).text(), "10.0.0.1:21000");
   EXPECT_EQ(made.inbound.local_service.text(), "127.0.0.1:80");
   EXPECT_EQ(made.inbound.idle_timeout, milliseconds(0));
   EXPECT_EQ(made.upstreams.at(0).bind.text(), "127.0.0.1:5432");
@@ -41,7 +41,7 @@ TEST(proxy_settings, reads_values_as_weakly_as_consul) {
       R"("Config":{"bind_address":"::1","bind_port":"9","handshake_timeout_ms":20,
                    "idle_timeout_ms":"30","max_inbound_connections":4,"audit_connections":"true"})",
       R"("Config":{"connect_timeout_ms":50,"limits":[{"MaxConnections":6,"MaxPendingRequests":null}]})");
-  EXPECT_EQ(made.inbound.bind->text(), "[::1]:9");
+  EXPECT_EQ(made.inbound.binds.at(0).text(), "[::1]:9");
   EXPECT_EQ(made.inbound.handshake_timeout, milliseconds(20));
   EXPECT_EQ(made.inbound.connections_max, 4U);
   EXPECT_TRUE(made.audits);
@@ -110,7 +110,7 @@ TEST(proxy_settings, skips_a_central_upstream_without_a_bind) {
   messages::ProxyConfig config;
   config.add_upstreams()->mutable_definition()->set_centrally_configured(true);
   const auto made = read_settings(config, false);
-  EXPECT_FALSE(made.inbound.bind);
+  EXPECT_THAT(made.inbound.binds, IsEmpty());
   EXPECT_TRUE(made.upstreams.empty());
   EXPECT_THAT(made.warnings, IsEmpty());
 }
@@ -120,6 +120,37 @@ TEST(proxy_settings, parses_addresses) {
   EXPECT_EQ(parse_socket_address(":65535")->port, 65'535);
   for (const char* bad : {"", "80", "a:", "a:0", "a:65536", "a:-1", "::1:80", "a:8x"})
     EXPECT_FALSE(parse_socket_address(bad)) << bad;
+}
+
+// Where a gateway listens, or why it does not.
+std::string gateway_listeners(const std::string& keys) {
+  messages::ProxyConfig config;
+  EXPECT_TRUE(messages::from_json(
+      R"({"Service":{"Kind":"mesh-gateway","Address":"10.0.0.1","Port":8443,"TaggedAddresses":{
+          "lan":{"Address":"10.0.0.1","Port":8443},"wan":{"Address":"192.0.2.1","Port":443}},
+          "Proxy":{"Config":{)" +
+          keys + "}}}}",
+      config));
+  const auto made = read_settings(config, false);
+  EXPECT_THAT(made.warnings, IsEmpty());
+  std::string text;
+  for (const auto& each : made.inbound.binds)
+    text += each.text() + ' ';
+  return made.inbound.refusal.empty() ? text : made.inbound.refusal;
+}
+
+TEST(proxy_settings, a_gateway_listens_where_envoy_would) {
+  EXPECT_EQ(gateway_listeners(""), "10.0.0.1:8443 ");
+  EXPECT_EQ(gateway_listeners(R"("envoy_mesh_gateway_bind_tagged_addresses":true)"),
+            "10.0.0.1:8443 192.0.2.1:443 ");
+  EXPECT_EQ(gateway_listeners(R"("envoy_gateway_no_default_bind":"true",
+                "envoy_gateway_bind_addresses":[{"a":[{"address":"::1","port":1}]}])"),
+            "[::1]:1 ");
+  EXPECT_THAT(gateway_listeners(R"("envoy_gateway_no_default_bind":true)"),
+              HasSubstr("no address"));
+  EXPECT_THAT(gateway_listeners(R"("envoy_gateway_no_default_bind":"yes")"), HasSubstr("must be"));
+  EXPECT_THAT(gateway_listeners(R"("envoy_gateway_bind_addresses":{"a":{"Host":"::1","Port":1}})"),
+              HasSubstr("Address must be set"));
 }
 
 }  // namespace

@@ -35,6 +35,15 @@ TEST(intention_rules, another_spelling_gets_the_deny_but_not_the_allow) {
   EXPECT_TRUE(by_request.needs_l7);
 }
 
+TEST(intention_rules, a_peers_service_matches_only_that_peers_rules) {
+  IntentionList list;
+  add_rule(list, "web", "allow");
+  add_rule(list, "*", "allow");
+  add_rule(list, "*", "allow").set_source_peer("east");
+  EXPECT_EQ(decide(list.intentions(), "web", false, "east").rule, &list.intentions(2));
+  EXPECT_FALSE(decide(list.intentions(), "web", false, "west").is_allowed);
+}
+
 TEST(intention_rules, a_peers_rule_is_not_about_a_local_service) {
   IntentionList list;
   add_rule(list, "*", "allow").set_source_peer("east");

@@ -1,0 +1,27 @@
+// Which route of a mesh gateway a server name takes. Pure.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "messages/mesh/proxy_config.pb.h"
+
+namespace troupe::actors::mesh_proxy {
+
+class sni_routes {
+ public:
+  void update(const messages::MeshGatewayConfig& config);
+  // `name` is in lower case. An exact name wins, then the longest "*.suffix". Null: there is none.
+  // Valid until the next update().
+  const messages::SniRoute* find(std::string_view name) const;
+
+ private:
+  using route_map = std::map<std::string, messages::SniRoute, std::less<>>;
+
+  route_map by_name_;
+  route_map by_suffix_;  // with its leading dot
+};
+
+}  // namespace troupe::actors::mesh_proxy
