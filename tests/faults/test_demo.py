@@ -29,8 +29,10 @@ def test_the_demo_shows_two_datacenters_and_leaves_nothing(scratch):
     assert namespaces_left() == before
 
 
-def test_the_mesh_demo_denies_fails_over_and_moves_to_default_deny():
+def test_the_mesh_demo_denies_moves_to_default_deny_and_fails_over_through_gateways():
     done = subprocess.run([DEMO, "--mesh"], capture_output=True, text=True, timeout=140, check=False, env={**os.environ, "TROUPE": BINARY})
     assert done.returncode == 0, done.stdout + done.stderr
-    for expected in ("the open connection: closed", "hello from db-standby", "stranger db\nDenied", "web still connects: hello from db"):
+    local = ("the open connection: closed", "hello from db-standby", "stranger db\nDenied", "web still connects: hello from db")
+    remote = ("hello from db in dc2", "dc1's gateway routed: db.default.dc2", "dc2's gateway routed: db", "web is back: hello from db\n")
+    for expected in local + remote:
         assert expected in done.stdout, f"{expected} is missing in:\n{done.stdout}"
