@@ -17,12 +17,12 @@ constexpr double seconds_per_day = 86'400;
 constexpr double never = std::numeric_limits<double>::infinity();
 // With a probe interval of so many round trips, a probe fails from loss and not from latency.
 constexpr int round_trips_per_probe = 5;
-// The loss is raised until this many probes prove the bound, but no further than the limit, beyond
-// which gossip itself fails.
-constexpr double probes_wanted = 200'000;
-constexpr double raised_loss_max = 0.2;
-constexpr double probes_max = 20'000'000;
+// The chance that loss fails a member hardly depends on the pool's size, but simulating it does.
+constexpr std::uint32_t loss_members_max = 64;
+constexpr double loss_probes_max = 400'000;
 constexpr int probes_per_member_and_run = 200;
+constexpr std::uint64_t failures_wanted = 30;
+constexpr std::uint64_t failures_for_a_slope = 10;
 // Of two candidates this close, the one with less traffic is better.
 constexpr double nearly_as_fast = 1.1;
 
@@ -30,10 +30,10 @@ double in_seconds(nanoseconds time) {
   return std::chrono::duration<double>(time).count();
 }
 
-// Both direct pings and every indirect one lose a packet.
+// Both direct pings, every indirect one and the TCP ping lose a packet.
 double probe_failure_chance(double loss, const swim::swim_settings& settings) {
   return std::pow(1 - std::pow(1 - loss, 2), 2) *
-         std::pow(1 - std::pow(1 - loss, 4), settings.indirect_checks);
+         std::pow(1 - std::pow(1 - loss, 4), settings.indirect_checks + 1);
 }
 
 // Of a Poisson count, with 95 % confidence (Wilson and Hilferty's approximation).
@@ -137,40 +137,62 @@ candidate settings_search::measure(const swim::swim_settings& settings) {
   return one;
 }
 
-void settings_search::bound_loss(candidate& one) const {
-  const auto& settings = one.settings;
+settings_search::loss_sample settings_search::sample_loss(const swim::swim_settings& settings,
+                                                          double loss) const {
+  constexpr std::uint64_t batch = 4;  // fixed, so that the result does not depend on the cores
   auto what = pool_with(settings);
-  const bool is_slack = settings.probe_interval >= round_trips_per_probe * options_.round_trip &&
-                        2 * settings.probe_timeout <= settings.probe_interval * 6 / 5;
-  if (is_slack && options_.loss == 0) {
-    one.from_loss = 0;
-    return;
+  what.members = std::min(what.members, loss_members_max);
+  what.network.loss = loss;
+  what.duration = probes_per_member_and_run * settings.probe_interval;
+  loss_sample sample{.loss = loss};
+  std::uint64_t runs = 0;
+  while (sample.probes < loss_probes_max && sample.failures < failures_wanted && !*stop_) {
+    sample.failures += run_seeds(what, batch, runs).wrongly_failed;
+    runs += batch;
+    sample.probes = static_cast<double>(runs * what.members) * probes_per_member_and_run;
   }
-  const double left = options_.false_positives_per_day - one.from_pauses;
-  const double allowed = left > 0 ? left : options_.false_positives_per_day;
-  // The probes of a day at the real loss fail as often as this many at the simulated one.
-  const double real_day = what.members * seconds_per_day / in_seconds(settings.probe_interval);
-  double day = real_day;
-  while (is_slack && 3 * day / allowed > probes_wanted && what.network.loss < raised_loss_max) {
-    what.network.loss = std::min(raised_loss_max, what.network.loss * 1.1);
-    day = real_day * probe_failure_chance(options_.loss, settings) /
-          probe_failure_chance(what.network.loss, settings);
+  // A member counts once in a run.
+  sample.is_saturated = 2 * sample.failures > runs * what.members;
+  return sample;
+}
+
+// Failures are too rare to count at a realistic loss, so they are counted at falling higher ones.
+double settings_search::failures_per_probe(const swim::swim_settings& settings) const {
+  const double real = options_.loss;
+  const bool fails_only_by_loss =
+      settings.probe_interval >= round_trips_per_probe * options_.round_trip &&
+      settings.probe_timeout <= settings.probe_interval * 3 / 5;
+  if (fails_only_by_loss && real == 0)
+    return 0;
+  double bound = 1;
+  double extrapolated = 1;
+  std::optional<loss_sample> higher;
+  for (const double raised : {0.5, 0.4, 0.32, 0.25, 0.2, 0.16, 0.12, 0.0}) {
+    const auto sample = sample_loss(settings, fails_only_by_loss ? std::max(raised, real) : real);
+    const double rate = static_cast<double>(sample.failures) / sample.probes;
+    const double at_most = count_upper_bound(sample.failures) / sample.probes;
+    if (sample.loss == real)
+      return sample.failures >= failures_for_a_slope ? rate
+                                                     : std::min({at_most, bound, extrapolated});
+    if (!sample.is_saturated)
+      bound = std::min(bound, at_most * probe_failure_chance(real, settings) /
+                                  probe_failure_chance(sample.loss, settings));
+    if (sample.failures < failures_for_a_slope)
+      break;
+    // The curve gets steeper as the loss falls, so a power law overestimates.
+    if (higher) {
+      const double ratio = static_cast<double>(higher->failures) / higher->probes / rate;
+      const double exponent = std::log(ratio) / std::log(higher->loss / sample.loss);
+      extrapolated = rate * std::pow(real / sample.loss, exponent);
+    }
+    higher = sample;
   }
-  what.duration =
-      std::max(probes_per_member_and_run * settings.probe_interval, detection_time_max(settings));
-  const double probes_per_run =
-      what.members * (in_seconds(what.duration) / in_seconds(settings.probe_interval));
-  const double enough = std::min(probes_max, 3 * day / allowed);
-  std::uint64_t failed = 0;
-  double probes = 0;
-  // In batches of a fixed size, so that the result does not depend on the number of cores.
-  const auto batch =
-      static_cast<std::uint64_t>(std::ceil(std::min(enough, probes_wanted) / probes_per_run));
-  for (std::uint64_t done = 0; probes < enough && failed == 0 && !*stop_; done += batch) {
-    failed += run_seeds(what, batch, done).wrongly_failed;
-    probes += static_cast<double>(batch) * probes_per_run;
-  }
-  one.from_loss = count_upper_bound(failed) / probes * day;
+  return std::min(bound, extrapolated);
+}
+
+void settings_search::measure_loss(candidate& one) const {
+  one.from_loss = failures_per_probe(one.settings) * options_.members * seconds_per_day /
+                  in_seconds(one.settings.probe_interval);
 }
 
 bool settings_search::is_tolerated(const candidate& one) const {
@@ -188,7 +210,7 @@ const candidate* settings_search::choose(std::vector<candidate>& all) const {
                                                one.bytes_per_second < best->bytes_per_second);
     if (!is_better || !is_tolerated(one))
       continue;
-    bound_loss(one);
+    measure_loss(one);
     if (!is_tolerated(one))
       continue;
     slowest = std::min(slowest, one.dissemination_s * nearly_as_fast);

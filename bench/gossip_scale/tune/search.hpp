@@ -21,7 +21,7 @@ struct candidate {
   double bytes_per_second = 0;
   // False positives a day in the pool.
   double from_pauses = 0;
-  std::optional<double> from_loss{};  // an upper bound; simulated only for those in contention
+  std::optional<double> from_loss{};  // simulated only for those in contention
 
   double false_positives() const { return from_pauses + from_loss.value_or(0); }
 };
@@ -44,13 +44,22 @@ class settings_search {
 
   std::vector<swim::swim_settings> grid() const;
   candidate measure(const swim::swim_settings& settings);
-  void bound_loss(candidate& one) const;
+  void measure_loss(candidate& one) const;
   bool is_tolerated(const candidate& one) const;
   // Sorts them by detection time. Null if none is tolerated.
   const candidate* choose(std::vector<candidate>& all) const;
   fault_outcomes try_faults(const swim::swim_settings& settings) const;
 
  private:
+  struct loss_sample {
+    double loss = 0;
+    double probes = 0;
+    std::uint64_t failures = 0;
+    bool is_saturated = false;
+  };
+
+  loss_sample sample_loss(const swim::swim_settings& settings, double loss) const;
+  double failures_per_probe(const swim::swim_settings& settings) const;
   scenario pool_with(const swim::swim_settings& settings) const;
   figures run_seeds(const scenario& what, std::uint64_t runs, std::uint64_t first = 0) const;
   nanoseconds detection_time_max(const swim::swim_settings& settings) const;

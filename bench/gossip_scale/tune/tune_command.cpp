@@ -25,7 +25,7 @@ void search_settings(const tune_options& options, const std::atomic<bool>& stop,
   clear_progress();
   result.chosen = search.choose(result.all);
   result.current = search.measure(options.current);
-  search.bound_loss(result.current);
+  search.measure_loss(result.current);
   if (result.chosen == nullptr)
     return;
   result.current_faults = search.try_faults(options.current);

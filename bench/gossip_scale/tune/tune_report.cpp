@@ -32,11 +32,7 @@ std::string time_text(double seconds) {
 }
 
 std::string candidate_line(const char* label, const candidate& one) {
-  const bool is_bound = one.from_loss.value_or(0) > 0;
-  const auto loss = one.from_loss
-                        ? (is_bound ? "< " : "") +
-                              rate_text(std::max(*one.from_loss, is_bound ? smallest_rate : 0))
-                        : "-";
+  const auto loss = one.from_loss ? rate_text(*one.from_loss) : "-";
   return fmt::format(fmt::runtime(candidate_format), label,
                      to_go_duration(one.settings.probe_interval), one.settings.suspicion_multiplier,
                      time_text(one.first_detection_s), time_text(one.dissemination_s),
