@@ -162,7 +162,7 @@ def test_the_agents_service_list_is_what_it_is_without_kept_json_after_each_chan
     server, agent = datacenter(agents, **DENY)
     for each in server, agent:
         assert ask(each, "PUT", "/v1/agent/token/agent", ROOT, {"Token": ROOT}).status == 200
-    of_web = token_for(server, 'service "web" { policy = "read" }')
+    of_web = token_for(server, 'service "web" { policy = "read" }')["SecretID"]
 
     def listed():
         """A filter bypasses what the registry keeps."""

@@ -1,0 +1,91 @@
+"""gossip_scale tune, and the faults that it reports."""
+
+import re
+import subprocess
+
+import pytest
+from gossip.test_scale_guide import ENVIRONMENT, ROOT, RUN, commands, run
+
+from support.agent import BINARY
+
+GUIDE = (ROOT / "bench/gossip_scale/tune/README.md").read_text()
+QUICK = ["-members=16", "-crashes=8", "-cores=1"]
+
+
+def row(output, label):
+    """Probe interval, suspicion_mult, seconds until all know, and false positives a day from pauses and from loss."""
+    words = re.search(rf"^{label} .*", output, re.M)[0].replace("~", "").split()
+    return words[1], int(words[2]), float(words[5]), float(words[7]), float(words[8])
+
+
+def figure(output, name):
+    return re.search(rf"^  {name}.*?  +(.*)$", output, re.M)[1]
+
+
+def refusal(arguments, folder):
+    done = subprocess.run([RUN, "tune", *QUICK, *arguments], cwd=folder, env=ENVIRONMENT, capture_output=True, text=True, check=False)
+    assert "gossip_lan" not in done.stdout
+    return done.returncode, done.stderr
+
+
+def test_the_agent_accepts_the_recommendation_and_tune_reads_it_back(tmp_path):
+    [arguments] = commands(GUIDE, "tune")
+    output = run([*arguments, *QUICK], tmp_path)
+    recommended, default = row(output, "recommended"), row(output, "current")
+    assert default[:2] == ("1s", 4)
+    assert recommended[2] < default[2]
+    assert sum(default[3:]) < sum(recommended[3:]) <= 1
+    for plot in "false_positives", "bandwidth":
+        assert (tmp_path / f"plots/detection_by_{plot}.svg").read_text().count("<circle") > 10
+
+    config = tmp_path / "conf.d"
+    config.mkdir()
+    (config / "a.json").write_text('\ufeff{"gossip_lan": {"suspicion_mult": 20}, "encrypt": {"env": "NOT_SET"}}')
+    (config / "b.hcl").write_text(f'data_dir = "{tmp_path}"\nbind_addr = "127.0.0.1"\n' + output[output.index("gossip_lan {") :])
+    subprocess.run([BINARY, "validate", config / "b.hcl"], check=True)
+    stricter = run(["tune", *QUICK, "-loss=0", "-false-positives=0.001", f"-config={config}"], tmp_path)
+    assert row(stricter, "current")[:2] == recommended[:2]
+    assert row(stricter, "recommended")[2] > recommended[2]
+
+
+def test_a_wan_pool_gets_a_probe_timeout_above_its_round_trip_time(tmp_path):
+    output = run(["tune", *QUICK, "-pool=wan", "-rtt=700ms", "-loss=0"], tmp_path)
+    assert 'gossip_wan {\n  probe_interval  = "5s"\n  probe_timeout   = "2.5s"' in output
+
+
+def test_the_predicted_share_of_pauses_that_fail_is_what_simulated_pauses_show(tmp_path):
+    """A pause fails a member if it outlasts the detection time."""
+    detection = row(run(["tune", *QUICK, "-loss=0"], tmp_path), "current")[2]
+
+    def detected(seconds):
+        output = run(["simulate", "-members=16", "-runs=20", "-anomalies=1", "-stopped", f"-anomaly-length={seconds:.1f}s"], tmp_path)
+        return int(count[1]) if (count := re.search(r"n = (\d+)", figure(output, "first detection"))) else 0
+
+    assert detected(detection - 2) <= 2
+    assert detected(detection + 2) >= 17
+
+
+@pytest.mark.parametrize(
+    ("arguments", "status", "reason"),
+    [
+        (["-bandwidth=1", "-loss=0"], 1, "no settings were shown to stay within"),
+        (["-loss=5"], 2, "-loss must be a number from 0 to 0.5"),
+        (["-pool=man"], 2, "-pool must be lan or wan"),
+        (["-config=absent.hcl"], 2, "absent.hcl: no such file"),
+        (["-config=typo.hcl"], 2, "probe_intervall"),
+    ],
+)
+def test_no_block_is_printed_without_an_answer(arguments, status, reason, tmp_path):
+    (tmp_path / "typo.hcl").write_text('gossip_lan { probe_intervall = "1s" }')
+    code, error = refusal(arguments, tmp_path)
+    assert (code, reason in error) == (status, True), error
+
+
+def test_rack_outbound_loss_and_flapping(tmp_path):
+    rack = run(["simulate", "-members=32", "-rack=8"], tmp_path)
+    assert figure(rack, "full dissemination").endswith("(n = 8)")
+    assert figure(rack, "false positives") == f"{8 * 24}; 0"
+    mute = run(["simulate", "-members=32", "-lossy=1", "-lossy-inbound=0", "-lossy-outbound=1"], tmp_path)
+    assert figure(mute, "times that each was declared failed") == "1.0"
+    flapping = run(["simulate", "-members=32", "-flapping=1", "-duration=10m"], tmp_path)
+    assert 2 <= float(figure(flapping, "times that each was declared failed")) < 15, "damping holds it out for some of its 15 outages"
