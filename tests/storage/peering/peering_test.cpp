@@ -189,8 +189,7 @@ TEST_F(peering, a_token_works_once_and_until_it_expires) {
 
 TEST_F(peering, names_roles_and_trust_domains_are_exclusive) {
   m::Command authority;
-  authority.mutable_ca_update()->mutable_root()->set_cluster_id("own");
-  authority.mutable_ca_update()->mutable_root()->mutable_root()->set_active(true);
+  authority.mutable_ca_root()->set_cluster_id("own");
   apply(authority);
   apply(establish("east", "far"));
   apply(issue("west", "token"));
