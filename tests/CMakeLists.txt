@@ -20,7 +20,6 @@ target_link_libraries(troupe_test_helpers PUBLIC troupe_proto troupe_test_suppor
 # Parsers, storage and protocol cores are tested under ASan and UBSan.
 troupe_test(messages_test FOLDER messages RECURSE LINK troupe_test_helpers troupe_messages_sanitized messages_test_proto)
 troupe_test(storage_test FOLDER storage RECURSE LINK troupe_storage_sanitized)
-troupe_test(storage_peering_test FOLDER storage/peering LINK troupe_storage)
 troupe_test(gateway_dns_test FOLDER gateway/dns LINK troupe_test_helpers troupe_protocols_sanitized)
 foreach(part pool serf swim wire)
   # libmsgpuck is an independent msgpack implementation to compare ours with.
