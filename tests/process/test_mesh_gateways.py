@@ -97,6 +97,24 @@ def trust_domain(agent):
     return api(agent, "GET", "connect/ca/roots")["TrustDomain"]
 
 
+def query_record(name, **more):
+    upstream = {"DestinationType": "prepared_query", "DestinationName": name, **more}
+    return {"Kind": "connect-proxy", "Proxy": {"DestinationServiceName": "front", "Upstreams": [upstream]}}
+
+
+def upstreams_of(agent, record=None, proxy_id=None):
+    method, path = ("POST", "/v1/agent/connect/proxy") if record else ("GET", f"/v1/agent/connect/proxy/{proxy_id}")
+    return wait_for(lambda: (found := ask(agent, method, path, ROOT, record)).status == 200 and found.json(), seconds=30)["Upstreams"]
+
+
+def gateway_ports(agent, record=None, proxy_id=None):
+    """The ports of each upstream's healthy endpoints."""
+    return {
+        upstream["Name"]: [each["Port"] for target in upstream["Targets"].values() for each in target["Endpoints"] if each["Healthy"]]
+        for upstream in upstreams_of(agent, record, proxy_id)
+    }
+
+
 def federation(agents):
     """A server and a client agent in dc1, and a server in dc2."""
     ports, acl = grpc_ports(), {"enabled": True, "default_policy": "deny"}
@@ -130,6 +148,12 @@ def test_between_datacenters(agents, envoys):
     assert hops(envoys, front.to["db"], db, near, far) == []
     report = run(client, "troubleshoot proxy", "-proxy-id=front-sidecar-proxy", token=ROOT).stdout
     assert "back in dc2 has 1 healthy of 1 local mesh gateways" in report and "All checks passed" in report, report
+
+    api(one, "POST", "query", {"Name": "any", "Service": {"Service": "back", "Failover": {"Datacenters": ["dc2"]}}})
+    assert gateway_ports(client, query_record("any", MeshGateway={"Mode": "remote"})) == {"prepared_query:any": [far.wan]}
+    entry(one, "ingress-gateway", "edge", Listeners=[{"Port": 1, "Services": [{"Name": "remote"}]}])
+    api(client, "PUT", "agent/service/register", {"Kind": "ingress-gateway", "Name": "edge", "Port": 1})
+    assert gateway_ports(client, proxy_id="edge") == {"remote": [near.lan]}
 
     with opened(front.to["back"]) as lasting:
         set_health(one, db, "fail")
@@ -215,6 +239,11 @@ def test_between_peers(agents, envoys):
     assert f"back.default.west.external.{trust_domain(west)}::" in envoys.admin("front", "/clusters")
     report = run(east, "troubleshoot proxy", "-proxy-id=front-sidecar-proxy", "-upstream=back").stdout
     assert "back of peer west has 1 healthy of 1 remote mesh gateways" in report and "All checks passed" in report, report
+    api(east, "POST", "query", {"Name": "any", "Service": {"Service": "back", "Failover": {"Targets": [{"Peer": "west"}]}}})
+    assert gateway_ports(east, query_record("any")) == {"prepared_query:any": [far.wan]}
+    implied = upstreams_of(east, {"Kind": "connect-proxy", "Proxy": {"DestinationServiceName": "front", "Mode": "transparent"}})
+    virtual = api(east, "GET", "health/connect/back?peer=west")[0]["Service"]["TaggedAddresses"]["consul-virtual"]["Address"]
+    assert {each["Name"]: each["VirtualAddresses"] for each in implied}["back?peer=west"] == [virtual]
     served_by(front.to["db"], db)
     set_health(east, db, "fail")
     served_by(front.to["db"], back)

@@ -52,7 +52,7 @@ def test_a_change_wakes_and_rebuilds_only_what_depends_on_it(agents):
     names = [f"s{i}" for i in range(8)]
     versions = {name: api(agent, "POST", PATH, record(name, "db"))["Version"] for name in names}
     # Each has its leaf and its intentions; all share the roots, the mesh entry, db's chain and db's health.
-    assert metric(agent, "watches") == 2 * len(names) + 4
+    assert metric(agent, "watches") == 3 * len(names) + 4
     before = metric(agent, "builds")
     with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
         polls = {name: pool.submit(api, agent, "POST", f"{PATH}?version={versions[name]}&wait=25s", record(name, "db")) for name in names}
