@@ -1,4 +1,5 @@
 // The table of views, in the order of the navigation. The key is the first segment of the route.
+import {here} from "./core/route.js";
 
 /**
  * @typedef {object} Entry
@@ -10,8 +11,7 @@
  *   => import("./core/frame.js").View}>} load
  */
 
-/** @param {string} file */
-const old = async file => (await import(`${"./source.js"}`)).adapted(await import(file));
+const editor_styles = ["editor/editor.css"];
 
 /** @type {Record<string, Entry>} */
 export const views = {
@@ -22,9 +22,17 @@ export const views = {
 
   nodes: {name: "Nodes", letter: "o", load: () => import("./catalog/nodes.js")},
   node: {of: "nodes", load: () => import("./catalog/node.js")},
-  keys: {name: "Key/Value", letter: "k", load: () => old("./keys.js")},
+  keys: {
+    name: "Key/Value",
+    letter: "k",
+    styles: editor_styles,
+    load: () => (/[^/]$/.test(here.name) ? import("./kv/key.js") : import("./kv/folder.js")),
+  },
 
-  access: {name: "ACLs", letter: "a", load: () => old("./access.js")},
+  intentions: {name: "Intentions", letter: "i", styles: editor_styles, load: () => import("./intentions/view.js")},
+  config: {name: "Config", letter: "c", styles: editor_styles, load: () => import("./config/view.js")},
+  acls: {name: "ACLs", letter: "a", styles: editor_styles, load: () => import("./acls/view.js")},
+  access: {of: "acls", styles: editor_styles, load: () => import("./acls/view.js")},
 
   servers: {name: "Servers", letter: "r", load: () => import("./cluster/servers.js")},
   members: {name: "Members", letter: "m", load: () => import("./cluster/members.js")},

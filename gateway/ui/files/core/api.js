@@ -12,6 +12,7 @@ export {ApiError, message_of} from "./http.js";
  * @property {string} [dc] Instead of the selected datacenter; empty for the agent's own.
  * @property {string} [token] Instead of the session's.
  * @property {boolean} [stale] A stale read, even if there is a leader.
+ * @property {boolean} [leader] Never a stale read: for the read before a write.
  * @property {number} [timeout_ms]
  */
 
@@ -44,6 +45,7 @@ async function request(path, options, init) {
  */
 async function read_available(path, options, init) {
   const fixed = {...options, dc: options.dc ?? here.dc};
+  if (options.leader) return request(path, fixed, init);
   if (!options.stale && fixed.dc === here.dc && cluster_status()?.leader) {
     const lost = new AbortController();
     const check = () => cluster_status()?.leader || lost.abort();
