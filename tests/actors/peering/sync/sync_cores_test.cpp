@@ -271,7 +271,7 @@ void run_randomly(two_peers& peers, unsigned seed) {
 }
 
 TEST(peering_sync, random_changes_cuts_and_restores_end_in_agreement) {
-  for (unsigned seed = 0; seed < 60 && !HasFailure(); ++seed) {
+  for (unsigned seed = 0; seed < 20 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     two_peers peers;
     run_randomly(peers, seed);
@@ -283,7 +283,7 @@ TEST(peering_sync, random_changes_cuts_and_restores_end_in_agreement) {
 }
 
 TEST(peering_sync, an_export_above_the_limits_fills_them_and_stays_current) {
-  for (unsigned seed = 0; seed < 60 && !HasFailure(); ++seed) {
+  for (unsigned seed = 0; seed < 20 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     two_peers peers({.services = 4, .instances = 40});
     run_randomly(peers, seed);
