@@ -10,8 +10,16 @@ namespace troupe::actors::peering {
 
 namespace {
 
+// The peer's limit counts stored rows. It adds the node's name once, and its name for us and two
+// indexes to the node, the service and each check. This is an upper bound of that size.
 held_item held_form(const messages::ImportedInstance& row) {
-  return {row.digest(), row.has_instance() ? row.ByteSizeLong() : 0};
+  constexpr std::size_t added_per_part = 96;
+  if (!row.has_instance())
+    return {row.digest(), 0};
+  const auto& instance = row.instance();
+  const auto parts = 2 + static_cast<std::size_t>(instance.checks_size());
+  return {row.digest(),
+          row.ByteSizeLong() + instance.node().node().size() + parts * added_per_part};
 }
 
 std::string describe_item(const messages::ImportedInstance& row) {

@@ -292,7 +292,7 @@ TEST(peering_sync, an_export_above_the_limits_fills_them_and_stays_current) {
 }
 
 TEST(peering_sync, a_withheld_instance_is_reported_and_follows_when_there_is_room) {
-  two_peers peers({.bytes = 200});
+  two_peers peers({.bytes = 900});
   for (int i = 0; i < 3; ++i)
     peers.put(plain_row("web", i));
   peers.settle();
