@@ -106,6 +106,8 @@ void peer_session::describe(m::PeeringStreamStatus& out) const {
   const auto micros = std::chrono::ceil<std::chrono::microseconds>(round_trip_);
   out.set_round_trip_ms(std::chrono::duration<double, std::milli>(micros).count());
   out.set_lag_ms(sync_->lag().count());
+  if (auto withheld = sync_->problem(); !withheld.empty())
+    out.set_problem(out.problem().empty() ? std::move(withheld) : out.problem() + "; " + withheld);
 }
 
 void peer_session::send(std::string message) {

@@ -5,13 +5,12 @@ import contextlib
 import json
 import random
 import socket
-import subprocess
 import threading
 
 import pytest
 
 from faults.cluster import line
-from support.agent import BINARY, answer, wait_for
+from support.agent import answer, wait_for
 from support.mesh_traffic import HOST, Application, greeting
 
 GATEWAY_PORT, UPSTREAM_PORT = 8443, 9191
@@ -52,12 +51,7 @@ class side:
         upstream = {"DestinationName": "app", "DestinationPeer": self.peer, "LocalBindPort": UPSTREAM_PORT, "MeshGateway": {"Mode": mode}}
         sidecar = {"Hosted": True, "Checks": [{"Name": "alias", "AliasService": "app"}], "Proxy": {"Upstreams": [upstream]}}
         self.call("PUT", "agent/service/register", {"Name": "app", "Port": application.port, "Connect": {"SidecarService": sidecar}})
-        self.call("PUT", "agent/service/register", {"Kind": "mesh-gateway", "Name": "gateway", "Port": GATEWAY_PORT})
-        command = self.client.network.command("setpriv", "--pdeathsig", "KILL", BINARY, "connect", "proxy", "-proxy-id=gateway")
-        with open(self.client.home / "log", "ab") as log:
-            gateway = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self.ends.callback(gateway.wait)
-        self.ends.callback(gateway.kill)
+        self.call("PUT", "agent/service/register", {"Kind": "mesh-gateway", "Name": "gateway", "Port": GATEWAY_PORT, "Hosted": True})
         sources = [{"Name": "app", "Peer": self.peer, "Action": "allow"}]
         self.call("PUT", "config", {"Kind": "service-intentions", "Name": "app", "Sources": sources})
         services = [{"Name": name, "Consumers": [{"Peer": self.peer}]} for name in ("app", "fleet")]

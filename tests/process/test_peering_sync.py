@@ -158,7 +158,11 @@ def test_mesh_services_are_exported_as_proxies_at_the_gateways(pair):
     wait_for_proxy("web", "passing")
     proxy = pair.imported("health/connect/web")[0]["Service"]
     assert (proxy["Service"], proxy["Address"], proxy["Port"]) == ("web-sidecar-proxy", "198.51.100.7", 443)
-    assert peer_meta("web") == {"SNI": [f"web.default.default.west.external.{pair.domain}"], "SpiffeID": spiffe_ids("web"), "Protocol": "tcp"}
+    assert peer_meta("web") == {
+        "SNI": [f"web.default.default.west.external.{pair.domain}"],
+        "SpiffeID": spiffe_ids("web"),
+        "Protocol": "tcp",
+    }
     sidecar(east, "web", "p1", "critical")
     wait_for_proxy("web", "critical")
     sidecar(east, "web", "p2")

@@ -112,8 +112,9 @@ void catalog_export::read_exports(sync_time now) {
   const auto before = std::exchange(named_, {});
   const bool had_wildcard = std::exchange(has_wildcard_, false);
   for (const auto& service : entry.exported_services().services()) {
-    if (std::ranges::none_of(service.consumers(),
-                             [&](const auto& consumer) { return consumer.peer() == peer_; }))
+    if (std::ranges::none_of(service.consumers(), [&](const auto& consumer) {
+          return messages::folded(consumer.peer()) == peer_;
+        }))
       continue;
     if (service.name() == "*")
       has_wildcard_ = true;
@@ -234,7 +235,7 @@ std::optional<messages::CheckServiceNode> catalog_export::find_proxy(const std::
   service.set_service(messages::peering::exported_proxy_name(name));
   service.mutable_proxy()->set_destination_service_name(name);
   auto& meta = *service.mutable_connect()->mutable_peer_meta();
-  meta.add_sni(messages::peering::exported_sni(name, peer_, trust_domain_));
+  meta.add_sni(messages::peering::exported_sni(names.service(), peer_, trust_domain_));
   meta.add_spiffe_id(format_service_spiffe_id(trust_domain_, datacenter_, name));
   for (const auto& target : route().targets) {
     if (target != name)

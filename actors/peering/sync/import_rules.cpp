@@ -199,7 +199,7 @@ bool is_exported_sni(std::string_view sni, std::string_view service,
     return false;
   const auto peer = sni.substr(peer_at, sni.find('.', peer_at) - peer_at);
   return messages::peering::is_valid_peer_name(peer) &&
-         sni == messages::peering::exported_sni(service, peer, trust_domain);
+         sni == messages::peering::exported_sni(messages::folded(service), peer, trust_domain);
 }
 
 bool is_service_of(const std::string& spiffe_id, std::string_view trust_domain) {

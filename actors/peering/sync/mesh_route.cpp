@@ -49,7 +49,7 @@ mesh_route find_mesh_route(const storage::transaction& txn, const mesh_index& me
   for (const auto& [id, target] : chain->targets()) {
     if (messages::folded(target.service()) == "consul")
       return {};
-    if (target.peer().empty() && target.datacenter() == datacenter)
+    if (target.peer().empty() && target.datacenter() == datacenter && !target.external())
       route.targets.insert(target.service());
   }
   for (const auto* kind : {"service-router", "service-splitter", "service-resolver"})

@@ -180,7 +180,7 @@ void peer_replication::report_omissions() {
   if (logged_problem_.empty())
     return;
   warned_at_ = now;
-  log::warn("peering: {}: {}", name_, logged_problem_);
+  log::warn("peering: incomplete: peer={} problem={}", name_, logged_problem_);
 }
 
 std::chrono::milliseconds peer_replication::lag() const {
