@@ -157,8 +157,9 @@ def ends():
 
 def test_peers_agree_after_leader_kills_cuts_and_ca_rotations(start_datacenter, ends):
     settings = {"clients": 1, "ports": {"dns": -1, "grpc": -1, "grpc_tls": 8503}, "performance": {"raft_multiplier": 1}}
-    east = side(start_datacenter(datacenter="dc1", net="10.77.1", **settings), "east", "west", ends)
-    west = side(start_datacenter(datacenter="dc2", net="10.77.2", **settings), "west", "east", ends)
+    # Both are named dc1, so only the trust domain tells their services apart.
+    east = side(start_datacenter(net="10.77.1", **settings), "east", "west", ends)
+    west = side(start_datacenter(net="10.77.2", **settings), "west", "east", ends)
     wan = line(east.cluster, west.cluster, milliseconds=10)
     ends.callback(wan.close)
     token = east.call("POST", "peering/token", {"PeerName": "west"})["PeeringToken"]
