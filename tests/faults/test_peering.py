@@ -25,6 +25,8 @@ def call(node, method, path, body=None):
             connection.request(method, "/v1/" + path, None if body is None else json.dumps(body))
             response = answer(connection.getresponse())
         assert response.status == 200 or response.status >= 500, response.text
+        if response.status != 200:
+            print(node.name, method, path, response.text)
         return response.status == 200 and response
 
     response = wait_for(attempt, seconds=30, every=0.1, what=f"{method} {path}")
@@ -157,6 +159,7 @@ def ends():
 
 def test_peers_agree_after_leader_kills_cuts_and_ca_rotations(start_datacenter, ends):
     settings = {"clients": 1, "ports": {"dns": -1, "grpc": -1, "grpc_tls": 8503}, "performance": {"raft_multiplier": 1}}
+    settings["addresses"] = {"grpc_tls": "0.0.0.0"}
     # Both are named dc1, so only the trust domain tells their services apart.
     east = side(start_datacenter(net="10.77.1", **settings), "east", "west", ends)
     west = side(start_datacenter(net="10.77.2", **settings), "west", "east", ends)
