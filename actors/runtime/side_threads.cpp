@@ -20,6 +20,8 @@ constexpr std::size_t running_max = 4;
 // A third of an ordinary thread's share where both want the processor.
 constexpr int niceness = 5;
 
+thread_local bool has_waiting_work = false;
+
 void carry_out(const std::function<void()>& work) {
   // On Linux that is the thread's own; refused, it only gives way less.
   (void)setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);
@@ -37,7 +39,12 @@ void side_threads::run(std::function<void()> work, std::function<void()> done) {
   start_next();
 }
 
+bool side_threads::are_busy() {
+  return has_waiting_work;
+}
+
 void side_threads::start_next() {
+  has_waiting_work = waiting_.size() > (running_.size() < running_max ? 1U : 0U);
   if (waiting_.empty() || running_.size() >= running_max)
     return;
   const auto next = std::make_shared<piece>(std::move(waiting_.front()));

@@ -25,6 +25,8 @@ class side_threads {
   void run(std::function<void()> work, std::function<void()> done);
   // Waits for what is under way and drops the rest. Once the owner's thread has ended.
   void stop();
+  // Whether work of the calling thread waits for its turn.
+  static bool are_busy();
 
  private:
   struct piece {

@@ -115,6 +115,8 @@ api_response render_failure(const messages::failure& why) {
   auto response = text_response(status_of(why.code), messages::text_of(why));
   if (const auto reason = messages::reason_of(why); !reason.empty())
     response.header("X-Troupe-Acl-Reason", reason);
+  if (response.status == 429 || response.status == 503)
+    response.header("Retry-After", "1");
   return response;
 }
 

@@ -1,16 +1,22 @@
 #include "gateway/http/gateway.hpp"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include <caf/send.hpp>
+#include <endian.h>
 
 #include "actors/acl/requests.hpp"
+#include "actors/runtime/admission/admission_queue.hpp"
+#include "actors/runtime/admission/heaviest_callers.hpp"
 #include "actors/runtime/errors.hpp"
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/catalog/overview.hpp"
 #include "gateway/http/front_door.hpp"
+#include "gateway/http/read_options.hpp"
 #include "gateway/http/request_body.hpp"
+#include "gateway/http/request_class.hpp"
 #include "gateway/http/request_log.hpp"
 #include "gateway/http/server/gzip.hpp"
 #include "gateway/http/ui_files.hpp"
@@ -63,6 +69,21 @@ void set_ticket_of(google::protobuf::Message& message, std::uint64_t ticket) {
         ->set_ticket(ticket);
 }
 
+std::uint64_t admission_key(const api_request& request) {
+  return reinterpret_cast<std::uintptr_t>(&request);
+}
+
+// A compressed body has cost what its plain form would; gzip ends with that size.
+std::size_t plain_size(const api_response& response) {
+  const std::string_view body = response.shared_body ? *response.shared_body : response.body;
+  std::uint32_t size = 0;
+  if (body.size() < 2 * sizeof(size) || !body.starts_with("\x1f\x8b") ||
+      !response.header_value("Content-Encoding"))
+    return body.size();
+  std::memcpy(&size, &body[body.size() - sizeof(size)], sizeof(size));
+  return le32toh(size);
+}
+
 // On a worker: a file of ui_config.dir waits for the disk, and any may be compressed.
 void serve_ui_file(gateway& self, exchange& what) {
   const auto response = std::make_shared<api_response>();
@@ -101,6 +122,7 @@ gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_opt
                needs_.xds},
       api_lines_{api_lines_for("deny", options_), api_lines_for("allow", options_)},
       lane_(lane),
+      admission_(std::make_shared<actors::admission::admission_queue>(home)),
       times_(actors::process_metrics()) {
   if (!needs_.shared)
     needs_.shared = std::make_shared<actors::shared_answers>();
@@ -154,8 +176,25 @@ void gateway::handle(exchange& what) {
   what.may_block = false;
   what.asked = target::router;
   what.parse_elsewhere = is_slow_to_parse(what.request) ? &parse_on_worker : nullptr;
+  what.began = system().clock().now();
+  const auto& request = what.request;
+  if (!request.own_asker.empty())
+    return run_admitted(what);
+  const auto token = token_of(request);
+  const auto kind = class_of(request);
+  const std::string_view address = request.peer.address;
+  admission_->enter(
+      admission_key(request),
+      {address.empty() ? "socket" : address, token, kind, request.body.size()},
+      [this, &what](bool may_run) {
+        if (may_run)
+          return run_admitted(what);
+        respond(what, render_failure(actors::admission::shed_failure(class_of(what.request))));
+      });
+}
+
+void gateway::run_admitted(exchange& what) {
   if (what.run != nullptr) {
-    what.began = system().clock().now();
     if (options_.acl_enabled || !is_acl_route(what.request.path) || knows({}))
       return what.run(*this, what);
     // A client that has just joined must not say that ACLs are off before its servers have.
@@ -170,6 +209,7 @@ void gateway::handle(exchange& what) {
 }
 
 void gateway::abandon(exchange& what) {
+  admission_->leave(admission_key(what.request), 0);
   const auto ticket = what.ticket;
   forget(what);
   if (ticket == 0 || (!what.may_block && !is_filtered_read(what)))
@@ -183,6 +223,7 @@ void gateway::abandon(exchange& what) {
 }
 
 void gateway::finish(api_response& response, const api_request& request) const {
+  admission_->leave(admission_key(request), plain_size(response));
   if (response.of_the_api)
     response.lines(api_lines_[default_allow() ? 1 : 0]);
   response.lines(common_lines_);
@@ -428,6 +469,8 @@ void gateway::tick_later() {
 void gateway::on_tick() {
   ++tick_;
   resolve_open_requests();
+  if (lane_ == 0)
+    actors::admission::measure_heaviest_callers(needs_.access);
   needs_.shared->sweep(system().clock().now());
   // By place: an answer may let a connection's next request in, which grows the list.
   // NOLINTNEXTLINE(modernize-loop-convert)

@@ -32,6 +32,10 @@
 #include "gateway/http/serve.hpp"
 #include "gateway/http/shared_response.hpp"
 
+namespace troupe::actors::admission {
+class admission_queue;
+}
+
 namespace troupe::gateway {
 
 struct gateway_needs {
@@ -131,6 +135,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   question_ptr question_of(const api_request& request, const renderer& how, bool add) const;
   void on_decoded(const decoding& work);
 
+  void run_admitted(exchange& what);
   waiter* find(std::uint64_t ticket);
   void render_beside(std::uint64_t ticket, google::protobuf::Message& reply, const renderer& how);
   void forget(exchange& what);
@@ -146,6 +151,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   std::array<std::string, 2> api_lines_;  // headers of every /v1 answer, by default_allow()
   std::string common_lines_;              // headers of every answer
   std::uint64_t lane_;
+  std::shared_ptr<actors::admission::admission_queue> admission_;
   request_times times_;
   std::vector<waiter> waiters_;
   std::vector<std::uint32_t> free_;

@@ -175,6 +175,7 @@ def test_the_agents_service_list_is_what_it_is_without_kept_json_after_each_chan
 
     web = {"Name": "web", "ID": 'w<"b', "Port": 80, "EnableTagOverride": True, "Connect": {"SidecarService": {}}}
     row = {"Node": agent.get("/v1/agent/self", headers={"X-Consul-Token": ROOT}).json()["Config"]["NodeName"], "SkipNodeUpdate": True}
+    row["Check"] = {"Name": "stray"}  # makes the agent compare itself with the catalog at once
     for path, body, shown in [
         ("/v1/agent/service/register", web, '"Port":80,'),
         ("/v1/agent/service/register", {"Name": "db", "Port": 1}, '"db":{'),

@@ -10,6 +10,7 @@
 
 #include "actors/rpc/request_type.hpp"
 #include "actors/rpc/transport/failures.hpp"
+#include "actors/rpc/transport/request_class.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
@@ -74,6 +75,8 @@ void link_porter::open(inbound_number number, std::unique_ptr<net::byte_stream> 
   auto& made = connections_[number];
   made.since = now();
   made.peer.node = identity_of(peer, stream->peer().names, needs_.options.certificates);
+  made.origin = "node:" + peer.node() +
+                (peer.datacenter() == needs_.datacenter ? "" : "." + peer.datacenter());
   made.peer.is_remote = peer.datacenter() != needs_.datacenter;
   made.peer.proven_names = stream->peer().names;
   made.peer.only_enrolls = peer.enrolls();
@@ -94,6 +97,8 @@ void link_porter::end(inbound_number number) {
   std::vector<std::uint64_t> queries;
   std::erase_if(under_way_, [&](const auto& each) {
     const auto& [id, request] = each;
+    if (request.by == number)
+      admission_->leave(id, 0);
     if (request.by == number && request.query != 0)
       queries.push_back(request.query);
     return request.by == number;
@@ -195,7 +200,25 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request) {
   under_way_.emplace(id.request_id().integer_value(),
                      asked{number, request.ticket(), kind, kind->query_ticket(content.get(0))});
   ++from.under_way;
-  to->enqueue(ctrl(), id, std::move(content), context());
+  if (request.for_raft_peer())
+    return to->enqueue(ctrl(), id, std::move(content), context());
+  auto arriving = classify(*kind, content);
+  arriving.origin = from.origin;
+  arriving.bytes = request.content().size();
+  const auto key = id.request_id().integer_value();
+  under_way_.at(key).content = std::move(content);
+  admission_->enter(key, arriving, [this, key](bool may_run) { on_admission(key, may_run); });
+}
+
+void link_porter::on_admission(std::uint64_t id, bool may_run) {
+  auto& request = under_way_.at(id);
+  auto content = std::move(request.content);
+  if (may_run)
+    return caf::actor_cast<caf::strong_actor_ptr>(needs_.router)
+        ->enqueue(ctrl(), caf::make_message_id(id), std::move(content), context());
+  const auto shed = std::move(under_way_.extract(id).mapped());
+  --connections_.at(shed.by).under_way;
+  refuse(shed.by, shed.ticket, admission::shed_failure(classify(*shed.kind, content).kind));
 }
 
 // -- answers --------------------------------------------------------------------------
@@ -204,11 +227,13 @@ bool link_porter::on_answer(caf::mailbox_element& message) {
   const auto found = under_way_.find(message.mid.request_id().integer_value());
   if (found == under_way_.end())
     return false;
+  const auto id = found->first;
   const auto request = found->second;
   under_way_.erase(found);
   --connections_.at(request.by).under_way;
   const auto content = message.move_content_to_message();
   if (content.match_elements<caf::error>()) {
+    admission_->leave(id, 0);
     const auto& why = content.get_as<caf::error>(0);
     // An actor here has ended, and with it this node: its connections may last a moment longer.
     refuse(request.by, request.ticket,
@@ -216,6 +241,7 @@ bool link_porter::on_answer(caf::mailbox_element& message) {
     return true;
   }
   auto bytes = request.kind->answer_to_bytes(content);
+  admission_->leave(id, bytes ? bytes->size() : 0);
   if (!bytes) {
     refuse(request.by, request.ticket, {errc::failed, "unexpected RPC response type"});
     return true;
@@ -296,6 +322,7 @@ time_point link_porter::now() const {
 void link_porter::on_exit() {
   connections_.clear();
   under_way_.clear();
+  admission_.reset();
   needs_ = {};
 }
 

@@ -15,6 +15,7 @@
 #include <caf/message.hpp>
 
 #include "actors/rpc/transport/peer_link_actor.hpp"
+#include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/request_limits.hpp"
 #include "actors/telemetry/metrics.hpp"
 
@@ -50,7 +51,9 @@ struct link_porter_needs {
 class link_porter : public io_actor<untyped_actor> {
  public:
   link_porter(caf::actor_config& config, io_thread& home, link_porter_needs needs)
-      : io_actor(config, home), needs_(std::move(needs)) {}
+      : io_actor(config, home),
+        needs_(std::move(needs)),
+        admission_(std::make_shared<admission::admission_queue>(home)) {}
 
   caf::behavior make_behavior() override;
   caf::invoke_message_result consume(caf::mailbox_element& message) override;
@@ -68,6 +71,7 @@ class link_porter : public io_actor<untyped_actor> {
   struct connection {
     std::unique_ptr<frame_channel> channel{};
     link_peer peer{};
+    std::string origin{};  // names it as a caller
     bool may_reach_raft = false;
     std::optional<std::uint64_t> checked_in{};  // the ACL generation of the last revocation check
     time_point since{};
@@ -84,12 +88,14 @@ class link_porter : public io_actor<untyped_actor> {
     std::uint64_t ticket = 0;
     const message_kind* kind = nullptr;
     std::uint64_t query = 0;  // what a CancelQuery would name; 0: none
+    caf::message content{};   // until it is admitted
   };
 
   void open(inbound_number number, std::unique_ptr<net::byte_stream> stream,
             const m::LinkGreeting& peer);
   void on_frame(inbound_number number, const m::LinkFrame& frame);
   void unpack(inbound_number number, const m::LinkRequest& request);
+  void on_admission(std::uint64_t id, bool may_run);
   bool on_answer(caf::mailbox_element& message);
   void refuse(inbound_number to, std::uint64_t ticket, const messages::failure& why);
   void pack(inbound_number to, m::LinkAnswer answer);
@@ -104,6 +110,7 @@ class link_porter : public io_actor<untyped_actor> {
   time_point now() const;
 
   link_porter_needs needs_;
+  std::shared_ptr<admission::admission_queue> admission_;
   std::map<inbound_number, connection> connections_;
   std::unordered_map<std::uint64_t, asked> under_way_;  // by the id of the request made here
   bool sweep_is_due_ = false;

@@ -11,6 +11,7 @@
 
 #include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/failures.hpp"
+#include "actors/rpc/transport/request_class.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
@@ -132,6 +133,9 @@ void peer_link::take(caf::mailbox_element& message, const message_kind& kind, ro
   const auto patience = kind.patience(content.get(0));
   shape.deadline =
       now() + (shape.blocking ? patience : std::min(patience, needs_.options.request_timeout));
+  // Like a blocking query, it must not wait behind a window that an overloaded server keeps full.
+  shape.blocking =
+      shape.blocking || classify(kind, content).kind == admission::request_class::priority;
   const auto query = kind.query_ticket(content.get(0));
   take_request({to, &kind, std::move(content), query,
                 caf::response_promise(caf::strong_actor_ptr(ctrl()), message)},

@@ -1,4 +1,4 @@
-// operator usage: how many services and nodes there are.
+// operator usage: how many services and nodes there are, and who causes the load.
 #include <cstdlib>
 #include <map>
 
@@ -140,6 +140,38 @@ int show_instances(const command& self, const std::vector<std::string>& args,
   return 0;
 }
 
+int show_callers(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  api_client client;
+  output_format format;
+  messages::go_flags flags;
+  format.add_flag(flags);
+  client.add_flags(flags);
+  if (const auto done = format.read_flags(self, flags, args, with))
+    return *done;
+  const auto answer = client.expect("GET", "/v1/agent/callers");
+  if (!answer)
+    return failed_request(with, "Error fetching the agent's callers", answer.error());
+  if (format.is_json()) {
+    show_json(answer->body, with);
+    return 0;
+  }
+  rows lines{{"Origin", "Accessor ID", "Load", "Reads/s", "Writes/s", "Bytes/s", "Shed/s"}};
+  for (const auto& element : elements(answer->body)) {
+    const auto caller = element.is_object() ? element.get_object() : json::object();
+    const auto figure = [&](std::string_view name, int decimals) {
+      const auto* value = caller.if_contains(name);
+      return fmt::format("{:.{}f}", value && value->is_number() ? value->to_number<double>() : 0,
+                         decimals);
+    };
+    const auto accessor = text_at(caller, "AccessorID");
+    lines.push_back({text_at(caller, "Origin"), accessor.empty() ? "-" : accessor,
+                     figure("Load", 3), figure("Reads", 1), figure("Writes", 1), figure("Bytes", 0),
+                     figure("Shed", 1)});
+  }
+  with.out(table(lines));
+  return 0;
+}
+
 // Consul has such a report in its paid edition alone: the agent says so.
 int report_utilization(const command& self, const std::vector<std::string>& args,
                        const terminal& with) {
@@ -171,6 +203,11 @@ std::vector<command> usage_commands() {
            "so this command fails as it does in Consul CE. Use `$0 operator usage instances` to "
            "count nodes and services.",
            "$0 operator utilization", report_utilization},
+          {"operator usage callers", "List the callers that cause an agent's load", "[options]",
+           "Lists the heaviest callers of one agent over about the last ten seconds, by address or "
+           "node and by token. Load is in cores, estimated from requests and bytes. Shed requests "
+           "got 429 or 503. Ask a server to see all agents that use it. Requires agent:read.",
+           "$0 operator usage callers -http-addr=10.0.0.1:8500", show_callers},
           {"operator usage instances", "Count nodes and service instances", "[options]",
            "Counts the nodes, services and service instances in a datacenter.",
            "$0 operator usage instances -all-datacenters", show_instances}};

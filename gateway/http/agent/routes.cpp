@@ -1,5 +1,6 @@
 // The routes of this folder's endpoints.
 #include "gateway/http/agent/agent.hpp"
+#include "gateway/http/agent/serve_callers.hpp"
 #include "gateway/http/agent/telemetry.hpp"
 #include "gateway/http/route_table.hpp"
 
@@ -48,6 +49,7 @@ constexpr route routes[] = {
     {"/v1/agent/reload", {{put<agent_reload>}}},
     {"/v1/agent/metrics", {{get<agent_metrics>}}},
     {"/v1/agent/metrics/stream", {{{GET, &serve_metrics_stream}}}},
+    {"/v1/agent/callers", {{{GET, &serve_callers}}}},
     {"/v1/agent/monitor", {{{GET, &serve_monitor}}}},
     {"/v1/openapi.json", {{{GET, &answer<openapi_description>}}}},
     {"/debug/pprof/", {{{GET, &serve_profile}}}},

@@ -360,6 +360,7 @@ void connection::respond(api_response response) {
   if (size() > joined_body_bytes_max && home_->unfetched().are_too_many()) {
     messages::limit_reached<"unfetched_answers_bytes_max">();
     response = text_response(503, std::string(crowded));
+    response.header("Retry-After", "1");
   }
   if (audit)
     home_->audit()->finish(*this, &response);

@@ -1,0 +1,29 @@
+#include "actors/rpc/transport/request_class.hpp"
+
+#include "actors/rpc/request_type.hpp"
+#include "actors/runtime/protobuf_messages.hpp"
+
+namespace troupe::actors::link {
+
+admission::arrival classify(const message_kind& kind, const caf::message& content) {
+  using admission::request_class;
+  admission::arrival classified{.origin = {}, .token = {}, .kind = request_class::priority};
+  const auto* type = find_request_type(std::string_view(kind.name));
+  if (type == nullptr || !kind.for_router)
+    return classified;
+  const auto& request = m::protobuf_in(content);
+  const auto& context = type->context(request);
+  classified.token = presented_token(context);
+  const bool writes = type->is.rate == rate_class::write;
+  // An agent's own writes carry its health updates.
+  const bool is_agents_own = context.this_node() || context.has_other_node();
+  if (kind.name == m::SessionRenew::descriptor()->name() || type->is.rate == rate_class::exempt ||
+      !type->is_rate_limited(request) || (is_agents_own && writes))
+    return classified;
+  classified.kind = type->blocks(request) ? request_class::watch
+                    : writes              ? request_class::write
+                                          : request_class::read;
+  return classified;
+}
+
+}  // namespace troupe::actors::link

@@ -1,0 +1,267 @@
+#include "actors/runtime/admission/admission_core.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "messages/limit_reached.hpp"
+
+namespace troupe::actors::admission {
+
+namespace {
+
+// Costs are estimates in microseconds of CPU time. Only their proportions decide who is served.
+constexpr double read_cost = 16;
+constexpr double write_cost = 32;
+constexpr double bytes_per_cost = 100;
+constexpr double unknown_read_cost =
+    125;  // so that a new caller cannot fill a turn with large reads
+constexpr double large_read_cost = 320;
+constexpr double turn_cost = 1000;  // of each lane
+constexpr double newest_weight = 0.25;
+
+constexpr std::size_t large_lane = 1;
+constexpr std::size_t write_lane = 2;
+constexpr std::size_t small_request_bytes = 4096;
+// Beyond these, callers are merged: invented tokens must not buy more shares.
+constexpr std::size_t tokens_per_origin = 64;
+constexpr std::size_t tracked_callers = 65'536;
+
+double cost_of(request_class kind, std::size_t bytes) {
+  return (kind == request_class::write ? write_cost : read_cost) +
+         static_cast<double>(bytes) / bytes_per_cost;
+}
+
+}  // namespace
+
+admission_core::caller& admission_core::caller_of(const arrival& arriving) {
+  name_.assign(arriving.origin).append(1, '\0').append(arriving.token);
+  if (const auto known = callers_.find(name_); known != callers_.end())
+    return known->second;
+  std::string origin(callers_.size() < tracked_callers ? arriving.origin : "others");
+  auto& tokens = tokens_by_origin_[origin];
+  const std::string token(tokens < tokens_per_origin ? arriving.token : "");
+  const auto [found, is_new] = callers_.try_emplace(origin + '\0' + token);
+  if (is_new) {
+    ++tokens;
+    found->second.mean = {.origin = std::move(origin), .token = token};
+  }
+  return found->second;
+}
+
+// A flow stays in its lane while any of it waits.
+admission_core::lane& admission_core::lane_of(const request& one) {
+  const auto& own = one.own_flow();
+  if (!own.waiting.empty())
+    return *own.last_lane;
+  if (one.kind == request_class::write)
+    return lanes_[write_lane];
+  return lanes_[own.mean_cost >= large_read_cost ? large_lane : 0];
+}
+
+// A caller with nothing in flight may exceed the limits, so that it does not wait for requests that
+// are slow for another reason, such as an unreachable datacenter.
+bool admission_core::has_room(const lane& in, const flow& of, bool workers_busy) const {
+  const std::size_t slack = of.in_flight == 0 ? 2 : 1;
+  return !(workers_busy && &in == &lanes_[large_lane]) &&
+         in.in_flight < slack * admission_in_flight_max &&
+         in.in_flight_bytes < slack * admission_in_flight_bytes_max;
+}
+
+// The second half of the memory is for callers that hold none of it.
+bool admission_core::may_queue(const request& one) const {
+  const auto limit = admission_queued_bytes_max / (one.from->queued_bytes == 0 ? 1 : 2);
+  return one.bytes <= small_request_bytes || queued_bytes_ < limit;
+}
+
+verdict admission_core::enter(request_key key, const arrival& arriving, bool workers_busy,
+                              time_point now) {
+  leave(key, 0);
+  auto& from = caller_of(arriving);
+  ++from.requests;
+  auto& one = requests_[key];
+  one = {.from = &from, .kind = arriving.kind, .bytes = arriving.bytes, .arrived = now};
+  if (one.kind == request_class::priority)
+    return verdict::run;
+  auto& in = lane_of(one);
+  if (in.flows.empty() && in.spent < turn_cost && has_room(in, one.own_flow(), workers_busy)) {
+    start(one, in);
+    return verdict::run;
+  }
+  if (!may_queue(one)) {
+    messages::limit_reached<"admission_queued_bytes_max">();
+    count_shed(key);
+    return verdict::shed;
+  }
+  enqueue(key, one, in);
+  return verdict::wait;
+}
+
+// Start-time fair queuing: a flow that was idle starts at the present, ahead of all that have
+// already been served beyond it.
+void admission_core::enqueue(request_key key, request& one, lane& in) {
+  auto& own = one.own_flow();
+  if (in.flows.empty())
+    in.backlogged_since = one.arrived;
+  if (own.waiting.empty()) {
+    own.finish = std::max(in.virtual_time, own.last_lane == &in ? own.finish : 0);
+    own.last_lane = &in;
+    own.place = in.flows.emplace(own.finish, &own);
+  }
+  one.queued = own.waiting.insert(own.waiting.end(), key);
+  ++waiting_;
+  queued_bytes_ += one.bytes;
+  one.from->queued_bytes += one.bytes;
+}
+
+void admission_core::dequeue(request& one) {
+  auto& own = one.own_flow();
+  own.waiting.erase(*std::exchange(one.queued, std::nullopt));
+  if (own.waiting.empty())
+    own.last_lane->flows.erase(own.place);
+  --waiting_;
+  queued_bytes_ -= one.bytes;
+  one.from->queued_bytes -= one.bytes;
+}
+
+void admission_core::start(request& one, lane& in) {
+  auto& own = one.own_flow();
+  const double read = own.mean_cost > 0 ? own.mean_cost : unknown_read_cost;
+  const double cost = one.kind == request_class::write ? cost_of(one.kind, one.bytes) : read;
+  in.spent += cost;
+  in.virtual_time = std::max(in.virtual_time, own.last_lane == &in ? own.finish : 0);
+  own.finish = in.virtual_time + cost;
+  own.last_lane = &in;
+  if (one.kind == request_class::watch)
+    return;
+  one.counted_in = &in;
+  ++own.in_flight;
+  ++in.in_flight;
+  in.in_flight_bytes += one.bytes;
+}
+
+void admission_core::leave(request_key key, std::size_t response_bytes) {
+  const auto found = requests_.find(key);
+  if (found == requests_.end())
+    return;
+  auto& one = found->second;
+  auto& own = one.own_flow();
+  if (one.counted_in != nullptr) {
+    --own.in_flight;
+    --one.counted_in->in_flight;
+    one.counted_in->in_flight_bytes -= one.bytes;
+  }
+  if (one.queued) {
+    dequeue(one);
+  } else {
+    const double cost = cost_of(one.kind, one.bytes + response_bytes);
+    own.mean_cost += (cost - own.mean_cost) * (own.mean_cost > 0 ? newest_weight : 1);
+    auto& load = one.from->this_second;
+    load.cost += cost;
+    load.bytes += static_cast<double>(one.bytes + response_bytes);
+    ++(one.kind == request_class::write ? load.writes : load.reads);
+  }
+  --one.from->requests;
+  requests_.erase(found);
+}
+
+void admission_core::count_shed(request_key key) {
+  auto one = requests_.extract(key).mapped();
+  if (one.queued)
+    dequeue(one);
+  ++one.from->this_second.shed;
+  --one.from->requests;
+}
+
+void admission_core::begin_turn() {
+  for (auto& each : lanes_)
+    each.spent = 0;
+}
+
+std::optional<admission_core::request_key> admission_core::next(bool workers_busy) {
+  for (auto& in : lanes_) {
+    if (in.flows.empty() || in.spent >= turn_cost)
+      continue;
+    auto& own = *in.flows.begin()->second;
+    if (!has_room(in, own, workers_busy))
+      continue;
+    const auto key = own.waiting.front();
+    auto& one = requests_.at(key);
+    dequeue(one);
+    start(one, in);
+    if (own.waiting.empty())
+      return key;
+    // What its reads turned out to cost may put the rest into the other lane.
+    in.flows.erase(own.place);
+    auto& to = one.kind == request_class::write
+                   ? in
+                   : lanes_[own.mean_cost >= large_read_cost ? large_lane : 0];
+    if (&to != &in) {
+      to.backlogged_since = to.flows.empty() ? one.arrived : to.backlogged_since;
+      own.finish = to.virtual_time;
+      own.last_lane = &to;
+    }
+    own.place = to.flows.emplace(own.finish, &own);
+    return key;
+  }
+  return std::nullopt;
+}
+
+bool admission_core::has_work(bool workers_busy) const {
+  return std::ranges::any_of(lanes_, [&](const lane& in) {
+    return !in.flows.empty() && has_room(in, *in.flows.begin()->second, workers_busy);
+  });
+}
+
+// A burst may wait long. Once a lane has not been empty for that time, waiting only adds latency.
+// A watch loses nothing by waiting.
+std::vector<admission_core::request_key> admission_core::take_expired(time_point now) {
+  std::vector<request_key> expired;
+  for (const auto& in : lanes_) {
+    const bool is_overloaded = now - in.backlogged_since > admission_wait_max;
+    for (const auto& [start, own] : in.flows) {
+      for (const auto key : own->waiting) {
+        const auto& one = requests_.at(key);
+        const bool is_cut_short = is_overloaded && one.kind != request_class::watch;
+        if (now - one.arrived < (is_cut_short ? admission_overload_wait_max : admission_wait_max))
+          break;
+        expired.push_back(key);
+      }
+    }
+  }
+  for (const auto key : expired) {
+    messages::limit_reached<"admission_wait_max">();
+    count_shed(key);
+  }
+  return expired;
+}
+
+std::vector<caller_load> admission_core::end_second(std::size_t count) {
+  constexpr double weight = 0.1;
+  constexpr double negligible = 0.05;  // requests a second
+  std::vector<const caller_load*> all;
+  for (auto each = callers_.begin(); each != callers_.end();) {
+    auto& [flows, requests, queued_bytes, second, mean] = each->second;
+    for (const auto figure : {&caller_load::cost, &caller_load::reads, &caller_load::writes,
+                              &caller_load::bytes, &caller_load::shed})
+      mean.*figure += (std::exchange(second.*figure, 0) - mean.*figure) * weight;
+    const bool is_active = mean.reads + mean.writes + mean.shed >= negligible;
+    if (is_active)
+      all.push_back(&mean);
+    if (is_active || requests > 0) {
+      ++each;
+      continue;
+    }
+    if (--tokens_by_origin_[mean.origin] == 0)
+      tokens_by_origin_.erase(mean.origin);
+    each = callers_.erase(each);
+  }
+  const auto last = all.begin() + static_cast<std::ptrdiff_t>(std::min(count, all.size()));
+  std::ranges::partial_sort(all, last, std::greater{}, &caller_load::cost);
+  std::vector<caller_load> heaviest;
+  for (auto each = all.begin(); each != last; ++each)
+    heaviest.push_back(**each);
+  return heaviest;
+}
+
+}  // namespace troupe::actors::admission

@@ -1,0 +1,136 @@
+// Decides which request runs now, which waits and which is shed. Pure; README.md has the design.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+namespace troupe::actors::admission {
+
+using namespace std::chrono_literals;
+using time_point = std::chrono::steady_clock::time_point;
+
+inline constexpr auto admission_wait_max = 5s;
+inline constexpr auto admission_overload_wait_max = 1s;
+inline constexpr std::size_t admission_queued_bytes_max = std::size_t{16} << 20U;
+inline constexpr std::size_t admission_in_flight_max = 256;  // reads, and as many writes
+inline constexpr std::size_t admission_in_flight_bytes_max = std::size_t{4} << 20U;
+
+enum class request_class : std::uint8_t {
+  read,
+  watch,  // a blocking query or a stream
+  write,
+  priority,  // never waits
+};
+
+struct arrival {
+  std::string_view origin;  // a client's address, or a node's name
+  std::string_view token;
+  request_class kind = request_class::read;
+  std::size_t bytes = 0;
+};
+
+enum class verdict : std::uint8_t { run, wait, shed };
+
+// Per second, averaged over about ten.
+struct caller_load {
+  std::string origin;
+  std::string token;  // the secret
+  double cost = 0;    // estimated CPU time, in microseconds
+  double reads = 0;
+  double writes = 0;
+  double bytes = 0;
+  double shed = 0;
+};
+
+class admission_core {
+ public:
+  using request_key = std::uint64_t;  // unique among the requests that have not left
+
+  // `workers_busy`: jobs wait for this thread's workers.
+  verdict enter(request_key key, const arrival& arriving, bool workers_busy, time_point now);
+  // It was answered, or its client is gone. An unknown key is ignored.
+  void leave(request_key key, std::size_t response_bytes);
+
+  // The event loop has polled its sockets again.
+  void begin_turn();
+  // The next waiting request that may run.
+  std::optional<request_key> next(bool workers_busy);
+  // Those that have waited too long. They have left.
+  std::vector<request_key> take_expired(time_point now);
+  // Whether next() may find one in another turn.
+  bool has_work(bool workers_busy) const;
+  std::size_t waiting() const { return waiting_; }
+
+  // To be called each second. Returns the costliest callers, and forgets idle ones.
+  std::vector<caller_load> end_second(std::size_t count);
+  bool is_idle() const { return callers_.empty(); }
+
+ private:
+  struct caller;
+  struct lane;
+  struct flow;
+  using flow_order = std::multimap<double, flow*>;  // by virtual start time
+
+  // One caller's requests of one class, first in first out.
+  struct flow {
+    std::list<request_key> waiting;
+    std::size_t in_flight = 0;
+    double mean_cost = 0;  // of a read; 0: unknown
+    lane* last_lane = nullptr;
+    double finish = 0;             // its virtual time in that lane
+    flow_order::iterator place{};  // while any waits
+  };
+  struct caller {
+    std::array<flow, 4> flows;  // by request_class
+    std::size_t requests = 0;   // that have not left
+    std::size_t queued_bytes = 0;
+    caller_load this_second;
+    caller_load mean;
+  };
+  struct lane {
+    flow_order flows;
+    double virtual_time = 0;
+    double spent = 0;  // in this turn
+    std::size_t in_flight = 0;
+    std::size_t in_flight_bytes = 0;
+    time_point backlogged_since{};
+  };
+  struct request {
+    caller* from = nullptr;
+    request_class kind = request_class::read;
+    std::size_t bytes = 0;
+    time_point arrived{};
+    std::optional<std::list<request_key>::iterator> queued{};
+    lane* counted_in = nullptr;  // while it is in flight
+
+    flow& own_flow() const { return from->flows.at(static_cast<std::size_t>(kind)); }
+  };
+
+  caller& caller_of(const arrival& arriving);
+  lane& lane_of(const request& one);
+  bool has_room(const lane& in, const flow& of, bool workers_busy) const;
+  bool may_queue(const request& one) const;
+  void enqueue(request_key key, request& one, lane& in);
+  void dequeue(request& one);
+  void start(request& one, lane& in);
+  void count_shed(request_key key);
+
+  std::array<lane, 3> lanes_;  // small reads, large reads, writes
+  std::unordered_map<std::string, caller> callers_;
+  std::unordered_map<std::string, std::size_t> tokens_by_origin_;
+  std::unordered_map<request_key, request> requests_;
+  std::string name_;  // keeps its memory
+  std::size_t waiting_ = 0;
+  std::size_t queued_bytes_ = 0;
+};
+
+}  // namespace troupe::actors::admission

@@ -1,0 +1,47 @@
+// An admission_core on an I/O thread: its turns, timers and metrics. Used on that thread alone.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <unordered_map>
+
+#include "actors/runtime/admission/admission_core.hpp"
+#include "actors/runtime/io_thread.hpp"
+#include "messages/result.hpp"
+
+namespace troupe::actors::admission {
+
+// 503 for a write, which no other server could take; else 429.
+messages::failure shed_failure(request_class kind);
+
+class admission_queue : public std::enable_shared_from_this<admission_queue> {
+ public:
+  using request_key = admission_core::request_key;
+
+  explicit admission_queue(io_thread& home) : home_(&home) {}
+  ~admission_queue();
+  admission_queue(const admission_queue&) = delete;
+  admission_queue& operator=(const admission_queue&) = delete;
+
+  // Calls `decided` once, perhaps at once, unless the request leaves first. A request that may run
+  // must leave when it is over.
+  void enter(request_key key, const arrival& request, std::function<void(bool may_run)> decided);
+  void leave(request_key key, std::size_t response_bytes);
+
+ private:
+  void decide(request_key key, bool may_run);
+  void schedule_turn();
+  void on_turn();
+  void on_poll();
+  void on_second();
+  void call_after(std::chrono::nanoseconds delay, void (admission_queue::*handler)());
+
+  io_thread* home_;
+  admission_core core_;
+  std::unordered_map<request_key, std::function<void(bool)>> undecided_;
+  bool is_turn_due_ = false;
+  bool is_poll_due_ = false;
+  bool is_second_due_ = false;
+};
+
+}  // namespace troupe::actors::admission

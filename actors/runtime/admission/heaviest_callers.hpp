@@ -1,0 +1,25 @@
+// The costliest callers of all admission queues of the process. Any thread.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "actors/runtime/admission/admission_core.hpp"
+#include "actors/runtime/authorize.hpp"
+
+namespace troupe::actors::admission {
+
+inline constexpr std::size_t listed_callers = 50;
+
+// Replaces what that queue published before.
+void publish_callers(const void* queue, std::vector<caller_load> heaviest);
+
+// The costliest first. `token` is the accessor ID here: empty without one, "unknown" if this agent
+// has not resolved it.
+std::vector<caller_load> heaviest_callers(const access_rules& rules);
+
+// Updates the gauges of the first few. To be called each second.
+void measure_heaviest_callers(const access_rules& rules);
+
+}  // namespace troupe::actors::admission

@@ -1,0 +1,11 @@
+// How an HTTP request is admitted when the agent is at its capacity.
+#pragma once
+
+#include "actors/runtime/admission/admission_core.hpp"
+#include "gateway/http/api_request.hpp"
+
+namespace troupe::gateway {
+
+actors::admission::request_class class_of(const api_request& request);
+
+}  // namespace troupe::gateway

@@ -1,0 +1,164 @@
+#include "actors/runtime/admission/admission_core.hpp"
+
+#include <map>
+#include <random>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+namespace troupe::actors::admission {
+namespace {
+
+class admission_test : public testing::Test {
+ protected:
+  using request_key = admission_core::request_key;
+
+  verdict enter(const std::string& token, request_class kind, std::size_t bytes = 0) {
+    senders[++last_key] = token;
+    return core.enter(last_key, {"10.0.0.1", token, kind, bytes}, workers_busy, now);
+  }
+  // Until one has to wait.
+  void saturate(const std::string& token, request_class kind, std::size_t bytes = 0) {
+    do
+      core.begin_turn();
+    while (enter(token, kind, bytes) == verdict::run);
+  }
+  std::optional<request_key> next() {
+    core.begin_turn();
+    return core.next(workers_busy);
+  }
+
+  admission_core core;
+  time_point now{};
+  bool workers_busy = false;
+  request_key last_key = 0;
+  std::map<request_key, std::string> senders;
+};
+
+TEST_F(admission_test, a_light_writer_passes_a_flood_and_a_renewal_never_waits) {
+  saturate("flood", request_class::write);
+  EXPECT_EQ(last_key, admission_in_flight_max + 1);
+  for (int n = 0; n < 1000; ++n)
+    ASSERT_EQ(enter("flood", request_class::write), verdict::wait);
+  EXPECT_EQ(next(), std::nullopt);
+  EXPECT_EQ(enter("flood", request_class::priority), verdict::run);
+  EXPECT_EQ(enter("light", request_class::write), verdict::wait);
+  EXPECT_EQ(next(), last_key);
+  EXPECT_EQ(next(), std::nullopt);
+  core.leave(last_key, 0);
+  core.leave(1, 0);
+  EXPECT_EQ(next(), admission_in_flight_max + 1);
+}
+
+TEST_F(admission_test, callers_get_equal_cost_whatever_they_offer) {
+  saturate("filler", request_class::write);
+  core.leave(last_key, 0);
+  for (int n = 0; n < 5000; ++n)
+    enter("small", request_class::write);
+  for (int n = 0; n < 1000; ++n)
+    enter("large", request_class::write, 3200);  // twice the cost
+  core.leave(1, 0);
+  std::map<std::string, int> served;
+  for (int n = 0; n < 900; ++n) {
+    const auto key = next().value_or(0);
+    ++served[senders[key]];
+    core.leave(key, 0);
+  }
+  EXPECT_NEAR(served["small"], 600, 2);
+  EXPECT_NEAR(served["large"], 300, 2);
+}
+
+TEST_F(admission_test, busy_workers_hold_up_only_those_who_read_much) {
+  for (const auto kind : {request_class::read, request_class::watch}) {
+    enter("lister", kind);
+    core.leave(last_key, std::size_t{1} << 20U);
+  }
+  workers_busy = true;
+  EXPECT_EQ(enter("lister", request_class::read), verdict::wait);
+  EXPECT_EQ(enter("lister", request_class::watch), verdict::wait);
+  EXPECT_EQ(enter("other", request_class::read), verdict::run);
+  EXPECT_EQ(next(), std::nullopt);
+  workers_busy = false;
+  EXPECT_EQ(next(), last_key - 2);
+  EXPECT_EQ(core.next(false), std::nullopt) << "one fills the turn";
+  EXPECT_EQ(next(), last_key - 1);
+}
+
+TEST_F(admission_test, a_burst_may_wait_longer_than_a_lasting_overload) {
+  saturate("flood", request_class::write);
+  const auto first = last_key;
+  now += 4500ms;
+  enter("flood", request_class::write);
+  EXPECT_TRUE(core.take_expired(now).empty());
+  EXPECT_EQ(core.take_expired(now + 600ms), std::vector{first});
+  EXPECT_EQ(core.take_expired(now + 1s), std::vector{last_key});
+  EXPECT_EQ(core.waiting(), 0U);
+}
+
+TEST_F(admission_test, one_caller_cannot_take_all_the_memory_for_waiting_bodies) {
+  constexpr std::size_t body = std::size_t{512} << 10U;
+  saturate("flood", request_class::write, body);
+  while (enter("flood", request_class::write, body) == verdict::wait) {
+  }
+  EXPECT_EQ(core.waiting() * body, admission_queued_bytes_max / 2);
+  EXPECT_EQ(enter("other", request_class::write, body), verdict::wait);
+  EXPECT_EQ(enter("flood", request_class::write, 100), verdict::wait);
+}
+
+TEST_F(admission_test, the_heaviest_are_listed_first_and_invented_tokens_are_merged) {
+  for (int n = 0; n < 1000; ++n) {
+    core.begin_turn();
+    enter(n < 100 ? "heavy" : std::to_string(n), request_class::read);
+    core.leave(last_key, n < 100 ? 100'000 : 0);
+  }
+  const auto heaviest = core.end_second(1000);
+  ASSERT_EQ(heaviest.size(), 65U);
+  EXPECT_EQ(heaviest[0].token, "heavy");
+  EXPECT_DOUBLE_EQ(heaviest[0].reads, 10);
+  EXPECT_EQ(heaviest[1].token, "");
+  for (int second = 0; second < 100; ++second)
+    core.end_second(1);
+  EXPECT_TRUE(core.is_idle());
+}
+
+TEST_F(admission_test, every_request_is_decided_once_in_random_traffic) {
+  std::mt19937 random(51);
+  std::set<request_key> waiting;
+  std::set<request_key> running;
+  const auto end_one = [&](std::set<request_key>& of) {
+    if (const auto found = of.lower_bound(random() % (last_key + 1)); found != of.end())
+      core.leave(of.extract(found).value(), random() % 2 * 200'000);
+  };
+  const auto run_turn = [&] {
+    for (auto key = next(); key; key = core.next(workers_busy)) {
+      ASSERT_EQ(waiting.erase(*key), 1U);
+      running.insert(*key);
+    }
+  };
+  for (int step = 0; step < 20'000; ++step) {
+    now += 2ms;
+    workers_busy = step / 500 % 2 == 0;
+    const auto outcome = enter(std::to_string(random() % 9),
+                               static_cast<request_class>(random() % 4), random() % 50'000);
+    if (outcome != verdict::shed)
+      (outcome == verdict::run ? running : waiting).insert(last_key);
+    end_one(random() % 8 == 0 ? waiting : running);
+    if (step % 20 != 0)
+      continue;
+    run_turn();
+    core.end_second(1);
+    for (const auto key : core.take_expired(now))
+      ASSERT_EQ(waiting.erase(key), 1U);
+    ASSERT_EQ(core.waiting(), waiting.size());
+  }
+  for (workers_busy = false; !running.empty() || !waiting.empty(); run_turn()) {
+    for (const auto key : std::exchange(running, {}))
+      core.leave(key, 0);
+    ASSERT_TRUE(waiting.empty() || core.has_work(false));
+  }
+}
+
+}  // namespace
+}  // namespace troupe::actors::admission
