@@ -172,6 +172,12 @@ def test_between_datacenters(agents, envoys):
     for name in ("local_agent", f"dc2.internal.{domain}", f"back.default.dc1.internal.{domain}", f"back.default.dc3.internal.{domain}"):
         assert not responds_to(near.lan, name), name
 
+    hosted = {"Kind": "mesh-gateway", "Name": "hosted", "Address": HOST, "Port": free_port(), "Proxy": {"Config": {"hosted": True}}}
+    api(one, "PUT", "agent/service/register", hosted)
+    wait_for(lambda: responds_to(hosted["Port"], f"back.default.dc2.internal.{domain}"), seconds=30, what="the built-in gateway")
+    for agent, name in ((one, "hosted"), (client, "near")):
+        assert "All checks passed" in (report := run(agent, "troubleshoot proxy", f"-proxy-id={name}").stdout), report
+
     # Without a gateway nothing goes directly.
     api(two, "PUT", "agent/check/fail/service:far")
     for name in ("back", "remote"):

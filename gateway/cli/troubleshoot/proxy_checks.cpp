@@ -78,10 +78,12 @@ void check_built_in_settings(const messages::ProxyConfig& config, diagnosis& to)
 // A proxy without a stream is the built-in one, or an Envoy that has lost it, or does not run.
 void check_without_stream(const messages::ProxyConfig& config, diagnosis& to) {
   const auto& service = config.service();
+  const bool is_mesh_gateway = service.kind() == "mesh-gateway";
   const std::string stream_remedy =
       "Envoy's log says why it has no stream: its token must exist and have service:write on " +
-      config.leaf().service() + ", and it must reach the agent's gRPC listener.";
-  if (service.kind() != "connect-proxy")
+      (is_mesh_gateway ? service.service() : config.leaf().service()) +
+      ", and it must reach the agent's gRPC listener.";
+  if (service.kind() != "connect-proxy" && !is_mesh_gateway)
     return to.fail(
         "No Envoy is connected to the agent as this gateway",
         "Start it with `connect envoy -proxy-id=" + service.id() + "`. " + stream_remedy);
@@ -102,6 +104,12 @@ void check_without_stream(const messages::ProxyConfig& config, diagnosis& to) {
   own.set_spiffe_id(config.leaf().service_uri());
   const auto trial = try_sidecar(host, bind->port, config, own);
   const auto place = messages::host_port(host, bind->port);
+  // A mesh gateway has no certificate by which to tell what it is.
+  if (is_mesh_gateway && trial.fault != sidecar_fault::unreachable) {
+    to.note("It listens on " + place +
+            " without an xDS stream. That is right for the built-in proxy; Envoy gets no updates");
+    return check_built_in_settings(config, to);
+  }
   if (trial.is_envoy)
     return to.fail("Envoy listens on " + place + " but has no xDS stream, so it gets no updates",
                    stream_remedy);
