@@ -1,0 +1,3 @@
+add_executable(bench_overload main.cpp open_load.cpp)
+set_target_properties(bench_overload PROPERTIES OUTPUT_NAME overload)
+target_link_libraries(bench_overload PRIVATE troupe_warnings troupe_load)
