@@ -17,8 +17,8 @@ namespace {
 
 // Each may hold a large answer, so more would cost memory and end no sooner.
 constexpr std::size_t running_max = 4;
-// A third of an ordinary thread's share where both want the processor.
-constexpr int niceness = 5;
+// Together they get less of the processor than their I/O thread, where all want it.
+constexpr int niceness = 10;
 
 thread_local bool has_waiting_work = false;
 

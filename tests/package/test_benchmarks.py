@@ -14,7 +14,12 @@ def executables(folder):
     return sorted(each for each in folder.glob("*") if each.is_file() and os.access(each, os.X_OK))
 
 
-PROGRAMS = [each for top in (ROOT, BUILD) for folder in ("bench", "bench/gossip_scale", "bench/overload", "bench/fleet") for each in executables(top / folder)]
+PROGRAMS = [
+    each
+    for top in (ROOT, BUILD)
+    for folder in ("bench", "bench/gossip_scale", "bench/overload", "bench/fleet")
+    for each in executables(top / folder)
+]
 
 
 @pytest.mark.parametrize("program", PROGRAMS, ids=lambda each: each.name)

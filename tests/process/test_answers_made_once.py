@@ -168,14 +168,17 @@ def test_the_agents_service_list_is_what_it_is_without_kept_json_after_each_chan
         """A filter bypasses what the registry keeps."""
         for token in None, of_web, ROOT:
             kept, fresh = (ask(agent, "GET", "/v1/agent/services" + query, token) for query in ("", "?filter=ID%20!%3D%20none"))
-            header = "X-Consul-Results-Filtered-By-Acls"
+            header = "x-consul-results-filtered-by-acls"
             if (kept.status, kept.text, kept.headers.get(header)) != (200, fresh.text, fresh.headers.get(header)):
                 return ""
         return kept.text
 
     web = {"Name": "web", "ID": 'w<"b', "Port": 80, "EnableTagOverride": True, "Connect": {"SidecarService": {}}}
     row = {"Node": agent.get("/v1/agent/self", headers={"X-Consul-Token": ROOT}).json()["Config"]["NodeName"], "SkipNodeUpdate": True}
-    row["Check"] = {"Name": "stray"}  # makes the agent compare itself with the catalog at once
+    row["Check"] = {
+        "Name": f"service:{web['ID']}-sidecar-proxy:2",
+        "Status": "warning",
+    }  # makes the agent compare itself with the catalog at once
     for path, body, shown in [
         ("/v1/agent/service/register", web, '"Port":80,'),
         ("/v1/agent/service/register", {"Name": "db", "Port": 1}, '"db":{'),

@@ -38,7 +38,7 @@ def test_writes_that_pile_up_are_shed_unexecuted_while_the_agent_answers(agents)
         here.server(expect=2, config=config)
         responses = [each.result() for each in writes]
     shed = [each for each in responses if each.status != 200]
-    assert {(each.status, each.headers["Retry-After"], "overloaded" in each.text) for each in shed} == {(503, "1", True)}
+    assert {(each.status, each.headers["retry-after"], "overloaded" in each.text) for each in shed} == {(503, "1", True)}
     accepted = sorted(f"flood/{n}" for n, each in enumerate(responses) if each.status == 200)
     assert accepted and first.get("/v1/kv/flood/?keys").json() == accepted
     assert re.search(rf"^consul_admission_shed {len(shed)}$", metrics(first), re.M)

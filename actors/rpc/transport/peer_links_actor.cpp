@@ -247,7 +247,10 @@ void peer_links::on_connected(connected&& made) {
     if (one.process == made.peer.process())
       one.by->hang_up(number);
   const inbound_number number{++last_inbound_.value};
-  auto* by = porters_[number.value % porters_.size()].direct;
+  const auto shared = porters_.size() - (needs_.reserves_last_router ? 1 : 0);
+  const bool is_raft_peer = made.peer.server() && made.peer.datacenter() == needs_.own.datacenter();
+  auto* by =
+      porters_[is_raft_peer && needs_.reserves_last_router ? shared : number.value % shared].direct;
   ++inbound_accepted_;
   counts_->connections.add();
   inbound_[number] = {made.stream->peer(), made.peer.process(), by};

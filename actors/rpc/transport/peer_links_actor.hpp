@@ -35,6 +35,7 @@ struct peer_links_needs {
   std::string dial_from;  // an IP address; empty: any
   std::shared_ptr<link_directory> directory;
   std::vector<served_router> routers;           // of this node, for requests of others; may be none
+  bool reserves_last_router = false;            // its thread serves only this datacenter's servers
   raft_peer_actor raft_peer;                    // null: not a server
   std::shared_ptr<request_limits> limits = {};  // of what other nodes ask the routers
   std::uint64_t random_seed = 0;

@@ -36,7 +36,7 @@ std::function<void(messages::LocalProxies)> proxy_reporter(shared_mesh_actors me
 }
 
 void node::parts::start_mesh() {
-  // The first thread has the request cache, which works at the same moments.
+  // The last thread has the request cache, which works at the same moments.
   const auto configs =
       actors::proxy_config::spawn_proxy_configs(*system, *threads.back(),
                                                 {.datacenter = config.datacenter,

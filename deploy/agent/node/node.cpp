@@ -82,6 +82,8 @@ void node::parts::stop() {
   system->await_all_actors_done();
   for (auto& each : threads)
     each->stop();
+  if (control_thread)
+    control_thread->stop();
   sidecar_thread.reset();
   raft_threads.reset();
   watches.reset();
@@ -89,6 +91,7 @@ void node::parts::stop() {
   probers.reset();
   gossip.reset();
   statistics.clear();
+  control_thread.reset();
   threads.clear();
   system.reset();
   storage = {};
@@ -108,6 +111,8 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
     made->threads.push_back(std::make_unique<actors::io_thread>(*made->system));
     made->threads.back()->start();
   }
+  made->control_thread = std::make_unique<actors::io_thread>(*made->system);
+  made->control_thread->start();
   if (auto opened = made->open_grpc(); !opened)
     return opened.error();
   if (auto started = made->start_gossip(); !started)

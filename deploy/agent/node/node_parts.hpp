@@ -83,6 +83,8 @@ struct node::parts {
   caf::actor_system_config settings;
   std::unique_ptr<caf::actor_system> system;
   std::vector<std::unique_ptr<actors::io_thread>> threads;
+  // Gossip and RPC links. It serves no client, so their load cannot delay a heartbeat.
+  std::unique_ptr<actors::io_thread> control_thread;
   std::unique_ptr<actors::io_thread> sidecar_thread;  // null: no sidecars are hosted
   std::unique_ptr<prober_factory> probers;
   std::shared_ptr<actors::request_limits> limits = std::make_shared<actors::request_limits>(&leads);

@@ -143,7 +143,7 @@ result<void> node::parts::start_servers_actors() {
 
 result<void> node::parts::start_gossip() {
   auto started =
-      gossip_pools::start(*system, *threads.front(), config, id,
+      gossip_pools::start(*system, *control_thread, config, id,
                           config.data_dir.empty() ? temporary->path() : fs::path(config.data_dir));
   if (!started)
     return started.error();
@@ -314,6 +314,8 @@ result<void> node::parts::start_links() {
   needs.directory = servers;
   for (std::size_t i = 0; i < threads.size(); ++i)
     needs.routers.push_back({threads[i].get(), routers[i]});
+  needs.routers.push_back({control_thread.get(), routers.back()});
+  needs.reserves_last_router = true;
   needs.raft_peer = raft.peer;
   if (config.server)
     needs.limits = limits;
@@ -326,7 +328,7 @@ result<void> node::parts::start_links() {
   needs.random_seed = actors::random_seed();
   seal_links(needs.options);
   identify_peers(needs.options);
-  auto opened = actors::link::spawn_peer_links(*system, *threads.back(), std::move(needs));
+  auto opened = actors::link::spawn_peer_links(*system, *control_thread, std::move(needs));
   if (!opened)
     return opened.error();
   links = opened->actor;
