@@ -17,19 +17,21 @@ GATEWAY_PORT, UPSTREAM_PORT = 8443, 9191
 FLEET = 200  # instances that each side exports besides its application
 
 
+def attempt(node, method, path, body=None):
+    """The response; None after a server error."""
+    with contextlib.closing(node.connection(15)) as connection:
+        connection.request(method, "/v1/" + path, None if body is None else json.dumps(body))
+        response = answer(connection.getresponse())
+    assert response.status == 200 or response.status >= 500, response.text
+    if response.status == 200:
+        return response
+    print(node.name, method, path, response.text)
+    return None
+
+
 def call(node, method, path, body=None):
     """Repeats the request until it succeeds, as during an election."""
-
-    def attempt():
-        with contextlib.closing(node.connection(5)) as connection:
-            connection.request(method, "/v1/" + path, None if body is None else json.dumps(body))
-            response = answer(connection.getresponse())
-        assert response.status == 200 or response.status >= 500, response.text
-        if response.status != 200:
-            print(node.name, method, path, response.text)
-        return response.status == 200 and response
-
-    response = wait_for(attempt, seconds=30, every=0.1, what=f"{method} {path}")
+    response = wait_for(lambda: attempt(node, method, path, body), seconds=30, every=0.1, what=f"{method} {path}")
     return response.json() if response.body.strip() else None
 
 
@@ -158,15 +160,19 @@ def ends():
 
 
 def test_peers_agree_after_leader_kills_cuts_and_ca_rotations(start_datacenter, ends):
-    settings = {"clients": 1, "ports": {"dns": -1, "grpc": -1, "grpc_tls": 8503}, "performance": {"raft_multiplier": 1}}
-    settings["addresses"] = {"grpc_tls": "0.0.0.0"}
+    settings = {"clients": 1, "ports": {"dns": -1, "grpc": -1, "grpc_tls": 8503}, "addresses": {"grpc_tls": "0.0.0.0"}}
     # Both are named dc1, so only the trust domain tells their services apart.
     east = side(start_datacenter(net="10.77.1", **settings), "east", "west", ends)
     west = side(start_datacenter(net="10.77.2", **settings), "west", "east", ends)
     wan = line(east.cluster, west.cluster, milliseconds=10)
     ends.callback(wan.close)
-    token = east.call("POST", "peering/token", {"PeerName": "west"})["PeeringToken"]
-    west.call("POST", "peering/establish", {"PeerName": "east", "PeeringToken": token})
+
+    def establish():
+        """An election in between uses up the token."""
+        token = east.call("POST", "peering/token", {"PeerName": "west"})["PeeringToken"]
+        return attempt(west.client, "POST", "peering/establish", {"PeerName": "east", "PeeringToken": token})
+
+    wait_for(establish, seconds=30, every=0.5, what="a peering")
     east.start_mesh("local")
     west.start_mesh("remote")
 
