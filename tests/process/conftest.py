@@ -48,3 +48,28 @@ def envoys(tmp_path):
     started = EnvoyMesh(tmp_path)
     yield started
     started.close()
+
+
+@pytest.fixture(scope="module")
+def chromium():
+    from support.browser import browser
+
+    started = browser()
+    yield started
+    started.close()
+
+
+@pytest.fixture
+def open_tab(chromium):
+    """open_tab(agent, "#/services") opens the web UI in a new tab of the module's browser."""
+    from support.ui import Tab
+
+    opened = []
+
+    def start(agent, route="", **more):
+        opened.append(Tab(agent, route, within=chromium, **more))
+        return opened[-1]
+
+    yield start
+    for each in opened:
+        each.close()

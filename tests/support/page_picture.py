@@ -22,7 +22,7 @@ def main(file):
         seen = page(f"http://127.0.0.1:{datacenter.first.port}/ui/")
         seen.show_as(WIDTH)
         seen.ask("Emulation.setScrollbarsHidden", hidden=True)
-        wait_for(lambda: "none left of" in seen.text() and "leader srv" in seen.text(), 60, what="all of the page")
+        wait_for(lambda: "No healthy instance of" in seen.text() and "Leader srv" in seen.text(), 60, what="all of the page")
         area = {"x": 0, "y": 0, "width": WIDTH, "height": HEIGHT, "scale": 1}
         file.write_bytes(base64.b64decode(seen.ask("Page.captureScreenshot", format="png", clip=area)["data"]))
         seen.close()

@@ -1,6 +1,7 @@
 """A datacenter in which some things are wrong, as somebody finds it at three in the morning."""
 
 from support.agent import agent, wait_for
+from support.ui import UI_FLAG
 
 RUNBOOK = "https://wiki.example/runbooks/"
 
@@ -18,7 +19,7 @@ class troubled_datacenter:
 
     def __init__(self):
         self.agents = {}
-        first = self.add("srv-1", "-ui", "-server", "-bootstrap-expect=3", wait=False)
+        first = self.add("srv-1", UI_FLAG, "-server", "-bootstrap-expect=3", wait=False)
         self.join = f"-retry-join=127.0.0.1:{first.ports['serf_lan']}"
         for name in ("srv-2", "srv-3"):
             self.add(name, "-server", "-bootstrap-expect=3", self.join, wait=False)
