@@ -222,8 +222,21 @@ void peering_operations::issue_token(const m::PeeringTokenRequest& request,
   });
 }
 
+// A write that changes nothing comes first. If this cluster cannot store a peering, as during an
+// upgrade, the token must not be spent.
 void peering_operations::establish(m::PeeringEstablishRequest request, link_time deadline,
                                    done_handler done) {
+  m::PeeringWrite probe;
+  probe.set_verb(m::PeeringWrite::PURGE);
+  probe.mutable_peering()->set_id(context_.new_uuid());
+  context_.propose(std::move(probe), [this, request = std::move(request), deadline,
+                                      done = std::move(done)](const m::result<void>& stored) {
+    stored ? redeem(request, deadline, done) : done(stored);
+  });
+}
+
+void peering_operations::redeem(m::PeeringEstablishRequest request, link_time deadline,
+                                done_handler done) {
   with_identity([this, request = std::move(request), deadline,
                  done = std::move(done)](m::result<m::PeerIdentity> own) {
     const auto token = own ? decode_token(request.peering_token()) : own.error();

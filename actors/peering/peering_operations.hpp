@@ -44,6 +44,7 @@ class peering_operations {
   void await_ca(ca_waiter waiter);
   void issue_token(const m::PeeringTokenRequest& request, const m::PeerIdentity& own,
                    token_handler done);
+  void redeem(m::PeeringEstablishRequest request, link_time deadline, done_handler done);
   m::result<m::PeeringWrite> plan_establishing(const m::PeeringEstablishRequest& request,
                                                const decoded_token& token,
                                                const m::PeerIdentity& own) const;

@@ -228,6 +228,22 @@ groups:
         annotations:
           summary: "A replica in {{ $labels.dc }} is more than 5 minutes behind."
           runbook_url: deploy/docs/replication.md#status
+  - name: troupe-peering
+    rules:
+      - alert: TroupePeeringFailing
+        expr: max by (dc, peer_name) (consul_peering_healthy) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The peering of {{ $labels.dc }} with {{ $labels.peer_name }} is not active."
+          runbook_url: deploy/docs/peering.md#a-failing-peering
+      - alert: TroupePeeringLagging
+        expr: max by (dc, peer_name) (consul_peering_lag) > 60000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The peer {{ $labels.peer_name }} is more than a minute behind {{ $labels.dc }}."
+          runbook_url: deploy/docs/peering.md#a-failing-peering
   - name: troupe-mesh
     rules:
       - alert: TroupeXDSRejected

@@ -441,6 +441,33 @@ tests:
             exp_annotations:
               summary: "A replica in dc1 is more than 5 minutes behind."
               runbook_url: deploy/docs/replication.md#status
+  - name: PeeringFailing
+    interval: 1m
+    input_series:
+      - { series: 'consul_peering_healthy{job="troupe",dc="dc1",instance="a",peer_name="west"}', values: "0x90" }
+      - { series: 'consul_peering_healthy{job="troupe",dc="dc1",instance="b",peer_name="west"}', values: "_x54 NaN NaN NaN NaN NaN NaN NaN" }
+      - { series: 'consul_peering_healthy{job="troupe",dc="dc1",instance="a",peer_name="east"}', values: "1x90" }
+    alert_rule_test:
+      - eval_time: 60m
+        alertname: TroupePeeringFailing
+        exp_alerts:
+          - exp_labels: { dc: dc1, peer_name: west, severity: warning }
+            exp_annotations:
+              summary: "The peering of dc1 with west is not active."
+              runbook_url: deploy/docs/peering.md#a-failing-peering
+  - name: PeeringLagging
+    interval: 1m
+    input_series:
+      - { series: 'consul_peering_lag{job="troupe",dc="dc1",instance="a",peer_name="west"}', values: "0+60000x90" }
+      - { series: 'consul_peering_lag{job="troupe",dc="dc1",instance="a",peer_name="east"}', values: "40x90" }
+    alert_rule_test:
+      - eval_time: 60m
+        alertname: TroupePeeringLagging
+        exp_alerts:
+          - exp_labels: { dc: dc1, peer_name: west, severity: warning }
+            exp_annotations:
+              summary: "The peer west is more than a minute behind dc1."
+              runbook_url: deploy/docs/peering.md#a-failing-peering
   - name: XDSRejected
     interval: 1m
     input_series:

@@ -106,13 +106,13 @@ def test_an_agent_flag_without_effect_says_so(commands):
 
 def test_every_consul_command_exists_or_says_that_it_is_not_implemented(pages):
     missing = [name for name in CONSUL_COMMANDS if name not in pages]
-    assert "peering list" in missing
+    assert "troubleshoot ports" in missing
     for name in missing:
         done = run(*name.split(), "-name=web")
         assert (done.returncode, done.stdout) == (1, ""), name
         assert re.match(r"Error: Consul's \"[a-z -]+\" command is not implemented\.\n\w", done.stderr), name
-    assert run("help", "peering").stderr == run("peering", "-h").stderr == run("peering").stderr
-    assert run("peerings").returncode == 127
+    assert run("help", "resource").stderr == run("resource", "-h").stderr == run("resource").stderr
+    assert run("resources").returncode == 127
 
 
 def test_the_man_page_has_every_command_flag_default_and_variable(commands):

@@ -22,7 +22,9 @@ using gateway::cli::object_at;
 using gateway::cli::text_at;
 
 constexpr const char* peering_remedy =
-    "Replace the peering with WAN federation or an ingress gateway, and delete it.";
+    "Migrate the peer too. Delete the peering before the cut-over, and establish it again under "
+    "the "
+    "same name afterwards.";
 
 std::string remedy_of_loss(const std::string& loss) {
   const auto says = [&](const char* text) { return loss.find(text) != std::string::npos; };
@@ -41,7 +43,8 @@ void check_conversion(const storage::consul::conversion_report& report, findings
     found.add({severity::blocker, "snapshot", loss, remedy_of_loss(loss)});
   for (const auto& change : report.warnings) {
     if (change.starts_with("unsupported record type Peering ("))
-      found.add({severity::blocker, "peering", "Cluster peering is not supported: " + change,
+      found.add({severity::blocker, "peering",
+                 "Peerings are not imported, and troupe cannot peer with Consul: " + change,
                  peering_remedy});
     else
       found.add({severity::warning, "snapshot", change,
@@ -78,7 +81,8 @@ void check_mesh_fields(const json::value& value, const std::string& subject, fin
     return;
   if (!text_at(*fields, "Peer").empty() || !text_at(*fields, "DestinationPeer").empty() ||
       !gateway::cli::strings_in(*fields, "Peers").empty())
-    found.add({severity::warning, "peering", "References to a peer are kept, but lead nowhere.",
+    found.add({severity::warning, "peering",
+               "References to a peer are kept, but lead nowhere until it is peered again.",
                peering_remedy},
               subject);
   for (const auto& extension : gateway::cli::objects_in(*fields, "EnvoyExtensions"))

@@ -245,6 +245,11 @@ ROUTES = {
     "/v1/connect/intentions/check": route(None, "source destination explain"),
     "/v1/connect/intentions/observed": route(None, READ + " destination", PUT=lambda f: f.several(lambda: {
         "Source": f.word(), "Destination": f.word(), "Allowed": f.chance(0.5), "SourceDatacenter": f.word()})),
+    "/v1/peering/token": route(POST=lambda f: {"PeerName": f.word(), "Meta": f.pairs(), "ServerExternalAddresses": f.several(lambda: f.word(b"127.0.0.1:1"))}),
+    "/v1/peering/establish": route(POST=lambda f: {"PeerName": f.word(), "Meta": f.pairs(), "PeeringToken": f.word(b"e30=", b"eyJ")}),
+    "/v1/peering/": route(name, READ),
+    "/v1/peerings": route(None, READ),
+    "/v1/internal/ui/exported-services": route(None, READ + " peer"),
     "/v1/internal/ui/services": route(None, READ + " failing changed"),
     "/v1/internal/ui/nodes": route(None, READ + " summary"),
     "/v1/internal/ui/node/": route(name, READ),

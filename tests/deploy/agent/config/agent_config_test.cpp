@@ -71,7 +71,7 @@ TEST_F(agent_config_test, takes_todays_command_line) {
   EXPECT_TRUE(parsed->rejoin_after_leave);
   EXPECT_FALSE(parsed->leave_on_terminate);
   EXPECT_TRUE(parsed->skip_leave_on_interrupt);
-  EXPECT_EQ(parsed->ports.grpc_tls, -1);  // no certificate
+  EXPECT_EQ(parsed->ports.grpc_tls, 8503);  // for peers
   ASSERT_EQ(parsed->services.size(), 1U);
   EXPECT_EQ(parsed->services[0].name(), "web");
   EXPECT_EQ(parsed->raft.timing.election_timeout, 500ms);
@@ -101,8 +101,7 @@ TEST_F(agent_config_test, takes_what_the_go_client_tests_send) {
   EXPECT_EQ(parsed->autopilot.server_stabilization_time, 1ms);
   EXPECT_EQ(parsed->log.level, "debug");
   EXPECT_THAT(parsed->config_paths, ElementsAre(config, empty));
-  EXPECT_THAT(parsed->warnings,
-              Contains("ports.grpc_tls: not listening: TLS needs cert_file and key_file"));
+  EXPECT_EQ(parsed->ports.grpc_tls, 8);  // for peers
 }
 
 TEST_F(agent_config_test, warns_only_of_what_would_have_had_an_effect) {
