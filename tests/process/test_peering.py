@@ -345,6 +345,19 @@ def test_a_peer_with_the_same_cluster_id_gets_discovery_only(agents):
         assert "mesh traffic between the clusters is refused" in read(node, name)["StreamStatus"]["Problem"]
 
 
+def test_a_secondary_datacenter_peers_but_not_with_its_primary(agents):
+    primary, east = server(agents, "dc1"), server(agents, "east")
+    secondary = server(agents, "dc2", primary_datacenter="dc1", retry_join_wan=[f"127.0.0.1:{primary.ports['serf_wan']}"])
+    wait_for(lambda: secondary.get("/v1/connect/ca/roots").json()["Roots"], seconds=20, what="the secondary's CA")
+    assert "within the same cluster" in refusal(secondary, generate_token(primary, "dc2"), "dc1")
+    register(secondary, "web")
+    export(primary, "east", "web")
+    peer(east, secondary)
+    wait_for(lambda: imported(east, "dc2"), what="an import by the replicated entry")
+    assert not read(primary, "east")
+    assert "already peered" in refusal(east, generate_token(primary, "east"), "dc1")
+
+
 def test_settings_that_turn_peering_off(agents):
     with socket.create_server(("127.0.0.1", free_port())) as taken:
         east = server(agents, "east", ports={"grpc_tls": taken.getsockname()[1]})
