@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <memory>
+#include <tuple>
 #include <utility>
 
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
@@ -77,7 +78,7 @@ class peeker : public std::enable_shared_from_this<peeker> {
 
   void start(std::chrono::seconds timeout) {
     error_code ignored;  // the wait reports it
-    events_.assign(socket_.descriptor(), ignored);
+    std::ignore = events_.assign(socket_.descriptor(), ignored);
     deadline_.expires_after(timeout);
     deadline_.async_wait([weak = weak_from_this()](const error_code& why) {
       if (const auto self = weak.lock(); self && !why)

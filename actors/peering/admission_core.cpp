@@ -52,7 +52,7 @@ std::optional<m::PeerGoodbye> refusal_of(const m::PeerHello& hello,
       !m::PeerHello::Purpose_IsValid(hello.purpose()))
     return goodbye(m::PeerGoodbye::FAILED,
                    fmt::format("this cluster supports only peering protocol {}", protocol_version));
-  const auto deleted = goodbye(m::PeerGoodbye::DELETED, "the peering was deleted");
+  auto deleted = goodbye(m::PeerGoodbye::DELETED, "the peering was deleted");
   if (!peering || peering->dials() || peering->state() == m::Peering::DELETING)
     return deleted;
   const bool is_established = m::peering::is_established(*peering);

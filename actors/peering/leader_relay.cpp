@@ -2,6 +2,7 @@
 
 #include <array>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include <boost/asio/steady_timer.hpp>
@@ -46,7 +47,7 @@ class leader_relays::connection : public std::enable_shared_from_this<connection
 
   void close() {
     error_code ignored;
-    dialed_.close(ignored);
+    std::ignore = dialed_.close(ignored);
     timer_.cancel();
     peer_.close();
     if (leader_)
@@ -59,7 +60,7 @@ class leader_relays::connection : public std::enable_shared_from_this<connection
 
   void on_connected() {
     error_code ignored;
-    dialed_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
+    std::ignore = dialed_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
     auto& leader =
         leader_.emplace(io_, net::make_plain_stream(net::connected_socket(std::move(dialed_))));
     close_after(limits::peering_silence_timeout);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <random>
+#include <tuple>
 #include <utility>
 
 #include "actors/net/tls_stream.hpp"
@@ -81,7 +82,7 @@ void peer_dial::connect_next() {
   socket_ = boost::asio::ip::tcp::socket(context_.io);
   expire_after(limits::peering_connect_timeout, [](peer_dial& self) {
     boost::system::error_code ignored;
-    self.socket_.close(ignored);
+    std::ignore = self.socket_.close(ignored);
   });
   socket_.async_connect(to, [weak = weak_from_this()](const boost::system::error_code& why) {
     const auto self = weak.lock();
@@ -104,7 +105,7 @@ void peer_dial::on_connected() {
   if (!trust)
     return finish({.error = trust.error().detail});
   boost::system::error_code ignored;
-  socket_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
+  std::ignore = socket_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
   const auto make_stream = net::dial_tls(
       *trust, peer_.server_name(),
       [weak = weak_from_this()](const net::peer_identity& /*server*/, const std::string& why) {

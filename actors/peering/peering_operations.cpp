@@ -111,7 +111,7 @@ class peering_operations::redemption : public std::enable_shared_from_this<redem
     errors_.try_emplace(address, "no response");
     const auto made = std::make_shared<peer_dial>(context_, write_.peering().peer(), hello_);
     dials_[address] = made;
-    made->start(address, [this, address](dial_outcome outcome) {
+    made->start(address, [this, address](const dial_outcome& outcome) {
       dials_.erase(address);
       on_outcome(address, outcome);
     });

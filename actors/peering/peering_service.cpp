@@ -1,6 +1,7 @@
 #include "actors/peering/peering_service.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "actors/peering/admission_core.hpp"

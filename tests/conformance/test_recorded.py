@@ -26,7 +26,7 @@ def run():
     with tempfile.TemporaryFile() as log:
         process = subprocess.Popen(
             [BINARY, "agent", "-dev", "-node=n22", f"-http-port={port}", f"-server-port={free_port()}",
-             f"-serf-lan-port={free_port()}", f"-serf-wan-port={free_port()}", "-dns-port=-1", "-grpc-port=-1"],
+             f"-serf-lan-port={free_port()}", f"-serf-wan-port={free_port()}", "-dns-port=-1", "-grpc-port=-1", "-grpc-tls-port=-1"],
             stdout=log, stderr=log)
         try:
             wait_for(lambda: "serfHealth" in http_get(port, "/v1/health/node/n22")[1], what="a running agent")

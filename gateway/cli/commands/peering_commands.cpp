@@ -260,7 +260,7 @@ std::vector<command> peering_commands() {
        "Shows a peering's state and problem, its peer, and the figures of its connection.",
        "$0 peering read -name=west", read_peering},
       {"peering delete", "Delete a peering", "[options]",
-       "Closes the connection and tells the peer. Both clusters remove what they have imported.",
+       "Closes the connection and notifies the peer. Both clusters remove what they have imported.",
        "$0 peering delete -name=west", delete_peering},
       {"peering exported-services", "List the services exported to a peer", "[options]",
        "Lists the services that an established peering exports, with wildcards resolved.",
