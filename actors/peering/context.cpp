@@ -48,6 +48,11 @@ m::PeerIdentity own_identity(const storage::read_transaction& txn, const local_s
   own.set_trust_domain(ca.trust_domain());
   own.set_server_name(m::peering::peering_server_name(self.datacenter, ca.trust_domain()));
   std::vector<m::CaRoot> roots(ca.roots().begin(), ca.roots().end());
+  // A new secondary has a provisional CA, whose trust domain ends when the primary's arrives.
+  if (self.is_secondary && std::ranges::none_of(roots, [](const m::CaRoot& root) {
+        return root.active() && !root.signing_cert().empty();
+      }))
+    roots.clear();
   std::ranges::stable_sort(roots, std::greater(), [](const m::CaRoot& root) {
     return std::pair(root.active(), root.kept_until());
   });

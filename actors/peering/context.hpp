@@ -21,6 +21,7 @@ struct local_server {
   std::string datacenter;
   std::string wan_address;  // "host:port" of its peering listener; empty: it has none
   bool connect_enabled = true;
+  bool is_secondary = false;
 };
 
 struct peering_context {
@@ -51,8 +52,7 @@ struct peering_context {
   }
 };
 
-// Without a peering ID, and with the active root first. Its trust domain is empty until there is a
-// CA.
+// Without a peering ID, and with the active root first. It has no roots until there is a CA.
 m::PeerIdentity own_identity(const storage::read_transaction& txn, const local_server& self);
 
 // The LAN address of a server's peering listener; empty: unknown.

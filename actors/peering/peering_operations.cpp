@@ -310,7 +310,11 @@ void peering_operations::await_ca(ca_waiter waiter) {
   if (!own || !own->roots().empty())
     waiter.then(std::move(own));
   else if (steady_now() >= waiter.deadline)
-    waiter.then(refused("CA has not finished initializing"));
+    waiter.then(
+        refused(std::string("CA has not finished initializing") +
+                (context_.self.is_secondary
+                     ? ": this secondary datacenter has no intermediate from the primary yet"
+                     : "")));
   else
     awaiting_ca_.push_back(std::move(waiter));
 }

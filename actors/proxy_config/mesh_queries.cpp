@@ -134,7 +134,12 @@ std::uint64_t read_target(const read_transaction& txn, const m::MeshTargetSelect
 
 // -- trust
 
-void add_bundle(const m::Peering& peering, m::PeerTrustBundles& out) {
+void add_bundle(const read_transaction& txn, const m::Peering& peering, m::PeerTrustBundles& out) {
+  // A datacenter that joins a federation changes its trust domain, perhaps to one that a peer has
+  // claimed.
+  const auto own = storage::signing_root(txn);
+  if (own && m::folded(own->cluster_id() + ".consul") == m::folded(peering.peer().trust_domain()))
+    return;
   auto& bundle = *out.add_bundles();
   bundle.set_peer(peering.name());
   bundle.set_trust_domain(peering.peer().trust_domain());
@@ -176,7 +181,7 @@ void add_bundles_of(const read_transaction& txn, const std::string& service,
     }
   }
   for (const auto& peer : peers)
-    add_bundle(exports.peerings().at(peer), out);
+    add_bundle(txn, exports.peerings().at(peer), out);
 }
 
 }  // namespace
@@ -273,22 +278,25 @@ std::uint64_t query<m::PeerTrustQuery>::run(const read_transaction& txn,
                                             const m::PeerTrustQuery& request,
                                             const expression& /*filter*/,
                                             m::PeerTrustBundles& out) {
-  const auto index = storage::peerings_index(txn);
+  const auto index = std::max(storage::peerings_index(txn),
+                              storage::largest_index(txn, {storage::index_names::ca_roots}));
   if (request.has_exported_service()) {
     add_bundles_of(txn, request.exported_service(), out);
     return std::max(index, storage::largest_index(txn, {storage::index_names::config_entries}));
   }
   if (const auto peering = storage::read_peering(txn, request.peer());
       peering && m::peering::is_established(*peering))
-    add_bundle(*peering, out);
+    add_bundle(txn, *peering, out);
   return index;
 }
 
 watch_interest query<m::PeerTrustQuery>::interest(const read_transaction& txn,
                                                   const m::PeerTrustQuery& request) {
   if (!request.has_exported_service())
-    return {.topics = {storage::topics::peerings}, .prefixes = {}};
-  return {.topics = mesh_exports(txn).topics(), .prefixes = {}};
+    return {.topics = {storage::topics::peerings, storage::topics::ca_roots}, .prefixes = {}};
+  auto topics = mesh_exports(txn).topics();
+  topics.push_back(storage::topics::ca_roots);
+  return {.topics = std::move(topics), .prefixes = {}};
 }
 
 }  // namespace troupe::actors::reads

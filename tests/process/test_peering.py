@@ -348,8 +348,8 @@ def test_a_peer_with_the_same_cluster_id_gets_discovery_only(agents):
 def test_a_secondary_datacenter_peers_but_not_with_its_primary(agents):
     primary, east = server(agents, "dc1"), server(agents, "east")
     secondary = server(agents, "dc2", primary_datacenter="dc1", retry_join_wan=[f"127.0.0.1:{primary.ports['serf_wan']}"])
-    wait_for(lambda: secondary.get("/v1/connect/ca/roots").json()["Roots"], seconds=20, what="the secondary's CA")
-    assert "within the same cluster" in refusal(secondary, generate_token(primary, "dc2"), "dc1")
+    token = generate_token(primary, "dc2")
+    wait_for(lambda: "within the same cluster" in refusal(secondary, token, "dc1"), seconds=30, what="the secondary's CA")
     register(secondary, "web")
     export(primary, "east", "web")
     peer(east, secondary)

@@ -23,7 +23,8 @@ void node::parts::start_peering() {
                 .wan_address = port > 0 ? messages::host_port(config.addresses.advertise_wan,
                                                               std::to_string(port))
                                         : std::string(),
-                .connect_enabled = config.connect_enabled},
+                .connect_enabled = config.connect_enabled,
+                .is_secondary = !is_primary()},
        .state = state,
        .raft_peer = raft.peer,
        .state_machine = raft.state_machine,

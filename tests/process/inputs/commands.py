@@ -99,6 +99,7 @@ COMMANDS = {
     "operator raft list-peers": texts, "operator raft remove-peer": texts, "operator raft transfer-leader": texts,
     "operator replication resume": texts, "operator replication status": texts,
     "operator usage instances": texts, "operator usage callers": texts, "operator utilization": texts,
+    **{f"peering {name}": texts for name in ("delete", "establish", "exported-services", "generate-token", "list", "read")},
     "reload": texts, "rtt": lambda f, _: [f.text(b"n1"), f.text(b"n1")],
     "secure": None,  # writes files: see test_secure.py
     "services deregister": file_of(lambda f: {"service": bodies.agent_service(f)}),
