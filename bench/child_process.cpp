@@ -1,5 +1,6 @@
 #include "bench/child_process.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -100,15 +101,21 @@ bool child::running() const {
   return waitpid(process_, nullptr, WNOHANG) == 0;
 }
 
+// Never the same one twice, and below the range from which outgoing connections get theirs.
 int free_port() {
-  const int descriptor = socket(AF_INET, SOCK_STREAM, 0);
-  auto address = loopback(0);
-  if (bind(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0)
-    std::perror("no free port");
-  socklen_t size = sizeof address;
-  getsockname(descriptor, reinterpret_cast<sockaddr*>(&address), &size);
-  close(descriptor);
-  return ntohs(address.sin_port);
+  constexpr int first = 10'000;
+  constexpr int count = 20'000;
+  static std::atomic<int> next = getpid() % (count / 100) * 100;
+  for (;;) {
+    const int port = first + next++ % count;
+    const int descriptor = socket(AF_INET, SOCK_STREAM, 0);
+    const auto address = loopback(port);
+    const bool is_free =
+        bind(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0;
+    close(descriptor);
+    if (is_free || descriptor < 0)
+      return port;
+  }
 }
 
 int ask_once(int port, const std::string& request) {

@@ -22,7 +22,15 @@ namespace {
 // milliseconds of work with the largest answers. The gateway takes as many in a turn: more would
 // pile up before it and have left the processor's cache by then.
 constexpr std::size_t queries_a_turn = 64;
-constexpr std::size_t rows_a_turn = 4096;
+constexpr std::size_t rows_a_turn = 4096;  // of one query
+constexpr std::size_t slice_rows = 1024;   // no further query starts in this turn
+
+// Reads that have passed the gate stand before the woken queries, of which there may be seconds.
+template <class Queue>
+auto first_woken(Queue& ready) {
+  return std::ranges::partition_point(ready,
+                                      [](const auto& one) { return one.at_gate.has_value(); });
+}
 
 const failure no_leader{errc::no_leader, "No cluster leader"};
 
@@ -177,7 +185,7 @@ void query_loop::cancel(query_ticket ticket) {
 
 void query_loop::read_index_answered() {
   for (const auto id : gate_.end_round())
-    ready_.push_back({.at_gate = id, .watch = {}});
+    ready_.insert(first_woken(ready_), {.at_gate = id, .watch = {}});
   start_round();
   run_ready();
 }
@@ -266,14 +274,19 @@ void query_loop::run_ready() {
     const auto txn = begin_read();
     if (!txn)
       return fail_ready(txn.error());
-    std::size_t rows = 0;
-    for (std::size_t ran = 0; ran < queries_a_turn && rows < rows_a_turn && !ready_.empty();
-         ++ran) {
-      const ready next = ready_.front();
-      ready_.pop_front();
-      limit_query();
-      run_one(next, **txn);
-      rows += rows_a_turn - txn_->rows_left();
+    // A slice of each kind, so that neither starves the other.
+    for (const bool of_woken : {false, true}) {
+      std::size_t rows = 0;
+      for (std::size_t ran = 0; ran < queries_a_turn && rows < slice_rows; ++ran) {
+        const auto place = of_woken ? first_woken(ready_) : ready_.begin();
+        if (place == ready_.end() || place->at_gate.has_value() == of_woken)
+          break;
+        const ready next = *place;
+        ready_.erase(place);
+        limit_query();
+        run_one(next, **txn);
+        rows += rows_a_turn - txn_->rows_left();
+      }
     }
     end_read();
   }

@@ -1,6 +1,5 @@
 #include "actors/runtime/actor_queue.hpp"
 
-#include <chrono>
 #include <cstddef>
 #include <utility>
 
@@ -13,22 +12,6 @@ namespace {
 
 // Messages one actor may handle before the next one, or the thread's sockets, get their turn.
 constexpr std::size_t messages_a_turn = 64;
-// Costly messages end the turn sooner. The clock is read after each few.
-constexpr std::size_t messages_between_checks = 4;
-constexpr auto turn_time = std::chrono::milliseconds{2};
-
-caf::resumable::resume_result run_turn(caf::resumable& actor, caf::execution_unit& host) {
-  auto result = actor.resume(&host, messages_between_checks);
-  if (result != caf::resumable::resume_later)
-    return result;
-  const auto until = std::chrono::steady_clock::now() + turn_time;
-  for (auto handled = messages_between_checks;
-       handled < messages_a_turn && result == caf::resumable::resume_later &&
-       std::chrono::steady_clock::now() < until;
-       handled += messages_between_checks)
-    result = actor.resume(&host, messages_between_checks);
-  return result;
-}
 
 }  // namespace
 
@@ -52,7 +35,7 @@ bool actor_queue::resume_all() {
     return false;
   // One that ends the program by an exception is let go of by the destructor.
   for (auto*& actor : turn_) {
-    if (run_turn(*actor, gate_) == caf::resumable::resume_later)
+    if (actor->resume(&gate_, messages_a_turn) == caf::resumable::resume_later)
       (void)push(actor);
     else
       caf::intrusive_ptr_release(actor);
