@@ -145,7 +145,8 @@ std::optional<watch_id> query_loop::watch(std::unique_ptr<pending_query> waiting
 
 void query_loop::changed(const messages::ChangeSet& change) {
   wake(watches_.touched_by(change), change.index());
-  run_ready();
+  if (!continuing_)  // or each call would add a slice to every turn
+    run_ready();
   if (waiting_.empty() && at_gate_.empty() && ready_.empty())
     stop_watching_keys();
 }
@@ -187,7 +188,8 @@ void query_loop::read_index_answered() {
   for (const auto id : gate_.end_round())
     ready_.insert(first_woken(ready_), {.at_gate = id, .watch = {}});
   start_round();
-  run_ready();
+  if (!continuing_)  // or each call would add a slice to every turn
+    run_ready();
 }
 
 void query_loop::read_index_refused(const failure& why) {
@@ -201,7 +203,8 @@ void query_loop::on_timer() {
   refuse_late();
   check_callers();
   wake(watches_.due(host_.now()), UINT64_MAX);
-  run_ready();
+  if (!continuing_)  // or each call would add a slice to every turn
+    run_ready();
 }
 
 // The raft_peer goes on asking for longer than these are waited for.

@@ -246,7 +246,7 @@ void peer_link::dispatch() {
 void peer_link::on_frame(const m::LinkFrame& frame) {
   for (const auto& answer : frame.answers())
     on_answer(answer);
-  if (frame.pong())
+  if (frame.pong() || frame.answers_size() > 0)  // a pong may be behind large responses
     core_.on_pong(now());
   pump();
   carry_out();
