@@ -23,8 +23,9 @@ namespace {
 
 // Out of descriptors, accept() fails at once, again and again, until others end.
 constexpr std::chrono::milliseconds pause_time{100};
-// Then others on this thread have their turn.
-constexpr int accepted_a_turn = 64;
+// Then others on this thread have their turn. Under load turns are long, and a session renewal on a
+// new connection waits behind all that are not accepted yet.
+constexpr int accepted_a_turn = 512;
 
 }  // namespace
 

@@ -12,6 +12,7 @@
 #include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/request_class.hpp"
+#include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
@@ -138,7 +139,7 @@ void peer_link::take(caf::mailbox_element& message, const message_kind& kind, ro
       shape.blocking || classify(kind, content).kind == admission::request_class::priority;
   const auto query = kind.query_ticket(content.get(0));
   take_request({to, &kind, std::move(content), query,
-                caf::response_promise(caf::strong_actor_ptr(ctrl()), message)},
+                caf::response_promise(caf::strong_actor_ptr(ctrl()), message), now()},
                shape);
 }
 
@@ -194,8 +195,16 @@ void peer_link::pump() {
   if (core_.state() != link_state::up)
     return;
   while (auto next = window_.next()) {
-    ++counted_.requests;
     auto& held = *next->second;
+    // It would time out at the server, and its caller could not know whether it was executed.
+    if (now() - held.queued > admission::admission_wait_max) {
+      ++counted_.shed;
+      messages::limit_reached<"admission_wait_max">();
+      const auto why = admission::shed_failure(classify(*held.kind, held.content).kind);
+      finish(next->first)->promise.deliver(to_caf(why));
+      continue;
+    }
+    ++counted_.requests;
     pack(next->first.value, held.to, *held.kind, held.content);
   }
   while (auto next = one_way_.next()) {

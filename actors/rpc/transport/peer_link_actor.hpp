@@ -91,6 +91,7 @@ class peer_link : public io_actor<untyped_actor> {
     caf::message content;
     std::uint64_t query;  // what a CancelQuery would name; 0: none
     caf::response_promise promise;
+    time_point queued{};
   };
   struct held_message {
     role to;
