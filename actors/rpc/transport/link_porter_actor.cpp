@@ -160,7 +160,7 @@ void link_porter::on_frame(inbound_number number, const m::LinkFrame& frame) {
   }
   if (frame.ping()) {
     from.parcel.set_pong(true);
-    dispatch_later(number, from);
+    dispatch(from);  // not a turn later, which is long under load
   }
 }
 

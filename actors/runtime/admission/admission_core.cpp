@@ -18,6 +18,7 @@ constexpr double unknown_read_cost =
     125;  // so that a new caller cannot fill a turn with large reads
 constexpr double large_read_cost = 320;
 constexpr double turn_cost = 1000;  // of each lane
+constexpr double debt_turns = 16;
 constexpr double newest_weight = 0.25;
 
 constexpr std::size_t large_lane = 1;
@@ -173,9 +174,11 @@ void admission_core::count_shed(request_key key) {
   --one.from->requests;
 }
 
+// A request that costs several turns is followed by as many without one, which keeps most turns
+// short.
 void admission_core::begin_turn() {
   for (auto& each : lanes_)
-    each.spent = 0;
+    each.spent = std::clamp(each.spent - turn_cost, 0.0, debt_turns * turn_cost);
 }
 
 std::optional<admission_core::request_key> admission_core::next(bool workers_busy) {

@@ -22,11 +22,15 @@ class admission_test : public testing::Test {
   // Until one has to wait.
   void saturate(const std::string& token, request_class kind, std::size_t bytes = 0) {
     do
-      core.begin_turn();
+      let_turns_pass();
     while (enter(token, kind, bytes) == verdict::run);
   }
+  void let_turns_pass() {
+    for (int turn = 0; turn < 20; ++turn)
+      core.begin_turn();
+  }
   std::optional<request_key> next() {
-    core.begin_turn();
+    let_turns_pass();
     return core.next(workers_busy);
   }
 
@@ -82,7 +86,8 @@ TEST_F(admission_test, busy_workers_hold_up_only_those_who_read_much) {
   EXPECT_EQ(next(), std::nullopt);
   workers_busy = false;
   EXPECT_EQ(next(), last_key - 2);
-  EXPECT_EQ(core.next(false), std::nullopt) << "one fills the turn";
+  core.begin_turn();
+  EXPECT_EQ(core.next(false), std::nullopt) << "one fills several turns";
   EXPECT_EQ(next(), last_key - 1);
 }
 
@@ -109,7 +114,7 @@ TEST_F(admission_test, one_caller_cannot_take_all_the_memory_for_waiting_bodies)
 
 TEST_F(admission_test, the_heaviest_are_listed_first_and_invented_tokens_are_merged) {
   for (int n = 0; n < 1000; ++n) {
-    core.begin_turn();
+    let_turns_pass();
     enter(n < 100 ? "heavy" : std::to_string(n), request_class::read);
     core.leave(last_key, n < 100 ? 100'000 : 0);
   }
