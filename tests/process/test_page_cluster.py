@@ -1,8 +1,9 @@
-"""The web UI without a quorum, and in another datacenter."""
+"""The web UI without a quorum, in another datacenter, and with a peer."""
 
 import pathlib
 
 import pytest
+from support import peering
 from support.agent import wait_for
 from support.sites import site, wan_address
 from support.ui import UI_FLAG
@@ -10,6 +11,7 @@ from support.ui import UI_FLAG
 RUNBOOK = pathlib.Path(__file__).resolve().parents[2] / "deploy/docs/runbook/quorum-loss.md"
 TOKEN = "5ec2e7"
 AS_ROOT = {"X-Consul-Token": TOKEN}
+STABLE = {"performance": {"raft_multiplier": 3}}  # no elections because the browser loads the machine
 
 
 def healthy_voters(agent, query="", **more):
@@ -22,10 +24,14 @@ def healthy_voters(agent, query="", **more):
 def test_without_a_quorum(agents, open_tab):
     acl = {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": TOKEN, "agent": TOKEN}}
     dc1 = site(agents, "dc1")
-    survivor, *lost = (dc1.server(UI_FLAG, expect=3, wait=False, config={"acl": acl}) for _ in range(3))
+    survivor, *lost = (dc1.server(UI_FLAG, expect=3, wait=False, config={"acl": acl, **STABLE}) for _ in range(3))
     wait_for(lambda: len(healthy_voters(survivor, headers=AS_ROOT)) == 3, seconds=60, what="three voters")
     survivor.put("/v1/agent/service/register", {"Name": "web", "Check": {"TTL": "1h", "Status": "passing"}}, headers=AS_ROOT)
     survivor.put("/v1/kv/app/limit", "1", headers=AS_ROOT)
+    client = dc1.client(UI_FLAG, config={"acl": acl}, wait=False)
+    wait_for(client.has_leader, seconds=30, what="the client agent")
+    on_client = open_tab(client, "#/servers")
+    on_client.log_in(TOKEN)
     old = open_tab(survivor)
     old.log_in(TOKEN)
     old.shows("Nothing is wrong", "3 of 3 servers, 1 may fail")
@@ -35,6 +41,7 @@ def test_without_a_quorum(agents, open_tab):
     old.shows("dc1 has no leader: nothing can be changed", "Failed servers: dc1-s2, dc1-s3.", "No leader · 1 of 3 servers · stale")
     old.shows("Health is unknown", "1 of 3 voters alive, and a quorum needs 2")
     assert "Nothing is wrong" not in old.text()
+    on_client.shows("Failed servers: dc1-s2, dc1-s3.", "troupe data-dir recover")
     old.check_appearance("outage-now")
     old.log_out()
     old.run("location = 'about:blank'")  # with the last tab, the worker and all that it knows are gone
@@ -63,6 +70,7 @@ def test_without_a_quorum(agents, open_tab):
     assert tab.why_disabled("Delete folder") == "The datacenter has no leader."
 
     lost[0].start(wait=False)
+    tab.until(lambda: survivor.put("/v1/kv/written", "", headers=AS_ROOT).status == 200, "a leader", seconds=60)
     tab.lacks("has no leader")
     tab.click("Delete folder")
     tab.click("Delete 1 key")
@@ -75,7 +83,7 @@ def test_without_a_quorum(agents, open_tab):
 def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     local, dc2 = site(agents, "dc1").server(UI_FLAG), site(agents, "dc2")
     keep_failed = {"autopilot": {"cleanup_dead_servers": False, "server_stabilization_time": "1s"}}
-    remote = [dc2.server(expect=3, wait=False, config=keep_failed) for _ in range(3)]
+    remote = [dc2.server(expect=3, wait=False, config=keep_failed | STABLE) for _ in range(3)]
     wait_for(lambda: len(healthy_voters(remote[0])) == 3, seconds=60, what="three voters")
     for each in (local, remote[0]):
         each.put("/v1/kv/app/limit", "1")
@@ -126,3 +134,24 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     tab.go("#/now?dc=nowhere")
     tab.shows("The servers of nowhere cannot be reached", "Health is unknown")
     assert tab.errors() == []
+
+
+def test_imported_services(agents, open_tab):
+    east, west = peering.server(agents, "east", UI_FLAG), peering.server(agents, "west")
+    west.put("/v1/agent/service/register", {"Name": "billing", "Port": 7000, "Check": {"TTL": "1h", "Status": "passing"}})
+    peering.peer(east, west)
+    peering.export(west, "east", "billing")
+    tab = open_tab(east)
+    tab.shows("Peering with west", "active")
+    tab.click("Services")
+    tab.fill("Source", "Imported from west")
+    tab.shows("Services imported from west: 1")
+    tab.click("billing")
+    tab.shows("billing from west: 1 of 1 healthy", "/v1/health/service/billing?passing&peer=west")
+    assert tab.run("document.querySelectorAll('main [data-acts]').length") == 0
+    assert "disconnected" not in tab.text()
+    west.kill()
+    tab.shows("The peer is disconnected. This is what it reported")
+    tab.click("All imported services")
+    tab.shows("Services imported from west: 1", "The peer is disconnected.")
+    tab.check_appearance("imported")

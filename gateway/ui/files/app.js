@@ -144,8 +144,9 @@ async function open_view() {
   if (had_focus && !main.contains(document.activeElement)) main.focus({preventScroll: true});
   window.scrollTo(0, 0);
   if (view.list) view.list.restored = positions.get(entry) || null;
-  if (view.filter && search.value !== (here.query.get("q") || "")) set_query({q: search.value});
-  view.filter?.(search.value);
+  // The user may have typed while the view was loading.
+  if (search.value !== (here.query.get("q") || "")) on_search();
+  else view.filter?.(search.value);
 }
 
 function on_search() {
