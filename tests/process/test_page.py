@@ -3,6 +3,7 @@
 from urllib.parse import quote
 
 import pytest
+
 from support.agent import wait_for
 from support.troubled import troubled_datacenter
 from support.ui import HOSTILE, UI_FLAG

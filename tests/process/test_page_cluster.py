@@ -3,6 +3,7 @@
 import pathlib
 
 import pytest
+
 from support import peering
 from support.agent import wait_for
 from support.sites import site, wan_address

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+
 from support.prefix_proxy import PrefixProxy
 from support.ui import UI_FLAG
 
