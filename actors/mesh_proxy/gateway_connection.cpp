@@ -74,7 +74,12 @@ void gateway_connection::route() {
 }
 
 void gateway_connection::dial_next() {
-  while ((endpoint_ = state_.gateway.endpoints.next(plan_, steady_now()))) {
+  auto& gateway = state_.gateway;
+  while ((endpoint_ = gateway.endpoints.next(plan_, steady_now()))) {
+    target_ = endpoint_->target;
+    if (++gateway.connections[*target_] > gateway.connections_max && gateway.connections_max > 0)
+      return give_up("limit",
+                     fmt::format("Limits.MaxConnections ({}) is reached", gateway.connections_max));
     server_address_ = endpoint_->address.text();
     local_.connect(endpoint_->address);
     local_.write(hello_->received());
@@ -137,6 +142,7 @@ void gateway_connection::note_failed_attempt(const std::string& why) {
   state_.metrics->count_failed_attempt(direction::gateway, peer_);
   state_.gateway.endpoints.eject(*endpoint_, steady_now());
   local_.close();
+  leave_target();
 }
 
 void gateway_connection::give_up(std::string_view cause, const std::string& why) {
@@ -155,7 +161,14 @@ void gateway_connection::stop_dialing() {
   plan_ = {};
 }
 
+void gateway_connection::leave_target() {
+  if (target_ && --state_.gateway.connections[*target_] == 0)
+    state_.gateway.connections.erase(*target_);
+  target_.reset();
+}
+
 bool gateway_connection::on_end(std::string_view /*outcome*/) {
+  leave_target();
   stop_dialing();
   return !peer_.empty() || (has_tls_input_ && state_.settings.logs_failed_handshakes);
 }

@@ -34,11 +34,13 @@ class gateway_connection final : public proxy_connection {
   void note_failed_attempt(const std::string& why);
   void give_up(std::string_view cause, const std::string& why);
   void stop_dialing();
+  void leave_target();
 
   std::optional<client_hello_reader> hello_{std::in_place};  // until it relays
   std::optional<std::size_t> hello_hash_;                    // while it dials
   dial_plan plan_;
   std::optional<endpoint_choice> endpoint_;
+  std::optional<std::string> target_;  // whose limit it counts against
   std::string last_error_;
 };
 

@@ -44,6 +44,8 @@ struct gateway_state {
   sni_routes routes;
   balancer endpoints;             // of all routes
   std::set<std::size_t> dialing;  // hashes of the ClientHellos that have no response yet
+  std::map<std::string, std::int64_t> connections;  // by target
+  std::int64_t connections_max = 0;                 // to each target; zero: no limit
   log_limit attempt_lines;
   log_limit failure_lines;
 };

@@ -130,6 +130,7 @@ void sidecar::impl::apply(const messages::ProxyConfig& config) {
     }
     state_.gateway.routes.update(config.mesh_gateway());
     state_.gateway.endpoints.update(config.mesh_gateway().targets());
+    state_.gateway.connections_max = config.mesh_gateway().max_connections();
     apply_reporting();
     apply_listeners(config);
     log_new_findings();

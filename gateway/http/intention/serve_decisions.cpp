@@ -13,6 +13,8 @@
 #include "gateway/http/intention/intention.hpp"
 #include "messages/ca/connect.pb.h"
 #include "messages/json/json_writer.hpp"
+#include "messages/peering/peer_trust.pb.h"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway {
 
@@ -30,8 +32,9 @@ m::IntentionDefault default_intention(const gateway& self) {
   return found;
 }
 
-// One authorize request on its way through the request cache: first the trust domain, then the
-// intentions. An error ends it; the default policy never stands in for unknown intentions.
+// One authorize request on its way through the request cache: first the trust domain, for another
+// one the peers that the service is exported to, then the intentions. An error ends it; the default
+// policy never stands in for unknown intentions.
 class authorize_flow : public std::enable_shared_from_this<authorize_flow> {
  public:
   authorize_flow(gateway& self, exchange& what, std::string service, client_identity client)
@@ -58,6 +61,33 @@ class authorize_flow : public std::enable_shared_from_this<authorize_flow> {
     trust_domain_ = roots.trust_domain();
     if (trust_domain_.empty())
       return respond(text_response(500, "CA has not finished initializing"));
+    if (is_clients_domain(trust_domain_))
+      return read_intentions();
+    m::PeerTrustQuery query;
+    *query.mutable_context() = caller_;
+    query.set_exported_service(service_);
+    self_.request(source(), caf::infinite, std::move(query))
+        .then([flow = shared_from_this()](const m::PeerTrustBundles& all) { flow->on_peers(all); },
+              [flow = shared_from_this()](const caf::error& why) {
+                flow->on_match_failure(actors::from_caf(why));
+              });
+  }
+
+  bool is_clients_domain(const std::string& domain) const {
+    return m::folded(domain) == m::folded(client_.trust_domain);
+  }
+
+  void on_peers(const m::PeerTrustBundles& all) {
+    for (const auto& bundle : all.bundles()) {
+      if (is_clients_domain(bundle.trust_domain())) {
+        trust_domain_ = bundle.trust_domain();
+        peer_ = bundle.peer();
+      }
+    }
+    read_intentions();
+  }
+
+  void read_intentions() {
     m::IntentionMatchQuery query;
     *query.mutable_context() = caller_;
     query.add_names(service_);
@@ -75,7 +105,8 @@ class authorize_flow : public std::enable_shared_from_this<authorize_flow> {
     decide(found.matches(0), found.meta());
   }
 
-  // No intention can be written while a server that does not know the query is in the cluster.
+  // No intention or peering can be written while a server that does not know the query is in the
+  // cluster.
   void on_match_failure(const m::failure& why) {
     if (why.code == m::errc::unknown_request)
       decide({}, {});
@@ -87,8 +118,8 @@ class authorize_flow : public std::enable_shared_from_this<authorize_flow> {
     auto* what = self_.take(ticket_);
     if (what == nullptr)
       return;
-    const auto decided =
-        authorize_client(client_, trust_domain_, matching, default_intention(self_).allowed());
+    const auto decided = authorize_client(client_, trust_domain_, matching,
+                                          default_intention(self_).allowed(), peer_);
     api_response response;
     response.content_type = json_type;
     m::json_writer out(response.body, what->request.pretty);
@@ -108,7 +139,8 @@ class authorize_flow : public std::enable_shared_from_this<authorize_flow> {
   std::string service_;
   client_identity client_;
   std::uint64_t ticket_;
-  std::string trust_domain_;
+  std::string trust_domain_;  // that the client must be in
+  std::string peer_;          // whose it is; empty: this cluster's
 };
 
 }  // namespace
