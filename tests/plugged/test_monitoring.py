@@ -11,7 +11,7 @@ import urllib.request
 import pytest
 
 from plugged.program import find
-from support import dns
+from support import dns, peering
 from support.access import DENY, ROOT, ask, token_for
 from support.agent import wait_for
 from support.certificates import authority
@@ -121,6 +121,8 @@ def test_every_query_has_data_and_real_failures_raise_their_alerts(agents, progr
     for name, sidecar in (("web", {}), ("db", {"Hosted": True})):
         service = {"Name": name, "Port": free_port(), "Connect": {"SidecarService": {"Port": free_port(), **sidecar}}}
         assert ask(client, "PUT", "/v1/agent/service/register", ROOT, service).status == 200
+
+    peering.peer(client, peering.server(agents, "west"), dialer_name="dc1", headers={"X-Consul-Token": ROOT})
 
     panels = [target["expr"] for panel in DASHBOARD["panels"] for target in panel.get("targets", [])]
     assert all(panel["datasource"]["uid"] == "${datasource}" for panel in DASHBOARD["panels"] if panel["type"] != "row")
