@@ -109,7 +109,7 @@ def test_another_writer_is_followed_but_never_overwritten_or_overwriting(tab):
     tab.replace(HOSTILE)
     assert tab.review() == ["-11", "+" + HOSTILE.replace("\u202e", "<U+202E>")]
     tab.check_appearance("key-review")
-    tab.api("kv/limit", "99")
+    tab.race("kv/limit", 99)
     tab.accept()
     tab.shows("Not saved", "Someone else has changed this key")
     assert entry(tab, "limit")["Value"] == b"99" and "onerror" in tab.editor_text()

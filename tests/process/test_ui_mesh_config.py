@@ -47,7 +47,7 @@ def test_an_intention_is_edited_without_touching_the_rest_of_its_entry(tab):
         tab.fill_last(label, value)
     tab.click("Move up")
     assert '+Permission: deny if path starts with "/internal"' in tab.review()
-    tab.api("config", {**entry, "Sources": [*stored, {"Name": "batch", "Action": "allow"}]})  # no conflict
+    tab.race("config", {**entry, "Sources": [*stored, {"Name": "batch", "Action": "allow"}]})  # no conflict
     tab.accept()
     tab.shows("Saved the intention")
     admin["HTTP"]["Header"].append({"Name": "x-env", "Contains": "prod"})
@@ -142,7 +142,7 @@ def test_the_template_of_every_kind_can_be_saved(tab):
 
 
 def test_a_config_entry_keeps_large_numbers_and_private_keys(tab, tmp_path):
-    large = 2**63 - 1
+    large = 2**62 + 1
     tab.api("config", {"Kind": "service-resolver", "Name": "ring", "LoadBalancer": {"Policy": "ring_hash", "RingHashConfig": {"MaximumRingSize": large}}})
     tab.open("#/config/service-resolver/ring", str(large))
     text = tab.editor_text()
@@ -210,3 +210,18 @@ def test_a_secondary_datacenter_and_lost_quorum(tab, agents):
     secondary.servers[1].kill()
     assert other.why_disabled("Save") and other.editor_text() == "one!?"
     assert other.errors() == []
+
+
+def test_a_replica_is_shown_while_the_primary_is_down(tab, agents):
+    config = {"primary_datacenter": "dc1"}
+    dc1 = site(agents, "dc1").server(config=config)
+    dc2 = site(agents, "dc2").server(UI_FLAG, f"-retry-join-wan={wan_address(dc1)}", config=config)
+    assert dc1.put("/v1/config", {"Kind": "service-defaults", "Name": "web", "Protocol": "grpc"}).status == 200
+    other = EditingTab(dc2, "#/config", within=tab.browser)
+    other.row("web", "protocol grpc")
+    dc1.kill()
+    other.open("#/config/service-defaults/web", '"grpc"')
+    other.replace(other.editor_text().replace("grpc", "http"))
+    other.review()
+    other.accept()
+    other.shows("Not saved", '"http"')

@@ -30,6 +30,17 @@ class EditingTab(Tab):
         assert response.status == 200, response.text
         return response.json()
 
+    def race(self, path: str, body: Any) -> None:
+        """Another writer comes between the page's last read and its next write."""
+        request = {"method": "PUT", "body": json.dumps(body), "headers": {"X-Consul-Token": ROOT}}
+        self.run(f"""{{const real = fetch;
+            window.fetch = async (url, options) => {{
+                if (options.method !== 'PUT') return real(url, options);
+                window.fetch = real;
+                await real('/v1/{path}', {json.dumps(request)});
+                return real(url, options);
+            }};}}""")
+
     def token(self, name: str, rules: str) -> str:
         self.api("acl/policy", {"Name": name, "Rules": rules})
         return str(self.api("acl/token", {"Description": name, "Policies": [{"Name": name}]})["SecretID"])

@@ -1,7 +1,7 @@
 // The form around one stored object. It follows the object until the user edits it, shows a diff before saving, and
 // never overwrites the user's text or another writer's change without asking.
 import {action, may} from "../core/actions.js";
-import {ApiError, message_of, read} from "../core/api.js";
+import {ApiError, get, message_of, read} from "../core/api.js";
 import {confirm, dialog, notify} from "../core/dialogs.js";
 import {button, fill, h, note} from "../core/dom.js";
 import {watch} from "../core/live.js";
@@ -116,7 +116,14 @@ export class Draft {
       if (is_missing_token(error)) return take(null);
       this.frame.report(source.path, {error});
       if (error.status === 403 && !this.unsaved) this.#is_loaded = false;
-      if (!this.#is_loaded) this.fail(error);
+      if (this.#is_loaded) return;
+      this.fail(error);
+      // While the primary datacenter is unreachable, its replica is worth seeing. A save still reads the primary.
+      if (source.dc !== undefined && error.status !== 403)
+        get(source.path).then(
+          body => body && !this.#is_loaded && !this.frame.closed && this.#receive(body),
+          () => {},
+        );
     };
     this.frame.on_close(watch(source.path, take, {dc: source.dc, on_error}));
   }

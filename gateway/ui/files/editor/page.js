@@ -17,7 +17,7 @@ async function find_primary() {
     return primary_datacenter;
   const status = await get("operator/replication", {timeout_ms: 5000}).catch(() => null);
   if (!status) return primary_datacenter;
-  return status.Replicators?.find((/** @type {any} */ each) => each.Kind === "config-entries")?.Source ?? selected;
+  return status.find((/** @type {any} */ each) => each.Kind === "config-entries")?.Source ?? selected;
 }
 
 /**
