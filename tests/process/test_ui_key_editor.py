@@ -85,7 +85,12 @@ def test_lock_and_expiry_survive_a_save_and_flags_survive_a_release(tab):
 def test_syntax_errors_have_a_position_and_keep_the_text(tab):
     for key, wrong, message, right in (
         ("a.json", '{\n  "a": 1,\n}', "Line 3, column 1: expected a name in double quotes", '{"a": [1, true, "\\u00e9"]}'),
-        ("a.hcl", 'a "b" {\n  c = read\n}', "Line 2, column 7: expected a value", 'a "b" { c = ["${f("x")}", 0x1f,] } # d\ne = <<-X\n {\n X\n'),
+        (
+            "a.hcl",
+            'a "b" {\n  c = read\n}',
+            "Line 2, column 7: expected a value",
+            'a "b" { c = ["${f("x")}", 0x1f,] } # d\ne = <<-X\n {\n X\n',
+        ),
         ("a.yaml", "a: 1\na: 2", "Line 2, column 1: Map keys must be unique", "a: !Ref 1\n---\nb: [2]\n"),
     ):
         tab.open(f"#/keys/{key}", "This key does not exist. Saving creates it.")

@@ -35,7 +35,11 @@ def test_an_intention_is_edited_without_touching_the_rest_of_its_entry(tab):
     jwt = {"Providers": [{"Name": "okta", "VerifyClaims": [{"Path": ["role"], "Value": "admin"}]}]}
     tab.api("config", {"Kind": "service-defaults", "Name": "shop", "Protocol": "http"})
     tab.api("config", {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Local": {"Filename": "/keys"}}})
-    admin = {"Action": "allow", "JWT": jwt, "HTTP": {"PathExact": "/admin", "Methods": ["POST", "GET"], "Header": [{"Name": "x-a", "Present": True, "Invert": True}]}}
+    admin = {
+        "Action": "allow",
+        "JWT": jwt,
+        "HTTP": {"PathExact": "/admin", "Methods": ["POST", "GET"], "Header": [{"Name": "x-a", "Present": True, "Invert": True}]},
+    }
     entry = {"Kind": "service-intentions", "Name": "shop", "JWT": jwt, "Meta": {"owner": "ops"}}
     stored = [{"Name": "web", "Permissions": [admin]}, {"Name": "*", "Action": "deny"}]
     tab.api("config", {**entry, "Sources": stored})
@@ -43,7 +47,13 @@ def test_an_intention_is_edited_without_touching_the_rest_of_its_entry(tab):
     tab.open("#/intentions/web/shop", 'okta (role = "admin")', "owner: ops")
     tab.click("Add permission")
     tab.click("Add header", within="Decision")  # of the first permission
-    for label, value in (("Header name", "x-env"), ("Header match", "contains"), ("Header value", "prod"), ("Decision", "Deny"), ("Path", "/internal")):
+    for label, value in (
+        ("Header name", "x-env"),
+        ("Header match", "contains"),
+        ("Header value", "prod"),
+        ("Decision", "Deny"),
+        ("Path", "/internal"),
+    ):
         tab.fill_last(label, value)
     tab.click("Move up")
     assert '+Permission: deny if path starts with "/internal"' in tab.review()
@@ -59,7 +69,11 @@ def test_an_intention_is_edited_without_touching_the_rest_of_its_entry(tab):
     tab.fill("Description", HOSTILE)
     tab.save()
     assert {key: each.get("Action") for key, each in sources(tab, "shop").items()} == {
-        ("web", None): None, ("web", "east"): "deny", ("batch", None): "allow", ("*", None): "deny"}
+        ("web", None): None,
+        ("web", "east"): "deny",
+        ("batch", None): "allow",
+        ("*", None): "deny",
+    }
     create_intention(tab, "*", "*")
     tab.fill("Action", "Deny")
     tab.save()
@@ -143,7 +157,14 @@ def test_the_template_of_every_kind_can_be_saved(tab):
 
 def test_a_config_entry_keeps_large_numbers_and_private_keys(tab, tmp_path):
     large = 2**62 + 1
-    tab.api("config", {"Kind": "service-resolver", "Name": "ring", "LoadBalancer": {"Policy": "ring_hash", "RingHashConfig": {"MaximumRingSize": large}}})
+    tab.api(
+        "config",
+        {
+            "Kind": "service-resolver",
+            "Name": "ring",
+            "LoadBalancer": {"Policy": "ring_hash", "RingHashConfig": {"MaximumRingSize": str(large)}},
+        },
+    )
     tab.open("#/config/service-resolver/ring", str(large))
     text = tab.editor_text()
     tab.replace(text.replace('"ring"', '"other"'))

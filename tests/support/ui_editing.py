@@ -84,7 +84,9 @@ class EditingTab(Tab):
         """Presses Save, and returns the changed lines of the diff."""
         self.click("Save")
         self.wait("document.querySelector('dialog[open]')")
-        return list(self.run("[...document.querySelectorAll('dialog ins, dialog del')].map(e => (e.tagName === 'INS' ? '+' : '-') + e.textContent)"))
+        return list(
+            self.run("[...document.querySelectorAll('dialog ins, dialog del')].map(e => (e.tagName === 'INS' ? '+' : '-') + e.textContent)")
+        )
 
     def accept(self) -> None:
         """Submits the open dialog, and waits until it has closed."""

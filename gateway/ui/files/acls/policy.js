@@ -64,6 +64,7 @@ export function open_policy(id, frame) {
     ...acl_writes(frame, "policy", "policies", id, () => form.read()),
     fields,
     editor,
+    marker: "Rules:",
     toolbar: h("p", {class: "editor-label"}, h("strong", {}, "Rules"), " ", h("small", {class: "quiet"}, hint)),
     buttons: id && action("Delete", remove, {needs, class: "danger", unavailable}),
     load: policy => {

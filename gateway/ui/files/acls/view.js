@@ -93,6 +93,7 @@ function open_list(key, frame) {
   const {name, noun, replicated, row} = sections[key];
   const {count, view} = live_list(frame, {
     path: `acl/${key}`,
+    may_read: may({...needs, access: "read"}),
     noun,
     rows_of: items =>
       items

@@ -14,11 +14,30 @@ const hidden = "<hidden>";
 const set_by_servers = ["CreateIndex", "ModifyIndex", "Hash", "Status"];
 const chain_kinds = ["service-router", "service-splitter", "service-resolver"];
 
+/**
+ * A copy with each value replaced; undefined drops a field. Free-form settings stay as they are.
+ * @param {any} value @param {(leaf: unknown) => unknown} replace @returns {any}
+ */
+function map_typed_values(value, replace) {
+  if (Array.isArray(value)) return value.map(each => map_typed_values(each, replace));
+  if (typeof value !== "object" || value === null) return replace(value);
+  const is_free_form = (/** @type {string} */ name) => /^(config|arguments)$/i.test(name) && value[name] !== null;
+  return Object.fromEntries(
+    Object.entries(value).map(([name, each]) => [name, is_free_form(name) ? each : map_typed_values(each, replace)]),
+  );
+}
+
+/** The servers read a JSON number as a double, as Consul does, but a string of digits exactly. @param {unknown} leaf */
+const exact = leaf => (typeof leaf === "bigint" && BigInt(Number(leaf)) !== leaf ? String(leaf) : leaf);
+
 /** @param {any} entry */
 function text_of(entry) {
   const shown = Object.fromEntries(Object.entries(entry).filter(([name]) => !set_by_servers.includes(name)));
   if (shown.Kind === "inline-certificate" && shown.PrivateKey) shown.PrivateKey = hidden;
-  return `${stringify_json(shown, 2)}\n`;
+  return `${stringify_json(
+    map_typed_values(shown, leaf => leaf ?? undefined),
+    2,
+  )}\n`;
 }
 
 /** The servers accept any case and snake_case. @param {object} entry @param {string} name In lower case. */
@@ -46,10 +65,11 @@ function body_of(text, kind, name, stored) {
       "these intentions have IDs of the legacy API. Edit them under Intentions, or remove all Legacy fields.",
     );
   const placeholders = spellings(entry, "privatekey").filter(key => entry[key] === hidden);
-  if (kind !== "inline-certificate" || placeholders.length === 0) return text;
-  if (!stored || stored.PrivateKey === hidden) throw new Error(`replace ${hidden} with the private key.`);
-  for (const key of placeholders) entry[key] = stored.PrivateKey;
-  return stringify_json(entry);
+  for (const key of kind === "inline-certificate" ? placeholders : []) {
+    if (!stored || stored.PrivateKey === hidden) throw new Error(`replace ${hidden} with the private key.`);
+    entry[key] = stored.PrivateKey;
+  }
+  return map_typed_values(entry, exact);
 }
 
 /** Of an API gateway or a route. @param {any} entry */

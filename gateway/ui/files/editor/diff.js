@@ -17,19 +17,24 @@ function visible(line) {
   return text || " ";
 }
 
-/** @param {string} before @param {string} after */
-export function diff(before, after) {
+/**
+ * @param {string} before @param {string} after
+ * @param {string} [marker] The line after which the editor's text starts, and with it the numbering.
+ */
+export function diff(before, after, marker) {
+  const [old_start, new_start] = [before, after].map(text => (marker ? text.split("\n").indexOf(marker) + 1 : 0));
   if (before === after) return note(after ? "There is no difference." : "The value is empty.");
   const lines = line_diff(before, after);
   const count = (/** @type {string} */ kind) => lines.filter(line => line.kind === kind).length;
   const shows_final_newline = before !== "" && after !== "" && before.endsWith("\n") !== after.endsWith("\n");
   const rows = lines.slice(0, lines_max).map(({kind, text, number}) => {
     if (kind === "skipped") return h("div", {class: "skipped"}, `${text} unchanged lines`);
+    const in_editor = number - (kind === "removed" ? old_start : new_start);
     const end = shows_final_newline && !text.endsWith("\n") && h("i", {}, " (no final newline)");
     return h(
       "div",
       {class: kind},
-      h("span", {class: "number"}, number),
+      h("span", {class: "number"}, in_editor > 0 && in_editor),
       h("span", {class: "sign"}, signs[kind]),
       h(elements[kind], {}, visible(text), end),
     );

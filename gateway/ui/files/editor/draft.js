@@ -17,6 +17,7 @@ import {diff} from "./diff.js";
  * @property {boolean} can_create Whether saving creates a missing object.
  * @property {Child} [fields] Controls that are disabled without permission.
  * @property {import("./editor.js").Editor} [editor]
+ * @property {string} [marker] In `text`, the line that precedes the editor's text.
  * @property {Child} [toolbar] Between the fields and the editor.
  * @property {Child} [buttons] After Save.
  * @property {(stored: any) => void} load Fills the controls.
@@ -229,7 +230,7 @@ export class Draft {
     fill(
       this.#conflict,
       h("p", {role: "alert"}, h("strong", {}, `Someone else has ${verb} this ${noun} while you were editing it.`)),
-      after !== null && diff(before ?? "", after),
+      after !== null && diff(before ?? "", after, this.spec.marker),
       h(
         "div",
         {class: "buttons"},
@@ -285,7 +286,7 @@ export class Draft {
     };
     await dialog(
       before === null ? `Create this ${noun}?` : "Save these changes?",
-      [warning && h("p", {class: "callout warning-note"}, warning), diff(before ?? "", after)],
+      [warning && h("p", {class: "callout warning-note"}, warning), diff(before ?? "", after, this.spec.marker)],
       {action: before === null ? "Create" : "Save changes", wide: true, submit},
     );
   }

@@ -73,9 +73,13 @@ export const entry_row = (href, title, detail, side) => [
  * @param {[one: string, many: string]} options.noun
  * @param {(body: any[]) => T[]} options.rows_of
  * @param {(row: T) => Child} options.draw
+ * @param {Promise<boolean>} [options.may_read] If not, nothing is requested.
  * @param {(row: T) => boolean} [options.keep] A filter besides the search; call `show` when it changes.
  */
-export function live_list(frame, {path, noun: [one, many], rows_of, draw, keep = () => true}) {
+export function live_list(
+  frame,
+  {path, noun: [one, many], rows_of, draw, keep = () => true, may_read = Promise.resolve(true)},
+) {
   const list = new List({label: many, kind: "entries", place: row => row.href, draw});
   const count = h("span", {class: "quiet count", role: "status"});
   /** @type {T[] | null} */
@@ -101,7 +105,7 @@ export function live_list(frame, {path, noun: [one, many], rows_of, draw, keep =
     if (error.status === 403) [rows, count.textContent] = [null, ""];
     list.fail(error);
   };
-  frame.watch(path, take, {on_error});
+  may_read.then(allowed => allowed && !frame.closed && frame.watch(path, take, {on_error}));
   /** @param {string} text */
   const filter = text => {
     terms = text.toLowerCase().split(/\s+/).filter(Boolean);

@@ -34,11 +34,15 @@ function row_of({SourceName: source, DestinationName: destination, SourcePeer: p
 function draw(row) {
   const decision =
     row.action === "l7"
-      ? status("unknown", plural(row.permissions, "permission"))
+      ? status("unknown", "L7")
       : row.action === "allow"
         ? status("passing", "Allow")
         : status("critical", "Deny");
-  const detail = [`Precedence ${row.precedence}`, row.description && [" · ", user_text(row.description)]];
+  const detail = [
+    `Precedence ${row.precedence}`,
+    row.permissions && ` · ${plural(row.permissions, "permission")}`,
+    row.description && [" · ", user_text(row.description)],
+  ];
   return entry_row(row.href, pair_title(row), detail, [row.has_jwt && tag("JWT"), " ", decision]);
 }
 

@@ -55,6 +55,7 @@ class KeyPage {
     this.format.select.addEventListener("change", () => this.change_format());
     this.draft = new Draft(frame, {
       noun: "key",
+      marker: "Value:",
       needs: this.needs,
       can_create: true,
       editor: this.editor,
