@@ -75,7 +75,8 @@ class EditingTab(Tab):
 
     def fill_last(self, label: str, value: str) -> None:
         """The field of the row that was added last."""
-        self.run(f"""{{const e = [...document.querySelectorAll('main label')].findLast(l => l.firstChild.textContent === {json.dumps(label)}).control;
+        self.run(f"""{{const e = [...document.querySelectorAll('main label')]
+                .findLast(l => l.firstChild.textContent === {json.dumps(label)}).control;
             const value = {json.dumps(value)};
             e.value = e.options ? [...e.options].find(o => o.text === value).value : value;
             e.dispatchEvent(new Event('input', {{bubbles: true}}));}}""")
