@@ -76,6 +76,12 @@ class tls_stream final : public byte_stream {
       expect_server_name(ssl_, name);
   }
 
+  // Saves 34 kB while it is idle, for an allocation with each read and write.
+  void release_idle_buffers() {
+    if (ssl_ != nullptr)
+      SSL_set_mode(ssl_, SSL_MODE_RELEASE_BUFFERS);
+  }
+
   step read(std::span<char> into) override {
     if (const auto begun = begin(); begun.what != outcome::done)
       return begun;
@@ -284,8 +290,10 @@ stream_maker accept_tls(current_tls context) {
 stream_maker accept_tls_or_plain(current_tls context, std::function<bool()> refuses_plain) {
   return [context = std::move(context),
           refuses_plain = std::move(refuses_plain)](connected_socket socket) {
-    return std::make_unique<tls_stream>(std::move(socket), context->load(), tls_side::accepts,
-                                        refuses_plain);
+    auto stream = std::make_unique<tls_stream>(std::move(socket), context->load(),
+                                               tls_side::accepts, refuses_plain);
+    stream->release_idle_buffers();  // the RPC port has a connection from every agent
+    return stream;
   };
 }
 

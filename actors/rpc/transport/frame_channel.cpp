@@ -25,6 +25,22 @@ constexpr std::size_t kept_bytes = std::size_t{256} << 10;
 // Then others on this thread have their turn.
 constexpr int reads_a_turn = 8;
 
+// A channel holds buffers only while they contain something. Otherwise it borrows its thread's, so
+// that thousands of idle connections cost none.
+struct spare_buffers {
+  std::vector<char> incoming;
+  std::string outgoing;
+  messages::LinkFrame frame;
+};
+thread_local spare_buffers spare;
+
+template <class Buffer>
+void give_back(Buffer& used, Buffer& to) {
+  if (used.capacity() <= kept_bytes && used.capacity() > to.capacity())
+    used.swap(to);
+  Buffer().swap(used);
+}
+
 std::size_t length_of(const char* header) {
   std::size_t length = 0;
   for (std::size_t i = 0; i < frame_header_bytes; ++i)
@@ -65,6 +81,8 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
     if (bytes > limits_.frame_bytes_max || unsent() + bytes > limits_.unsent_bytes_max)
       return end(bytes > limits_.frame_bytes_max ? "RPC frame is too large"
                                                  : "the peer is not reading: send buffer is full");
+    if (outgoing_.empty())
+      outgoing_.swap(spare.outgoing);
     append_length(bytes, outgoing_);
     const auto at = outgoing_.size();
     outgoing_.resize(at + bytes);
@@ -91,8 +109,7 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
     }
     written_ = 0;
     outgoing_.clear();
-    if (outgoing_.capacity() > kept_bytes)
-      outgoing_ = std::string();
+    give_back(outgoing_, spare.outgoing);
   }
 
   void wait_to_write() {
@@ -115,6 +132,8 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
   }
 
   void read() {
+    if (incoming_.empty())
+      incoming_.swap(spare.incoming);
     for (int i = 0; i < reads_a_turn && stream_.is_open(); ++i) {
       // No more than has come already, whatever a length claims.
       const auto room = std::max(filled_ + read_bytes, std::min(wanted_, 2 * filled_));
@@ -131,6 +150,8 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
       if (is_all)
         break;
     }
+    if (filled_ == 0)
+      give_back(incoming_, spare.incoming);
     if (stream_.is_open())
       wait_to_read();
   }
@@ -148,8 +169,8 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
         wanted_ = frame_header_bytes + length;
         break;
       }
-      if (!frame_.ParseFromArray(incoming_.data() + next + frame_header_bytes,
-                                 static_cast<int>(length)))
+      if (!spare.frame.ParseFromArray(incoming_.data() + next + frame_header_bytes,
+                                      static_cast<int>(length)))
         return end("malformed RPC frame");
       next += frame_header_bytes + length;
       tell();
@@ -162,14 +183,14 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
     if (wanted_ == 0 && incoming_.size() > kept_bytes) {
       incoming_.resize(filled_);
       incoming_.shrink_to_fit();
-      frame_ = {};
+      messages::LinkFrame().Swap(&spare.frame);
     }
   }
 
   // The owner may close this channel meanwhile: what is being called must outlive that.
   void tell() {
     is_telling_ = true;
-    needs_.on_frame(frame_);
+    needs_.on_frame(spare.frame);
     is_telling_ = false;
     if (is_closed_)
       needs_ = {};
@@ -197,7 +218,6 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
   std::vector<char> incoming_;
   std::size_t filled_ = 0;  // of these
   std::size_t wanted_ = 0;  // by the frame that has begun; 0: its length is not known yet
-  messages::LinkFrame frame_;
   bool is_telling_ = false;
   bool is_closed_ = false;
 };

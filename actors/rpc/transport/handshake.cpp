@@ -1,21 +1,25 @@
 #include "actors/rpc/transport/handshake.hpp"
 
+#include <algorithm>
 #include <list>
 #include <optional>
 #include <utility>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include "actors/net/async_stream.hpp"
 #include "actors/net/listener.hpp"
 #include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/greeting.hpp"
+#include "actors/rpc/transport/handshake_queue.hpp"
 #include "actors/runtime/go_words.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limit_reached.hpp"
@@ -31,6 +35,17 @@ using messages::failure;
 using messages::result;
 
 namespace {
+
+// Handshakes that run at a time. One that takes longer than slow_handshake waits for its peer, not
+// for this thread, and no longer counts.
+constexpr std::size_t running_handshakes = 64;
+constexpr std::chrono::milliseconds slow_handshake{500};
+
+// A peer that gave up while it was queued is not worth a signature.
+bool has_hung_up(int socket) {
+  pollfd watched{.fd = socket, .events = POLLRDHUP, .revents = 0};
+  return ::poll(&watched, 1, 0) > 0;
+}
 
 // The kernel notices a peer that is gone even when nobody pings over this connection.
 void watch_over(int socket) {
@@ -221,12 +236,68 @@ void dial(asio::io_context& io, const dial_plan& plan,
 // -- listening ----------------------------------------------------------------------
 
 struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
-  parts(asio::io_context& context, greeter_needs given) : io(context), needs(std::move(given)) {}
+  using clock = std::chrono::steady_clock;
+  struct started {
+    std::weak_ptr<exchange> handshake;
+    clock::time_point began;
+  };
+
+  parts(asio::io_context& context, greeter_needs given)
+      : io(context), needs(std::move(given)), pause(context) {}
+
+  void on_accepted(std::unique_ptr<net::byte_stream> stream) {
+    const auto address = stream->peer().address;
+    if (needs.is_server(address))
+      return greet(std::move(stream));
+    queue.push(address, std::move(stream));
+    if (queue.size() > std::clamp(needs.room(), running_handshakes, link_handshake_queue_max)) {
+      messages::limit_reached<"link_handshake_queue_max">();
+      queue.take_last();
+      needs.on_refused();
+    }
+    schedule_next();
+  }
+
+  // One a turn of the event loop: accepting must outpace the handshakes, or a server's connection
+  // would wait in the kernel's backlog.
+  void schedule_next() {
+    if (queue.empty() || std::exchange(is_next_due, true))
+      return;
+    asio::post(io, [self = shared_from_this()] {
+      self->is_next_due = false;
+      self->greet_next();
+    });
+  }
+
+  void greet_next() {
+    forget_ended();
+    if (pending.size() >= running_handshakes) {
+      const auto youngest = std::prev(pending.end(), static_cast<int>(running_handshakes));
+      if (const auto free_at = youngest->began + slow_handshake; free_at > clock::now()) {
+        pause.expires_at(free_at);
+        return pause.async_wait([self = shared_from_this()](const error_code& cancelled) {
+          if (!cancelled)
+            self->schedule_next();
+        });
+      }
+    }
+    for (std::size_t skipped = 0; skipped < running_handshakes && !queue.empty(); ++skipped) {
+      auto stream = queue.take_first();
+      if (!has_hung_up(stream->descriptor())) {
+        greet(std::move(stream));
+        break;
+      }
+      needs.on_refused();
+    }
+    schedule_next();
+  }
 
   void greet(std::unique_ptr<net::byte_stream> stream) {
     auto self = shared_from_this();
-    auto one =
-        std::make_shared<exchange>(io, [self](const std::string&) { self->needs.on_refused(); });
+    auto one = std::make_shared<exchange>(io, [self](const std::string&) {
+      self->needs.on_refused();
+      self->schedule_next();
+    });
     one->begin(std::move(stream));
     keep(one);
     one->arm(needs.greeting_timeout, true);
@@ -243,28 +314,36 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
         if (!verdict.accepted())
           return one->fail(verdict.reason());
         self->needs.on_connected(one->release(greeting));
+        self->schedule_next();
       });
     });
   }
 
-  void keep(const std::shared_ptr<exchange>& one) {
-    std::erase_if(pending, [](const auto& other) {
-      const auto held = other.lock();
+  void forget_ended() {
+    std::erase_if(pending, [](const started& other) {
+      const auto held = other.handshake.lock();
       return !held || held->is_over();
     });
+  }
+
+  void keep(const std::shared_ptr<exchange>& one) {
+    forget_ended();
     if (pending.size() >= needs.pending_max) {
       messages::limit_reached<"link_greetings_pending_max">();
-      if (const auto oldest = pending.front().lock())
+      if (const auto oldest = pending.front().handshake.lock())
         oldest->fail("too many connections are waiting for an RPC handshake");
       pending.pop_front();
     }
-    pending.push_back(one);
+    pending.push_back({one, clock::now()});
   }
 
   asio::io_context& io;
   greeter_needs needs;
   std::optional<net::listener> door;
-  std::list<std::weak_ptr<exchange>> pending;  // oldest first
+  handshake_queue<std::unique_ptr<net::byte_stream>> queue;
+  std::list<started> pending;  // oldest first
+  asio::steady_timer pause;    // until a running handshake counts as slow
+  bool is_next_due = false;
 };
 
 greeter::greeter(asio::io_context& io, greeter_needs needs)
@@ -272,8 +351,10 @@ greeter::greeter(asio::io_context& io, greeter_needs needs)
 
 greeter::~greeter() {
   parts_->door.reset();
+  parts_->queue = {};
+  parts_->pause.cancel();
   for (const auto& one : std::exchange(parts_->pending, {}))
-    if (const auto held = one.lock())
+    if (const auto held = one.handshake.lock())
       held->fail("this node is shutting down");
 }
 
@@ -286,7 +367,7 @@ result<std::uint16_t> greeter::open(const socket_address& at) {
       net::listener_settings{.make_stream = parts_->needs.make_stream,
                              .on_connected = [weak = parts_->weak_from_this()](auto stream) {
                                if (const auto self = weak.lock())
-                                 self->greet(std::move(stream));
+                                 self->on_accepted(std::move(stream));
                              }});
   if (const auto why = door.open(*endpoint))
     return failure{errc::io, "listen tcp " + to_text(at) + ": bind: " + go_words(why)};

@@ -45,6 +45,8 @@ struct dial_plan {
 void dial(boost::asio::io_context& io, const dial_plan& plan,
           std::function<void(messages::result<connected>)> done);
 
+inline constexpr std::size_t link_handshake_queue_max = 16'384;
+
 struct greeter_needs {
   // Says whether a greeting is welcome from that peer; `from` of the answer is this node's
   // greeting.
@@ -55,10 +57,17 @@ struct greeter_needs {
   std::chrono::nanoseconds greeting_timeout = messages::limits::link_handshake_timeout;
   std::size_t pending_max = messages::limits::link_greetings_pending_max;
   net::stream_maker make_stream = net::make_plain_stream;
+  // Whether a server has this address. Its connections skip the queue; it proves nothing.
+  std::function<bool(const std::string& address)> is_server = [](const std::string&) {
+    return false;
+  };
+  // How many more connections the process has file descriptors for.
+  std::function<std::size_t()> room = [] { return link_handshake_queue_max; };
 };
 
-// Listens, and greets whoever connects, until it ends. Of those that have not said who they are yet
-// it holds so many: the oldest makes room for the next.
+// Listens, and greets whoever connects, until it ends. Connections are accepted at once and queued.
+// Few handshakes run at a time, so that each ends soon and the thread keeps serving Raft and
+// gossip.
 class greeter {
  public:
   greeter(boost::asio::io_context& io, greeter_needs needs);

@@ -5,6 +5,22 @@
 
 namespace troupe::actors::link {
 
+link_core_options scaled_for_pool(link_core_options base, std::size_t members) {
+  // A server gets 2,500 pings a second, until the interval nears the silence that it tolerates.
+  const auto spread =
+      std::min<nanoseconds>(std::chrono::microseconds{400} * static_cast<std::int64_t>(members),
+                            nanoseconds{messages::limits::link_inbound_silence_max} * 2 / 5);
+  if (spread <= base.ping_interval)
+    return base;
+  base.quiet_ping_interval = spread;
+  base.ping_interval = std::max(base.ping_interval, spread / 4);
+  // When all dial at once, a handshake waits for the others. Giving up only lengthens the queue.
+  base.dial_timeout = std::max(base.dial_timeout, spread * 5 / 2);
+  base.backoff_min = std::max(base.backoff_min, spread / 4);
+  base.backoff_max = std::max(base.backoff_max, spread);
+  return base;
+}
+
 std::string_view name_of(link_state state) {
   switch (state) {
     case link_state::dialling:
@@ -21,6 +37,8 @@ std::string_view name_of(link_state state) {
 
 bool link_core::want(time_point now) {
   last_wanted_ = now;
+  sent_since_ping_ = true;
+  ping_due_ = std::min(ping_due_, now + options_.ping_interval);
   if (state_ == link_state::idle || (state_ == link_state::backing_off && now >= due_))
     dial(now);
   if (state_ == link_state::backing_off)
@@ -39,6 +57,8 @@ void link_core::on_up(time_point now) {
 
 void link_core::on_pong(time_point) {
   pings_unanswered_ = 0;
+  if (!sent_since_ping_)
+    ping_due_ = std::max(ping_due_, pinged_ + options_.quiet_ping_interval);
 }
 
 void link_core::on_lost(time_point now) {
@@ -81,6 +101,8 @@ void link_core::tick(time_point now, bool awaited) {
     return give_up(link_output::reason::missed_pings, now);
   ++pings_unanswered_;
   output_.ping = true;
+  pinged_ = now;
+  sent_since_ping_ = false;
   // A shell that was late does not catch up: a peer must have its time to answer.
   ping_due_ = now + options_.ping_interval;
 }

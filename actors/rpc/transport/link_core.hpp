@@ -9,6 +9,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <random>
@@ -25,11 +26,17 @@ using prng = std::mt19937_64;
 struct link_core_options {
   nanoseconds dial_timeout = messages::limits::link_dial_timeout;
   nanoseconds ping_interval = messages::limits::link_ping_interval;
+  // While every ping was answered and nothing was sent since; 0: as ping_interval.
+  nanoseconds quiet_ping_interval{0};
   int pings_missed_max = messages::limits::link_pings_missed_max;
   nanoseconds backoff_min = messages::limits::link_backoff_min;
   nanoseconds backoff_max = messages::limits::link_backoff_max;
   nanoseconds idle_timeout = messages::limits::link_idle_timeout;
 };
+
+// A client agent's timing in a pool of `members`. Its server does the same work for each of them,
+// so pings get rarer and timeouts longer as the pool grows. Up to 625 members nothing changes.
+link_core_options scaled_for_pool(link_core_options base, std::size_t members);
 
 enum class link_state : std::uint8_t { idle, dialling, up, backing_off };
 
@@ -47,6 +54,10 @@ struct link_output {
 class link_core {
  public:
   link_core(link_core_options options, prng& random) : options_(options), random_(&random) {}
+
+  const link_core_options& options() const { return options_; }
+  // Deadlines that are already set stay.
+  void set_options(const link_core_options& options) { options_ = options; }
 
   // -- inputs ------------------------------------------------------------------
 
@@ -81,6 +92,8 @@ class link_core {
   time_point due_{};           // dialling, backing_off
   time_point ping_due_{};      // up
   int pings_unanswered_ = 0;   // up
+  time_point pinged_{};        // up
+  bool sent_since_ping_ = false;
   time_point last_wanted_{};
   nanoseconds backoff_{0};  // of the last failure; 0 after a success that lasted
   time_point up_since_{};

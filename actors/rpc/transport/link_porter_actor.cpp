@@ -1,5 +1,6 @@
 #include "actors/rpc/transport/link_porter_actor.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -23,6 +24,8 @@ using messages::failure;
 namespace {
 
 constexpr nanoseconds sweep_interval = std::chrono::milliseconds{100};
+// A sweep visits every connection, so many make it rarer.
+constexpr nanoseconds sweep_interval_per_connection = std::chrono::microseconds{200};
 // That a message which nobody answers has come is told together with other things, or with the next
 // pong; but before the other side has to wait for it.
 constexpr std::size_t confirmations_max = messages::limits::link_one_way_in_flight_max / 4;
@@ -38,6 +41,14 @@ messages::result<void> admit_from_link(request_limits& limits, const message_kin
       return {};
   }
   return limits.admit(kind.name, now);
+}
+
+// Without a ticket, a blocking query would outlive its connection by minutes.
+void make_cancelable(const message_kind& kind, caf::message& content, std::uint64_t ticket) {
+  if (!kind.blocks(content.get(0)) || kind.query_ticket(content.get(0)) != 0)
+    return;
+  if (const auto* type = find_request_type(std::string_view(kind.name)))
+    type->mutable_context(m::mutable_protobuf_in(content)).set_ticket(ticket);
 }
 
 }  // namespace
@@ -92,19 +103,14 @@ void link_porter::open(inbound_number number, std::unique_ptr<net::byte_stream> 
 
 // Nobody waits any more for what it has asked.
 void link_porter::end(inbound_number number) {
-  if (connections_.erase(number) == 0)
+  const auto ended = connections_.extract(number);
+  if (!ended)
     return;
-  std::vector<std::uint64_t> queries;
-  std::erase_if(under_way_, [&](const auto& each) {
-    const auto& [id, request] = each;
-    if (request.by == number)
-      admission_->leave(id, 0);
-    if (request.by == number && request.query != 0)
-      queries.push_back(request.query);
-    return request.by == number;
-  });
-  for (const auto query : queries)
-    cancel(query);
+  for (const auto id : ended.mapped().under_way) {
+    admission_->leave(id, 0);
+    if (const auto query = under_way_.extract(id).mapped().query; query != 0)
+      cancel(query);
+  }
   needs_.on_end(number);
 }
 
@@ -136,7 +142,10 @@ bool link_porter::is_revoked(connection& from) const {
 }
 
 void link_porter::sweep_later() {
-  home().post_after(sweep_interval, [this, keep = caf::strong_actor_ptr(ctrl())] {
+  const auto interval =
+      std::max(sweep_interval,
+               sweep_interval_per_connection * static_cast<std::int64_t>(connections_.size()));
+  home().post_after(interval, [this, keep = caf::strong_actor_ptr(ctrl())] {
     sweep();
     sweep_is_due_ = !connections_.empty();
     if (sweep_is_due_)
@@ -152,7 +161,7 @@ void link_porter::on_frame(inbound_number number, const m::LinkFrame& frame) {
     return end(number);
   from.heard = now();
   for (const auto& request : frame.requests()) {
-    if (from.under_way >= messages::limits::link_served_requests_max) {
+    if (from.under_way.size() >= messages::limits::link_served_requests_max) {
       messages::limit_reached<"link_served_requests_max">();
       return end(number);
     }
@@ -197,9 +206,11 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request) {
     return to->enqueue(ctrl(), caf::make_message_id(), std::move(content), context());
   }
   const auto id = new_request_id(caf::message_priority::normal);
+  if (!request.for_raft_peer())
+    make_cancelable(*kind, content, ticket_mask_ ^ id.request_id().integer_value());
   under_way_.emplace(id.request_id().integer_value(),
                      asked{number, request.ticket(), kind, kind->query_ticket(content.get(0))});
-  ++from.under_way;
+  from.under_way.insert(id.request_id().integer_value());
   if (request.for_raft_peer())
     return to->enqueue(ctrl(), id, std::move(content), context());
   auto arriving = classify(*kind, content);
@@ -217,7 +228,7 @@ void link_porter::on_admission(std::uint64_t id, bool may_run) {
     return caf::actor_cast<caf::strong_actor_ptr>(needs_.router)
         ->enqueue(ctrl(), caf::make_message_id(id), std::move(content), context());
   const auto shed = std::move(under_way_.extract(id).mapped());
-  --connections_.at(shed.by).under_way;
+  connections_.at(shed.by).under_way.erase(id);
   refuse(shed.by, shed.ticket, admission::shed_failure(classify(*shed.kind, content).kind));
 }
 
@@ -230,7 +241,7 @@ bool link_porter::on_answer(caf::mailbox_element& message) {
   const auto id = found->first;
   const auto request = found->second;
   under_way_.erase(found);
-  --connections_.at(request.by).under_way;
+  connections_.at(request.by).under_way.erase(id);
   const auto content = message.move_content_to_message();
   if (content.match_elements<caf::error>()) {
     admission_->leave(id, 0);

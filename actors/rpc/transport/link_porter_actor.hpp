@@ -11,11 +11,13 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 
 #include <caf/message.hpp>
 
 #include "actors/rpc/transport/peer_link_actor.hpp"
 #include "actors/runtime/admission/admission_queue.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/runtime/request_limits.hpp"
 #include "actors/telemetry/metrics.hpp"
 
@@ -76,8 +78,8 @@ class link_porter : public io_actor<untyped_actor> {
     std::optional<std::uint64_t> checked_in{};  // the ACL generation of the last revocation check
     time_point since{};
     std::optional<time_point> heard{};
-    std::size_t under_way = 0;
-    m::LinkFrame parcel{};  // not empty: dispatch() is to come
+    std::unordered_set<std::uint64_t> under_way{};  // its keys in under_way_
+    m::LinkFrame parcel{};                          // not empty: dispatch() is to come
     std::size_t parcel_bytes = 0;
     bool dispatch_is_due = false;
     std::size_t confirmations = 0;  // in the parcel; they wait for company
@@ -113,6 +115,7 @@ class link_porter : public io_actor<untyped_actor> {
   std::shared_ptr<admission::admission_queue> admission_;
   std::map<inbound_number, connection> connections_;
   std::unordered_map<std::uint64_t, asked> under_way_;  // by the id of the request made here
+  std::uint64_t ticket_mask_ = random_seed();  // keeps tickets made here apart from all others
   bool sweep_is_due_ = false;
 };
 

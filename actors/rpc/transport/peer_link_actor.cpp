@@ -126,6 +126,8 @@ bool peer_link::take(caf::mailbox_element& message) {
 
 void peer_link::take(caf::mailbox_element& message, const message_kind& kind, role to,
                      caf::message content) {
+  if (core_.state() != link_state::up)
+    scale_timing();
   request_shape shape;
   shape.bytes = kind.as_message(content.get(0)).ByteSizeLong();
   if (kind.one_way)
@@ -299,12 +301,17 @@ std::optional<peer_link::held_request> peer_link::finish(request_ticket ticket) 
 
 // -- connecting -------------------------------------------------------------------------
 
+void peer_link::scale_timing() {
+  if (needs_.options.pool_members)
+    core_.set_options(scaled_for_pool(needs_.options.core, needs_.options.pool_members()));
+}
+
 void peer_link::dial_peer() {
   dial_plan plan;
   plan.to = {needs_.server.address(), static_cast<std::uint16_t>(needs_.server.port())};
   plan.from_address = needs_.own_address;
   plan.own = needs_.own;
-  plan.time = needs_.options.core.dial_timeout;
+  plan.time = core_.options().dial_timeout;
   const auto& options = needs_.options;
   plan.make_stream =
       options.stream_to ? options.stream_to(needs_.server.datacenter()) : options.dialled_stream;
@@ -402,6 +409,7 @@ void peer_link::sweep() {
     queries_.erase(held.query);
     held.promise.deliver(to_caf(no_answer()));
   }
+  scale_timing();
   core_.tick(at, window_.blocking() > 0);
   pump();
   carry_out();

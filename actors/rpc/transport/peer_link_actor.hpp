@@ -43,6 +43,8 @@ struct link_options {
   nanoseconds inbound_silence_max = messages::limits::link_inbound_silence_max;
   std::size_t inbound_max = messages::limits::link_inbound_max;
   std::size_t inbound_per_address_max = messages::limits::link_inbound_per_address_max;
+  // The members of a client agent's gossip pool, for scaled_for_pool(). Unset on servers.
+  std::function<std::size_t()> pool_members = nullptr;
   // What carries the connections that this node dials, and those that others dial.
   net::stream_maker dialled_stream = net::make_plain_stream;
   net::stream_maker accepted_stream = net::make_plain_stream;
@@ -116,6 +118,7 @@ class peer_link : public io_actor<untyped_actor> {
   void take_request(held_request held, const request_shape& shape);
   void take_one_way(held_message held, std::size_t bytes);
 
+  void scale_timing();
   void dial_peer();
   void on_dialled(messages::result<connected>&& outcome);
   void on_frame(const m::LinkFrame& frame);

@@ -6,6 +6,7 @@
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "actors/rpc/transport/greeting.hpp"
@@ -18,6 +19,16 @@ namespace troupe::actors::link {
 using messages::result;
 
 namespace {
+
+// Connections of this datacenter's servers that are accepted beyond the limit: Raft needs them.
+constexpr std::size_t reserved_for_servers = 64;
+
+// The rest is for the Raft log, the HTTP API and gossip, which must not fail because of agents.
+std::size_t descriptors_for_links() {
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  return files.rlim_cur - std::min<rlim_t>(files.rlim_cur / 4, 2048);
+}
 
 // The datacenter's authority signs for services, too.
 bool is_service(const net::peer_identity& peer) {
@@ -70,6 +81,11 @@ result<std::optional<std::uint16_t>> peer_links::open() {
   greeting.on_refused = [this] { ++inbound_refused_; };
   greeting.greeting_timeout = needs_.options.greeting_timeout;
   greeting.make_stream = needs_.options.accepted_stream;
+  greeting.is_server = [this](const std::string& address) {
+    return server_addresses_.contains(address);
+  };
+  descriptors_ = descriptors_for_links();
+  greeting.room = [this] { return descriptors_ - std::min(descriptors_, inbound_.size()); };
   greeter_ = std::make_unique<greeter>(home().context(), std::move(greeting));
   auto port = greeter_->open(needs_.listen);
   if (!port)
@@ -88,7 +104,7 @@ void peer_links::make_porters() {
     needs.counts = counts_;
     needs.on_end = [this, &thread = home(),
                     keep = caf::strong_actor_ptr(ctrl())](inbound_number number) {
-      thread.post([this, keep, number] { inbound_.erase(number); });
+      thread.post([this, keep, number] { forget(number); });
     };
     porter made;
     made.actor = system().spawn<link_porter>(std::ref(*one.home), std::move(needs));
@@ -152,7 +168,9 @@ void peer_links::update_links() {
     return true;
   });
   server_links shown;
+  server_addresses_.clear();
   for (const auto& [id, server] : wanted) {
+    server_addresses_.insert(server.address());
     auto [found, added] = links_.try_emplace(id);
     if (added)
       found->second = make_link(server);
@@ -198,8 +216,8 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
                                  const net::peer_identity& peer) const {
   m::LinkVerdict verdict;
   *verdict.mutable_from() = needs_.own;
-  const auto from_there = static_cast<std::size_t>(std::ranges::count_if(
-      inbound_, [&](const auto& one) { return one.second.peer.address == peer.address; }));
+  const auto counted = inbound_by_address_.find(peer.address);
+  const auto from_there = counted == inbound_by_address_.end() ? 0 : counted->second;
   if (closed_ || porters_.empty())
     verdict.set_reason("this node is shutting down");
   else if (common_protocol(greeting, needs_.own) == 0)
@@ -226,7 +244,7 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
     if (false_servers_told_.may_tell())
       log::warn("rpc: rejected connection from {} claiming to be server {}: {}", peer.text(),
                 m::go_quote(greeting.node()), verdict.reason());
-  } else if (inbound_.size() >= needs_.options.inbound_max) {
+  } else if (!has_room_for(greeting)) {
     messages::limit_reached<"link_inbound_max">();
     verdict.set_reason("too many connections");
   } else if (from_there >= needs_.options.inbound_per_address_max) {
@@ -238,22 +256,48 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
   return verdict;
 }
 
+bool peer_links::has_room_for(const m::LinkGreeting& greeting) const {
+  const bool is_raft_peer =
+      greeting.server() && !greeting.enrolls() && greeting.datacenter() == needs_.own.datacenter();
+  const auto reserve = is_raft_peer ? reserved_for_servers : 0;
+  if (inbound_.size() < descriptors_ + reserve)
+    return inbound_.size() < needs_.options.inbound_max + reserve;
+  if (descriptors_told_.may_tell())
+    log::warn("rpc: refusing connections at {}: raise the limit of open files (ulimit -n)",
+              inbound_.size());
+  return false;
+}
+
+void peer_links::forget(inbound_number number) {
+  const auto ended = inbound_.extract(number);
+  if (!ended)
+    return;
+  const auto& one = ended.mapped();
+  if (--inbound_by_address_.at(one.address) == 0)
+    inbound_by_address_.erase(one.address);
+  if (const auto newest = inbound_by_process_.find(one.process);
+      newest != inbound_by_process_.end() && newest->second == number)
+    inbound_by_process_.erase(newest);
+}
+
 // A node has one link to this one and connects only if it believes to have no connection: an older
 // one of the same process is dead.
 void peer_links::on_connected(connected&& made) {
   if (closed_)
     return;
-  for (const auto& [number, one] : inbound_)
-    if (one.process == made.peer.process())
-      one.by->hang_up(number);
+  if (const auto older = inbound_by_process_.find(made.peer.process());
+      older != inbound_by_process_.end())
+    inbound_.at(older->second).by->hang_up(older->second);
   const inbound_number number{++last_inbound_.value};
+  inbound_by_process_[made.peer.process()] = number;
+  ++inbound_by_address_[made.stream->peer().address];
   const auto shared = porters_.size() - (needs_.reserves_last_router ? 1 : 0);
   const bool is_raft_peer = made.peer.server() && made.peer.datacenter() == needs_.own.datacenter();
   auto* by =
       porters_[is_raft_peer && needs_.reserves_last_router ? shared : number.value % shared].direct;
   ++inbound_accepted_;
   counts_->connections.add();
-  inbound_[number] = {made.stream->peer(), made.peer.process(), by};
+  inbound_[number] = {made.stream->peer().address, made.peer.process(), by};
   by->serve(number, std::move(made.stream), made.peer);
 }
 

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "actors/rpc/transport/link_porter_actor.hpp"
@@ -66,7 +67,7 @@ class peer_links : public io_actor<peer_links_actor> {
   };
   // A connection that another node made.
   struct inbound {
-    net::peer_identity peer;
+    std::string address;
     std::string process;
     link_porter* by = nullptr;
   };
@@ -80,7 +81,9 @@ class peer_links : public io_actor<peer_links_actor> {
   m::LinkStatuses statuses() const;
 
   m::LinkVerdict judge(const m::LinkGreeting& greeting, const net::peer_identity& peer) const;
+  bool has_room_for(const m::LinkGreeting& greeting) const;
   void on_connected(connected&& made);
+  void forget(inbound_number number);
 
   peer_links_needs needs_;
   prng random_;
@@ -90,10 +93,15 @@ class peer_links : public io_actor<peer_links_actor> {
   std::map<std::string, m::KnownServers> known_;  // by source
   std::map<messages::server_id, linked> links_;
   std::map<inbound_number, inbound> inbound_;
+  std::unordered_map<std::string, inbound_number> inbound_by_process_;  // the newest of each
+  std::unordered_map<std::string, std::size_t> inbound_by_address_;
+  std::unordered_set<std::string> server_addresses_;
+  std::size_t descriptors_ = 0;  // that inbound connections may use, queued ones too
   inbound_number last_inbound_{};
   std::uint64_t inbound_accepted_ = 0;
   std::uint64_t inbound_refused_ = 0;
   mutable log_limit false_servers_told_;
+  mutable log_limit descriptors_told_;
   std::size_t children_ = 0;  // links and porters that have not ended
   caf::error end_reason_;
   bool closed_ = false;

@@ -325,6 +325,8 @@ result<void> node::parts::start_links() {
     needs.options.inbound_per_address_max = most;
   else
     needs.options.inbound_per_address_max = needs.options.inbound_max;
+  if (!config.server)
+    needs.options.pool_members = [pools = gossip.get()] { return pools->lan_members(); };
   needs.random_seed = actors::random_seed();
   seal_links(needs.options);
   identify_peers(needs.options);

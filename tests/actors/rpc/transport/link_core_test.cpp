@@ -10,6 +10,7 @@
 
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/greeting.hpp"
+#include "actors/rpc/transport/handshake_queue.hpp"
 #include "actors/rpc/transport/one_way_queue.hpp"
 #include "actors/rpc/transport/request_window.hpp"
 
@@ -102,6 +103,44 @@ TEST_F(link_core_test, keeps_what_somebody_waits_on) {
     core.on_pong(now);
   }
   EXPECT_EQ(core.state(), link_state::up);
+}
+
+TEST_F(link_core_test, in_a_large_pool_pings_rarely_until_something_is_sent) {
+  core.set_options(scaled_for_pool({}, 10'000));
+  bring_up();
+  EXPECT_TRUE(after(1s).ping);
+  core.on_pong(now);
+  EXPECT_FALSE(after(3999ms).ping);
+  EXPECT_TRUE(after(1ms).ping);
+  core.on_pong(now);
+  core.want(now);
+  for (int i = 0; i < 3; ++i)
+    EXPECT_TRUE(after(1s).ping);
+  EXPECT_EQ(after(1s).hang_up, link_output::reason::missed_pings);
+}
+
+TEST(scaled_for_pool, leaves_small_pools_alone_and_never_outlasts_a_servers_timeouts) {
+  const link_core_options base;
+  const auto small = scaled_for_pool(base, 625);
+  EXPECT_EQ(small.quiet_ping_interval, base.quiet_ping_interval);
+  EXPECT_EQ(small.dial_timeout, base.dial_timeout);
+  const auto huge = scaled_for_pool(base, 1'000'000);
+  EXPECT_LT(2 * huge.quiet_ping_interval, messages::limits::link_inbound_silence_max);
+  EXPECT_LT(2 * huge.ping_interval, messages::limits::link_handshake_timeout);
+}
+
+TEST(handshake_queue, a_flooding_address_waits_behind_the_others_and_is_dropped_first) {
+  handshake_queue<int> queue;
+  for (const int connection : {1, 2, 3})
+    queue.push("flood", connection);
+  queue.push("a", 4);
+  queue.push("b", 5);
+  EXPECT_EQ(queue.take_last(), 3);
+  for (const int connection : {1, 4, 5, 2})
+    EXPECT_EQ(queue.take_first(), connection);
+  queue.push("flood", 6);
+  queue.push("a", 7);
+  EXPECT_EQ(queue.take_first(), 6);
 }
 
 TEST(request_window, agrees_with_a_simple_model) {

@@ -260,6 +260,20 @@ TEST(link_faults, what_is_not_ours_is_hung_up_on) {
   EXPECT_TRUE(a.get("b", "x"));
 }
 
+TEST(link_faults, a_server_does_not_wait_behind_queued_handshakes) {
+  link::link_options options;
+  options.greeting_timeout = 1min;
+  test_node b({.id = "b", .links = options});
+  // The queue needs two seconds for these, which is more than a dial may take.
+  std::vector<raw_socket> silent(256);
+  for (auto& each : silent)
+    each.connect(b.port());
+  test_node a({.id = "a", .links = {}});
+  b.knows({a.as_known()});
+  a.knows({b.as_known()});
+  EXPECT_TRUE(a.get("b", "x"));
+}
+
 TEST(link_faults, a_frame_that_claims_a_gigabyte_costs_the_connection_and_no_memory) {
   test_node b({.id = "b", .links = {}});
   const auto before = resident_megabytes();
