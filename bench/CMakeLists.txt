@@ -38,6 +38,7 @@ target_link_libraries(troupe_link_node PRIVATE troupe_warnings PUBLIC troupe_act
 troupe_benchmark(peer_link troupe_link_node troupe_load)
 troupe_benchmark(returning_agents troupe_link_node troupe_load)
 
+add_subdirectory(fleet)
 add_subdirectory(overload)
 add_subdirectory(gossip_scale)
 troupe_benchmark(gossip_core troupe_gossip_sim troupe_protocols benchmark::benchmark)

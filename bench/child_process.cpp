@@ -36,6 +36,7 @@ child child::program(const std::vector<std::string>& command) {
     begin_child();
     const int nowhere = open("/dev/null", O_RDWR);
     dup2(nowhere, STDOUT_FILENO);
+    closefrom(STDERR_FILENO + 1);  // it must not keep this program's connections open
     std::vector<char*> words;
     words.reserve(command.size() + 1);
     for (const auto& word : command)

@@ -111,11 +111,20 @@ std::vector<const child*> datacenter::processes() const {
   return all;
 }
 
+const child* datacenter::process(std::size_t agent) const {
+  const auto& found = processes_[agent];
+  return found ? &*found : nullptr;
+}
+
+std::string datacenter::self(std::size_t agent, const std::string& field) const {
+  return member_of(get_text(port(agent), "/v1/agent/self"), field);
+}
+
 std::size_t datacenter::leader() const {
   std::size_t found = servers;
   wait_for("a leader", [&] {
     for (std::size_t n = 0; n < servers; ++n) {
-      if (processes_[n] && member_of(get_text(port(n), "/v1/agent/self"), "state") == "Leader")
+      if (processes_[n] && self(n, "state") == "Leader")
         found = n;
     }
     return found != servers;
@@ -134,8 +143,9 @@ void datacenter::wait_until_all_know_the_leader() const {
 }
 
 std::uint64_t datacenter::term() const {
-  return std::strtoull(member_of(get_text(port(leader()), "/v1/agent/self"), "term").c_str(),
-                       nullptr, 10);
+  std::string text;
+  wait_for("the leader's term", [&] { return !(text = self(leader(), "term")).empty(); });
+  return std::strtoull(text.c_str(), nullptr, 10);
 }
 
 double milliseconds_to_write(int port) {

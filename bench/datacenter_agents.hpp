@@ -40,7 +40,11 @@ class datacenter {
   void kill(std::size_t agent);
 
   int port(std::size_t agent) const { return ports_[agent].http; }
+  int rpc_port(std::size_t agent) const { return ports_[agent].server; }
   std::vector<const child*> processes() const;
+  const child* process(std::size_t agent) const;  // null: it is not running
+  // A text field of its /v1/agent/self; empty if it does not respond.
+  std::string self(std::size_t agent, const std::string& field) const;
 
   // Waits, at most 20 s, then ends the program.
   std::size_t leader() const;

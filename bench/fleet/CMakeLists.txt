@@ -1,0 +1,3 @@
+add_executable(bench_fleet main.cpp server_link.cpp simulated_agent.cpp)
+set_target_properties(bench_fleet PROPERTIES OUTPUT_NAME fleet)
+target_link_libraries(bench_fleet PRIVATE troupe_warnings troupe_load troupe_actors)

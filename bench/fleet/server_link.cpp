@@ -1,0 +1,124 @@
+#include "bench/fleet/server_link.hpp"
+
+#include <utility>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+
+namespace troupe::bench {
+
+namespace link = actors::link;
+using messages::errc;
+using messages::failure;
+using std::chrono::steady_clock;
+
+server_link::server_link(boost::asio::io_context& io, link::dial_plan plan, link::link_core core,
+                         link_counts& counts)
+    : io_(io), plan_(std::move(plan)), core_(core), counts_(counts), timer_(io) {
+  plan_.time = core_.options().dial_timeout;
+}
+
+void server_link::request(const google::protobuf::Message& content, response_handler done) {
+  if (!core_.want(steady_clock::now()))
+    return boost::asio::post(io_, [done = std::move(done)] { done(failure{errc::not_sent, {}}); });
+  auto& request = *unsent_.add_requests();
+  request.set_ticket(++last_ticket_);
+  request.set_kind(content.GetDescriptor()->name());
+  request.set_content(content.SerializeAsString());
+  open_.emplace(last_ticket_, std::move(done));
+  flush_soon();
+  carry_out();
+}
+
+void server_link::drop() {
+  core_.on_lost(steady_clock::now());
+  fail_requests();
+  carry_out();
+}
+
+void server_link::dial() {
+  ++counts_.dials;
+  link::dial(io_, plan_, [this, attempt = ++attempt_](messages::result<link::connected> made) {
+    if (attempt != attempt_)
+      return;
+    if (made)
+      return on_connected(*std::move(made));
+    ++counts_.failed_dials;
+    drop();
+  });
+}
+
+void server_link::on_connected(link::connected made) {
+  channel_ = std::make_unique<link::frame_channel>(
+      io_, std::move(made.stream), link::frame_limits{},
+      link::frame_channel::needs{[this](const messages::LinkFrame& frame) { on_frame(frame); },
+                                 [this](const std::string&) { drop(); }});
+  ++counts_.connections;
+  core_.on_up(steady_clock::now());
+  flush_soon();
+  carry_out();
+}
+
+void server_link::on_frame(const messages::LinkFrame& frame) {
+  counts_.bytes += link::frame_header_bytes + frame.ByteSizeLong();
+  for (const auto& answer : frame.answers()) {
+    const auto asked = open_.extract(answer.ticket());
+    if (asked && answer.has_failure())
+      asked.mapped()(
+          failure{static_cast<errc>(answer.failure().code()), answer.failure().detail()});
+    else if (asked)
+      asked.mapped()(answer.content());
+  }
+  if (frame.pong())
+    core_.on_pong(steady_clock::now());
+  carry_out();
+}
+
+void server_link::fail_requests() {
+  const auto why = channel_ ? errc::maybe_done : errc::not_sent;
+  counts_.connections -= channel_ ? 1 : 0;
+  ++attempt_;
+  channel_.reset();
+  unsent_.Clear();
+  for (const auto& [ticket, done] : std::exchange(open_, {}))
+    done(failure{why, {}});
+}
+
+void server_link::flush_soon() {
+  if (std::exchange(is_flush_due_, true))
+    return;
+  boost::asio::post(io_, [this] {
+    is_flush_due_ = false;
+    if (!channel_ || (unsent_.requests().empty() && !unsent_.ping()))
+      return;
+    counts_.bytes += link::frame_header_bytes + unsent_.ByteSizeLong();
+    channel_->send(unsent_);
+    messages::LinkFrame().Swap(&unsent_);
+  });
+}
+
+void server_link::carry_out() {
+  using reason = link::link_output::reason;
+  const auto output = core_.take_output();
+  counts_.failed_dials += output.hang_up == reason::timed_out ? 1 : 0;
+  counts_.ping_timeouts += output.hang_up == reason::missed_pings ? 1 : 0;
+  if (output.hang_up != reason::none)
+    fail_requests();
+  if (output.ping) {
+    unsent_.set_ping(true);
+    flush_soon();
+  }
+  if (output.dial)
+    dial();
+  if (std::exchange(timer_due_, core_.next_deadline()) == core_.next_deadline())
+    return;
+  timer_.expires_at(timer_due_);
+  timer_.async_wait([this](const boost::system::error_code& cancelled) {
+    if (cancelled)
+      return;
+    core_.tick(steady_clock::now(), !open_.empty());
+    carry_out();
+  });
+}
+
+}  // namespace troupe::bench

@@ -1,0 +1,305 @@
+#include "bench/fleet/simulated_agent.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include <google/protobuf/io/coded_stream.h>
+
+#include "actors/rpc/transport/greeting.hpp"
+#include "actors/runtime/patience.hpp"
+#include "messages/acl/acl.pb.h"
+#include "messages/command.pb.h"
+
+namespace troupe::bench {
+
+namespace m = messages;
+namespace link = actors::link;
+using namespace std::chrono_literals;
+using actors::router::retry_schedule;
+using m::errc;
+using std::chrono::steady_clock;
+
+namespace {
+
+actors::router::other_servers servers_of(const fleet& all) {
+  actors::router::other_servers known;
+  known.find = [](const std::string&) { return std::optional(actors::router_actor()); };
+  known.ids = [&all] {
+    return std::vector{all.servers[0].id, all.servers[1].id, all.servers[2].id};
+  };
+  return known;
+}
+
+// The first field of every response. Parsing the rows would take the servers' CPU.
+m::QueryMeta meta_of(const std::string& response) {
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(response.data()),
+                                            static_cast<int>(response.size()));
+  constexpr std::uint32_t first_field = 0x0a;
+  std::uint32_t size = 0;
+  std::string bytes;
+  m::QueryMeta meta;
+  m::ensure(in.ReadTag() == first_field && in.ReadVarint32(&size) &&
+            in.ReadString(&bytes, static_cast<int>(size)) && meta.ParseFromString(bytes));
+  return meta;
+}
+
+bool may_be_repeated(errc why, bool is_read) {
+  return why == errc::not_leader || why == errc::no_leader || why == errc::not_sent ||
+         (is_read && (why == errc::maybe_done || why == errc::timed_out));
+}
+
+template <class Request>
+Request as_agent(const std::string& token) {
+  Request request;
+  request.mutable_context()->set_this_node(true);
+  request.mutable_context()->set_agent_token(token);
+  return request;
+}
+
+}  // namespace
+
+struct simulated_agent::forwarded {
+  std::unique_ptr<google::protobuf::Message> content;
+  m::RequestContext* context = nullptr;
+  m::ReadOptions* options = nullptr;  // null: a write
+  retry_schedule schedule;
+  server_link::response_handler done;
+  watch* of = nullptr;
+};
+
+simulated_agent::simulated_agent(fleet& all, int number)
+    : all_(all),
+      number_(number),
+      node_("node-" + std::to_string(number)),
+      servers_(servers_of(all), nullptr, true, all.random()) {}
+
+m::RegisterRequest simulated_agent::own_node() const {
+  std::array<char, 40> id{};
+  std::snprintf(id.data(), id.size(), "00000000-0000-0000-0001-%012d", number_);
+  m::RegisterRequest node;
+  node.set_datacenter("dc1");
+  node.set_id(id.data());
+  node.set_node(node_);
+  node.set_address("127.1." + std::to_string(number_ / 250) + "." +
+                   std::to_string(number_ % 250 + 1));
+  return node;
+}
+
+// -- routing, as router/forwarded_request does it ----------------------------------------
+
+server_link& simulated_agent::link_to(const std::string& id) {
+  auto* server = std::ranges::find(all_.servers, id, &fleet::server::id);
+  auto& made = links_.at(static_cast<std::size_t>(server - all_.servers.data()));
+  if (made)
+    return *made;
+  const auto node = own_node();
+  link::dial_plan plan;
+  plan.to = {"127.0.0.1", server->port};
+  plan.from_address = node.address();
+  plan.make_stream = all_.tls;
+  plan.own.set_protocol(link::link_protocol);
+  plan.own.set_oldest_protocol(link::link_protocol_oldest);
+  plan.own.set_node_id(node.id());
+  plan.own.set_node(node_);
+  plan.own.set_datacenter("dc1");
+  plan.own.set_process(node.id());
+  const auto timing = link::scaled_for_pool({}, static_cast<std::size_t>(all_.size.pool));
+  return made.emplace(all_.io, std::move(plan), link::link_core(timing, all_.random),
+                      server->counts);
+}
+
+template <class Request>
+void simulated_agent::forward(Request request, server_link::response_handler done, watch* of) {
+  auto content = std::make_unique<Request>(std::move(request));
+  auto* context = content->mutable_context();
+  context->set_patience_ms(actors::patience_of(*content).count());
+  m::ReadOptions* options = nullptr;
+  if constexpr (actors::has_read_options<Request>)
+    options = content->mutable_options();
+  const retry_schedule schedule(steady_clock::now(), m::limits::rpc_hold_timeout,
+                                options != nullptr ? *options : m::ReadOptions());
+  send(std::make_shared<forwarded>(
+      forwarded{std::move(content), context, options, schedule, std::move(done), of}));
+}
+
+void simulated_agent::send(const std::shared_ptr<forwarded>& request) {
+  const auto now = steady_clock::now();
+  request->schedule.on_sent(now);
+  const auto next = *servers_.find(request->options == nullptr, now);
+  request->context->set_to_leader(next.to_the_leader);
+  link_to(next.id).request(*request->content,
+                           [this, request, by = next.id](m::result<std::string> response) {
+                             if (response)
+                               request->done(std::move(response));
+                             else
+                               on_refused(request, by, response.error());
+                           });
+}
+
+void simulated_agent::on_refused(const std::shared_ptr<forwarded>& request, const std::string& by,
+                                 const m::failure& why) {
+  const auto now = steady_clock::now();
+  if (request->of != nullptr) {
+    set_confirmed(*request->of, false);
+    request->options->set_wait_ms(1);  // the router first checks that it is the same cluster
+  }
+  if (why.code != errc::not_leader)
+    servers_.failed(by, now);
+  else if (servers_.learned_leader(why.detail))
+    return send(request);
+  using since = retry_schedule::since;
+  const auto pause =
+      request->schedule.on_failed(now, why.code == errc::no_leader ? since::sent : since::now);
+  if (pause && may_be_repeated(why.code, request->options != nullptr))
+    return retry_after(*pause, [this, request] { send(request); });
+  ++(why.code == errc::too_many_requests || why.code == errc::unavailable ? all_.shed
+                                                                          : all_.failed);
+  all_.last_failure = "error " + std::to_string(static_cast<int>(why.code)) + " " + why.detail;
+  request->done(why);
+}
+
+void simulated_agent::retry_after(std::chrono::nanoseconds pause, std::function<void()> work) {
+  const auto drawn = pause + pause * static_cast<int>(all_.random() % 1000) / 1000;
+  auto timer = std::make_shared<boost::asio::steady_timer>(all_.io, drawn);
+  timer->async_wait([timer, work = std::move(work)](const boost::system::error_code&) { work(); });
+}
+
+void simulated_agent::drop_connections() {
+  for (auto& each : links_) {
+    if (each)
+      each->drop();
+  }
+}
+
+// -- anti-entropy ------------------------------------------------------------------------
+
+template <class Request>
+void simulated_agent::sync_step(Request request, success_handler then) {
+  forward(std::move(request), [this, then = std::move(then)](m::result<std::string> response) {
+    if (response)
+      return then(*response);
+    retry_after(std::min<std::chrono::nanoseconds>(500ms * (1 << std::min(sync_failures_++, 8)),
+                                                   m::limits::anti_entropy_retry_max),
+                [this] { sync(); });
+  });
+}
+
+void simulated_agent::sync() {
+  auto checks = as_agent<m::NodeChecksQuery>(all_.token);
+  checks.set_node(node_);
+  sync_step(std::move(checks), [this](const std::string&) {
+    auto services = as_agent<m::NodeServicesQuery>(all_.token);
+    services.set_node(node_);
+    sync_step(std::move(services), [this](const std::string&) {
+      // With ACLs the node goes first and alone, and everything is sent once after the start.
+      auto node = as_agent<m::Propose>(all_.token);
+      *node.mutable_command()->mutable_register_() = own_node();
+      sync_step(std::move(node), [this](const std::string&) { register_instances(); });
+    });
+  });
+}
+
+void simulated_agent::register_instances() {
+  auto proposal = as_agent<m::Propose>(all_.token);
+  proposal.mutable_context()->set_token_only(true);
+  for (int i = 0; i < all_.size.instances; ++i) {
+    const auto instance = number_ * all_.size.instances + i;
+    auto& request = *proposal.mutable_command()->mutable_registrations()->add_requests();
+    request = own_node();
+    request.set_skip_node_update(true);
+    auto& service = *request.mutable_service();
+    service.set_service("s" + std::to_string(instance % all_.size.services()));
+    service.set_id(service.service() + "-" + std::to_string(instance));
+    service.set_port(80);
+    service.add_tags("blue");
+    service.add_tags("v1");
+    (*service.mutable_meta())["version"] = "1";
+    service.mutable_weights()->set_passing(1);
+    service.mutable_weights()->set_warning(1);
+    auto& check = *request.add_checks();
+    check.set_node(node_);
+    check.set_check_id("service:" + service.id());
+    check.set_name("http");
+    check.set_status("passing");
+    check.set_output("HTTP GET http://" + request.address() + "/: 200 OK");
+    check.set_service_id(service.id());
+    check.set_service_name(service.service());
+  }
+  sync_step(std::move(proposal), [this](const std::string& response) {
+    m::CommandResult outcome;
+    m::ensure(outcome.ParseFromString(response) && outcome.error().empty() &&
+              outcome.refusals().empty());
+    on_synced();
+  });
+}
+
+// Its checks, and the token resolver's queries for the ACL settings and for one token.
+void simulated_agent::on_synced() {
+  auto checks = as_agent<m::NodeChecksQuery>(all_.token);
+  checks.set_node(node_);
+  add_watch(std::move(checks));
+  for (const auto& secret : {std::string(), all_.token}) {
+    m::AclRightsQuery rights;
+    rights.mutable_context()->set_token(secret);
+    rights.mutable_context()->set_ticket(all_.random());
+    rights.mutable_options()->set_consistency(m::STALE);
+    rights.mutable_options()->mutable_cache()->set_use(true);
+    add_watch(std::move(rights));
+  }
+  ++all_.registered;
+}
+
+// -- blocking queries --------------------------------------------------------------------
+
+void simulated_agent::watch_services() {
+  for (int i = 0; i < all_.size.watches; ++i) {
+    m::ServiceHealthQuery query;
+    query.mutable_context()->set_token(all_.token);
+    query.mutable_context()->set_ticket(all_.random());
+    query.mutable_context()->set_takes_encoded(true);
+    const auto drawn = all_.random() % static_cast<std::uint64_t>(all_.size.services());
+    query.mutable_selection()->set_service("s" + std::to_string(i == 0 ? 0 : drawn));
+    add_watch(std::move(query), i == 0);
+  }
+}
+
+template <class Request>
+void simulated_agent::add_watch(Request request, bool is_popular) {
+  auto& added = watches_.emplace_back();
+  ++all_.unconfirmed_watches;
+  added.ask = [this, request = std::move(request), is_popular](watch& self) {
+    auto next = request;
+    next.mutable_options()->set_min_index(self.index);
+    if (!self.is_confirmed)
+      next.mutable_options()->set_wait_ms(1);
+    const auto on_response = [this, &self, is_popular](m::result<std::string> response) {
+      if (response)
+        on_watched(self, *response, is_popular);
+      else
+        retry_after(1s, [&self] { self.ask(self); });
+    };
+    forward(std::move(next), on_response, &self);
+  };
+  added.ask(added);
+}
+
+void simulated_agent::on_watched(watch& which, const std::string& response, bool is_popular) {
+  const auto before = std::exchange(which.index, meta_of(response).index());
+  if (is_popular) {
+    all_.seen_index = std::max(all_.seen_index, which.index);
+    if (all_.awaited_above && before <= *all_.awaited_above && which.index > *all_.awaited_above) {
+      all_.arrivals.push_back(steady_clock::now());
+      ++all_.arrived;
+    }
+  }
+  set_confirmed(which, true);
+  which.ask(which);
+}
+
+void simulated_agent::set_confirmed(watch& which, bool is_confirmed) {
+  if (std::exchange(which.is_confirmed, is_confirmed) != is_confirmed)
+    all_.unconfirmed_watches += is_confirmed ? -1 : 1;
+}
+
+}  // namespace troupe::bench
