@@ -116,8 +116,7 @@ class neighbor_finder {
   bool leads_here(const service_address& upstream) {
     if (!upstream.peer.empty() || upstream.is_query)
       return false;
-    return m::folded(upstream.name) == own_key_ ||
-           std::ranges::any_of(targets_.of(upstream), [&](const service_address& target) {
+    return std::ranges::any_of(targets_.of(upstream), [&](const service_address& target) {
              return target.is_local() && m::folded(target.name) == own_key_;
            });
   }
