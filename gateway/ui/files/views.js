@@ -19,6 +19,8 @@ export const views = {
   search: {of: "now", load: () => import("./catalog/search.js")},
   services: {name: "Services", letter: "s", load: () => import("./catalog/services.js")},
   service: {of: "services", load: () => import("./catalog/service.js")},
+  topology: {name: "Topology", letter: "t", styles: ["graph/graph.css"], load: () => import("./topology/view.js")},
+  routing: {of: "topology", styles: ["graph/graph.css"], load: () => import("./routing/view.js")},
 
   nodes: {name: "Nodes", letter: "o", load: () => import("./catalog/nodes.js")},
   node: {of: "nodes", load: () => import("./catalog/node.js")},
@@ -35,5 +37,11 @@ export const views = {
   access: {of: "acls", styles: editor_styles, load: () => import("./acls/view.js")},
 
   servers: {name: "Servers", letter: "r", load: () => import("./cluster/servers.js")},
+  datacenters: {
+    name: "Datacenters",
+    letter: "d",
+    styles: ["datacenters/datacenters.css"],
+    load: () => import("./datacenters/view.js"),
+  },
   members: {name: "Members", letter: "m", load: () => import("./cluster/members.js")},
 };

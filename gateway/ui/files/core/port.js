@@ -1,8 +1,12 @@
 // The connection to the worker that all tabs share. It starts while the other modules are loading.
 
-const file = new URL("worker.js", import.meta.url).href;
-const policy = /** @type {any} */ (window).trustedTypes?.createPolicy("troupe", {createScriptURL: () => file});
-const address = policy ? policy.createScriptURL("") : file;
+const workers = {queries: "worker.js", layout: "../graph/layout_worker.js"};
+/** @param {keyof typeof workers} name */
+const createScriptURL = name => new URL(workers[name], import.meta.url).href;
+const policy = /** @type {any} */ (window).trustedTypes?.createPolicy("troupe", {createScriptURL});
+/** The Content-Security-Policy allows no other workers. @param {keyof typeof workers} name @returns {string} */
+export const worker_url = name => (policy ?? {createScriptURL}).createScriptURL(name);
+const address = worker_url("queries");
 /** @type {WorkerOptions} */
 const options = {type: "module", name: "troupe"};
 

@@ -94,6 +94,7 @@ class Query {
         await this.read();
         failures = 0;
         if (!this.index) delay = 2000; // the endpoint does not block
+        else if (this.text && this.text.length > 1e6) delay = this.text.length / 1000; // at most 1 MB a second
       } catch (error) {
         if (this.abort.signal.aborted) continue;
         this.fail(error);

@@ -1,0 +1,97 @@
+// How the graph and the table describe services and connections, and where they link to.
+import {plural} from "../core/dom.js";
+import {place} from "../core/route.js";
+import {is_observed, is_wildcard} from "./model.js";
+
+/** @typedef {import("./model.js").Edge} Edge */
+/** @typedef {import("./model.js").Service} Service */
+
+/** @param {number} number */
+export const count_text = number => String(number).replace(/\B(?=(\d{3})+$)/g, ",");
+
+/** @param {number} count @param {string} noun */
+export const counted = (count, noun) => plural(count, noun).replace(/^\d+/, count_text(count));
+
+/** @param {Service} service */
+export const name_of = service => (is_wildcard(service) ? "All services (*)" : service.api.Name);
+
+/** Where it is, or what it is besides a service. @param {Service} service */
+export function caption_of({api}) {
+  const kind = api.Kind?.replace("api-", "API-").replace("-", " ");
+  return [kind, api.Peer && `peer ${api.Peer}`, api.Datacenter && `datacenter ${api.Datacenter}`]
+    .filter(Boolean)
+    .join(", ");
+}
+
+/** @param {Service} service */
+export const full_name_of = service => name_of(service) + (caption_of(service) && ` (${caption_of(service)})`);
+
+/** @param {Service} service @returns {{tone: import("../graph/parts.js").Tone, text: string}} */
+export function health_of({api, severity}) {
+  const {Instances: all = 0, Failing: failing = 0} = api;
+  switch (api.Health) {
+    case undefined:
+      return {tone: "plain", text: "wildcard"};
+    case "passing":
+      return {tone: "passing", text: `${all} healthy`};
+    case "warning":
+      return {tone: "warning", text: "warning"};
+    case "critical":
+      return {tone: "critical", text: `${failing} of ${all} failing`};
+    case "down":
+      return {tone: "critical", text: all === 1 ? "down" : `all ${all} down`};
+    case "missing":
+      return {tone: severity > 0 ? "critical" : "unknown", text: "no instances"};
+    case "external":
+      return {tone: "unknown", text: "external"};
+    case "hidden":
+      return {tone: "unknown", text: "hidden by ACLs"};
+    default:
+      return {tone: "unknown", text: "health unknown"};
+  }
+}
+
+/** @param {Service} service */
+export function service_link(service) {
+  const {Name, Datacenter, Peer, Kind} = service.api;
+  if (Kind === "prepared-query") return undefined;
+  return place("topology", Name, Datacenter ? {dc: Datacenter} : {peer: Peer});
+}
+
+const DECISIONS = {allow: "Allowed", deny: "Denied", l7: "By request (L7)", unknown: "Unknown", none: "Forwarded"};
+
+/** @param {Edge} edge */
+export const decision_of = edge => DECISIONS[edge.api.Decision];
+
+/** @param {Edge} edge */
+export function reason_of({api, to}) {
+  if (api.IntentionSource) return `intention ${api.IntentionSource} → ${api.IntentionDestination}`;
+  if (api.Decision === "none") return "the callers' intentions apply";
+  if (api.Decision !== "unknown") return "default policy";
+  if (to.api.Peer) return `peer ${to.api.Peer} decides`;
+  if (to.api.Kind === "prepared-query") return "depends on the query's result";
+  return to.api.Datacenter ? `datacenter ${to.api.Datacenter} decides` : "your token cannot read its intentions";
+}
+
+/** @param {Edge} edge */
+export function origin_of({api, from}) {
+  if (!api.Declared) return is_observed(api) ? "not declared" : "intention only";
+  return (from.api.Kind ? "gateway service" : "upstream") + (api.Via ? `, via ${api.Via}` : "");
+}
+
+/** Whether an intention names exactly this pair. @param {Edge} edge */
+export const has_own_intention = ({api, from, to}) =>
+  api.IntentionSource?.toLowerCase() === from.api.Name.toLowerCase() &&
+  api.IntentionDestination?.toLowerCase() === to.api.Name.toLowerCase();
+
+/** The intention that decides. @param {Edge} edge */
+export const deciding_link = ({api, from}) =>
+  place("intentions", [api.IntentionSource ?? "", api.IntentionDestination ?? ""], {peer: from.api.Peer});
+
+/** The pair's intention, or the form to create it. A wildcard is not edited by way of one pair. @param {Edge} edge */
+export function intention_link(edge) {
+  const {api, from, to} = edge;
+  if (api.Decision === "none" || to.api.Peer || to.api.Kind === "prepared-query") return undefined;
+  if (has_own_intention(edge)) return deciding_link(edge);
+  return place("intentions", [from.api.Name, to.api.Name], {peer: from.api.Peer});
+}

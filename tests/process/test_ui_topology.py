@@ -1,0 +1,206 @@
+"""The Topology and Routing views in a real browser."""
+
+import json
+import time
+from urllib.parse import quote
+
+import pytest
+
+from support.access import DENY, ROOT, ask, token_for
+from support.agent import agent as start_agent
+from support.agent import wait_for
+from support.browser import browser
+from support.topology import intentions, make_large, make_shop, observe, ok, register, write
+from support.ui import HOSTILE, UI_FLAG, Tab
+
+
+@pytest.fixture(scope="module")
+def chromium():
+    started = browser()
+    yield started
+    started.close()
+
+
+@pytest.fixture(scope="module")
+def shop():
+    server = start_agent(UI_FLAG, config=DENY)
+    try:
+        wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, seconds=30, what="the first token")
+        make_shop(server)
+        yield server
+    finally:
+        server.close()
+
+
+@pytest.fixture(scope="module")
+def shared_tab(shop, chromium):
+    return Tab(shop, "#/topology", within=chromium)
+
+
+@pytest.fixture
+def tab(shared_tab):
+    shared_tab.go("#/topology")
+    shared_tab.log_in(ROOT)
+    return shared_tab
+
+
+def part(label):
+    """JavaScript for the node or edge whose description starts so."""
+    return f"[...document.querySelectorAll('.canvas [aria-label]')].find(e => e.ariaLabel.startsWith({json.dumps(label)}))"
+
+
+def drawn(tab, *labels):
+    tab.wait(" && ".join([*map(part, labels), "!document.querySelector('[aria-busy]')"]))
+
+
+def titles(tab):
+    return set(tab.run("[...document.querySelectorAll('.canvas .title')].map(e => e.textContent)"))
+
+
+def places(tab):
+    """Of each node on the screen, relative to the canvas."""
+    return tab.run("""(frame => Object.fromEntries([...document.querySelectorAll('.canvas .node')].map(e => {
+        const {x, y} = e.querySelector('.title').getBoundingClientRect();
+        return [e.querySelector('.title').textContent, [Math.round(x - frame.x), Math.round(y - frame.y)]];
+    })))(document.querySelector('.canvas').getBoundingClientRect())""")
+
+
+def mouse(tab, label, drag=0):
+    """Clicks a node or an edge's symbol with the mouse, or drags it to the right."""
+    x, y = tab.run(f"(r => [r.x + r.width / 2, r.y + r.height / 2])({part(label)}.querySelector('rect, circle').getBoundingClientRect())")
+    for kind, moved in (("mousePressed", 0), ("mouseMoved", drag), ("mouseReleased", drag)):
+        tab.ask("Input.dispatchMouseEvent", type=kind, x=x + moved, y=y, button="left", buttons=1, clickCount=1)
+
+
+def test_the_datacenter_is_drawn_with_health_and_decisions_and_updates_in_place(shop, tab):
+    observe(shop, "web", "api", True)
+    observe(shop, "payments-v2", "db", False)
+    tab.show_as(1280)
+    tab.shows("12 services and 15 connections, 2 in use but denied, 2 observed.", "the default policy denies")
+    drawn(tab, "payments-v2: down", "db: 1 of 2 failing", "ledger: no instances", "rates (peer bank): health unknown")
+    drawn(tab, "web to api: By request (L7), intention web → api, upstream, observed", "payments-v2 to db: Denied, intention * → db")
+    assert "payments-v2 down" in tab.rows()[0]  # worst first
+    tab.row("payments-v2", "ledger", "Denied default policy", "Create intention")
+    tab.row("web", "payments-v2", "Allowed", "upstream, via payments")
+    tab.row("payments-v2", "db", "last observed: denied")
+    tab.row("search", "Unknown datacenter dc2 decides")
+    tab.check_appearance("topology")
+
+    before = places(tab)
+    register(shop, HOSTILE, "cache")
+    register(shop, "cache", status="critical")
+    drawn(tab, "cache: down", f"{HOSTILE} to cache: Allowed")
+    after = places(tab)
+    assert len(after) == len(before) + 1 and before.items() <= after.items()
+    tab.row(HOSTILE, "cache", "intention * → cache")
+    assert tab.run("document.querySelectorAll('main img').length") == 0
+    tab.click("Rearrange")
+    tab.lacks("Rearrange")
+    register(shop, "cache", status="warning")
+
+    tab.fill("Show", "Problems")
+    tab.until(lambda: titles(tab) >= {"payments-v2", "db", "ledger"} and "edge" not in titles(tab), "only problems")
+    tab.fill("Show", "Everything")
+    tab.fill("Find a service in the graph", "LEGA")
+    tab.until(lambda: titles(tab) == {"legacy", "api", "exit"}, "the match and its neighbors")
+    tab.fill("Find a service in the graph", "nothing")
+    tab.shows("No service matches.")
+    tab.go(f"#/topology/{quote(HOSTILE, safe='')}")
+    tab.shows(f"Topology / {HOSTILE}", "2 services and 1 connection.")
+    assert tab.errors() == []
+
+
+def test_a_service_is_explored_by_mouse_and_keyboard(tab):
+    tab.show_as(1280)
+    drawn(tab, "api: 1 healthy")
+    start = places(tab)["api"]
+    mouse(tab, "api: 1 healthy", drag=30)
+    assert places(tab)["api"] == [start[0] + 30, start[1]] and tab.run("location.hash") == "#/topology"
+    mouse(tab, "api: 1 healthy")
+    tab.shows("Topology / api")
+    tab.until(lambda: titles(tab) == {"web", "api", "db", "legacy", "rates", "All services (*)"}, "the neighbors")
+    tab.fill("Depth", "2")
+    drawn(tab, "edge (ingress gateway) to web")
+    assert "cache" not in titles(tab) and "depth=2" in tab.run("location.hash")
+    tab.check_appearance("topology-service")
+
+    tab.click("Fit")
+    fitted = places(tab)
+    tab.run("document.querySelector('.canvas').focus()")
+    tab.press("ArrowLeft")
+    assert places(tab)["api"][0] == fitted["api"][0] + 60
+    tab.press("0")
+    assert places(tab) == fitted
+    for zoom in (lambda: tab.press("+"), lambda: tab.click("Zoom in")):
+        gap = places(tab)["db"][0] - places(tab)["web"][0]
+        zoom()
+        assert places(tab)["db"][0] - places(tab)["web"][0] > gap * 1.2
+    tab.click("Zoom out")
+    tab.press("Tab")
+    assert " to " in tab.run("document.activeElement.ariaLabel")
+    tab.press("Enter")
+    tab.wait("location.hash.startsWith('#/intentions/')")
+
+
+def test_a_token_sees_only_what_it_may(shop, tab):
+    tab.log_in(token_for(shop, 'service_prefix "web" { policy = "read" }\nnode_prefix "" { policy = "read" }')["SecretID"])
+    drawn(tab, "web to cache: Unknown, your token cannot read its intentions", "cache: hidden by ACLs")
+    assert "ledger" not in tab.text()
+    tab.log_out()
+    tab.shows("Your token may read no service of the mesh.")
+    tab.go("#/routing/web")
+    tab.shows("The routing could not be read.", "Permission denied")
+
+
+def test_routing_is_drawn_with_the_health_of_its_targets(shop, tab):
+    register(shop, "shelf", meta={"version": "1"})
+    register(shop, "shelf", node="b", meta={"version": "2"}, proxy_status="critical")
+    tab.go("#/routing/shelf")
+    tab.shows("No router, splitter or resolver applies", "1 of 2 failing")
+    subsets = {f"v{n}": {"Filter": f'Service.Meta.version == "{n}"'} for n in (1, 2)}
+    failover = {"v2": {"Targets": [{"ServiceSubset": "v1"}, {"Datacenter": "dc2"}]}}
+    write(shop, "service-resolver", "shelf", Subsets=subsets, DefaultSubset="v1", Failover=failover)
+    write(shop, "service-splitter", "shelf", Splits=[{"Weight": 90, "ServiceSubset": "v1"}, {"Weight": 10, "ServiceSubset": "v2"}])
+    match = {"PathPrefix": "/pay", "Methods": ["POST"], "Header": [{"Name": "x-user", "Exact": "<b>me</b>"}]}
+    write(shop, "service-router", "shelf", Routes=[{"Match": {"HTTP": match}, "Destination": {"Service": "payments", "NumRetries": 2}}])
+    tab.row("Router shelf", "1. POST, path starts with /pay, header x-user = <b>me</b> (retries: 2)", "Redirect payments")
+    tab.row("Redirect payments", "Target payments-v2", "1 healthy")
+    tab.row("Router shelf", "2. any request", "Splitter shelf")
+    tab.row("Splitter shelf", "10%", "Resolver shelf subset v2")
+    tab.row("primary", 'Target shelf subset v2: Service.Meta.version == "2"', "1 of 1 failing")
+    tab.row("failover 1", "Target shelf subset v1", "1 healthy")
+    tab.row("failover 2", "in dc2", "health unknown")
+    tab.click("Connections")
+    tab.click("Routing")
+    drawn(tab, "Target shelf, subset v2, 1 of 1 failing", "Redirect payments", "Target payments-v2, 1 healthy")
+    tab.check_appearance("routing")
+    assert tab.run(f"{part('Redirect payments')}.getAttribute('href')") == "#/config/service-resolver/payments"
+    mouse(tab, "Splitter shelf, by weight")
+    tab.wait("location.hash === '#/config/service-splitter/shelf'")
+
+
+def test_five_thousand_services_load_with_one_request_and_show_the_worst(agents, chromium):
+    server = agents(UI_FLAG)
+    make_large(server, 5000)
+    tab = Tab(server, "#/datacenters", within=chromium)
+    tab.show_as(1280)
+    began = time.monotonic()
+    tab.go("#/topology")
+    drawn(tab, *(f"svc-{i:04}: down" for i in range(499, 5000, 500)))
+    elapsed = time.monotonic() - began
+    print(f"drawn after {elapsed:.2f} s")
+    assert elapsed < 20  # on a loaded machine; an unbounded layout takes minutes
+    tab.shows("5,001 services and 15,000 connections.", "The graph shows only 40 services", "50 of 15,000 rows")
+    assert tab.run("document.querySelectorAll('main *').length") < 3000
+    tab.check_appearance("topology-large")
+    tab.click("Show more")
+    tab.shows("250 of 15,000 rows")
+    tab.fill("Find a service in the graph", "svc-4321")
+    drawn(tab, "svc-4321 to hub: Allowed")
+    tab.go("#/topology/hub")
+    drawn(tab, "4,990 more callers", "svc-0499: down")
+    intentions(server, "hub", any="deny")
+    drawn(tab, "4,991 more callers: 4,991 failing or denied")
+    tab.check_appearance("topology-hub")
+    requests = [each for each in ok(server, "GET", "agent/metrics")["Samples"] if "health" in str(each["Labels"]) and "service" in str(each["Labels"])]
+    assert requests == []
