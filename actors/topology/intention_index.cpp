@@ -38,14 +38,13 @@ messages::intentions::decision intention_index::decide(std::string_view source,
       if (found == by_pair_.end())
         continue;
       for (const auto* row : found->second) {
+        if (!messages::intentions::applies_to(*row, source, peer))
+          continue;
         storage::intention_rows one;
         *one.Add() = *row;
-        one[0].clear_source_peer();  // it has matched
-        if (auto decided = messages::intentions::decide(one, source, default_allow_);
-            decided.rule) {
-          decided.rule = row;
-          return decided;
-        }
+        auto decided = messages::intentions::decide(one, source, default_allow_, peer);
+        decided.rule = row;
+        return decided;
       }
     }
   }

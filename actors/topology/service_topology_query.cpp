@@ -117,8 +117,8 @@ class neighbor_finder {
     if (!upstream.peer.empty() || upstream.is_query)
       return false;
     return std::ranges::any_of(targets_.of(upstream), [&](const service_address& target) {
-             return target.is_local() && m::folded(target.name) == own_key_;
-           });
+      return target.is_local() && m::folded(target.name) == own_key_;
+    });
   }
 
   void add_downstream(const m::ServiceOverview& row, const std::string& key,

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "actors/proxy_config/mesh_exports.hpp"
+#include "actors/proxy_config/mesh_queries.hpp"
 #include "actors/topology/declared_links.hpp"
 #include "actors/topology/intention_index.hpp"
 #include "actors/topology/queries.hpp"
@@ -33,6 +35,7 @@ class graph_builder {
     add_declared();
     add_intentions();
     add_observed();
+    apply_exports();
     service_health health(txn_, view_);
     for (auto& service : *out_.mutable_services()) {
       if (service.name() != any_service && txn_.spend(1))
@@ -161,13 +164,42 @@ class graph_builder {
       const auto row = rows.value();
       if (!view_.shows(resource::intention, row.destination()))
         continue;
-      const auto& origin = row.source_datacenter();
-      auto* seen = edge({row.source(), origin == datacenter_ ? "" : origin}, {row.destination()});
+      const auto [source, peer] = m::intentions::split_source_text(row.source());
+      const bool is_remote = peer.empty() && row.source_datacenter() != datacenter_;
+      auto* seen =
+          edge({std::string(source), is_remote ? row.source_datacenter() : "", std::string(peer)},
+               {row.destination()});
       if (seen != nullptr && row.allowed())
         seen->set_last_allowed(row.last_seen_ns());
       else if (seen != nullptr)
         seen->set_last_denied(row.last_seen_ns());
     }
+  }
+
+  // A sidecar trusts a peer only while its service is exported to it, itself or by way of a chain.
+  void apply_exports() {
+    reads::mesh_exports exports(txn_);
+    for (auto& edge : *out_.mutable_edges()) {
+      const auto& peer = out_.services(edge.from()).peer();
+      const auto& service = out_.services(edge.to()).name();
+      if (peer.empty() || service == any_service || edge.decision() == "deny" || !txn_.spend(1))
+        continue;
+      if (!view_.may_read(resource::mesh, {})) {
+        edge.set_decision("unknown");
+      } else if (!exports.peers_of(service).contains(peer) && !trusts(service, peer)) {
+        edge.set_decision("deny");
+        edge.set_not_exported(true);
+      }
+    }
+  }
+
+  bool trusts(const std::string& service, const std::string& peer) const {
+    m::PeerTrustQuery request;
+    request.set_exported_service(service);
+    m::PeerTrustBundles trusted;
+    reads::query<m::PeerTrustQuery>::run(txn_, request, {}, trusted);
+    return std::ranges::any_of(trusted.bundles(),
+                               [&](const auto& each) { return each.peer() == peer; });
   }
 
   const storage::read_transaction& txn_;

@@ -35,7 +35,10 @@ def graph(agent, token=ROOT, query=""):
 
 
 def decisions(edges):
-    return {pair: " ".join(edge[key] for key in ("Decision", "IntentionSource", "IntentionDestination") if key in edge) for pair, edge in edges.items()}
+    return {
+        pair: " ".join(edge[key] for key in ("Decision", "IntentionSource", "IntentionDestination") if key in edge)
+        for pair, edge in edges.items()
+    }
 
 
 def test_the_graph_has_every_link_with_its_decision_and_health(shop):
@@ -60,8 +63,15 @@ def test_the_graph_has_every_link_with_its_decision_and_health(shop):
     assert edges["web payments-v2"]["Via"] == "payments"
     assert {pair for pair, edge in edges.items() if "Declared" not in edge} == {"* db", "* cache", "api *", "batch *"}
     health = {name: each.get("Health") for name, each in services.items() if each.get("Health") != "passing"}
-    assert health == {"db": "critical", "cache": "warning", "payments-v2": "down", "ledger": "missing", "search@dc2": "unknown",
-                      "rates@bank": "unknown", "*": None}
+    assert health == {
+        "db": "critical",
+        "cache": "warning",
+        "payments-v2": "down",
+        "ledger": "missing",
+        "search@dc2": "unknown",
+        "rates@bank": "unknown",
+        "*": None,
+    }
     assert (services["db"]["Instances"], services["db"]["Failing"]) == (2, 1)  # by its sidecar
     assert (services["edge"]["Kind"], services["batch"]["Transparent"]) == ("ingress-gateway", True)
 
@@ -91,7 +101,9 @@ def test_a_token_sees_only_its_part_and_no_decision_that_it_may_not_read(shop):
 def test_consuls_endpoint_lists_the_neighbors_of_one_service(shop):
     def neighbors(name, kind=""):
         found = ok(shop, "GET", f"internal/ui/service-topology/{name}?kind={kind}")
-        return [{each["Name"]: (each["Source"], each["Intention"]["Allowed"]) for each in found[side]} for side in ("Downstreams", "Upstreams")]
+        return [
+            {each["Name"]: (each["Source"], each["Intention"]["Allowed"]) for each in found[side]} for side in ("Downstreams", "Upstreams")
+        ]
 
     declared = "proxy-registration"
     assert neighbors("web") == [
@@ -109,7 +121,9 @@ def test_consuls_endpoint_lists_the_neighbors_of_one_service(shop):
 
 def test_it_blocks_and_decides_as_the_intention_check_does(agents):
     server = agents(config={"default_intention_policy": "deny"})
-    client = agents("-node=c", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False, config={"default_intention_policy": "allow"})
+    client = agents(
+        "-node=c", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False, config={"default_intention_policy": "allow"}
+    )
     names = ["a", "b", "c", "D"]
     for name in names:
         register(server, name, *names)
@@ -125,7 +139,8 @@ def test_it_blocks_and_decides_as_the_intention_check_does(agents):
             for destination in names:
                 check = ok(agent, "GET", f"connect/intentions/check?source={source}&destination={destination}")
                 assert (edges[f"{source} {destination}"]["Decision"] == "allow") == check["Allowed"], (source, destination)
-        assert [edges[pair]["Decision"] for pair in ("c@bank a", "*@bank b", "door a")] == ["deny", "allow", "allow"]
+        assert [edges[pair]["Decision"] for pair in ("c@bank a", "*@bank b", "door a")] == ["deny", "deny", "allow"]
+        assert edges["*@bank b"]["NotExported"]
 
     for change in (lambda: observe(server, "x", "a", False, "dc2"), lambda: register(server, "a", status="critical")):
         index = client.get(f"/v1/{TOPOLOGY}").headers["x-consul-index"]

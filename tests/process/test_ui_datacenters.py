@@ -4,13 +4,14 @@ import signal
 
 import pytest
 
+from support import peering
 from support.access import DENY, ROOT, ask, token_for
 from support.agent import wait_for
 from support.browser import browser
 from support.certificates import CA, DAY, certificate
 from support.sites import site, wan_address
-from support.topology import make_shop
-from support.ui import UI_FLAG, Tab
+from support.topology import intentions, make_shop, observe, register
+from support.ui import HOSTILE, UI_FLAG, Tab
 
 
 @pytest.fixture(scope="module")
@@ -76,3 +77,53 @@ def test_what_a_token_may_not_read_is_unknown(agents, chromium):
     card(tab, "dc1", "1 of 1 respond")
     tab.shows("No peers.")
     assert tab.why_disabled("Establish peering") == "Your token lacks peering:write."
+
+
+def test_a_peering_is_made_shown_and_deleted(agents, chromium):
+    east, west = (peering.server(agents, name, UI_FLAG) for name in ("east", "west"))
+    wait_for(lambda: all(each.get("/v1/connect/ca/roots").json()["TrustDomain"] for each in (east, west)), what="the CAs")
+    tab = Tab(east, "#/datacenters", within=chromium)
+    tab.click("Generate token")
+    tab.fill("Peer name", HOSTILE)
+    tab.click("Generate")
+    tab.shows("is not a valid peer name")
+    tab.fill("Peer name", "west")
+    tab.click("Generate")
+    token = tab.until(lambda: tab.value("Token"), "the token")
+    tab.check_appearance("peering-token")
+    tab.click("Close")
+    card(tab, "west", "Pending", "not yet used")
+
+    other = Tab(west, "#/datacenters", within=chromium)
+    other.click("Establish peering")
+    other.fill("Peer name", "east")
+    other.fill("Token", token)
+    other.click("Establish")
+    peering.wait_for_state(east, "west", "ACTIVE")
+    register(west, "rates", status="warning")
+    peering.export(west, "east", "rates")
+    register(east, "api", {"DestinationName": "rates", "DestinationPeer": "west"})
+    peering.export(east, "west", "api")
+    card(other, "east", "Active", "up to date", "Round trip", "Peer's CA expires in", "1 imported service", "1 exported service")
+    other.click("1 imported service")
+    other.wait("document.querySelector('details[open] a').hash === '#/service/api?peer=east'")
+    other.check_appearance("peers")
+
+    for destination in ("api", "private"):
+        intentions(east, destination, {"Name": "shop", "Peer": "west", "Action": "allow"})
+    observe(east, "peer:west/shop", "api", True, "west")
+    tab = Tab(east, "#/topology", within=chromium)
+    tab.row("api", "rates peer west warning", "Unknown peer west decides")
+    tab.row("shop peer west", "Allowed intention shop → api", "last observed: allowed")
+    tab.row("shop peer west", "private", "Denied not exported to west")
+    tab.click("Open intention", within="shop → api")
+    tab.wait("location.hash === '#/intentions/shop/api?peer=west'")
+
+    tab.go("#/datacenters")
+    west.kill()
+    card(tab, "west", "Failing", "Imports", "old")
+    tab.click("Delete", within="west")
+    tab.shows("both sides lose the services that they import")
+    tab.click("Delete")
+    tab.shows("No peers.")
+    assert east.get("/v1/peerings").json() == []

@@ -101,9 +101,9 @@ def test_the_datacenter_is_drawn_with_health_and_decisions_and_updates_in_place(
     tab.fill("Show", "Problems")
     tab.until(lambda: titles(tab) >= {"payments-v2", "db", "ledger"} and "edge" not in titles(tab), "only problems")
     tab.fill("Show", "Everything")
-    tab.fill("Find a service in the graph", "LEGA")
+    tab.fill("Search", "LEGA")
     tab.until(lambda: titles(tab) == {"legacy", "api", "exit"}, "the match and its neighbors")
-    tab.fill("Find a service in the graph", "nothing")
+    tab.fill("Search", "nothing")
     tab.shows("No service matches.")
     tab.go(f"#/topology/{quote(HOSTILE, safe='')}")
     tab.shows(f"Topology / {HOSTILE}", "2 services and 1 connection.")
@@ -142,6 +142,27 @@ def test_a_service_is_explored_by_mouse_and_keyboard(tab):
     tab.wait("location.hash.startsWith('#/intentions/')")
 
 
+def test_an_edge_opens_its_intention_or_creates_one(shop, tab):
+    tab.show_as(1280)
+    tab.go("#/topology/payments-v2")
+    drawn(tab, "payments-v2 to db: Denied, intention * → db")
+    mouse(tab, "payments-v2 to db")
+    tab.wait("location.hash === '#/intentions/payments-v2/db'")
+    tab.fill("Action", "Allow")
+    tab.click("Save")
+    tab.wait("document.querySelector('dialog[open]')")
+    tab.click("Save")
+    wait_for(lambda: ok(shop, "GET", "connect/intentions/check?source=payments-v2&destination=db")["Allowed"], what="the intention")
+    tab.lacks("Unsaved changes")
+    assert ok(shop, "GET", "connect/intentions/exact?source=*&destination=db")["Action"] == "deny"
+    tab.go("#/topology/payments-v2")
+    drawn(tab, "payments-v2 to db: Allowed, intention payments-v2 → db")
+    tab.click("Open intention", within="intention payments-v2 → db")
+    tab.shows("Delete")
+    assert tab.value("Action") == "allow"
+    intentions(shop, "db", api="allow", any="deny")
+
+
 def test_a_token_sees_only_what_it_may(shop, tab):
     tab.log_in(token_for(shop, 'service_prefix "web" { policy = "read" }\nnode_prefix "" { policy = "read" }')["SecretID"])
     drawn(tab, "web to cache: Unknown, your token cannot read its intentions", "cache: hidden by ACLs")
@@ -172,14 +193,20 @@ def test_routing_is_drawn_with_the_health_of_its_targets(shop, tab):
     tab.row("failover 2", "in dc2", "health unknown")
     tab.click("Connections")
     tab.click("Routing")
-    drawn(tab, "Target shelf, subset v2, 1 of 1 failing", "Redirect payments", "Target payments-v2, 1 healthy")
+    drawn(
+        tab,
+        "Target shelf, subset v2, 1 of 1 failing",
+        "Target shelf, subset v1, 1 healthy",
+        "Redirect payments",
+        "Target payments-v2, 1 healthy",
+    )
     tab.check_appearance("routing")
-    assert tab.run(f"{part('Redirect payments')}.getAttribute('href')") == "#/config/service-resolver/payments"
+    assert tab.run(f"{part('Redirect payments, to')}.getAttribute('href')") == "#/config/service-resolver/payments"
     mouse(tab, "Splitter shelf, by weight")
     tab.wait("location.hash === '#/config/service-splitter/shelf'")
 
 
-def test_five_thousand_services_load_with_one_request_and_show_the_worst(agents, chromium):
+def test_five_thousand_services_are_drawn_in_part_and_worst_first(agents, chromium):
     server = agents(UI_FLAG)
     make_large(server, 5000)
     tab = Tab(server, "#/datacenters", within=chromium)
@@ -192,15 +219,14 @@ def test_five_thousand_services_load_with_one_request_and_show_the_worst(agents,
     assert elapsed < 20  # on a loaded machine; an unbounded layout takes minutes
     tab.shows("5,001 services and 15,000 connections.", "The graph shows only 40 services", "50 of 15,000 rows")
     assert tab.run("document.querySelectorAll('main *').length") < 3000
+    assert tab.run("performance.getEntriesByType('resource').filter(e => e.name.includes('svc-')).length") == 0
     tab.check_appearance("topology-large")
     tab.click("Show more")
     tab.shows("250 of 15,000 rows")
-    tab.fill("Find a service in the graph", "svc-4321")
+    tab.fill("Search", "svc-4321")
     drawn(tab, "svc-4321 to hub: Allowed")
     tab.go("#/topology/hub")
-    drawn(tab, "4,990 more callers", "svc-0499: down")
+    drawn(tab, "4,993 more callers", "svc-0499: down")
     intentions(server, "hub", any="deny")
-    drawn(tab, "4,991 more callers: 4,991 failing or denied")
+    drawn(tab, "4,994 more callers: 4,994 failing or denied")
     tab.check_appearance("topology-hub")
-    requests = [each for each in ok(server, "GET", "agent/metrics")["Samples"] if "health" in str(each["Labels"]) and "service" in str(each["Labels"])]
-    assert requests == []

@@ -49,7 +49,11 @@ def make_shop(agent):
     register(agent, "cache", status="warning")
     register(agent, "payments-v2", "db", "ledger", status="critical")
     register(agent, "batch", mode="transparent")
-    for service in ({"Service": "edge", "Kind": "ingress-gateway"}, {"Service": "exit", "Kind": "terminating-gateway"}, {"Service": "legacy"}):
+    for service in (
+        {"Service": "edge", "Kind": "ingress-gateway"},
+        {"Service": "exit", "Kind": "terminating-gateway"},
+        {"Service": "legacy"},
+    ):
         ok(agent, "PUT", "catalog/register", {"Node": "a", "Address": "127.0.0.1", "Service": {**service, "Port": 1}})
     write(agent, "service-resolver", "payments", Redirect={"Service": "payments-v2"})
     write(agent, "ingress-gateway", "edge", Listeners=[{"Port": 80, "Protocol": "http", "Services": [{"Name": "web"}]}])

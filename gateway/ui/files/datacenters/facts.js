@@ -57,7 +57,12 @@ export function expiry(label, time, now) {
   return {label, tone, text: `${text} (${time.slice(0, 10)})`};
 }
 
-/** What silent servers might know makes good news uncertain. @param {Fact} fact @param {Server[]} servers @returns {Fact} */
+/**
+ * What silent servers might know makes good news uncertain.
+ * @param {Fact} fact
+ * @param {Server[]} servers
+ * @returns {Fact}
+ */
 function as_far_as_known(fact, servers) {
   const silent = servers.filter(each => each.State !== "ok");
   if (silent.length === 0) return fact;
@@ -182,7 +187,13 @@ function distance_ms(a, b) {
   return 1000 * (adjusted > 0 ? adjusted : raw);
 }
 
-/** The median between the servers of two datacenters. @param {CoordinateMap[]} maps @param {string} from @param {string} to @returns {Fact} */
+/**
+ * The median between the servers of two datacenters.
+ * @param {CoordinateMap[]} maps
+ * @param {string} from
+ * @param {string} to
+ * @returns {Fact}
+ */
 export function round_trip_fact(maps, from, to) {
   const label = "Round trip";
   const of = (/** @type {string} */ name) =>

@@ -44,20 +44,13 @@ function facts_of({State, Remote, StreamStatus: stream = {}}, is_stale) {
       tone: "critical",
       text: `${duration(Date.now() - Date.parse(stream.SyncedUntil))} old`,
     });
-  } else if (State === "ACTIVE" && is_stale) {
-    facts.push(unknown("Imports", "Only a leader connects to peers"));
-  } else if (State === "ACTIVE") {
+  } else if (State === "ACTIVE" && (is_stale || !stream.RoundTripMs)) {
+    facts.push(unknown("Replication", is_stale ? "Only a leader connects to peers" : "No heartbeat has returned yet"));
+  } else if (State === "ACTIVE" && stream.RoundTripMs) {
     const lag = stream.LagMs ?? 0;
-    facts.push({
-      label: "Imports",
-      tone: lag > LAG_WARNING_MS ? "warning" : "passing",
-      text: lag ? `${short_duration(lag)} behind` : "up to date",
-    });
-    facts.push({
-      label: "Round trip",
-      tone: "plain",
-      text: stream.RoundTripMs ? short_duration(stream.RoundTripMs) : "unknown",
-    });
+    const text = lag ? `exports are ${short_duration(lag)} behind` : "exports are up to date";
+    facts.push({label: "Replication", tone: lag > LAG_WARNING_MS ? "warning" : "passing", text});
+    facts.push({label: "Round trip", tone: "plain", text: short_duration(stream.RoundTripMs)});
   }
   if (stream.RootsExpire) facts.push(expiry("Peer's CA", stream.RootsExpire, Date.now()));
   return facts;

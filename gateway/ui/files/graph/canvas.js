@@ -142,9 +142,9 @@ export class Canvas {
     for (const gone of before.values()) gone.remove();
   }
 
-  /** Fades the edges that do not belong to what is pointed at. @param {EventTarget | null} target */
+  /** Fades the edges that do not belong to the node that is pointed at. @param {EventTarget | null} target */
   #highlight(target) {
-    const part = target instanceof Element ? target.closest(".node, .edge") : null;
+    const part = target instanceof Element ? target.closest(".node") : null;
     this.#frame.classList.toggle("pointing", part !== null);
     for (const {id, from, to} of this.#drawing.edges) {
       const parts = [`edge ${id}`, `node ${from}`, `node ${to}`].map(key => this.#elements.get(key));

@@ -1,4 +1,5 @@
-// Where the boxes and lines of a graph go. Each connected part is laid out left to right, and the parts are packed in rows.
+// Where the boxes and lines of a graph go. Each connected part is laid out left to right, and the parts are
+// packed in rows.
 import {Graph, graphlib, layout} from "../vendor/layout.js";
 
 /** @typedef {import("./geometry.js").Box} Box */

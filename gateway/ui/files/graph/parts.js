@@ -85,7 +85,11 @@ const HEALTH_SHAPES = {
   unknown: "M0 -4L4 0L0 4L-4 0z",
 };
 
-/** @param {{href?: string, description: string}} part @param {string} classes @param {...import("../core/dom.js").Child} children */
+/**
+ * @param {{href?: string, description: string}} part
+ * @param {string} classes
+ * @param {...import("../core/dom.js").Child} children
+ */
 function labelled({href, description}, classes, ...children) {
   const attributes = {class: classes, "aria-label": description};
   const title = svg("title", {}, description);

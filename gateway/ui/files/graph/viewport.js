@@ -4,6 +4,7 @@
 /** @typedef {import("./geometry.js").Point} Point */
 
 const MARGIN = 20;
+const BUTTONS_HEIGHT = 28; // beyond the margin
 const SCALE_MIN = 0.1,
   SCALE_MAX = 3;
 const DRAG_MIN = 4;
@@ -85,7 +86,7 @@ export class Viewport {
    * @param {Box} box @param {number} [least] @param {Point} [focus]
    */
   fit(box, least = SCALE_MIN, focus = box) {
-    const {clientWidth: width, clientHeight: height} = this.frame;
+    const [width, height] = [this.frame.clientWidth, this.frame.clientHeight - BUTTONS_HEIGHT];
     this.scale = Math.max(least, Math.min(this.scale_for_width(box), (height - 2 * MARGIN) / box.height));
     const center = (
       /** @type {number} */ middle,
@@ -97,7 +98,7 @@ export class Viewport {
       return room / 2 - Math.max(middle - slack, Math.min(middle + slack, wanted)) * this.scale;
     };
     this.x = center(box.x, box.width, width, focus.x);
-    this.y = center(box.y, box.height, height, focus.y);
+    this.y = BUTTONS_HEIGHT + center(box.y, box.height, height, focus.y);
     this.pan(0, 0);
   }
 

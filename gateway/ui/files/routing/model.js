@@ -13,7 +13,10 @@
  */
 /** @typedef {{Service?: string, ServiceSubset?: string, Datacenter?: string, Peer?: string}} Destination */
 /** @typedef {Destination & {PrefixRewrite?: string, NumRetries?: number, RequestTimeout?: string}} RouteDestination */
-/** @typedef {Destination & {Service: string, Subset?: {Filter?: string, OnlyPassing?: boolean}, External?: boolean}} Target */
+/**
+ * @typedef {Destination & {Service: string, Subset?: {Filter?: string, OnlyPassing?: boolean}, External?:
+ * boolean}} Target
+ */
 /**
  * @typedef {object} ChainNode
  * @property {"router" | "splitter" | "resolver"} Type

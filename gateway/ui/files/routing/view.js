@@ -14,7 +14,8 @@ const LINKS_DRAWN_MAX = 80;
 const ROWS_MAX = 500;
 const TARGETS_CHECKED_MAX = 40;
 const REFRESH_MS = 3000;
-const TIMEOUT_MS = 3000;
+const TIMEOUT_MS = 10000;
+const RETRY_MS = 15000;
 
 /** The instances that a proxy would use. @param {import("./model.js").Target} target @returns {Promise<Health>} */
 async function read_health({Service, Datacenter, Peer, Subset, External}) {
@@ -144,22 +145,29 @@ export function open(here, frame) {
     redraw(rows, table(["From", "When", "To"], cells, cell_of(graph.steps[0])));
   }
 
-  // One request at a time for each datacenter, so that an unreachable one delays only its own targets.
-  /** @type {Set<string>} */
+  // Two requests at a time: the other datacenters and peers share one, so they cannot delay this datacenter's targets.
+  /** @type {Set<boolean>} */
   const busy = new Set();
-  function check_targets() {
-    const steps = graph.steps.filter(step => step.target).slice(0, TARGETS_CHECKED_MAX);
-    new Set(steps.map(step => step.target?.Datacenter ?? "")).forEach(async where => {
-      if (busy.has(where)) return;
-      busy.add(where);
-      for (const {id, target} of steps) {
-        if (!target || (target.Datacenter ?? "") !== where || frame.closed) continue;
-        health.set(id, await read_health(target));
-        draw();
-      }
-      busy.delete(where);
-    });
+  /** @type {Map<string, {until: number, health: Health}>} Datacenters that have failed to respond. */
+  const failures = new Map();
+  /** @param {boolean} is_local */
+  async function check(is_local) {
+    if (busy.has(is_local)) return;
+    busy.add(is_local);
+    for (const {id, target} of graph.steps.filter(step => step.target).slice(0, TARGETS_CHECKED_MAX)) {
+      const where = target?.Datacenter ?? "";
+      if (!target || (where === chain?.Datacenter) !== is_local || frame.closed) continue;
+      const failure = failures.get(where);
+      const is_paused = failure && failure.until > Date.now();
+      const found = is_paused ? failure.health : await read_health(target);
+      if (found.problem && where && !is_local && !is_paused)
+        failures.set(where, {until: Date.now() + RETRY_MS, health: found});
+      health.set(id, found);
+      draw();
+    }
+    busy.delete(is_local);
   }
+  const check_targets = () => [true, false].forEach(check);
 
   function rebuild() {
     if (!chain || !resolvers) return;

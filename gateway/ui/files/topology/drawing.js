@@ -41,7 +41,8 @@ function edge_of(edge) {
 
 /**
  * @param {Mesh} drawn @param {Mesh} selected What was asked for, of which `drawn` is a part.
- * @param {Service | undefined} focus Its remaining neighbors are grouped. @param {(service: Service) => boolean} matches
+ * @param {Service | undefined} focus Its remaining neighbors are grouped.
+ * @param {(service: Service) => boolean} matches
  * @returns {import("../graph/canvas.js").Drawing}
  */
 export function drawing_of(drawn, selected, focus, matches) {

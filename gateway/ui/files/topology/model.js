@@ -20,6 +20,7 @@
  * @property {string} [IntentionSource]
  * @property {string} [IntentionDestination]
  * @property {boolean} [Declared]
+ * @property {boolean} [NotExported]
  * @property {string} [Via]
  * @property {string} [LastAllowed]
  * @property {string} [LastDenied]
@@ -34,7 +35,9 @@
 
 export const SERVICES_DRAWN_MAX = 40;
 export const EDGES_DRAWN_MAX = 100;
-const NEIGHBORS_DRAWN_MAX = 10;
+const NEIGHBORS_DRAWN_MAX = 7;
+const ALL_NEIGHBORS_MAX = 20;
+const HUB_DEGREE_MIN = 30;
 
 /** @type {Record<string, number>} */
 const HEALTH_SEVERITY = {down: 5, critical: 3, warning: 1};
@@ -159,22 +162,27 @@ export function drawn_part(mesh, first, is_focused) {
     shown.add(first[0]);
     for (const service of shown) {
       const most = service === first[0] ? NEIGHBORS_DRAWN_MAX : 3;
-      const is_small = mesh.services.length <= 2 * NEIGHBORS_DRAWN_MAX;
+      const is_small = mesh.services.length <= ALL_NEIGHBORS_MAX;
       follow(service.callers, is_small ? Infinity : most);
       follow(service.upstreams, is_small ? Infinity : most);
     }
   } else {
     // Problems take at most half of the room before any gets a neighbor.
     for (const service of first.slice(0, SERVICES_DRAWN_MAX / 2)) if (service.severity > 0) shown.add(service);
-    for (const service of [...shown]) follow([...service.callers, ...service.upstreams], 1);
+    for (const service of [...shown]) follow(service.callers, 1);
     for (const service of first) {
       if (!has_room()) break;
       shown.add(service);
-      follow([...service.callers, ...service.upstreams], 3);
+      follow(service.callers, 3);
+      if (service.severity === 0 || service.upstreams.some(edge => edge.severity > 0)) follow(service.upstreams, 3);
     }
   }
+  // Healthy lines to a service that everything calls would bury the rest.
+  const is_cut = !is_focused && shown.size < mesh.services.length;
+  const is_clutter = (/** @type {Edge} */ edge) =>
+    is_cut && edge.severity === 0 && Math.max(degree(edge.from), degree(edge.to)) >= HUB_DEGREE_MIN;
   const between = [...shown]
     .flatMap(service => service.upstreams)
-    .filter(edge => available.has(edge) && shown.has(edge.to) && !reasons.has(edge));
+    .filter(edge => available.has(edge) && shown.has(edge.to) && !reasons.has(edge) && !is_clutter(edge));
   return {services: [...shown], edges: [...reasons, ...between.sort(worst_edge_first)].slice(0, EDGES_DRAWN_MAX)};
 }

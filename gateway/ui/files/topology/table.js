@@ -36,7 +36,7 @@ function edge_row(edge) {
     [
       h("span", {class: `decision ${api.Decision === "deny" ? "critical" : ""}`}, words.decision_of(edge)),
       " ",
-      quiet(api.IntentionSource && !is_own ? link(words.deciding_link(edge), reason) : reason),
+      quiet(api.IntentionSource && !is_own && !api.NotExported ? link(words.deciding_link(edge), reason) : reason),
     ],
     [user_text(words.origin_of(edge)), observed && [" ", quiet(`last observed: ${observed}`)]],
     href && link(href, is_own ? "Open intention" : api.Decision === "unknown" ? "Intention" : "Create intention"),

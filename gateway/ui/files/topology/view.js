@@ -16,6 +16,7 @@ const SEARCH_DELAY_MS = 150;
 
 /** @param {string} label @param {string[][]} options @param {string} chosen @param {(value: string) => void} change */
 function choice(label, options, chosen, change) {
+  /** @type {HTMLSelectElement} */
   const select = h(
     "select",
     {onchange: () => change(select.value)},
@@ -43,7 +44,11 @@ function extent_text(selected, drawn) {
   );
 }
 
-/** What holds for connections that are not drawn. @param {import("./model.js").ApiTopology} topology @param {Service} [focus] */
+/**
+ * What holds for connections that are not drawn.
+ * @param {import("./model.js").ApiTopology} topology
+ * @param {Service} [focus]
+ */
 function default_text(topology, focus) {
   if (focus?.api.IntentionsHidden) return "Your token cannot read this service's intentions.";
   const is_any = (/** @type {number} */ position) =>

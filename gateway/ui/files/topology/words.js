@@ -64,7 +64,9 @@ const DECISIONS = {allow: "Allowed", deny: "Denied", l7: "By request (L7)", unkn
 export const decision_of = edge => DECISIONS[edge.api.Decision];
 
 /** @param {Edge} edge */
-export function reason_of({api, to}) {
+export function reason_of({api, from, to}) {
+  if (api.NotExported) return `not exported to ${from.api.Peer}`;
+  if (api.Decision === "unknown" && from.api.Peer) return "your token cannot read its intentions or exports";
   if (api.IntentionSource) return `intention ${api.IntentionSource} → ${api.IntentionDestination}`;
   if (api.Decision === "none") return "the callers' intentions apply";
   if (api.Decision !== "unknown") return "default policy";
