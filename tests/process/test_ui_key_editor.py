@@ -81,6 +81,15 @@ def test_lock_and_expiry_survive_a_save_and_flags_survive_a_release(tab):
     tab.save()
     assert state()[0] == b"one\r\ntwo!"
 
+    large = (b"x" * 99 + b"\n") * 5000  # too large for a transaction
+    assert tab.api(f"kv/large?acquire={session}&flags={LOCK_FLAGS}", large)
+    tab.open("#/keys/large", "Locked by")
+    tab.append("!")
+    tab.save()
+    tab.click("Release lock")
+    tab.accept()
+    assert [entry(tab, "large").get(name) for name in ("Value", "Flags", "Session")] == [large + b"!", LOCK_FLAGS, None]
+
 
 def test_syntax_errors_have_a_position_and_keep_the_text(tab):
     for key, wrong, message, right in (

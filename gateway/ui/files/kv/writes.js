@@ -25,6 +25,12 @@ async function remaining_ttl(expires_at) {
   return `${Math.max(Date.parse(expires_at) - now, ttl_min_ms)}ms`;
 }
 
+/** @param {string} [expires_at] */
+const ttl_parameter = async expires_at => (expires_at ? `&ttl=${await remaining_ttl(expires_at)}` : "");
+
+/** In Base64, the largest values do not fit into a transaction. @param {unknown} error */
+const is_too_large = error => error instanceof ApiError && error.status === 413;
+
 /**
  * The KV endpoint cannot combine a lock operation with check-and-set.
  * @param {string} key @param {Entry} entry @param {object} operation
@@ -58,12 +64,10 @@ export async function put_key(key, entry, {bytes, flags, expires_at = entry?.Exp
       // A plain write keeps the holder, but resets LockIndex.
       return await transact(key, entry, {Verb: "lock", Value: to_base64(bytes), Flags: flags}, dc);
     } catch (error) {
-      // In Base64, the largest values do not fit into a transaction.
-      if (!(error instanceof ApiError && error.status === 413)) throw error;
+      if (!is_too_large(error)) throw error;
     }
   }
-  const ttl = await remaining_ttl(expires_at);
-  const query = `cas=${entry?.ModifyIndex ?? 0}&flags=${flags}${ttl ? `&ttl=${ttl}` : ""}`;
+  const query = `cas=${entry?.ModifyIndex ?? 0}&flags=${flags}${await ttl_parameter(expires_at)}`;
   return write("PUT", `kv/${key_path(key)}?${query}`, bytes, {dc});
 }
 
@@ -72,8 +76,15 @@ export const delete_key = (key, entry, dc) =>
   write("DELETE", `kv/${key_path(key)}?cas=${entry.ModifyIndex}`, undefined, {dc});
 
 /** @param {string} key @param {Entry} entry @param {string} dc */
-export const release_lock = (key, entry, dc) =>
-  transact(key, entry, {Verb: "unlock", Value: entry.Value, Flags: entry.Flags}, dc);
+export async function release_lock(key, entry, dc) {
+  try {
+    return await transact(key, entry, {Verb: "unlock", Value: entry.Value, Flags: entry.Flags}, dc);
+  } catch (error) {
+    if (!is_too_large(error)) throw error;
+  }
+  const query = `release=${entry.Session}&flags=${entry.Flags}${await ttl_parameter(entry.ExpiresAt)}`;
+  return write("PUT", `kv/${key_path(key)}?${query}`, from_base64(entry.Value), {dc});
+}
 
 /**
  * Puts `before` back in place of `after`.
