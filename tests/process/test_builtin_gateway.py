@@ -39,7 +39,7 @@ def federation():
             ends.callback(started.close)
             return started
 
-        config = {"primary_datacenter": "dc1"}
+        config = {"primary_datacenter": "dc1", "telemetry": {"prometheus_retention_time": "1h"}}
         one = wait_for_ca(site(start, "dc1").server(config=config))
         yield one, wait_for_ca(site(start, "dc2").server(f"-retry-join-wan={wan_address(one)}", config=config))
 
