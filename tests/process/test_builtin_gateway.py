@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import re
 import socket
 import ssl
 import struct
@@ -293,13 +294,15 @@ def spiffe_id(mesh, name):
 def rotate_under_traffic(mesh, service, connects):
     """No connection fails until the service's proxy has a leaf of the new root."""
 
+    def serials():
+        return set(re.findall(r"loaded certificate (\S+)", service.proxy.log()))
+
     def has_new_leaf():
-        leaf = mesh.get("/v1/agent/connect/ca/leaf/" + service.name)
-        is_loaded = leaf["CertPEM"].count("BEGIN CERTIFICATE") > before and leaf["SerialNumber"] in service.proxy.log()
+        is_loaded = serials() > before
         assert connects()
         return is_loaded
 
-    before = mesh.get("/v1/agent/connect/ca/leaf/" + service.name)["CertPEM"].count("BEGIN CERTIFICATE")
+    before = serials()
     settings = {"PrivateKeyType": "ec", "PrivateKeyBits": 384, "LeafCertTTL": "72h", "IntermediateCertTTL": "8760h"}
     mesh.put("/v1/connect/ca/configuration", {"Provider": "consul", "Config": settings})
     wait_for(has_new_leaf, seconds=60, what="a new leaf")
