@@ -22,6 +22,7 @@ struct local_server {
   std::string wan_address;  // "host:port" of its peering listener; empty: it has none
   bool connect_enabled = true;
   bool is_secondary = false;
+  bool peering_enabled = true;
 };
 
 struct peering_context {

@@ -1,21 +1,28 @@
-// An acceptor cannot dial, so a dialer that deletes a peering must bring it the news. Every server
-// notes the deletion, and whichever leads dials until the peer has responded.
+// An acceptor cannot dial, so a dialer that deletes a peering must bring it the news. The leader
+// dials until the peer has responded. A deletion leaves a stored notice; a peering that a restored
+// snapshot lacks leaves one only in each server's memory.
 #pragma once
 
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "actors/peering/link_core.hpp"
 #include "actors/peering/peer_dial.hpp"
 
 namespace troupe::actors::peering {
 
+using stored_notices = std::vector<std::pair<m::Peering, std::string>>;
+
 class deletion_notices {
  public:
   explicit deletion_notices(peering_context& context) : context_(context) {}
 
   void add(m::Peering deleted, std::string stream_secret);
+  // All that are stored, each with its stream secret.
+  void set_stored(stored_notices stored);
   // A restored snapshot has brought the peering back.
   void cancel(const std::string& peering_id) { notices_.erase(peering_id); }
   // At the leader.
@@ -29,8 +36,10 @@ class deletion_notices {
     link_time expires_at;
     dial_schedule schedule;
     std::shared_ptr<peer_dial> dial = nullptr;
+    bool is_stored = false;
   };
 
+  void erase_stored(const std::string& peering_id);
   void send(notice& each, const std::string& address);
 
   peering_context& context_;

@@ -13,6 +13,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/peering/limits.hpp"
+#include "messages/peering/mesh_trust.hpp"
 #include "messages/peering/names.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/base64.hpp"
@@ -172,15 +173,11 @@ m::result<m::PeerIdentity> as_peer_of(const m::PeerIdentity& own, m::PeerIdentit
         "cluster. Federated datacenters share a CA, and cannot be peers",
         peer.server_name()));
   constexpr std::size_t digest_bytes = 16;
-  std::string substitute = "substitute-";
+  std::string substitute(m::peering::substitute_domain_prefix);
   for (const char byte : sha256_digest_of(peer.server_name()).substr(0, digest_bytes))
     substitute += fmt::format("{:02x}", static_cast<unsigned char>(byte));
   peer.set_trust_domain(substitute.append(trust_domain_suffix));
   return peer;
-}
-
-bool has_substitute_trust_domain(const m::PeerIdentity& peer) {
-  return peer.trust_domain() != trust_domain_in(peer.server_name());
 }
 
 m::result<m::PeerIdentity> checked_update(const m::PeerIdentity& claimed,

@@ -32,7 +32,6 @@ m::result<m::PeerIdentity> checked_identity(const m::PeerIdentity& claimed);
 // ID. Such a peer gets a substitute trust domain, so that its roots never count for local
 // identities: it can exchange services, but its certificates are valid nowhere in this mesh.
 m::result<m::PeerIdentity> as_peer_of(const m::PeerIdentity& own, m::PeerIdentity peer);
-bool has_substitute_trust_domain(const m::PeerIdentity& peer);
 
 // Checks a later identity of a known peer, which cannot change its ID, datacenter or trust domain.
 m::result<m::PeerIdentity> checked_update(const m::PeerIdentity& claimed,

@@ -1,4 +1,4 @@
-// The peering actor of a server. With peering.enabled = false there is none.
+// The peering actor of a server.
 #pragma once
 
 #include <caf/atom.hpp>
@@ -16,7 +16,7 @@ using peering_actor =
                      caf::replies_to<m::PeeringList>::with<m::PeeringList>,
                      caf::reacts_to<m::LeadershipChanged>, caf::reacts_to<m::ChangeSet>>;
 
-// Its key in the actor system's registry, where routers find it.
+// Its key in the actor system's registry, where routers find it unless peering is disabled.
 inline constexpr auto peering_actor_name = caf::atom("peering");
 
 }  // namespace troupe::actors

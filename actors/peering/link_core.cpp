@@ -5,6 +5,7 @@
 
 #include "actors/peering/link_limits.hpp"
 #include "messages/peering/limits.hpp"
+#include "messages/peering/mesh_trust.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::actors::peering {
@@ -158,7 +159,8 @@ std::optional<m::Peering> link_core::wanted_state(link_time now, std::int64_t un
   if (now < failing_at_ || (connected_at_ && (problem_.empty() || is_synced_)))
     return std::nullopt;
   const auto problem = m::utf8_front(problem_, m::peering::peer_text_bytes_max);
-  const bool is_failing = stored_.state() == m::Peering::FAILING;
+  const bool is_failing =
+      stored_.state() == m::Peering::FAILING && !m::peering::is_suspended(stored_);
   if (is_failing && (problem.empty() || problem == stored_.problem() || now < rewrite_at_))
     return std::nullopt;
   wanted.set_state(m::Peering::FAILING);

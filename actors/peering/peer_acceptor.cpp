@@ -158,6 +158,7 @@ void peer_acceptor::authenticate(const connection& from, const m::PeerHello& hel
   write.set_verb(m::PeeringWrite::TERMINATE);
   write.mutable_peering()->set_id(id);
   write.mutable_peering()->set_problem(deleted_by_peer);
+  write.mutable_secrets()->set_stream_hash(sha256_digest_of(hello.stream_secret()));
   m::PeerFrame welcome;
   welcome.mutable_welcome();
   commit(from, std::move(write), std::move(welcome));

@@ -50,7 +50,8 @@ class peering_state final : public io_actor<peering_actor> {
 
   void on_exit() override {
     system().registry().erase(peering_actor_name);
-    *needs_.claim = nullptr;
+    if (needs_.claim)
+      *needs_.claim = nullptr;
     running_.reset();
     metrics_.show({}, 0);
     needs_ = {};
@@ -78,7 +79,8 @@ class peering_state final : public io_actor<peering_actor> {
 
   void start() {
     running_ = std::make_unique<running>(*this, home().context());
-    *needs_.claim = std::bind_front(&peering_state::claim, this);
+    if (needs_.claim)
+      *needs_.claim = std::bind_front(&peering_state::claim, this);
     send(needs_.state_machine, m::SubscribeToChanges{});
     send(needs_.raft_peer, m::SubscribeToLeadership{});
     keep_ticking();
@@ -231,8 +233,10 @@ class peering_state final : public io_actor<peering_actor> {
 }  // namespace
 
 peering_actor spawn_peering(caf::actor_system& system, io_thread& home, peering_needs needs) {
+  const bool is_enabled = needs.self.peering_enabled;
   auto made = system.spawn<peering_state>(std::ref(home), std::move(needs));
-  system.registry().put(peering_actor_name, caf::actor_cast<caf::strong_actor_ptr>(made));
+  if (is_enabled)
+    system.registry().put(peering_actor_name, caf::actor_cast<caf::strong_actor_ptr>(made));
   return made;
 }
 

@@ -22,6 +22,7 @@ struct peering_needs {
   sync_factory make_session;
   std::function<std::string()> new_uuid;
   // The actor sets it while it runs. The listener, on the same thread, offers it every connection.
+  // Null if peering is disabled.
   std::shared_ptr<net::socket_claim> claim;
 };
 

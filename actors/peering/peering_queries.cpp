@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/peering/identity.hpp"
 #include "messages/ca/parts.hpp"
+#include "messages/peering/mesh_trust.hpp"
 #include "messages/peering/names.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/read_config_entry.hpp"
@@ -73,7 +73,7 @@ messages::PeeringInfo describe_peering(const messages::Peering& row) {
   status.set_last_send(never);
   status.set_synced_until(row.synced_until());
   status.set_problem(row.problem());
-  if (row.problem().empty() && peering::has_substitute_trust_domain(peer))
+  if (row.problem().empty() && messages::peering::has_substitute_trust_domain(peer))
     status.set_problem(
         "the peer has this cluster's trust domain: service discovery works, but mesh traffic "
         "between the clusters is refused");

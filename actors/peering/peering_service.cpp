@@ -8,6 +8,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/log_limit.hpp"
+#include "messages/peering/mesh_trust.hpp"
 #include "messages/peering/names.hpp"
 #include "storage/peering/read_peering.hpp"
 
@@ -72,7 +73,12 @@ void peering_service::reload() {
   auto found = context_.read([this](const auto& txn) {
     auto all = read_stored(txn);
     auto own = all.empty() ? m::PeerIdentity() : own_identity(txn, context_.self);
-    return std::pair(std::move(all), std::move(own));
+    stored_notices notices;
+    for (auto& row : storage::read_deletion_notices(txn)) {
+      auto secret = storage::read_peering_secrets(txn, row.id()).stream_secret();
+      notices.emplace_back(std::move(row), std::move(secret));
+    }
+    return std::tuple(std::move(all), std::move(own), std::move(notices));
   });
   needs_reload_ = !found;
   if (!found) {
@@ -81,8 +87,11 @@ void peering_service::reload() {
       log::error("peering: cannot read the peerings: {}", found.error().detail);
     return;
   }
-  note_deletions(found->first);
-  std::tie(stored_, own_) = *std::move(found);
+  auto& [peerings, own, notices] = *found;
+  note_deletions(peerings);
+  notices_.set_stored(std::move(notices));
+  stored_ = std::move(peerings);
+  own_ = std::move(own);
   if (leads())
     update_sessions();
 }
@@ -113,6 +122,10 @@ void peering_service::update_sessions() {
       purge(id);
     if (!m::peering::is_established(each.row))
       continue;
+    if (!context_.self.peering_enabled) {
+      suspend(each.row);
+      continue;
+    }
     auto& session = sessions_[id];
     if (!session)
       session = std::make_shared<peer_session>(context_, each.row, each.secret, leader_lost_at_);
@@ -142,15 +155,34 @@ void peering_service::on_admitted(const std::string& peering_id,
   session->second->adopt(std::move(connection));
 }
 
-// After a failure the next tick tries again.
 void peering_service::purge(const std::string& peering_id) {
-  if (!purging_.insert(peering_id).second)
-    return;
   m::PeeringWrite write;
   write.set_verb(m::PeeringWrite::PURGE);
   write.mutable_peering()->set_id(peering_id);
+  propose_once(std::move(write));
+}
+
+void peering_service::suspend(const m::Peering& peering) {
+  if (m::peering::is_suspended(peering))
+    return;
+  m::PeeringWrite write;
+  write.set_verb(m::PeeringWrite::SET_STATE);
+  auto& wanted = *write.mutable_peering();
+  wanted.set_id(peering.id());
+  wanted.set_state(m::Peering::FAILING);
+  wanted.set_problem(m::peering::suspended_problem);
+  if (peering.state() == m::Peering::ACTIVE)
+    wanted.set_synced_until(unix_now_ns());
+  propose_once(std::move(write));
+}
+
+// One at a time for each peering. After a failure the next tick tries again.
+void peering_service::propose_once(m::PeeringWrite write) {
+  const auto peering_id = write.peering().id();
+  if (!proposing_.insert(peering_id).second)
+    return;
   context_.propose(std::move(write), [this, peering_id](const m::result<void>& done) {
-    purging_.erase(peering_id);
+    proposing_.erase(peering_id);
     needs_reload_ = true;
     if (done)
       reload();

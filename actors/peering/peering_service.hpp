@@ -46,6 +46,8 @@ class peering_service {
   void update_sessions();
   void on_admitted(const std::string& peering_id, std::shared_ptr<frame_connection> connection);
   void purge(const std::string& peering_id);
+  void suspend(const m::Peering& peering);
+  void propose_once(m::PeeringWrite write);
 
   peering_context& context_;
   peering_operations operations_;
@@ -55,7 +57,7 @@ class peering_service {
   stored_peerings stored_;
   m::PeerIdentity own_;
   std::map<std::string, std::shared_ptr<peer_session>> sessions_;  // by peering ID
-  std::set<std::string> purging_;
+  std::set<std::string> proposing_;                                // peering IDs
   bool needs_reload_ = true;
   bool leads_ = false;
   bool is_current_ = false;  // the state has all writes of earlier leaders

@@ -8,6 +8,7 @@
 
 #include "messages/config_entry/definition.hpp"
 #include "messages/mesh/intention_rules.hpp"
+#include "messages/peering/mesh_trust.hpp"
 #include "messages/peering/names.hpp"
 #include "storage/catalog/catalog_indexes.hpp"
 #include "storage/catalog/tables.hpp"
@@ -76,7 +77,7 @@ void add_implied(const read_transaction& txn, const std::string& name,
 
 std::vector<messages::Peering> established_peerings(const read_transaction& txn) {
   auto all = storage::read_peerings(txn);
-  std::erase_if(all, std::not_fn(messages::peering::is_established));
+  std::erase_if(all, std::not_fn(messages::peering::is_trusted_in_mesh));
   return all;
 }
 

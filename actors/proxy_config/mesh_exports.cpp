@@ -7,7 +7,7 @@
 #include "actors/proxy_config/upstream_builder.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/discovery_chain.hpp"
-#include "messages/peering/names.hpp"
+#include "messages/peering/mesh_trust.hpp"
 #include "storage/config_entry/entry_links.hpp"
 #include "storage/config_entry/tables.hpp"
 #include "storage/peering/read_peering.hpp"
@@ -28,7 +28,7 @@ mesh_exports::mesh_exports(const storage::read_transaction& txn)
         return txn.get<storage::config_entry_table>(storage::config_entry_table::key(kind, name));
       }) {
   for (auto& peering : storage::read_peerings(txn)) {
-    if (messages::peering::is_established(peering)) {
+    if (messages::peering::is_trusted_in_mesh(peering)) {
       auto name = peering.name();
       peerings_.emplace(std::move(name), std::move(peering));
     }

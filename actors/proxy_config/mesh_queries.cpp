@@ -12,7 +12,7 @@
 #include "actors/proxy_config/implied_upstreams_query.hpp"
 #include "actors/proxy_config/mesh_exports.hpp"
 #include "actors/proxy_config/remote_targets.hpp"
-#include "messages/peering/names.hpp"
+#include "messages/peering/mesh_trust.hpp"
 #include "storage/ca/read_authority.hpp"
 #include "storage/ca/tables.hpp"
 #include "storage/catalog/mesh_gateways.hpp"
@@ -285,7 +285,7 @@ std::uint64_t query<m::PeerTrustQuery>::run(const read_transaction& txn,
     return std::max(index, storage::largest_index(txn, {storage::index_names::config_entries}));
   }
   if (const auto peering = storage::read_peering(txn, request.peer());
-      peering && m::peering::is_established(*peering))
+      peering && m::peering::is_trusted_in_mesh(*peering))
     add_bundle(txn, *peering, out);
   return index;
 }

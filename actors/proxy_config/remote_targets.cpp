@@ -117,7 +117,7 @@ bool build_peer_target(const std::string& mode, const upstream_origin& origin,
   if (trust.response == nullptr)
     return report_missing(trust, "the roots of its peer", out);
   if (trust.response->bundles().empty() || trust.response->bundles(0).roots().empty()) {
-    out.set_problem("no peering " + m::go_quote(peer) + " is established");
+    out.set_problem("no peering " + m::go_quote(peer) + " is established and usable in the mesh");
     return true;
   }
   *out.mutable_peer() = trust.response->bundles(0);

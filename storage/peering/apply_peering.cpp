@@ -13,6 +13,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/peering/limits.hpp"
+#include "messages/peering/mesh_trust.hpp"
 #include "messages/peering/names.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/ca/tables.hpp"
@@ -177,7 +178,8 @@ void put_peering(apply_context& batch, Peering row) {
     batch.bump(index_names::peering(row.name()));
     batch.touch(topics::peering(row.name()));
   }
-  if (is_established(before) != is_established(row))
+  if (is_established(before) != is_established(row) ||
+      bounds::is_suspended(before) != bounds::is_suspended(row))
     announce_imported_names(batch);
   if (before.state() != row.state())
     note_peering(batch, before.state(), &row, row.name());
@@ -191,10 +193,31 @@ void put_peering_secrets(apply_context& batch, const std::string& id,
   announce_peerings(batch);
 }
 
+void erase_deletion_notice(apply_context& batch, const std::string& id) {
+  auto& txn = batch.txn();
+  if (!txn.contains<import_index_table>(import_index_table::notice_of(id)))
+    return;
+  txn.erase<import_index_table>(import_index_table::notice_of(id));
+  txn.erase<peering_secrets_table>(peering_secrets_table::key(id));
+  announce_peerings(batch);
+}
+
+// An acceptor cannot dial, so it keeps its imports until the dialer tells it. The oldest gives way.
+void put_deletion_notice(apply_context& batch, Peering row) {
+  if (const auto all = read_deletion_notices(batch.txn()); all.size() >= bounds::peerings_max)
+    erase_deletion_notice(batch, std::ranges::min_element(all, {}, &Peering::modify_index)->id());
+  row.clear_meta();  // a map has no fixed serialization
+  batch.txn().put<import_index_table>(import_index_table::notice_of(row.id()),
+                                      row.SerializeAsString());
+}
+
 void erase_peering(apply_context& batch, const Peering& row) {
   auto& txn = batch.txn();
   txn.erase<peering_table>(peering_table::key(row.name()));
-  txn.erase<peering_secrets_table>(peering_secrets_table::key(row.id()));
+  if (read_peering_secrets(txn, row.id()).stream_secret().empty())
+    txn.erase<peering_secrets_table>(peering_secrets_table::key(row.id()));
+  else
+    put_deletion_notice(batch, row);
   txn.erase<import_index_table>(import_index_table::name_of(row.id()));
   batch.drop_index(index_names::peering(row.name()));
   announce_peerings(batch);
@@ -335,7 +358,7 @@ CommandResult write_established(apply_context& batch, PeeringWrite& command) {
   return set_peering_state(batch, *std::move(row), command.peering());
 }
 
-// The stream secret stays until the row goes: the peer is still to be told.
+// The stream secret stays: the peer is still to be told.
 CommandResult delete_peering(apply_context& batch, const PeeringWrite& command) {
   auto row = read_peering(batch.txn(), command.peering().name());
   if (!row || row->state() == Peering::DELETING)
@@ -353,11 +376,19 @@ CommandResult delete_peering(apply_context& batch, const PeeringWrite& command) 
 }
 
 // An unused token stays valid: it may have been issued to establish the peering again.
-CommandResult terminate_peering(apply_context& batch, const Peering& wanted) {
+// For a removed peering it ends the deletion notice.
+CommandResult terminate_peering(apply_context& batch, const PeeringWrite& command) {
+  const auto& wanted = command.peering();
   auto row = read_peering_by_id(batch.txn(), wanted.id());
+  if (!row)
+    erase_deletion_notice(batch, wanted.id());
   if (!row || !is_established(*row))
     return done();
   auto secrets = read_peering_secrets(batch.txn(), row->id());
+  // A new token may have been redeemed since the former dialer was authenticated.
+  if (const auto& hash = command.secrets().stream_hash();
+      !hash.empty() && hash != secrets.stream_hash())
+    return done();
   secrets.clear_stream_hash();
   secrets.clear_stream_secret();
   put_peering_secrets(batch, row->id(), secrets);
@@ -397,7 +428,7 @@ CommandResult command_traits<PeeringWrite>::apply(apply_context& batch, PeeringW
     case PeeringWrite::DELETE:
       return delete_peering(batch, command);
     case PeeringWrite::TERMINATE:
-      return terminate_peering(batch, command.peering());
+      return terminate_peering(batch, command);
     case PeeringWrite::PURGE:
       return purge_peering(batch, command.peering().id());
     default:

@@ -31,6 +31,16 @@ std::uint64_t peerings_index(const transaction& txn) {
   return txn.get<index_table>(index_names::peerings).value_or(1);
 }
 
+std::vector<messages::Peering> read_deletion_notices(const transaction& txn) {
+  std::vector<messages::Peering> all;
+  const auto prefix = import_index_table::notices();
+  for (auto rows = txn.scan<import_index_table>(prefix); rows.next();) {
+    if (!all.emplace_back().ParseFromString(rows.value()))
+      txn.fail_damaged(import_index_table::name, rows.key());
+  }
+  return all;
+}
+
 std::vector<std::string> read_imported_names(const transaction& txn, std::string_view peering_id) {
   std::vector<std::string> names;
   const auto prefix = imported_service_table::of_peering(peering_id);

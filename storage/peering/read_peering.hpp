@@ -20,6 +20,8 @@ std::vector<messages::Peering> read_peerings(const transaction& txn);  // by nam
 // Empty if it has none.
 messages::PeeringSecrets read_peering_secrets(const transaction& txn, std::string_view id);
 std::uint64_t peerings_index(const transaction& txn);
+// The removed peerings whose acceptor has not been told yet. Their topic is topics::peerings.
+std::vector<messages::Peering> read_deletion_notices(const transaction& txn);
 
 // The following return what is stored, also while a peering's imports are hidden and await PURGE.
 

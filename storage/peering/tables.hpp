@@ -56,7 +56,7 @@ struct imported_instance_table {
   static std::string of_peering(std::string_view peering_id) { return key_prefix({peering_id}); }
 };
 
-// Secondary indexes, and each peering's counts for the import limits.
+// Secondary indexes, each peering's counts for the import limits, and deletion notices.
 struct import_index_table {
   static constexpr const char* name = "import_indexes";
   static constexpr std::size_t slot = 53;
@@ -65,6 +65,11 @@ struct import_index_table {
   static std::string name_of(std::string_view peering_id) {
     return composite_key({peering_id, "name"});
   }
+  // A dialer's deleted Peering, until the peer has been told. Its secrets stay as long.
+  static std::string notice_of(std::string_view peering_id) {
+    return composite_key({"notices", peering_id});
+  }
+  static std::string notices() { return key_prefix({"notices"}); }
   // Services, instances and bytes, each as a number_key().
   static std::string counts_of(std::string_view peering_id) {
     return composite_key({peering_id, "counts"});

@@ -1,12 +1,14 @@
 """The built-in mesh gateway, and built-in sidecars that reach other datacenters and peers through it."""
 
 import contextlib
+import hashlib
 import json
 import os
 import re
 import socket
 import ssl
 import struct
+import uuid
 
 import pytest
 
@@ -18,7 +20,7 @@ from support.failures import has_failed
 from support.mesh_proxy import HOST, TIMEOUT, is_reset, listens, read_to_end
 from support.mesh_proxy import mesh as new_mesh
 from support.mesh_traffic import wait_for_ca
-from support.peering import export, peer
+from support.peering import export, peer, read, wait_for_state
 from support.peering import server as start_server
 from support.ports import free_port
 from support.sites import site, wan_address
@@ -376,3 +378,70 @@ def test_a_peer_gets_in_only_as_itself_and_while_the_service_is_exported(agents,
 
     export(west.agent, "east", "another", headers=west.headers)
     assert is_reset(client) and west.is_refused(back, signed("east", as_peer))
+
+
+def with_root(root, **more):
+    return {"enabled": True, "ca_config": {"root_cert": root.file.read_text(), "private_key": root.key.read_text(), **more}}
+
+
+def presenting(mesh, root, uri):
+    return mesh.tls_context(certificate=root.issue("leaf", "subjectAltName=URI:" + uri).followed_by(root))
+
+
+@pytest.mark.safety
+def test_a_peer_with_the_same_cluster_id_gets_discovery_only(agents, meshes, tmp_path):
+    cluster_id = str(uuid.uuid4())
+    roots = {name: certificate(tmp_path, name, *CA) for name in ("east", "west")}
+    east, west = (
+        meshes(wait_for_ca(start_server(agents, name, connect=with_root(root, cluster_id=cluster_id)))) for name, root in roots.items()
+    )
+    back = west.service()
+    west.put("/v1/agent/service/register", {"Name": back.name, "Port": 80})
+    register_gateway(west, "gateway")
+    export(west.agent, "east", back.name)
+    peer(east.agent, west.agent)
+    assert east.get(f"/v1/health/service/{back.name}?peer=west") and not east.get(f"/v1/health/connect/{back.name}?peer=west")
+    for mesh, name in (east, "west"), (west, "east"):
+        assert "mesh traffic between the clusters is refused" in read(mesh.agent, name)["StreamStatus"]["Problem"]
+
+    back.start()
+    assert passes(west.dial_tls(back, presenting(west, roots["west"], spiffe_id(west, "web"))), back.accept())
+    substitute = "substitute-" + hashlib.sha256(f"server.east.peering.{cluster_id}.consul".encode()).hexdigest()[:32]
+    for uri in spiffe_id(east, "web"), spiffe_id(west, "web"), spiffe_id(east, "web").replace(cluster_id, substitute):
+        assert west.is_refused(back, presenting(west, roots["east"], uri)), uri
+    assert routed_names(west, "gateway") == [server_name(west, back.name, "west")]
+
+
+@pytest.mark.safety
+def test_disabling_peering_withdraws_trust_and_routes_until_it_is_enabled_again(agents, meshes, tmp_path):
+    root = certificate(tmp_path, "east", *CA)
+    east = meshes(wait_for_ca(start_server(agents, "east", connect=with_root(root))))
+    west = meshes(wait_for_ca(start_server(agents, "west")))
+    back = west.service()
+    register_gateway(west, "gateway")
+    export(west.agent, "east", back.name)
+    peer(east.agent, west.agent)
+    back.start()
+    from_east = presenting(west, root, spiffe_id(east, "web"))
+    client, server = west.dial_tls(back, from_east), back.accept()
+    assert passes(client, server)
+
+    def is_routed():
+        return any(".external." in each for each in routed_names(west, "gateway"))
+
+    wait_for(is_routed, what="the exported SNI")
+    enabled = west.agent.command
+    west.agent.kill()
+    west.agent.command = [*enabled, "-hcl", "peering { enabled = false }"]
+    west.agent.start()
+    server.settimeout(3 * TIMEOUT)
+    assert is_reset(server) and west.is_refused(back, from_east)
+    wait_for(lambda: not is_routed(), what="the end of the route")
+
+    west.agent.kill()
+    west.agent.command = enabled
+    west.agent.start()
+    wait_for_state(west.agent, "east", "ACTIVE")
+    wait_for(is_routed, what="the exported SNI")
+    body = {"Target": back.name, "ClientCertURI": spiffe_id(east, "web")}
+    wait_for(lambda: west.agent.request("POST", "/v1/agent/connect/authorize", body).json()["Authorized"], what="the trust")

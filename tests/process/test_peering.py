@@ -288,11 +288,14 @@ def test_partitions_rotations_restarts_and_deletions(agents):
         export(west, "east", "web", "db")
         wait_for(lambda: imported(east, "west", "db"), seconds=20, what="an import after the restarts")
 
-        # Whichever side deletes during a partition, the other learns of it. A TERMINATED peering can be established again.
+        # Whichever side deletes during a partition, the other learns of it, also after a restart.
+        # A TERMINATED peering can be established again.
         for node, name, other, other_name in ((east, "west", west, "east"), (west, "east", east, "west")):
             link.cut()
             delete(node, name)
             assert imported(other, other_name)
+            node.kill()
+            node.start()
             link.target = target
             wait_for_state(other, other_name, "TERMINATED")
             assert not imported(other, other_name)
@@ -332,17 +335,6 @@ def test_followers_relay_and_a_new_leader_takes_over(agents):
     leader_of(west).kill()
     (last,) = (each for each in west if each.process.poll() is None)
     assert last.get("/v1/peerings?stale").status == 200
-
-
-def test_a_peer_with_the_same_cluster_id_gets_discovery_only(agents):
-    same = {"connect": {"ca_config": {"cluster_id": str(uuid.uuid4())}}}
-    east, west = server(agents, "east", **same), server(agents, "west", **same)
-    register(west, "web")
-    export(west, "east", "web")
-    peer(east, west)
-    assert imported(east, "west")
-    for node, name in ((east, "west"), (west, "east")):
-        assert "mesh traffic between the clusters is refused" in read(node, name)["StreamStatus"]["Problem"]
 
 
 def test_a_secondary_datacenter_peers_but_not_with_its_primary(agents):

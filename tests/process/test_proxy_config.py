@@ -75,7 +75,7 @@ def test_what_cannot_be_reached_is_named_and_never_dialled_directly(agents):
         lambda: (found := agent.request("POST", f"/v1/{PATH}", record("web", *upstreams))).status == 200 and found.json(), 30
     )["Upstreams"]
     assert a["Targets"]["a.default.default.dc9"]["Problem"] == "No path to datacenter"
-    assert b["Targets"]["b.default.default.external.east"]["Problem"] == 'no peering "east" is established'
+    assert b["Targets"]["b.default.default.external.east"]["Problem"] == 'no peering "east" is established and usable in the mesh'
     assert c["Problem"] == "no such prepared query"
     assert d["Targets"]["d.default.default.dc9"]["Problem"] == "No path to datacenter"
 

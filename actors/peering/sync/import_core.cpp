@@ -3,6 +3,7 @@
 #include "actors/peering/sync/import_rules.hpp"
 #include "actors/peering/sync/sync_window.hpp"
 #include "messages/peering/limits.hpp"
+#include "messages/peering/mesh_trust.hpp"
 
 namespace troupe::actors::peering {
 
@@ -71,7 +72,11 @@ messages::result<messages::ImportChanges> import_core::validate(
     auto& copy = *clean.add_removed() = key;
     copy.DiscardUnknownFields();
   }
+  // The gateways of a peer with this cluster's trust domain have local SNIs and SPIFFE IDs.
+  const bool takes_proxies = !messages::peering::has_substitute_trust_domain(peer_);
   for (const auto& row : sent.changed()) {
+    if (!takes_proxies && row.instance().service().kind() == "connect-proxy")
+      continue;
     auto& copy = *clean.add_changed();
     copy.set_service(row.service());
     *copy.mutable_instance() = shared_fields(row.instance(), peer_.datacenter());

@@ -9,10 +9,8 @@
 
 namespace troupe::agent {
 
-// Before the routers, which take a missing actor for peering.enabled = false.
+// Before the routers, which take an unregistered actor for peering.enabled = false.
 void node::parts::start_peering() {
-  if (!peering_claim)
-    return;
   auto& home = *threads.back();
   const auto* state = &storage.machine->state();
   const auto port = config.ports.grpc_tls;
@@ -24,7 +22,8 @@ void node::parts::start_peering() {
                                                               std::to_string(port))
                                         : std::string(),
                 .connect_enabled = config.connect_enabled,
-                .is_secondary = !is_primary()},
+                .is_secondary = !is_primary(),
+                .peering_enabled = peering_claim != nullptr},
        .state = state,
        .raft_peer = raft.peer,
        .state_machine = raft.state_machine,

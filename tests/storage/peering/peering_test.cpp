@@ -309,10 +309,38 @@ TEST_F(peering, deletion_hides_at_once_and_purges_in_batches) {
   const auto last = apply(write(PeeringWrite::PURGE, "east"));
   EXPECT_TRUE(last.result.done());
   EXPECT_EQ(last.changes.told.at(0).now(), "removed");
+  apply(write(PeeringWrite::PURGE, "east"));
+  EXPECT_EQ(read_deletion_notices(store.read()).at(0).peer().trust_domain(), "far.consul");
+  EXPECT_EQ(read_peering_secrets(store.read(), "id-east").stream_secret(), "secret");
+  apply(write(PeeringWrite::TERMINATE, "east"));
   for (auto slot = peering_table::slot; slot <= import_index_table::slot; ++slot)
     EXPECT_EQ(rows_in(slot), 0U) << state_tables.at(slot);
   EXPECT_THAT(store.dump(), testing::Not(HasSubstr(".east")));
   EXPECT_THAT(store.dump(), testing::Not(HasSubstr("id-east")));
+}
+
+TEST_F(peering, the_oldest_deletion_notice_gives_way) {
+  for (std::size_t n = 0; n <= bounds::peerings_max; ++n) {
+    const auto name = std::to_string(n);
+    apply(establish(name, "far"));
+    apply(write(PeeringWrite::DELETE, name));
+    apply(write(PeeringWrite::PURGE, name));
+  }
+  EXPECT_EQ(read_deletion_notices(store.read()).size(), bounds::peerings_max);
+  EXPECT_EQ(read_peering_secrets(store.read(), "id-0").stream_secret(), "");
+}
+
+TEST_F(peering, a_former_dialer_cannot_terminate_it) {
+  apply(issue("east", "first"));
+  apply(redeem("east", "first", "s1"));
+  apply(issue("east", "second"));
+  apply(redeem("east", "second", "s2"));
+  auto notice = write(PeeringWrite::TERMINATE, "east");
+  notice.mutable_peering()->mutable_secrets()->set_stream_hash("s1");
+  EXPECT_TRUE(apply(notice).changes.empty());
+  notice.mutable_peering()->mutable_secrets()->set_stream_hash("s2");
+  apply(notice);
+  EXPECT_EQ(state(), Peering::TERMINATED);
 }
 
 TEST_F(peering, a_terminated_one_starts_again_without_its_imports) {
