@@ -39,6 +39,7 @@ def test_without_a_quorum(agents, open_tab):
     wait_for(lambda: survivor.get("/v1/health/service/web?stale&passing", headers=AS_ROOT).json(), what="the service")
     for each in lost:
         each.kill()
+    old.until(lambda: "1 of 3 servers" in old.text(), "gossip to detect both failures", seconds=90)
     old.shows("dc1 has no leader: nothing can be changed", "Failed servers: dc1-s2, dc1-s3.", "No leader · 1 of 3 servers · stale")
     old.shows("Health is unknown", "1 of 3 voters alive, and a quorum needs 2")
     assert "Nothing is wrong" not in old.text()
@@ -123,7 +124,7 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     tab.row(heir, "leader")
     assert healthy_voters(local, "?dc=dc2")[heir] == "leader"
     remote[int(victim[-1]) - 1].kill()
-    tab.row(victim, "failed")
+    tab.until(lambda: any(victim in row and "failed" in row for row in tab.rows()), "gossip to detect the failure", seconds=90)
     tab.click(victim)
     assert "Use the UI of an agent in dc2." in tab.why_disabled("Force leave")
     tab.click("Servers")
