@@ -14,9 +14,7 @@ using std::chrono::steady_clock;
 
 server_link::server_link(boost::asio::io_context& io, link::dial_plan plan, link::link_core core,
                          link_counts& counts)
-    : io_(io), plan_(std::move(plan)), core_(core), counts_(counts), timer_(io) {
-  plan_.time = core_.options().dial_timeout;
-}
+    : io_(io), plan_(std::move(plan)), core_(core), counts_(counts), timer_(io) {}
 
 void server_link::request(const google::protobuf::Message& content, response_handler done) {
   if (!core_.want(steady_clock::now()))
@@ -38,6 +36,7 @@ void server_link::drop() {
 
 void server_link::dial() {
   ++counts_.dials;
+  plan_.time = core_.dial_timeout();
   link::dial(io_, plan_, [this, attempt = ++attempt_](messages::result<link::connected> made) {
     if (attempt != attempt_)
       return;

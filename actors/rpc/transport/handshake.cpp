@@ -21,6 +21,7 @@
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/rpc/transport/handshake_queue.hpp"
 #include "actors/runtime/go_words.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/network/host_port.hpp"
@@ -37,7 +38,7 @@ using messages::result;
 namespace {
 
 // Handshakes that run at a time. One that takes longer than slow_handshake waits for its peer, not
-// for this thread, and no longer counts.
+// for the CPU, and no longer counts.
 constexpr std::size_t running_handshakes = 64;
 constexpr std::chrono::milliseconds slow_handshake{500};
 
@@ -236,10 +237,18 @@ void dial(asio::io_context& io, const dial_plan& plan,
 // -- listening ----------------------------------------------------------------------
 
 struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
-  using clock = std::chrono::steady_clock;
   struct started {
+    std::uint64_t number = 0;
     std::weak_ptr<exchange> handshake;
-    clock::time_point began;
+    asio::io_context* at = nullptr;
+    std::chrono::steady_clock::time_point began;
+
+    void abort() const {
+      asio::post(*at, [weak = handshake] {
+        if (const auto held = weak.lock())
+          held->fail("the RPC handshake was aborted");
+      });
+    }
   };
 
   parts(asio::io_context& context, greeter_needs given)
@@ -248,7 +257,7 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
   void on_accepted(std::unique_ptr<net::byte_stream> stream) {
     const auto address = stream->peer().address;
     if (needs.is_server(address))
-      return greet(std::move(stream));
+      return greet(std::move(stream), io);
     queue.push(address, std::move(stream));
     if (queue.size() > std::clamp(needs.room(), running_handshakes, link_handshake_queue_max)) {
       messages::limit_reached<"link_handshake_queue_max">();
@@ -270,10 +279,9 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
   }
 
   void greet_next() {
-    forget_ended();
     if (pending.size() >= running_handshakes) {
       const auto youngest = std::prev(pending.end(), static_cast<int>(running_handshakes));
-      if (const auto free_at = youngest->began + slow_handshake; free_at > clock::now()) {
+      if (const auto free_at = youngest->began + slow_handshake; free_at > steady_now()) {
         pause.expires_at(free_at);
         return pause.async_wait([self = shared_from_this()](const error_code& cancelled) {
           if (!cancelled)
@@ -284,7 +292,8 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
     for (std::size_t skipped = 0; skipped < running_handshakes && !queue.empty(); ++skipped) {
       auto stream = queue.take_first();
       if (!has_hung_up(stream->descriptor())) {
-        greet(std::move(stream));
+        const auto& threads = needs.handshake_threads;
+        greet(std::move(stream), threads.empty() ? io : *threads[last_number % threads.size()]);
         break;
       }
       needs.on_refused();
@@ -292,49 +301,55 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
     schedule_next();
   }
 
-  void greet(std::unique_ptr<net::byte_stream> stream) {
-    auto self = shared_from_this();
-    auto one = std::make_shared<exchange>(io, [self](const std::string&) {
-      self->needs.on_refused();
-      self->schedule_next();
-    });
-    one->begin(std::move(stream));
-    keep(one);
-    one->arm(needs.greeting_timeout, true);
-    one->reject_consul([self, one] { self->receive_greeting(one); });
-  }
-
-  void receive_greeting(const std::shared_ptr<exchange>& one) {
-    one->receive([self = shared_from_this(), one](std::string_view body) {
-      auto greeting = parse_greeting(body);
-      if (!greeting)
-        return one->fail(greeting.error().detail);
-      const auto verdict = self->needs.judge(*greeting, one->peer());
-      one->send(frame_greeting(verdict), [self, one, verdict, greeting = *greeting] {
-        if (!verdict.accepted())
-          return one->fail(verdict.reason());
-        self->needs.on_connected(one->release(greeting));
-        self->schedule_next();
+  // TLS and the peer's greeting, on the thread of `at`. Nothing there touches this object.
+  void greet(std::unique_ptr<net::byte_stream> stream, asio::io_context& at) {
+    const auto finish = [weak = weak_from_this(), &home = io,
+                         number = ++last_number](std::optional<connected> made) {
+      asio::post(home, [weak, number, made = std::move(made)]() mutable {
+        if (const auto self = weak.lock(); self && self->door)
+          self->on_greeted(number, std::move(made));
       });
-    });
-  }
-
-  void forget_ended() {
-    std::erase_if(pending, [](const started& other) {
-      const auto held = other.handshake.lock();
-      return !held || held->is_over();
-    });
-  }
-
-  void keep(const std::shared_ptr<exchange>& one) {
-    forget_ended();
+    };
+    auto one = std::make_shared<exchange>(at, [finish](const std::string&) { finish({}); });
     if (pending.size() >= needs.pending_max) {
       messages::limit_reached<"link_greetings_pending_max">();
-      if (const auto oldest = pending.front().handshake.lock())
-        oldest->fail("too many connections are waiting for an RPC handshake");
+      pending.front().abort();
       pending.pop_front();
     }
-    pending.push_back({one, clock::now()});
+    pending.push_back({last_number, one, &at, steady_now()});
+    asio::post(at,
+               [one, finish, stream = std::move(stream), time = needs.greeting_timeout]() mutable {
+                 one->begin(std::move(stream));
+                 one->arm(time, true);
+                 one->reject_consul([one, finish] {
+                   one->receive([one, finish](std::string_view body) {
+                     auto greeting = parse_greeting(body);
+                     if (!greeting)
+                       return one->fail(greeting.error().detail);
+                     finish(one->release(*std::move(greeting)));
+                   });
+                 });
+               });
+  }
+
+  void on_greeted(std::uint64_t number, std::optional<connected> made) {
+    std::erase_if(pending, [number](const started& each) { return each.number == number; });
+    schedule_next();
+    if (!made)
+      return needs.on_refused();
+    const auto verdict = needs.judge(made->peer, made->stream->peer());
+    auto one = std::make_shared<exchange>(io, [weak = weak_from_this()](const std::string&) {
+      if (const auto self = weak.lock(); self && self->door)
+        self->needs.on_refused();
+    });
+    one->begin(std::move(made->stream));
+    one->arm(needs.greeting_timeout, true);
+    one->send(frame_greeting(verdict),
+              [self = shared_from_this(), one, verdict, greeting = std::move(made->peer)] {
+                if (!verdict.accepted() || !self->door)
+                  return one->fail(verdict.reason());
+                self->needs.on_connected(one->release(greeting));
+              });
   }
 
   asio::io_context& io;
@@ -344,6 +359,7 @@ struct greeter::parts : std::enable_shared_from_this<greeter::parts> {
   std::list<started> pending;  // oldest first
   asio::steady_timer pause;    // until a running handshake counts as slow
   bool is_next_due = false;
+  std::uint64_t last_number = 0;
 };
 
 greeter::greeter(asio::io_context& io, greeter_needs needs)
@@ -354,8 +370,7 @@ greeter::~greeter() {
   parts_->queue = {};
   parts_->pause.cancel();
   for (const auto& one : std::exchange(parts_->pending, {}))
-    if (const auto held = one.handshake.lock())
-      held->fail("this node is shutting down");
+    one.abort();
 }
 
 result<std::uint16_t> greeter::open(const socket_address& at) {

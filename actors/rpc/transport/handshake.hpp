@@ -1,6 +1,6 @@
 // Connecting to another node, and being connected to, up to where frames begin: deadlines, and a
 // greeting each way over the stream, so that one which seals what it carries seals the greeting
-// too. All on the thread of the io_context given. No CAF.
+// too. Callbacks run on the thread of the io_context given. No CAF.
 #pragma once
 
 #include <chrono>
@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "actors/net/byte_stream.hpp"
 #include "messages/cluster/link.pb.h"
@@ -61,13 +62,15 @@ struct greeter_needs {
   std::function<bool(const std::string& address)> is_server = [](const std::string&) {
     return false;
   };
+  // Where queued connections do their TLS handshake; none: on the greeter's thread. These must
+  // have stopped before the greeter's io_context is destroyed.
+  std::vector<boost::asio::io_context*> handshake_threads;
   // How many more connections the process has file descriptors for.
   std::function<std::size_t()> room = [] { return link_handshake_queue_max; };
 };
 
 // Listens, and greets whoever connects, until it ends. Connections are accepted at once and queued.
-// Few handshakes run at a time, so that each ends soon and the thread keeps serving Raft and
-// gossip.
+// Few handshakes run at a time, so that each ends soon and the threads keep serving requests.
 class greeter {
  public:
   greeter(boost::asio::io_context& io, greeter_needs needs);

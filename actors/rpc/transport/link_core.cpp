@@ -16,6 +16,7 @@ link_core_options scaled_for_pool(link_core_options base, std::size_t members) {
   base.ping_interval = std::max(base.ping_interval, spread / 4);
   // When all dial at once, a handshake waits for the others. Giving up only lengthens the queue.
   base.dial_timeout = std::max(base.dial_timeout, spread * 5 / 2);
+  base.dial_timeout_max = std::chrono::seconds{10};
   base.backoff_min = std::max(base.backoff_min, spread / 4);
   base.backoff_max = std::max(base.backoff_max, spread);
   return base;
@@ -62,6 +63,7 @@ void link_core::on_pong(time_point) {
 }
 
 void link_core::on_lost(time_point now) {
+  dial_timed_out_ = state_ == link_state::dialling && now >= due_;
   if (state_ == link_state::up && now - up_since_ > options_.backoff_max)
     backoff_ = nanoseconds{0};  // one that stood is no sign of a node that cannot be reached
   if (state_ != link_state::idle && state_ != link_state::backing_off)
@@ -125,7 +127,9 @@ time_point link_core::next_deadline() const {
 void link_core::dial(time_point now) {
   state_ = link_state::dialling;
   wanted_again_ = false;
-  due_ = now + options_.dial_timeout;
+  const auto doubled = std::min(2 * dial_timeout_, options_.dial_timeout_max);
+  dial_timeout_ = std::max(options_.dial_timeout, dial_timed_out_ ? doubled : nanoseconds{0});
+  due_ = now + dial_timeout_;
   output_.dial = true;
 }
 

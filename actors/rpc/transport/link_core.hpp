@@ -25,6 +25,7 @@ using prng = std::mt19937_64;
 
 struct link_core_options {
   nanoseconds dial_timeout = messages::limits::link_dial_timeout;
+  nanoseconds dial_timeout_max{0};  // each timeout in a row doubles the next, up to this
   nanoseconds ping_interval = messages::limits::link_ping_interval;
   // While every ping was answered and nothing was sent since; 0: as ping_interval.
   nanoseconds quiet_ping_interval{0};
@@ -55,7 +56,6 @@ class link_core {
  public:
   link_core(link_core_options options, prng& random) : options_(options), random_(&random) {}
 
-  const link_core_options& options() const { return options_; }
   // Deadlines that are already set stay.
   void set_options(const link_core_options& options) { options_ = options; }
 
@@ -78,6 +78,8 @@ class link_core {
   time_point next_deadline() const;
 
   link_state state() const { return state_; }
+  // Of the dial that is under way.
+  nanoseconds dial_timeout() const { return dial_timeout_; }
 
  private:
   void dial(time_point now);
@@ -92,7 +94,9 @@ class link_core {
   time_point due_{};           // dialling, backing_off
   time_point ping_due_{};      // up
   int pings_unanswered_ = 0;   // up
-  time_point pinged_{};        // up
+  nanoseconds dial_timeout_{0};
+  bool dial_timed_out_ = false;
+  time_point pinged_{};  // up
   bool sent_since_ping_ = false;
   time_point last_wanted_{};
   nanoseconds backoff_{0};  // of the last failure; 0 after a success that lasted

@@ -311,7 +311,7 @@ void peer_link::dial_peer() {
   plan.to = {needs_.server.address(), static_cast<std::uint16_t>(needs_.server.port())};
   plan.from_address = needs_.own_address;
   plan.own = needs_.own;
-  plan.time = core_.options().dial_timeout;
+  plan.time = core_.dial_timeout();
   const auto& options = needs_.options;
   plan.make_stream =
       options.stream_to ? options.stream_to(needs_.server.datacenter()) : options.dialled_stream;

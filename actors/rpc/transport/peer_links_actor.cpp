@@ -70,10 +70,12 @@ result<std::optional<std::uint16_t>> peer_links::open() {
   const bool listens = !needs_.listen.address.empty();
   if (listens)
     counts_ = std::make_shared<served_counts>(*needs_.metrics);
+  greeter_needs greeting;
+  for (std::size_t i = 0; needs_.reserves_last_router && i + 1 < needs_.routers.size(); ++i)
+    greeting.handshake_threads.push_back(&needs_.routers[i].home->context());
   make_porters();
   if (!listens)
     return std::optional<std::uint16_t>();
-  greeter_needs greeting;
   greeting.judge = [this](const m::LinkGreeting& said, const net::peer_identity& peer) {
     return judge(said, peer);
   };

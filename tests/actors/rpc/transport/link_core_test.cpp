@@ -119,6 +119,20 @@ TEST_F(link_core_test, in_a_large_pool_pings_rarely_until_something_is_sent) {
   EXPECT_EQ(after(1s).hang_up, link_output::reason::missed_pings);
 }
 
+TEST_F(link_core_test, in_a_large_pool_waits_longer_for_each_dial_that_timed_out) {
+  core.set_options(scaled_for_pool({}, 1'000));
+  for (const auto expected : {1s, 2s, 4s, 8s, 10s, 10s}) {
+    ASSERT_TRUE(core.want(now));
+    EXPECT_EQ(core.dial_timeout(), expected);
+    EXPECT_EQ(after(expected).hang_up, link_output::reason::timed_out);
+    now += 1min;
+  }
+  bring_up();
+  core.on_lost(now);
+  core.want(now + 1min);
+  EXPECT_EQ(core.dial_timeout(), 1s);
+}
+
 TEST(scaled_for_pool, leaves_small_pools_alone_and_never_outlasts_a_servers_timeouts) {
   const link_core_options base;
   const auto small = scaled_for_pool(base, 625);
