@@ -121,6 +121,7 @@ class overload_run {
     const auto reports = beside.get();
     const bool are_others_served = print_bystander("session renewals", sum_of(reports, 0, agents)) &
                                    print_bystander("a light caller's writes", reports.back());
+    wait_until_drained();
     const auto elections = cluster_.term() - term;
     const auto expired = std::ranges::count_if(session_ids_, [&](const std::string& id) {
       return member_of(ask(cluster_.port(0), "GET", "/v1/session/info/" + id), "ID") != id;
@@ -151,6 +152,19 @@ class overload_run {
            }});
     streams.push_back(light_writer(cluster_));
     return streams;
+  }
+
+  // The checks that follow give up on a response after a second.
+  void wait_until_drained() const {
+    constexpr double quick_ms = 100;
+    constexpr double timeout_ms = 15'000;
+    const auto began = std::chrono::steady_clock::now();
+    for (int quick = 0; quick < 20 && ms_since(began) < timeout_ms;) {
+      const auto asked = std::chrono::steady_clock::now();
+      for (std::size_t agent = 0; agent < agents; ++agent)
+        ask(cluster_.port(agent), "GET", "/v1/session/list");
+      quick = ms_since(asked) < quick_ms ? quick + 1 : 0;
+    }
   }
 
   void sample_memory() {
