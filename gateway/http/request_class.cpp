@@ -17,7 +17,8 @@ actors::admission::request_class class_of(const api_request& request) {
   const auto is_path = [&](std::string_view prefix) { return request.path.starts_with(prefix); };
   if (request.body.size() <= urgent_body_bytes && std::ranges::any_of(urgent, is_path))
     return request_class::priority;
-  if (request.method != http_method::get && request.method != http_method::head)
+  if (request.method != http_method::get && request.method != http_method::head &&
+      !is_path("/v1/discovery-chain/"))  // its POST is a read
     return request_class::write;
   const auto index = request.value("index");
   const bool blocks =

@@ -82,7 +82,8 @@ class life:
     def send(self, pattern):
         request = routes.make_request(self.fill, pattern, self.methods[pattern])
         given = request.to_bytes()
-        may_wait = request.method == "GET" and {b"index", b"hash"} & set(request.parameters())
+        is_read = request.method == "GET" or pattern == "/v1/discovery-chain/"
+        may_wait = is_read and {b"index", b"hash"} & set(request.parameters())
         try:
             answer = self.connection.ask(given, request.method, 0.02 if may_wait else 15, pattern in ENDLESS)
             if answer:

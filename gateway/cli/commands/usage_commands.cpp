@@ -206,7 +206,7 @@ std::vector<command> usage_commands() {
           {"operator usage callers", "List the callers that cause an agent's load", "[options]",
            "Lists the heaviest callers of one agent over about the last ten seconds, by address or "
            "node and by token. Load is in cores, estimated from requests and bytes. Shed requests "
-           "got 429 or 503. Ask a server to see all agents that use it. Requires agent:read.",
+           "got 429 or 503. Query a server to see all agents that use it. Requires agent:read.",
            "$0 operator usage callers -http-addr=10.0.0.1:8500", show_callers},
           {"operator usage instances", "Count nodes and service instances", "[options]",
            "Counts the nodes, services and service instances in a datacenter.",
