@@ -240,7 +240,7 @@ std::vector<admission_core::request_key> admission_core::take_expired(time_point
 }
 
 std::vector<caller_load> admission_core::end_second(std::size_t count) {
-  constexpr double weight = 0.1;
+  constexpr double weight = 0.25;
   constexpr double negligible = 0.05;  // requests a second
   std::vector<const caller_load*> all;
   for (auto each = callers_.begin(); each != callers_.end();) {

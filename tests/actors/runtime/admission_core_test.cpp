@@ -121,7 +121,7 @@ TEST_F(admission_test, the_heaviest_are_listed_first_and_invented_tokens_are_mer
   const auto heaviest = core.end_second(1000);
   ASSERT_EQ(heaviest.size(), 65U);
   EXPECT_EQ(heaviest[0].token, "heavy");
-  EXPECT_DOUBLE_EQ(heaviest[0].reads, 10);
+  EXPECT_DOUBLE_EQ(heaviest[0].reads, 25);
   EXPECT_EQ(heaviest[1].token, "");
   for (int second = 0; second < 100; ++second)
     core.end_second(1);
