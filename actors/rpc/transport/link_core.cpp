@@ -56,7 +56,11 @@ void link_core::on_up(time_point now) {
   wanted_again_ = false;
 }
 
-void link_core::on_pong(time_point) {
+// A server that has just been slow is probably overloaded, not stopped. Hanging up would leave its
+// writes in doubt and resend its blocking queries.
+void link_core::on_pong(time_point now) {
+  if (pings_unanswered_ > 1)
+    slow_until_ = now + std::chrono::seconds{30};
   pings_unanswered_ = 0;
   if (!sent_since_ping_)
     ping_due_ = std::max(ping_due_, pinged_ + options_.quiet_ping_interval);
@@ -99,7 +103,8 @@ void link_core::tick(time_point now, bool awaited) {
     output_.hang_up = link_output::reason::unused;
     return;
   }
-  if (pings_unanswered_ >= options_.pings_missed_max)
+  constexpr int slow_factor = 4;
+  if (pings_unanswered_ >= options_.pings_missed_max * (now < slow_until_ ? slow_factor : 1))
     return give_up(link_output::reason::missed_pings, now);
   ++pings_unanswered_;
   output_.ping = true;

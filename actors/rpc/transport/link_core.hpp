@@ -96,7 +96,8 @@ class link_core {
   int pings_unanswered_ = 0;   // up
   nanoseconds dial_timeout_{0};
   bool dial_timed_out_ = false;
-  time_point pinged_{};  // up
+  time_point pinged_{};      // up
+  time_point slow_until_{};  // more pings may go unanswered
   bool sent_since_ping_ = false;
   time_point last_wanted_{};
   nanoseconds backoff_{0};  // of the last failure; 0 after a success that lasted

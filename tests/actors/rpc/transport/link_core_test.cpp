@@ -64,6 +64,22 @@ TEST_F(link_core_test, stays_up_as_long_as_answers_come) {
   EXPECT_EQ(core.state(), link_state::up);
 }
 
+TEST_F(link_core_test, waits_longer_for_a_server_that_has_just_been_slow) {
+  const auto pings_until_hang_up = [&] {
+    int pings = 0;
+    while (after(250ms).ping)
+      ++pings;
+    return pings;
+  };
+  bring_up();
+  EXPECT_TRUE(after(250ms).ping && after(250ms).ping);
+  core.on_pong(now);
+  EXPECT_EQ(pings_until_hang_up(), 12);
+  now += 30s;
+  bring_up();
+  EXPECT_EQ(pings_until_hang_up(), 3);
+}
+
 TEST_F(link_core_test, backs_off_longer_after_each_failure_up_to_the_limit) {
   ASSERT_TRUE(core.want(now));
   for (int i = 0; i < 10; ++i) {
