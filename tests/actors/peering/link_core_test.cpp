@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "messages/peering/mesh_trust.hpp"
+
 namespace troupe::actors::peering {
 namespace {
 
@@ -60,6 +62,15 @@ TEST_F(link_core_test, is_active_once_synced_and_a_second_old) {
   EXPECT_EQ(run(900ms), 0);
   EXPECT_EQ(run(1h), 1);
   EXPECT_EQ(row_.state(), m::Peering::ACTIVE);
+}
+
+TEST_F(link_core_test, a_suspension_ends_also_if_the_peer_does_not_connect) {
+  row_.set_problem(m::peering::suspended_problem);
+  row_.set_synced_until(5);
+  begin(m::Peering::FAILING);
+  EXPECT_EQ(run(60s), 1);
+  EXPECT_EQ(row_.problem(), "the peer has not connected");
+  EXPECT_EQ(row_.synced_until(), 5);
 }
 
 TEST_F(link_core_test, a_quick_reconnect_or_a_new_leader_writes_nothing) {
