@@ -1,10 +1,12 @@
 // services export, exported-services, imported-services: the services shared with cluster peers.
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
+#include "gateway/cli/commands/peer_names.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
@@ -13,6 +15,7 @@
 #include "messages/config_entry/entry_text.hpp"
 #include "messages/config_entry/kinds/exported_services.hpp"
 #include "messages/json/json_codec.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -73,15 +76,129 @@ void add_consumer(messages::ExportedService& service, const ServiceConsumer& con
     *service.add_consumers() = consumer;
 }
 
+// With check-and-set. False: the error has been shown.
+bool store_exports(const api_client& client, const ExportedServices& exports,
+                   const std::string& doing, const terminal& with) {
+  const auto answer =
+      client.expect("PUT", "/v1/config", {{"cas", std::to_string(exports.modify_index())}},
+                    messages::to_json(exports));
+  if (!answer)
+    failed_request(with, doing, answer.error());
+  else if (!answer->body.starts_with("true"))
+    with.err("Error: the exported-services config entry was modified concurrently; try again\n");
+  return answer && answer->body.starts_with("true");
+}
+
+void warn_of_unknown_service(const api_client& client, const std::string& name,
+                             const terminal& with) {
+  if (name == "*")
+    return;
+  const auto listed = client.expect("GET", "/v1/catalog/services");
+  if (!listed)
+    return;
+  std::vector<std::string> known;
+  for (const auto& each : object_of(listed->body))
+    known.emplace_back(each.key());
+  if (has_name(known, name))
+    return;
+  // The list omits what the token cannot read, while the chain is refused. A service that
+  // redirects or splits to others needs no instances.
+  const auto chain = client.request("GET", "/v1/discovery-chain/" + escape(name, false));
+  if (!chain || chain->status == 403)
+    return;
+  const auto targets = object_at(object_at(object_of(chain->body), "Chain"), "Targets");
+  for (const auto& each : targets) {
+    if (text_at(object_at(targets, each.key()), "Service") != name)
+      return;
+  }
+  with.err(fmt::format("Warning: no service \"{}\" is registered.{}\n", name,
+                       name_suggestion(name, known)));
+}
+
+// The peers of the entries with this name, which may be "*".
+std::vector<std::string> consumers_of(const ExportedServices& exports, const std::string& name) {
+  std::set<std::string> peers;
+  for (const auto& service : exports.services()) {
+    if (messages::folded(service.name()) != messages::folded(name))
+      continue;
+    for (const auto& each : service.consumers())
+      peers.insert(each.peer());
+  }
+  return {peers.begin(), peers.end()};
+}
+
+void remove_consumers(ExportedServices& exports, const std::string& name,
+                      const std::vector<std::string>& peers) {
+  auto& services = *exports.mutable_services();
+  for (auto& service : services) {
+    if (messages::folded(service.name()) != messages::folded(name))
+      continue;
+    auto& consumers = *service.mutable_consumers();
+    consumers.erase(std::remove_if(consumers.begin(), consumers.end(),
+                                   [&](const auto& each) { return has_name(peers, each.peer()); }),
+                    consumers.end());
+  }
+  // The server refuses a service without consumers.
+  services.erase(std::remove_if(services.begin(), services.end(),
+                                [](const auto& each) { return each.consumers().empty(); }),
+                 services.end());
+}
+
+// From all peers if `peers` is empty. A misspelt name is an error: the export would go on.
+int remove_export(const api_client& client, ExportedServices exports, const std::string& name,
+                  const std::vector<std::string>& peers, const terminal& with) {
+  const auto current = consumers_of(exports, name);
+  auto by_wildcard = name == "*" ? std::vector<std::string>() : consumers_of(exports, "*");
+  std::erase_if(by_wildcard,
+                [&](const auto& peer) { return !peers.empty() && !has_name(peers, peer); });
+  if (current.empty() && by_wildcard.empty()) {
+    std::vector<std::string> names;
+    for (const auto& each : exports.services())
+      names.push_back(each.name());
+    with.err(fmt::format("Error: service \"{}\" is not in the exported-services config entry.{}\n",
+                         name, name_suggestion(name, names)));
+    return 1;
+  }
+  for (const auto& peer : peers) {
+    if (has_name(current, peer) || has_name(by_wildcard, peer))
+      continue;
+    with.err(
+        fmt::format("Error: service \"{}\" is not exported to \"{}\"; nothing was changed.{}\n",
+                    name, peer, name_suggestion(peer, current)));
+    return 1;
+  }
+  auto removed = current;
+  std::erase_if(removed,
+                [&](const auto& peer) { return !peers.empty() && !has_name(peers, peer); });
+  if (!removed.empty()) {
+    remove_consumers(exports, name, removed);
+    if (!store_exports(client, exports, fmt::format("Error removing the export of \"{}\"", name),
+                       with))
+      return 1;
+    with.out(fmt::format("Removed the export of service \"{}\" to {}\n", name,
+                         fmt::join(removed, ", ")));
+  }
+  if (by_wildcard.empty())
+    return 0;
+  with.err(fmt::format(
+      "Error: service \"{}\" is still exported to {} by \"*\". Export the other services by name, "
+      "then remove \"*\".\n",
+      name, fmt::join(by_wildcard, ", ")));
+  return 1;
+}
+
 int export_service(const command& self, const std::vector<std::string>& args,
                    const terminal& with) {
   std::string name;
   std::vector<std::string> peers;
   std::vector<std::string> partitions;
+  bool remove = false;
   api_client client;
   messages::go_flags flags;
   flags.add("name", &name, "Name of the service to export, or * for all services. Required.")
       .add("consumer-peers", &peers, "Comma-separated names of the cluster peers to export to.")
+      .add("remove", &remove,
+           "Stop exporting the service to -consumer-peers, or without that flag to all peers.")
       .add("consumer-partitions", &partitions,
            "Not supported: admin partitions are a Consul Enterprise feature.");
   client.add_flags(flags);
@@ -91,11 +208,16 @@ int export_service(const command& self, const std::vector<std::string>& args,
   partitions = names_in(partitions);
   if (name.empty())
     return wrong_words(self, flags, "Missing the required -name flag", with);
-  if (peers.empty() && partitions.empty())
+  if (remove && !partitions.empty())
+    return wrong_words(self, flags, "-remove cannot be used with -consumer-partitions", with);
+  // An empty -consumer-peers, as from an unset variable, must not mean all peers.
+  if (peers.empty() && partitions.empty() && (!remove || flags.given("consumer-peers")))
     return wrong_words(self, flags, "Missing the required -consumer-peers flag", with);
   auto exports = find_exports(client);
   if (!exports)
     return failed_request(with, "Error reading exported services", exports.error());
+  if (remove)
+    return remove_export(client, *std::move(exports), name, peers, with);
   auto& service = service_in(*exports, name);
   for (const auto& each : peers) {
     ServiceConsumer consumer;
@@ -107,17 +229,11 @@ int export_service(const command& self, const std::vector<std::string>& args,
     consumer.set_partition(each);
     add_consumer(service, consumer);
   }
-  const auto answer =
-      client.expect("PUT", "/v1/config", {{"cas", std::to_string(exports->modify_index())}},
-                    messages::to_json(*exports));
-  if (!answer)
-    return failed_request(with, fmt::format("Error exporting service \"{}\"", name),
-                          answer.error());
-  if (!answer->body.starts_with("true")) {
-    with.err("Error: the exported-services config entry was modified concurrently; try again\n");
+  if (!store_exports(client, *exports, fmt::format("Error exporting service \"{}\"", name), with))
     return 1;
-  }
   with.out(fmt::format("Exported service \"{}\" to {}\n", name, fmt::join(peers, ", ")));
+  warn_of_unknown_peers(client, {peers.begin(), peers.end()}, with);
+  warn_of_unknown_service(client, name, with);
   return 0;
 }
 
@@ -196,8 +312,12 @@ std::vector<command> export_commands() {
   return {
       {"services export", "Export a service to cluster peers", "[options]",
        "Adds a service to the exported-services config entry. The named peers can then "
-       "discover it, and reach it through a mesh gateway if intentions allow.",
-       "$0 services export -name=web -consumer-peers=east,west", export_service},
+       "discover it, and reach it through a mesh gateway if intentions allow. A peering or service "
+       "that does not exist gets a warning.\n\nWith -remove, the exit code is 1 if the service was "
+       "not exported to a named peer, or is still exported by *.",
+       "$0 services export -name=web -consumer-peers=east,west\n"
+       "$0 services export -name=web -consumer-peers=west -remove",
+       export_service},
       {"services exported-services", "List exported services", "[options]",
        "Lists the services in the exported-services config entry, with their consumer peers.",
        "$0 services exported-services -format=json", list_exported},

@@ -7,6 +7,7 @@
 
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/commands/mesh_commands.hpp"
+#include "gateway/cli/commands/peer_names.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
@@ -229,6 +230,17 @@ int delete_peering(const command& self, const std::vector<std::string>& args,
   peering_flags given;
   if (const auto done = given.read(self, args, with))
     return *done;
+  // The API deletes an unknown peering with 200.
+  given.client.never_stale();
+  const auto found = given.client.expect("GET", given.path(), {}, {}, {200, 404});
+  if (!found)
+    return failed_request(with, "Error deleting peering for " + given.name, found.error());
+  if (found->status == 404) {
+    const auto known = peering_names(given.client);
+    with.err(fmt::format("There is no peering \"{}\"; nothing was deleted.{}\n", given.name,
+                         known ? name_suggestion(given.name, *known) : ""));
+    return 0;  // as in Consul, so that a teardown script can run twice
+  }
   if (const auto answer = given.client.expect("DELETE", given.path()); !answer)
     return failed_request(with, "Error deleting peering for " + given.name, answer.error());
   with.out(
@@ -260,7 +272,8 @@ std::vector<command> peering_commands() {
        "Shows a peering's state and problem, its peer, and the figures of its connection.",
        "$0 peering read -name=west", read_peering},
       {"peering delete", "Delete a peering", "[options]",
-       "Closes the connection and notifies the peer. Both clusters remove what they have imported.",
+       "Closes the connection and notifies the peer. Both clusters remove what they have imported. "
+       "An unknown name is reported on standard error, with exit code 0.",
        "$0 peering delete -name=west", delete_peering},
       {"peering exported-services", "List the services exported to a peer", "[options]",
        "Lists the services that an established peering exports, with wildcards resolved.",

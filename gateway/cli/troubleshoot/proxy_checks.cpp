@@ -4,6 +4,7 @@
 #include "actors/mesh_proxy/settings_core.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/troubleshoot/agent_checks.hpp"
+#include "gateway/cli/troubleshoot/peer_checks.hpp"
 #include "gateway/cli/troubleshoot/sidecar_trial.hpp"
 #include "gateway/xds/resources/tls_report.hpp"
 #include "messages/ca/parts.hpp"
@@ -183,6 +184,7 @@ void check_proxy(const api_client& client, const messages::ProxyConfig& config, 
       check_stream(config, stream.as_object(), to);
   }
   check_leaf(config, to);
+  check_intention_peers(client, config, to);
   for (const auto& each : config.terminated()) {
     if (!each.problem().empty())
       to.fail(fmt::format("The gateway does not serve {}: {}", each.link().name(), each.problem()),

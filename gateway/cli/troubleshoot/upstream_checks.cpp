@@ -11,6 +11,7 @@
 #include "gateway/cli/table.hpp"
 #include "gateway/cli/troubleshoot/agent_checks.hpp"
 #include "gateway/cli/troubleshoot/application_checks.hpp"
+#include "gateway/cli/troubleshoot/peer_checks.hpp"
 #include "gateway/cli/troubleshoot/sidecar_trial.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/network/host_port.hpp"
@@ -72,6 +73,14 @@ std::string read_remedy(const std::string& service) {
          " and node:read on its nodes. A service identity has both.";
 }
 
+const char* target_remedy(const std::string& problem) {
+  if (problem.ends_with("has no mesh gateway"))
+    return "Start one there with `connect proxy -gateway mesh -register`, or change the upstream's "
+           "mesh gateway mode.";
+  return "Check the upstream's datacenter and mesh gateway mode, and that the servers are "
+         "reachable. The agent's log has more.";
+}
+
 const char* sidecar_remedy(sidecar_fault fault) {
   switch (fault) {
     case sidecar_fault::unreachable:
@@ -106,7 +115,10 @@ class upstream_checker {
       to_.fail("It cannot be resolved: " + excerpt(upstream.problem()),
                "Correct the upstream or its config entries.");
     std::set<std::string> services;
+    std::set<std::string> peers;
     for (const auto& [id, target] : upstream.targets()) {
+      if (target.has_peer() && peers.insert(target.peer().peer()).second)
+        check_peering_state(client_, target.peer().peer(), to_);
       if (target.has_peer())
         to_.note("Not checked: the intentions of peer " + target.peer().peer() +
                  ", which decide about " + target.service());
@@ -295,9 +307,11 @@ class upstream_checker {
     if (is_denial(target.problem()))
       return to_.skip("The instances of " + label + ": " + excerpt(target.problem()),
                       read_remedy(target.service()));
+    if (target.has_peer() && explain_missing_import(client_, target, to_))
+      return;
     if (!target.problem().empty())
       return to_.fail("The instances of " + label + " are not known: " + excerpt(target.problem()),
-                      "Correct what it names.");
+                      target_remedy(target.problem()));
     const auto filter = target.has_peer() ? std::string() : chain.subset().filter();
     const auto selected = instances("connect", target, filter);
     const auto in_mesh = selected ? instances("connect", target) : selected.error();
