@@ -1,5 +1,6 @@
 #include "bench/fleet/server_link.hpp"
 
+#include <deque>
 #include <utility>
 
 #include <boost/asio/io_context.hpp>
@@ -11,6 +12,27 @@ namespace link = actors::link;
 using messages::errc;
 using messages::failure;
 using std::chrono::steady_clock;
+
+namespace {
+
+// Real agents have their own CPUs. Here, thousands of TLS hellos at once would delay every other
+// socket by seconds, so only a few connections at a time are between connect() and their hello.
+struct dial_gate {
+  std::deque<std::function<bool()>> waiting;  // each returns whether it dialled
+  int free = 128;
+
+  void admit() {
+    for (; free > 0 && !waiting.empty(); waiting.pop_front())
+      free -= waiting.front()() ? 1 : 0;
+  }
+  void leave(bool& is_inside) {
+    free += std::exchange(is_inside, false) ? 1 : 0;
+    admit();
+  }
+};
+dial_gate gate;
+
+}  // namespace
 
 server_link::server_link(boost::asio::io_context& io, link::dial_plan plan, link::link_core core,
                          link_counts& counts)
@@ -35,9 +57,25 @@ void server_link::drop() {
 }
 
 void server_link::dial() {
+  gate.waiting.emplace_back([this, attempt = ++attempt_] {
+    if (attempt == attempt_)
+      connect();
+    return attempt == attempt_;
+  });
+  gate.admit();
+}
+
+void server_link::connect() {
   ++counts_.dials;
-  plan_.time = core_.dial_timeout();
-  link::dial(io_, plan_, [this, attempt = ++attempt_](messages::result<link::connected> made) {
+  const auto is_inside = std::make_shared<bool>(true);
+  auto plan = plan_;
+  plan.time = core_.next_deadline() - steady_clock::now();
+  plan.make_stream = [this, is_inside](actors::net::connected_socket socket) {
+    gate.leave(*is_inside);
+    return plan_.make_stream(std::move(socket));
+  };
+  link::dial(io_, plan, [this, is_inside, attempt = attempt_](messages::result<link::connected> made) {
+    gate.leave(*is_inside);
     if (attempt != attempt_)
       return;
     if (made)

@@ -40,6 +40,7 @@ class server_link {
 
  private:
   void dial();
+  void connect();
   void on_connected(actors::link::connected made);
   void on_frame(const messages::LinkFrame& frame);
   void fail_requests();

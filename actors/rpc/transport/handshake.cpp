@@ -39,7 +39,7 @@ namespace {
 
 // Handshakes that run at a time. One that takes longer than slow_handshake waits for its peer, not
 // for the CPU, and no longer counts.
-constexpr std::size_t running_handshakes = 64;
+constexpr std::size_t running_handshakes = 32;
 constexpr std::chrono::milliseconds slow_handshake{500};
 
 // A peer that gave up while it was queued is not worth a signature.

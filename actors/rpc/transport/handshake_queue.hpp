@@ -1,5 +1,6 @@
-// The order in which accepted connections get their handshake: first come, first served, but an
-// address with connections in the queue goes behind the addresses with fewer. Pure.
+// The order in which accepted connections get their handshake. The newest goes first: in a long
+// queue the oldest is always about to give up, so serving it would complete none. An address with
+// connections in the queue goes behind the addresses with fewer. Pure.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +17,7 @@ template <class Connection>
 class handshake_queue {
  public:
   void push(const std::string& address, Connection connection) {
-    waiting_.emplace(std::pair(by_address_[address]++, ++arrivals_),
+    waiting_.emplace(std::pair(by_address_[address]++, --arrivals_),
                      std::pair(address, std::move(connection)));
   }
   // Neither may be called on an empty queue.
@@ -27,8 +28,8 @@ class handshake_queue {
   bool empty() const { return waiting_.empty(); }
 
  private:
-  // By the connections that its address had queued on arrival, then by arrival.
-  using order = std::map<std::pair<std::size_t, std::uint64_t>, std::pair<std::string, Connection>>;
+  // By the connections that its address had queued on arrival, then newest first.
+  using order = std::map<std::pair<std::size_t, std::int64_t>, std::pair<std::string, Connection>>;
 
   Connection take(typename order::iterator at) {
     auto [address, connection] = std::move(waiting_.extract(at).mapped());
@@ -39,7 +40,7 @@ class handshake_queue {
 
   order waiting_;
   std::unordered_map<std::string, std::size_t> by_address_;
-  std::uint64_t arrivals_ = 0;
+  std::int64_t arrivals_ = 0;
 };
 
 }  // namespace troupe::actors::link

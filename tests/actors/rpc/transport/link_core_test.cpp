@@ -166,11 +166,11 @@ TEST(handshake_queue, a_flooding_address_waits_behind_the_others_and_is_dropped_
   queue.push("a", 4);
   queue.push("b", 5);
   EXPECT_EQ(queue.take_last(), 3);
-  for (const int connection : {1, 4, 5, 2})
+  for (const int connection : {5, 4, 1, 2})
     EXPECT_EQ(queue.take_first(), connection);
-  queue.push("flood", 6);
-  queue.push("a", 7);
-  EXPECT_EQ(queue.take_first(), 6);
+  queue.push("a", 6);
+  queue.push("flood", 7);
+  EXPECT_EQ(queue.take_first(), 7);
 }
 
 TEST(request_window, agrees_with_a_simple_model) {

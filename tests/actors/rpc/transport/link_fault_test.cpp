@@ -264,7 +264,7 @@ TEST(link_faults, a_server_does_not_wait_behind_queued_handshakes) {
   link::link_options options;
   options.greeting_timeout = 1min;
   test_node b({.id = "b", .links = options});
-  // The queue needs two seconds for these, which is more than a dial may take.
+  // The queue needs four seconds for these, which is more than a dial may take.
   std::vector<raw_socket> silent(256);
   for (auto& each : silent)
     each.connect(b.port());
