@@ -19,7 +19,7 @@ namespace {
 // socket by seconds, so only a few connections at a time are between connect() and their hello.
 struct dial_gate {
   std::deque<std::function<bool()>> waiting;  // each returns whether it dialled
-  int free = 128;
+  int free = 16;
 
   void admit() {
     for (; free > 0 && !waiting.empty(); waiting.pop_front())
@@ -39,7 +39,7 @@ server_link::server_link(boost::asio::io_context& io, link::dial_plan plan, link
     : io_(io), plan_(std::move(plan)), core_(core), counts_(counts), timer_(io) {}
 
 void server_link::request(const google::protobuf::Message& content, response_handler done) {
-  if (!core_.want(steady_clock::now()))
+  if (!core_.want(now()))
     return boost::asio::post(io_, [done = std::move(done)] { done(failure{errc::not_sent, {}}); });
   auto& request = *unsent_.add_requests();
   request.set_ticket(++last_ticket_);
@@ -51,12 +51,23 @@ void server_link::request(const google::protobuf::Message& content, response_han
 }
 
 void server_link::drop() {
-  core_.on_lost(steady_clock::now());
+  core_.on_lost(now());
   fail_requests();
   carry_out();
 }
 
+// The wait at the gate is the simulator's, so it must not count against the dial's timeout.
+link::time_point server_link::now() const {
+  return gated_since_.value_or(steady_clock::now()) - gated_for_;
+}
+
+void server_link::resume_clock() {
+  if (const auto since = std::exchange(gated_since_, std::nullopt))
+    gated_for_ += steady_clock::now() - *since;
+}
+
 void server_link::dial() {
+  gated_since_ = steady_clock::now();
   gate.waiting.emplace_back([this, attempt = ++attempt_] {
     if (attempt == attempt_)
       connect();
@@ -66,23 +77,26 @@ void server_link::dial() {
 }
 
 void server_link::connect() {
+  resume_clock();
+  arm_timer();
   ++counts_.dials;
   const auto is_inside = std::make_shared<bool>(true);
   auto plan = plan_;
-  plan.time = core_.next_deadline() - steady_clock::now();
+  plan.time = core_.next_deadline() - now();
   plan.make_stream = [this, is_inside](actors::net::connected_socket socket) {
     gate.leave(*is_inside);
     return plan_.make_stream(std::move(socket));
   };
-  link::dial(io_, plan, [this, is_inside, attempt = attempt_](messages::result<link::connected> made) {
-    gate.leave(*is_inside);
-    if (attempt != attempt_)
-      return;
-    if (made)
-      return on_connected(*std::move(made));
-    ++counts_.failed_dials;
-    drop();
-  });
+  link::dial(io_, plan,
+             [this, is_inside, attempt = attempt_](messages::result<link::connected> made) {
+               gate.leave(*is_inside);
+               if (attempt != attempt_)
+                 return;
+               if (made)
+                 return on_connected(*std::move(made));
+               ++counts_.failed_dials;
+               drop();
+             });
 }
 
 void server_link::on_connected(link::connected made) {
@@ -91,7 +105,7 @@ void server_link::on_connected(link::connected made) {
       link::frame_channel::needs{[this](const messages::LinkFrame& frame) { on_frame(frame); },
                                  [this](const std::string&) { drop(); }});
   ++counts_.connections;
-  core_.on_up(steady_clock::now());
+  core_.on_up(now());
   flush_soon();
   carry_out();
 }
@@ -107,7 +121,7 @@ void server_link::on_frame(const messages::LinkFrame& frame) {
       asked.mapped()(answer.content());
   }
   if (frame.pong())
-    core_.on_pong(steady_clock::now());
+    core_.on_pong(now());
   carry_out();
 }
 
@@ -115,6 +129,7 @@ void server_link::fail_requests() {
   const auto why = channel_ ? errc::maybe_done : errc::not_sent;
   counts_.connections -= channel_ ? 1 : 0;
   ++attempt_;
+  resume_clock();
   channel_.reset();
   unsent_.Clear();
   for (const auto& [ticket, done] : std::exchange(open_, {}))
@@ -147,13 +162,20 @@ void server_link::carry_out() {
   }
   if (output.dial)
     dial();
-  if (std::exchange(timer_due_, core_.next_deadline()) == core_.next_deadline())
+  arm_timer();
+}
+
+void server_link::arm_timer() {
+  auto due = gated_since_ ? link::time_point::max() : core_.next_deadline();
+  if (due != link::time_point::max())
+    due += gated_for_;
+  if (std::exchange(timer_due_, due) == due)
     return;
   timer_.expires_at(timer_due_);
   timer_.async_wait([this](const boost::system::error_code& cancelled) {
     if (cancelled)
       return;
-    core_.tick(steady_clock::now(), !open_.empty());
+    core_.tick(now(), !open_.empty());
     carry_out();
   });
 }

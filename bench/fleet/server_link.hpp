@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <boost/asio/steady_timer.hpp>
@@ -46,6 +47,9 @@ class server_link {
   void fail_requests();
   void flush_soon();
   void carry_out();
+  void arm_timer();
+  actors::link::time_point now() const;
+  void resume_clock();
 
   boost::asio::io_context& io_;
   actors::link::dial_plan plan_;
@@ -59,6 +63,8 @@ class server_link {
   std::map<std::uint64_t, response_handler> open_;  // by ticket
   std::uint64_t last_ticket_ = 0;
   std::uint64_t attempt_ = 0;
+  std::optional<actors::link::time_point> gated_since_;
+  std::chrono::nanoseconds gated_for_{0};
 };
 
 }  // namespace troupe::bench
