@@ -6,6 +6,7 @@
 
 #include <google/protobuf/io/coded_stream.h>
 
+#include "actors/agent/registry/anti_entropy_core.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/runtime/patience.hpp"
 #include "messages/acl/acl.pb.h"
@@ -239,6 +240,7 @@ void simulated_agent::on_synced() {
   auto checks = as_agent<m::NodeChecksQuery>(all_.token);
   checks.set_node(node_);
   add_watch(std::move(checks));
+  watches_.back().is_anti_entropy = true;
   for (const auto& secret : {std::string(), all_.token}) {
     m::AclRightsQuery rights;
     rights.mutable_context()->set_token(secret);
@@ -269,6 +271,7 @@ void simulated_agent::add_watch(Request request, bool is_popular) {
   auto& added = watches_.emplace_back();
   ++all_.unconfirmed_watches;
   added.ask = [this, request = std::move(request), is_popular](watch& self) {
+    self.asked = steady_clock::now();
     auto next = request;
     next.mutable_options()->set_min_index(self.index);
     if (!self.is_confirmed)
@@ -294,7 +297,15 @@ void simulated_agent::on_watched(watch& which, const std::string& response, bool
     }
   }
   set_confirmed(which, true);
-  which.ask(which);
+  // The index of a node's checks moves with every node's, so an agent brakes: see anti_entropy_core.
+  const actors::anti_entropy_options brake;
+  const bool was_short = steady_clock::now() - which.asked < brake.watch_pause;
+  which.short_waits = was_short ? which.short_waits + 1 : 0;
+  if (!which.is_anti_entropy || which.short_waits <= brake.prompt_watches_max)
+    return which.ask(which);
+  retry_after(
+      brake.watch_pause * actors::anti_entropy_scale(static_cast<std::size_t>(all_.size.pool)),
+      [&which] { which.ask(which); });
 }
 
 void simulated_agent::set_confirmed(watch& which, bool is_confirmed) {

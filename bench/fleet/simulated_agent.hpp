@@ -70,6 +70,9 @@ class simulated_agent {
     std::function<void(watch&)> ask;
     std::uint64_t index = 0;
     bool is_confirmed = false;
+    bool is_anti_entropy = false;
+    std::chrono::steady_clock::time_point asked{};
+    int short_waits = 0;  // in a row
   };
   using success_handler = std::function<void(const std::string&)>;
 
