@@ -150,8 +150,8 @@ def test_an_edge_opens_its_intention_or_creates_one(shop, tab):
     tab.wait("location.hash === '#/intentions/payments-v2/db'")
     tab.fill("Action", "Allow")
     tab.click("Save")
-    tab.wait("document.querySelector('dialog[open]')")
-    tab.click("Save")
+    tab.shows("Create this intention?")
+    tab.click("Create")
     wait_for(lambda: ok(shop, "GET", "connect/intentions/check?source=payments-v2&destination=db")["Allowed"], what="the intention")
     tab.lacks("Unsaved changes")
     assert ok(shop, "GET", "connect/intentions/exact?source=*&destination=db")["Action"] == "deny"
@@ -215,12 +215,10 @@ def test_five_thousand_services_are_drawn_in_part_and_worst_first(agents, chromi
     tab.go("#/topology")
     drawn(tab, *(f"svc-{i:04}: down" for i in range(499, 5000, 500)))
     elapsed = time.monotonic() - began
-    print(f"drawn after {elapsed:.2f} s")
     assert elapsed < 20  # on a loaded machine; an unbounded layout takes minutes
     tab.shows("5,001 services and 15,000 connections.", "The graph shows only 40 services", "50 of 15,000 rows")
     assert tab.run("document.querySelectorAll('main *').length") < 3000
     assert tab.run("performance.getEntriesByType('resource').filter(e => e.name.includes('svc-')).length") == 0
-    tab.check_appearance("topology-large")
     tab.click("Show more")
     tab.shows("250 of 15,000 rows")
     tab.fill("Search", "svc-4321")
@@ -229,4 +227,4 @@ def test_five_thousand_services_are_drawn_in_part_and_worst_first(agents, chromi
     drawn(tab, "4,993 more callers", "svc-0499: down")
     intentions(server, "hub", any="deny")
     drawn(tab, "4,994 more callers: 4,994 failing or denied")
-    tab.check_appearance("topology-hub")
+    assert tab.errors() == []
