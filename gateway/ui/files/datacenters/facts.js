@@ -54,7 +54,7 @@ export function expiry(label, time, now) {
   const left = Date.parse(time) - now;
   const tone = left < CERTIFICATE_CRITICAL_MS ? "critical" : left < CERTIFICATE_WARNING_MS ? "warning" : "passing";
   const text = left < 0 ? `expired ${duration(-left)} ago` : `expires in ${duration(left)}`;
-  return {label, tone, text: `${text} (${time.slice(0, 10)})`};
+  return {label, tone, text: `${text} (${time.slice(0, 10).replaceAll("-", "-\u2060")})`}; // no line break in the date
 }
 
 /**

@@ -12,6 +12,7 @@ import {Viewport, ZOOM_STEP} from "./viewport.js";
 
 const READABLE_SCALE = 0.62;
 const HEIGHT_MIN = 200;
+const CROWDED_EDGES_MIN = 12;
 
 /** @param {Drawing} drawing @returns {Shape} */
 const shape_of = ({nodes, edges}) => ({
@@ -145,7 +146,7 @@ export class Canvas {
   /** Fades the edges that do not belong to the node that is pointed at. @param {EventTarget | null} target */
   #highlight(target) {
     const part = target instanceof Element ? target.closest(".node") : null;
-    this.#frame.classList.toggle("pointing", part !== null);
+    this.#frame.classList.toggle("pointing", part !== null && this.#drawing.edges.length >= CROWDED_EDGES_MIN);
     for (const {id, from, to} of this.#drawing.edges) {
       const parts = [`edge ${id}`, `node ${from}`, `node ${to}`].map(key => this.#elements.get(key));
       parts[0]?.toggleAttribute("data-near", part !== null && parts.includes(part));

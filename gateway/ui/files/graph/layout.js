@@ -28,7 +28,8 @@ export function lay_out(shape) {
   for (const node of shape.nodes) whole.setNode(node.id, {});
   for (const edge of shape.edges) whole.setEdge(edge.from, edge.to);
   const parts = graphlib.alg.components(whole).map(ids => lay_out_part(shape, new Set(ids)));
-  parts.sort((a, b) => b.height - a.height);
+  // The nodes come by importance.
+  parts.sort((a, b) => shape.nodes.indexOf(a.nodes[0]) - shape.nodes.indexOf(b.nodes[0]));
   const area = parts.reduce((sum, part) => sum + (part.width + GAP) * (part.height + GAP), 0);
   const row_width = Math.max(Math.sqrt(area * ASPECT), ...parts.map(part => part.width));
 
