@@ -185,3 +185,22 @@ def test_a_datacenter_reports_its_servers_also_from_elsewhere_and_without_a_lead
 
     wait_for(lambda: states() == {"dc2-s1": ("ok", False), "dc2-s2": ("unreachable", False)}, 30, what="the loss of the quorum")
     assert there.servers[0].get(f"/v1/{TOPOLOGY}?stale").status == 200
+
+
+def test_a_refusal_by_the_last_server_does_not_make_a_datacenter_unreachable(agents):
+    here = site(agents, "dc1").server()
+    there = site(agents, "dc2")
+    for wait in (False, True):
+        there.server(f"-retry-join-wan={wan_address(here)}", expect=2, wait=wait)
+    wait_for(lambda: here.get("/v1/internal/ui/datacenter?dc=dc2").status == 200, seconds=30, what="the federation")
+    wait_for(lambda: len(ok(here, "GET", "agent/members?wan=1")) == 3, seconds=30, what="all servers in the WAN pool")
+    for lost in there.servers:  # either may be the nearest
+        lost.kill()
+        for _ in range(8):
+            assert here.get("/v1/catalog/nodes?dc=dc2&stale&filter=Nothing==1").status != 200
+        response = here.get("/v1/internal/ui/datacenter?dc=dc2")
+        assert response.status == 200, response.text
+        lost.start()
+        wait_for(
+            lambda: all(each["State"] == "ok" for each in ok(here, "GET", "internal/ui/datacenter?dc=dc2")["Servers"]), 30, what="both"
+        )

@@ -43,9 +43,13 @@ result<next_stop> next_server::find_in(const std::string& datacenter,
     if (auto router = others_.find(id))
       return next_stop{id, std::move(*router)};
   }
-  // All have failed lately: one of them tells whether they are back.
-  if (auto router = tried.empty() && !ids->empty() ? others_.find(ids->front()) : std::nullopt)
-    return next_stop{ids->front(), std::move(*router)};
+  // The rest have failed lately, but perhaps only by refusing a request.
+  for (const auto& id : *ids) {
+    if (std::find(tried.begin(), tried.end(), id) != tried.end())
+      continue;
+    if (auto router = others_.find(id))
+      return next_stop{id, std::move(*router)};
+  }
   return failure{errc::no_server, {}};
 }
 
