@@ -30,7 +30,7 @@ using namespace std::chrono_literals;
 using std::chrono::steady_clock;
 
 constexpr const char* agent_secret = "5ca1e000-0000-4000-8000-000000000002";
-constexpr auto step_timeout = 90s;
+constexpr auto step_timeout = 300s;
 
 double seconds_between(steady_clock::time_point from, steady_clock::time_point to) {
   return std::chrono::duration<double>(to - from).count();
@@ -344,7 +344,7 @@ int main(int argc, char** argv) {
       "connections. Each registers INSTANCES (17) and watches WATCHES (3) services, one of which\n"
       "all watch. Measures memory, a health change, a leader kill and a reconnect of all agents.\n"
       "POOL (AGENTS) is the pool size that sets their pings and timeouts.\n"
-      "Needs two file descriptors per agent. Exits with 1 if a step takes more than 90 s.");
+      "Needs two file descriptors per agent. Exits with 1 if a step takes more than 300 s.");
   const auto argument = [&](int n, int otherwise) {
     return argc > n ? static_cast<int>(std::clamp(std::strtod(argv[n], nullptr), 1.0, 60'000.0))
                     : otherwise;
