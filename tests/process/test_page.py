@@ -124,6 +124,9 @@ def test_maintenance_deregistration_and_a_failed_node(agents, open_tab):
     server.kill()
     tab.shows("The agent does not respond. What you see is")
     assert tab.why_disabled("Join") == "The agent does not respond."
+    server.start()
+    tab.go("#/servers")
+    tab.shows("re-elected after a period without a leader")
 
 
 def test_keyboard_history_and_live_lists(agents, open_tab):

@@ -28,6 +28,9 @@ def test_without_a_quorum(agents, open_tab):
     survivor, *lost = (dc1.server(UI_FLAG, expect=3, wait=False, config={"acl": acl, **STABLE}) for _ in range(3))
     wait_for(lambda: len(healthy_voters(survivor, headers=AS_ROOT)) == 3, seconds=60, what="three voters")
     survivor.put("/v1/agent/service/register", {"Name": "web", "Check": {"TTL": "1h", "Status": "passing"}}, headers=AS_ROOT)
+    survivor.put(
+        "/v1/config", {"Kind": "service-intentions", "Name": "web", "Sources": [{"Name": "*", "Action": "allow"}]}, headers=AS_ROOT
+    )
     survivor.put("/v1/kv/app/limit", "1", headers=AS_ROOT)
     client = dc1.client(UI_FLAG, config={"acl": acl}, wait=False)
     wait_for(client.has_leader, seconds=30, what="the client agent")
@@ -35,12 +38,12 @@ def test_without_a_quorum(agents, open_tab):
     on_client.log_in(TOKEN)
     old = open_tab(survivor)
     old.log_in(TOKEN)
-    old.shows("Nothing is wrong", "3 of 3 servers, 1 may fail")
+    old.shows("Nothing is wrong", "3 of 3 servers healthy, 1 may fail")
     wait_for(lambda: survivor.get("/v1/health/service/web?stale&passing", headers=AS_ROOT).json(), what="the service")
     for each in lost:
         each.kill()
     old.until(lambda: "1 of 3 servers" in old.text(), "gossip to detect both failures", seconds=90)
-    old.shows("dc1 has no leader: nothing can be changed", "Failed servers: dc1-s2, dc1-s3.", "No leader · 1 of 3 servers · stale")
+    old.shows("dc1 has no leader: nothing can be changed", "Failed servers: dc1-s2, dc1-s3.", "No leader · 1 of 3 servers alive · stale")
     old.shows("Health is unknown", "1 of 3 voters alive, and a quorum needs 2")
     assert "Nothing is wrong" not in old.text()
     on_client.shows("Failed servers: dc1-s2, dc1-s3.", "troupe data-dir recover")
@@ -59,7 +62,8 @@ def test_without_a_quorum(agents, open_tab):
     assert len(commands) == 6 and [each for each in commands if each not in RUNBOOK.read_text()] == []
     tab.check_appearance("outage-servers")
     for route, texts in {
-        "services": ("web", "1 of 1 healthy"),
+        "services": ("web", "was: 1 of 1 healthy"),
+        "topology": ("web", "was: 1 healthy"),
         "nodes": ("dc1-s2", "critical"),
         "members": ("dc1-s3", "failed"),
         "search?q=web": ("Instance", "of web on dc1-s1"),
@@ -121,10 +125,12 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     heir, victim = [name for name, role in healthy_voters(remote[0]).items() if role == "voter"]
     tab.click("Transfer leadership", within=heir)
     tab.click("Transfer")
-    tab.row(heir, "leader")
+    tab.row(heir, "\tleader\t")  # the role, not the button
     assert healthy_voters(local, "?dc=dc2")[heir] == "leader"
     remote[int(victim[-1]) - 1].kill()
     tab.until(lambda: any(victim in row and "failed" in row for row in tab.rows()), "gossip to detect the failure", seconds=90)
+    assert tab.row(victim, "failed").split("\t")[4:7] == ["-"] * 3  # no lag, last contact or stable time
+    tab.shows("2 of 3 servers healthy, 0 may fail")
     tab.click(victim)
     assert "Use the UI of an agent in dc2." in tab.why_disabled("Force leave")
     tab.click("Servers")

@@ -22,6 +22,7 @@ CONSUL_URLS = {
     "dc1/kv/a/b/edit": "#/keys/a%2Fb?dc=dc1",
     "dc1/intentions/default:default:web:default:default:db": "#/intentions/web/db?dc=dc1",
     "dc1/acls/policies/p1": "#/acls/policies/p1?dc=dc1",
+    "dc1/acls/policies/create": "#/acls/policies/create?dc=dc1",
     "dc1/peers": "#/datacenters?dc=dc1",
 }
 
@@ -95,6 +96,9 @@ def test_consuls_urls_behind_a_prefix_proxy_with_a_content_path(agents, open_tab
         for path, route in CONSUL_URLS.items():
             tab.ask("Page.navigate", url=root + path)
             tab.wait(f"location.href === '{root}{route}'")
+        for section, title in (("intentions", "Create an intention"), ("kv/app", "Create a key")):
+            tab.ask("Page.navigate", url=f"{root}dc1/{section}/create")
+            tab.wait(f"document.querySelector('dialog[open]')?.ariaLabel === '{title}'")
 
         agent.put("/v1/agent/check/pass/service:web")
         tab.go("#/now")

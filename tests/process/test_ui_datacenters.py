@@ -48,7 +48,7 @@ def test_each_datacenter_is_judged_by_itself(agents, chromium, tmp_path):
     tab = Tab(here, "#/datacenters", within=chromium)
     card(tab, "dc1", "primary", "Healthy", "Leader dc1-s1", "1 of 1 respond", "Mesh CA expires in", "Scheduled every 1 h")
     card(tab, "dc2", "Warning", "2 of 2 respond", "Server TLS expires in 5 d", "First on dc2-s1", "config-entries from dc1", "ms from dc1")
-    card(tab, "dc3", "Partly unknown", "Last backup unknown The servers have no snapshot schedule", "Replication up to date")
+    card(tab, "dc3", "Healthy, no scheduled backup", "Last backup not scheduled", "Replication up to date")
     assert tab.run("document.querySelector('.site h3').innerText").strip() == "dc2"  # worst first
     tab.check_appearance("datacenters")
 

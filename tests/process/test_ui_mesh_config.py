@@ -198,6 +198,21 @@ def test_read_only_and_logged_out(tab):
     for route in ("#/intentions/web/seen", "#/config/service-intentions/seen"):
         tab.open(route, 'Read-only: your token lacks intention:write on "seen"')
         assert tab.why_disabled("Save") and tab.why_disabled("Delete")
+    for route, button, fields, rule in (
+        ("#/intentions", "Create intention", ("Source", "Destination"), "intention"),
+        ("#/config", "Create entry", ("Name",), "service"),
+        ("#/keys", "Create key", ("Path",), "key"),
+    ):
+        tab.go(route)
+        tab.click(button)
+        for label in fields:
+            tab.fill(label, "new")
+        tab.click("Continue")
+        tab.shows(f'Your token lacks {rule}:write on "new".')
+    tab.go("#/members")
+    assert tab.why_disabled("Join") == "Your token lacks agent:write."
+    tab.log_in(tab.token("agent-reader", 'agent_prefix "" { policy = "read" }'))
+    assert tab.why_disabled("Join").startswith('Your token lacks agent:write on "')
     tab.log_out()
     tab.open("#/intentions", "Log in to see intentions.")
     tab.log_in(ROOT)

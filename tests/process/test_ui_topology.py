@@ -76,7 +76,7 @@ def test_the_datacenter_is_drawn_with_health_and_decisions_and_updates_in_place(
     observe(shop, "web", "api", True)
     observe(shop, "payments-v2", "db", False)
     tab.show_as(1280)
-    tab.shows("12 services and 15 connections, 2 in use but denied, 2 observed.", "the default policy denies")
+    tab.shows("12 services and 15 connections, 2 observed. Denied: 1 observed, 1 declared but not observed.", "the default policy denies")
     drawn(tab, "payments-v2: down", "db: 1 of 2 failing", "ledger: no instances", "rates (peer bank): health unknown")
     drawn(tab, "web to api: By request (L7), intention web → api, upstream, observed", "payments-v2 to db: Denied, intention * → db")
     assert "payments-v2 down" in tab.rows()[0]  # worst first
@@ -168,7 +168,7 @@ def test_a_token_sees_only_what_it_may(shop, tab):
     drawn(tab, "web to cache: Unknown, your token cannot read its intentions", "cache: hidden by ACLs")
     assert "ledger" not in tab.text()
     tab.log_out()
-    tab.shows("Your token may read no service of the mesh.")
+    tab.shows("Log in to see the services of the mesh.")
     tab.go("#/routing/web")
     tab.shows("The routing could not be read.", "Permission denied")
 
@@ -177,7 +177,7 @@ def test_routing_is_drawn_with_the_health_of_its_targets(shop, tab):
     register(shop, "shelf", meta={"version": "1"})
     register(shop, "shelf", node="b", meta={"version": "2"}, proxy_status="critical")
     tab.go("#/routing/shelf")
-    tab.shows("No router, splitter or resolver applies", "1 of 2 failing")
+    tab.shows("No router, splitter or resolver applies", "1 of 2 proxies failing", "create router, create splitter, create resolver")
     subsets = {f"v{n}": {"Filter": f'Service.Meta.version == "{n}"'} for n in (1, 2)}
     failover = {"v2": {"Targets": [{"ServiceSubset": "v1"}, {"Datacenter": "dc2"}]}}
     write(shop, "service-resolver", "shelf", Subsets=subsets, DefaultSubset="v1", Failover=failover)
@@ -185,20 +185,21 @@ def test_routing_is_drawn_with_the_health_of_its_targets(shop, tab):
     match = {"PathPrefix": "/pay", "Methods": ["POST"], "Header": [{"Name": "x-user", "Exact": "<b>me</b>"}]}
     write(shop, "service-router", "shelf", Routes=[{"Match": {"HTTP": match}, "Destination": {"Service": "payments", "NumRetries": 2}}])
     tab.row("Router shelf", "1. POST, path starts with /pay, header x-user = <b>me</b> (retries: 2)", "Redirect payments")
-    tab.row("Redirect payments", "Target payments-v2", "1 healthy")
+    tab.row("Redirect payments", "Target payments-v2", "1 instance failing", "alias check")
+    tab.shows("Config entries: router, splitter, resolver")
     tab.row("Router shelf", "2. any request", "Splitter shelf")
     tab.row("Splitter shelf", "10%", "Resolver shelf subset v2")
-    tab.row("primary", 'Target shelf subset v2: Service.Meta.version == "2"', "1 of 1 failing")
-    tab.row("failover 1", "Target shelf subset v1", "1 healthy")
+    tab.row("primary", 'Target shelf subset v2: Service.Meta.version == "2"', "1 of 1 proxy failing")
+    tab.row("failover 1", "Target shelf subset v1", "1 proxy healthy")
     tab.row("failover 2", "in dc2", "health unknown")
     tab.click("Connections")
     tab.click("Routing")
     drawn(
         tab,
-        "Target shelf, subset v2, 1 of 1 failing",
-        "Target shelf, subset v1, 1 healthy",
+        "Target shelf, subset v2, 1 of 1 proxy failing",
+        "Target shelf, subset v1, 1 proxy healthy",
         "Redirect payments",
-        "Target payments-v2, 1 healthy",
+        "Target payments-v2, 1 instance failing",
     )
     tab.check_appearance("routing")
     assert tab.run(f"{part('Redirect payments, to')}.getAttribute('href')") == "#/config/service-resolver/payments"

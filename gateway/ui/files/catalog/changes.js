@@ -23,6 +23,18 @@ function place_of({Kind: kind, Node: node, ServiceName: service}) {
   return kind === "leader" || kind === "server" ? place("servers") : place("node", node);
 }
 
+/** @param {any} entry */
+function change_of({Kind: kind, Was: was, Now: now, Text: text}) {
+  const [state, detail] = [h("strong", {}, user_text(now)), first_line(text)];
+  if (kind === "leader" && was === now)
+    return [
+      state,
+      " re-elected after a period without a leader ",
+      quiet(user_text(detail.replace(/^elected in /, ""))),
+    ];
+  return [was && [user_text(was), " → "], state, " ", quiet(user_text(detail))];
+}
+
 const without_entries = {
   loading: "Loading…",
   failed: "The timeline could not be loaded.",
@@ -40,16 +52,7 @@ export function change_list(timeline, count, kinds) {
       "li",
       {},
       h("time", {datetime: entry.Time}, at(entry.Time)),
-      h(
-        "span",
-        {},
-        link(place_of(entry), subject_of(entry)),
-        " ",
-        entry.Was && [user_text(entry.Was), " → "],
-        h("strong", {}, user_text(entry.Now)),
-        " ",
-        quiet(user_text(first_line(entry.Text))),
-      ),
+      h("span", {}, link(place_of(entry), subject_of(entry)), " ", change_of(entry)),
     );
   return h("ol", {class: "events"}, entries.map(item));
 }

@@ -147,7 +147,7 @@ export function open(here, frame) {
       .sort(order(sort.value));
     const healthy = rows.filter(row => row.status !== "critical").length;
     const is_filtered = frame.has("filtered");
-    const count = `: ${healthy} of ${rows.length}${is_filtered ? " visible instances" : ""} healthy`;
+    const count = `${frame.is_outdated ? " was" : ""}: ${healthy} of ${rows.length}${is_filtered ? " visible instances" : ""} healthy`;
     redraw(heading, user_text(name), peer && [" from ", user_text(peer)], rows.length > 0 && count);
     const none = is_filtered ? "No instances are visible with your permissions." : "This service has no instances.";
     redraw(
@@ -167,6 +167,7 @@ export function open(here, frame) {
   };
   const on_error = () => rows || redraw(instances, note("Could not be loaded."));
   frame.watch(of_peer(`health/service/${part(name)}`, peer), take, {on_error});
+  frame.on_outdated(draw);
   get("agent/self", {dc: ""}).then(
     self => redraw(commands, lookup_commands(name, peer, self?.DebugConfig)),
     () => {},

@@ -8,7 +8,7 @@ import {choice, count_text, has_health, health_choice, order, sort_choice} from 
 import {after_typing, instance_filter} from "./instance_search.js";
 import {of_peer, peer_notice} from "./peers.js";
 
-/** @typedef {import("../core/shapes.js").ServiceRow & {gone?: boolean, since?: string}} Row */
+/** @typedef {import("../core/shapes.js").ServiceRow & {gone?: boolean, since?: string, outdated?: boolean}} Row */
 
 const shown_tags = 6;
 
@@ -59,7 +59,11 @@ export function open(here, frame) {
   const list = new List({
     label: "Services",
     place: row => place("service", row.name, {peer}),
-    complete: row => (row.status === "passing" || peer ? row : {...row, since: frame.timeline.of_service(row)}),
+    complete: row => ({
+      ...row,
+      outdated: frame.is_outdated,
+      since: row.status === "passing" || peer ? undefined : frame.timeline.of_service(row),
+    }),
     draw: row => [
       h(
         "span",
@@ -69,7 +73,7 @@ export function open(here, frame) {
         row.kind && quiet(row.kind, " "),
         row.tags.slice(0, shown_tags).map(tag),
       ),
-      status(row.status, health_text(row)),
+      row.outdated ? status("unknown", `was: ${health_text(row)}`) : status(row.status, health_text(row)),
       h("span", {class: "when quiet"}, ago(row.since)),
       memory.dismissal(row),
     ],
@@ -116,6 +120,7 @@ export function open(here, frame) {
   };
   const path = peer ? of_peer("internal/ui/services?failing", peer) : "internal/ui/services?failing&changed";
   frame.watch(path, take, {shape: "services", on_error: error => list.fail(error)});
+  frame.on_outdated(() => list.render());
   const head = h("div", {class: "head"}, heading, memory.dismiss_all, source_choice(peer, frame.reopen), health, sort);
   return {
     element: h("section", {}, head, notice.element, list.whole),

@@ -1,7 +1,7 @@
 // The gossip pool: its members and their round-trip times, the keyring, and user events.
-import {action} from "../core/actions.js";
+import {action, refusal} from "../core/actions.js";
 import {get, message_of, part, write} from "../core/api.js";
-import {local_datacenter} from "../core/config.js";
+import {acls_enabled, local_datacenter} from "../core/config.js";
 import {dialog, notify} from "../core/dialogs.js";
 import {card, field, h, link, note, quiet, redraw, status, svg, table, user_text} from "../core/dom.js";
 import {List} from "../core/list.js";
@@ -116,6 +116,19 @@ async function join() {
   if (await dialog("Join an agent", field("Address", input), {action: "Join", submit})) notify("Joined");
 }
 
+// Joining needs agent:write on the agent's name. A token that may not read that name cannot have it.
+function join_button() {
+  const first = action("Join", join, {local: true});
+  if (!acls_enabled) return first;
+  const replace = (/** @type {import("../core/actions.js").ActionOptions} */ options) =>
+    first.replaceWith(action("Join", join, {local: true, ...options}));
+  get("agent/self", {dc: ""}).then(
+    self => replace({needs: {resource: "agent", segment: self.Config.NodeName}}),
+    error => error.status === 403 && replace({unavailable: refusal({resource: "agent"})}),
+  );
+  return first;
+}
+
 /** @param {string} dc */
 const elsewhere = dc =>
   card(
@@ -191,7 +204,7 @@ export function open(here, frame) {
     rows = members;
     show();
   }, 1000);
-  const head = h("div", {class: "head"}, heading, state, sort, action("Join", join, {local: true}));
+  const head = h("div", {class: "head"}, heading, state, sort, join_button());
   return {
     element: h(
       "div",

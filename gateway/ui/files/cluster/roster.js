@@ -3,6 +3,7 @@ import {get, message_of, read} from "../core/api.js";
 import {by_text} from "../core/health.js";
 import {cluster, cluster_status} from "../core/live.js";
 import {datacenter, here} from "../core/route.js";
+import {why_unhealthy} from "./autopilot.js";
 
 /** @type {Record<number, string>} */
 export const member_states = {1: "alive", 2: "leaving", 3: "left", 4: "failed"};
@@ -14,6 +15,7 @@ export const member_states = {1: "alive", 2: "leaving", 3: "left", 4: "failed"};
  * @property {string} address
  * @property {string} role leader, voter or non-voter; empty if the Raft configuration could not be read.
  * @property {string} state A member state, "unhealthy" or "unknown".
+ * @property {string} [reason] Why it is unhealthy.
  * @property {any} [autopilot]
  */
 /** @typedef {{servers: Server[], tolerance: number | null, error: string}} Roster */
@@ -39,12 +41,17 @@ async function gossip_servers() {
 async function from_autopilot() {
   const state = await get("operator/autopilot/state", {timeout_ms: 5000}).catch(() => null);
   if (!state?.Leader) return null;
+  const is_unhealthy = (/** @type {any} */ one) => !one.Healthy && one.NodeStatus === "alive";
+  const limits = Object.values(state.Servers).some(is_unhealthy)
+    ? await get("operator/autopilot/configuration", {timeout_ms: 5000}).catch(() => null)
+    : null;
   const servers = Object.values(state.Servers).map(one => ({
     id: one.ID,
     name: one.Name,
     address: one.Address,
     role: one.Status,
-    state: one.Healthy ? "alive" : one.NodeStatus === "alive" ? "unhealthy" : one.NodeStatus,
+    state: one.Healthy ? "alive" : is_unhealthy(one) ? "unhealthy" : one.NodeStatus,
+    reason: is_unhealthy(one) ? why_unhealthy(one, state.Servers[state.Leader] ?? one, limits) : "",
     autopilot: one,
   }));
   return {servers, tolerance: state.FailureTolerance, error: ""};

@@ -2,11 +2,12 @@
 import {action} from "../core/actions.js";
 import {part, write} from "../core/api.js";
 import {confirm, notify} from "../core/dialogs.js";
-import {card, h, link, note, plural, redraw, status, table, user_text} from "../core/dom.js";
+import {card, h, link, note, plural, quiet, redraw, status, table, user_text} from "../core/dom.js";
 import {cluster_status} from "../core/live.js";
 import {datacenter, here, place} from "../core/route.js";
 import {ago, at} from "../core/times.js";
 import {change_list} from "../catalog/changes.js";
+import {has_reported, last_contact} from "./autopilot.js";
 import {outage_card} from "./outage.js";
 import {refresh_roster, roster} from "./roster.js";
 
@@ -46,22 +47,32 @@ function actions({id, name, role, state}) {
   );
 }
 
+/** @param {import("./roster.js").Server} server */
+function health_cell({state, reason, autopilot}) {
+  if (state === "alive") return status("passing", autopilot ? "healthy" : state);
+  return [status(state === "unknown" ? "unknown" : "critical", state), reason && [" ", quiet(reason)]];
+}
+
+/** @param {import("./roster.js").Server} server @param {number} newest The highest index of any log. */
+function progress_cells({state, autopilot}, newest) {
+  if (!has_reported(autopilot) || autopilot.NodeStatus !== "alive") return ["-", "-", "-"];
+  return [
+    plural(newest - autopilot.LastIndex, "entry", "entries"),
+    last_contact(autopilot),
+    state === "alive" ? [`${at(autopilot.StableSince)}, `, ago(autopilot.StableSince)] : "-",
+  ];
+}
+
 /** @param {import("./roster.js").Roster} known */
 function server_table({servers, tolerance, error}) {
   const has_details = tolerance !== null;
   const newest = Math.max(...servers.map(one => one.autopilot?.LastIndex || 0));
   const rows = servers.map(one => [
     link(place("node", one.name), user_text(one.name)),
-    status(one.state === "alive" ? "passing" : one.state === "unknown" ? "unknown" : "critical", one.state),
+    health_cell(one),
     one.role || "-",
     one.address,
-    ...(has_details
-      ? [
-          plural(newest - one.autopilot.LastIndex, "entry", "entries"),
-          one.autopilot.LastContact.replace(/(\.\d)\d+/, "$1"),
-          [`${at(one.autopilot.StableSince)}, `, ago(one.autopilot.StableSince)],
-        ]
-      : []),
+    ...(has_details ? progress_cells(one, newest) : []),
     actions(one),
   ]);
   const voters = plural(servers.filter(one => one.role === "voter" || one.role === "leader").length, "voter");
@@ -71,6 +82,7 @@ function server_table({servers, tolerance, error}) {
       h("p", {}, `${voters}. ${tolerance ? `${tolerance} may fail` : "None may fail"} without losing the quorum.`),
     error && note(`The Raft configuration could not be read, so only gossip's view is shown. ${error}`),
     table(["Server", "Health", "Role", "Address", ...details, "Actions"], rows, "No servers are visible."),
+    has_details && note("A server is healthy if it is alive in gossip and keeps up with the leader's log."),
   ];
 }
 

@@ -7,7 +7,7 @@ import {place} from "../core/route.js";
 import {Draft} from "../editor/draft.js";
 import {Editor} from "../editor/editor.js";
 import {heading, primary_notice} from "../editor/page.js";
-import {kinds, template_of} from "./kinds.js";
+import {kinds, permission_for, template_of} from "./kinds.js";
 
 /** What the API returns for a secret that the token may not read. The editor shows it for any private key. */
 const hidden = "<hidden>";
@@ -91,8 +91,8 @@ const conditions_of = entry =>
 /** @param {string} kind @param {string} name @param {import("../core/frame.js").Frame} frame
  *  @returns {import("../core/frame.js").View} */
 export function open_entry(kind, name, frame) {
-  const {resource = "mesh", summary = ""} = kinds.get(kind) ?? {};
-  const needs = {resource, segment: resource === "mesh" ? "" : name};
+  const {summary = ""} = kinds.get(kind) ?? {};
+  const needs = permission_for(kind, name);
   const path = `config/${part(kind)}/${part(name)}`;
   const editor = new Editor("Config entry");
   const [conditions, delete_slot] = [h("div", {}), h("span", {})];

@@ -164,6 +164,12 @@ export const kinds = new Map(
 /** The mesh entry has no Name field, but a name in URLs. @param {{Kind: string, Name?: string}} entry */
 export const entry_name = entry => (entry.Kind === "mesh" ? "mesh" : (entry.Name ?? ""));
 
+/** What writing an entry needs. @param {string} kind @param {string} name */
+export function permission_for(kind, name) {
+  const resource = kinds.get(kind)?.resource ?? "mesh";
+  return {resource, segment: resource === "mesh" ? "" : name};
+}
+
 /** @param {string} kind @param {string} name */
 export const template_of = (kind, name) => ({
   Kind: kind,

@@ -1,5 +1,5 @@
 // The list of config entries.
-import {action} from "../core/actions.js";
+import {action, require_permission} from "../core/actions.js";
 import {part} from "../core/api.js";
 import {dialog} from "../core/dialogs.js";
 import {card, fill, h, link, note, plural, tag, user_text} from "../core/dom.js";
@@ -7,7 +7,7 @@ import {place} from "../core/route.js";
 import {select_field, text_field} from "../editor/controls.js";
 import {entry_row, live_list, primary_notice} from "../editor/page.js";
 import {open_entry} from "./entry.js";
-import {entry_name, kinds} from "./kinds.js";
+import {entry_name, kinds, permission_for} from "./kinds.js";
 
 /** @type {[string, string][]} */
 const kind_options = [...kinds.keys()].map(kind => [kind, kind]);
@@ -49,7 +49,8 @@ async function create(first_kind) {
   };
   kind.select.addEventListener("change", update);
   update();
-  if (await dialog("Create a config entry", [kind.element, name.element], {action: "Continue"}))
+  const submit = () => require_permission(permission_for(kind.read(), name.read().trim()));
+  if (await dialog("Create a config entry", [kind.element, name.element], {action: "Continue", submit}))
     location.hash = place("config", [kind.read(), kinds.get(kind.read())?.only_name ?? name.read().trim()]);
 }
 

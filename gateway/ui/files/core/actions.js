@@ -52,6 +52,17 @@ function look_up(key) {
 /** Whether the session's token has a permission in the selected datacenter. @param {Permission} permission */
 export const may = async permission => !acls_enabled || look_up(key_of(permission)).answer;
 
+/** What to tell a user who lacks a permission. @param {Permission} permission */
+export function refusal({resource, segment = "", access = "write"}) {
+  const rule = `${resource}:${access}${segment && ` on "${segment}"`}`;
+  return token() ? `Your token lacks ${rule}.` : `Log in with a token that has ${rule}.`;
+}
+
+/** For a dialog's `submit`, where the permission depends on what was entered. @param {Permission} permission */
+export async function require_permission(permission) {
+  if (!(await may(permission))) throw new Error(refusal(permission));
+}
+
 /** Why nothing can be written now; empty if it can. */
 export function write_obstacle() {
   const status = cluster_status();
@@ -66,8 +77,7 @@ function update(element) {
   let reason = unavailable || (acts === "local" && !cluster_status()?.agent_down ? "" : write_obstacle());
   if (!reason && needs && acls_enabled && look_up(needs).allowed === false) {
     const [resource, segment, access] = JSON.parse(needs);
-    const rule = `${resource}:${access}${segment && ` on "${segment}"`}`;
-    reason = token() ? `Your token lacks ${rule}.` : `Log in with a token that has ${rule}.`;
+    reason = refusal({resource, segment, access});
   }
   element.disabled = Boolean(reason);
   if (reason) element.title = reason;

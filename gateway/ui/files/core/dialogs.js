@@ -104,10 +104,12 @@ export const confirm = (title, text, options) => dialog(title, h("p", {}, text),
 
 /**
  * @param {string} title
- * @param {{action: string, label: string, value?: string, text?: Child, required?: boolean}} options
+ * @param {{action: string, label: string, value?: string, text?: Child, required?: boolean,
+ *   check?: (value: string) => unknown}} options What `check` throws is shown in the dialog.
  * @returns {Promise<string | null>} Null if cancelled.
  */
-export async function prompt(title, {action, label, value, text, required}) {
+export async function prompt(title, {action, label, value, text, required, check}) {
   const input = h("input", {value, required, autocomplete: "off", spellcheck: "false"});
-  return (await dialog(title, [text && h("p", {}, text), field(label, input)], {action})) ? input.value : null;
+  const submit = () => check?.(input.value);
+  return (await dialog(title, [text && h("p", {}, text), field(label, input)], {action, submit})) ? input.value : null;
 }

@@ -1,7 +1,7 @@
 // What the shell lends to a view. Everything started through it ends with the view.
 import {read} from "./api.js";
 import {message_of} from "./http.js";
-import {cluster, watch} from "./live.js";
+import {cluster, cluster_status, watch} from "./live.js";
 
 /** @typedef {import("./http.js").Meta} Meta */
 /**
@@ -47,6 +47,22 @@ export class Frame {
   /** @param {"filtered" | "stale"} flag */
   has(flag) {
     return [...this.sources.values()].some(each => each.meta?.[flag]);
+  }
+
+  /** Whether health is only the last known: nobody updates it without a leader. */
+  get is_outdated() {
+    const status = cluster_status();
+    return this.has("stale") || Boolean(status && !status.leader);
+  }
+
+  /** Calls `listener` when `is_outdated` has changed. @param {() => void} listener */
+  on_outdated(listener) {
+    let was = this.is_outdated;
+    this.on_status(() => {
+      if (was === this.is_outdated) return;
+      was = !was;
+      listener();
+    });
   }
 
   /**

@@ -48,6 +48,13 @@ export function place(view, name = "", query = {}) {
   return `#/${view}${path && "/"}${path}${String(parameters) && "?"}${parameters}`;
 }
 
+/** Whether the URL asks for the view's Create dialog. It does so only once. */
+export function take_create_request() {
+  if (!here.query.has("create")) return false;
+  set_query({create: ""});
+  return true;
+}
+
 /**
  * Records filters in the URL, without a history entry and without opening the view again.
  * @param {Record<string, string>} changes

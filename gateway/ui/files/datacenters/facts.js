@@ -2,7 +2,7 @@
 import {duration} from "../core/times.js";
 
 /** @typedef {"passing" | "warning" | "critical" | "unknown" | "plain"} Tone */
-/** @typedef {{label: string, tone: Tone, text: string, details?: string[]}} Fact */
+/** @typedef {{label: string, tone: Tone, text: string, details?: string[], caveat?: string}} Fact */
 /**
  * @typedef {object} Server
  * @property {string} Node
@@ -119,8 +119,7 @@ function backup_fact(servers, now) {
   const latest = (/** @type {"LastSnapshot" | "LastSnapshotFailure"} */ key) =>
     Math.max(0, ...servers.map(each => Date.parse(each[key] ?? "") || 0));
   const interval = 1000 * Math.max(0, ...servers.map(each => each.SnapshotIntervalSeconds ?? 0));
-  if (interval === 0)
-    return {label, tone: "unknown", text: "unknown", details: ["The servers have no snapshot schedule"]};
+  if (interval === 0) return {label, tone: "plain", text: "not scheduled", caveat: "no scheduled backup"};
   const [saved, failed] = [latest("LastSnapshot"), latest("LastSnapshotFailure")];
   const details = [`Scheduled every ${duration(interval)}`];
   if (failed > saved) details.push(`The last attempt failed ${duration(now - failed)} ago`);

@@ -83,7 +83,9 @@ export function federation_section(frame) {
         is_primary && names.length > 1 && tag("primary"),
       ];
       const distance = is_other && facts.length > 1 ? [round_trip_fact(coordinates, local_datacenter, name)] : [];
-      return {title, facts: [...facts, ...distance], state: state ?? {tone, text: SUMMARIES[tone]}};
+      const caveats = tone === "passing" ? facts.flatMap(each => each.caveat ?? []) : [];
+      const text = [SUMMARIES[tone], ...caveats].join(", ");
+      return {title, facts: [...facts, ...distance], state: state ?? {tone, text}};
     });
     // Only problems move a card forward; the others keep their order while they load.
     const rank = (/** @type {typeof sites[0]} */ site) => Math.min(rank_of(site.state.tone), rank_of("unknown"));

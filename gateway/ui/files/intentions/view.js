@@ -1,9 +1,9 @@
 // The list of intentions, highest precedence first.
-import {action} from "../core/actions.js";
+import {action, require_permission} from "../core/actions.js";
 import {get} from "../core/api.js";
 import {dialog} from "../core/dialogs.js";
 import {fill, h, note, plural, status, tag, user_text} from "../core/dom.js";
-import {place, set_query} from "../core/route.js";
+import {place, set_query, take_create_request} from "../core/route.js";
 import {select_field, text_field} from "../editor/controls.js";
 import {entry_row, live_list, primary_notice} from "../editor/page.js";
 import {open_intention, pair_title} from "./intention.js";
@@ -63,9 +63,11 @@ async function create() {
   const [source, destination] = [text_field("Source", "", options), text_field("Destination", "", options)];
   const peer = text_field("Source peer", "", {hint: "Only for a source in a peered cluster."});
   source.input.required = destination.input.required = true;
+  const submit = () => require_permission({resource: "intention", segment: destination.read().trim()});
   if (
     await dialog("Create an intention", [source.element, destination.element, names, peer.element], {
       action: "Continue",
+      submit,
     })
   )
     location.hash = place_of({
@@ -80,6 +82,7 @@ async function create() {
 export function open(here, frame) {
   const [source, destination] = here.parts;
   if (source && destination) return open_intention({source, destination, peer: here.query.get("peer") ?? ""}, frame);
+  if (take_create_request()) create();
   const {select} = select_field(
     "Action",
     [

@@ -1,10 +1,10 @@
 // A folder of the KV store, and the search for paths below it.
-import {action} from "../core/actions.js";
+import {action, require_permission} from "../core/actions.js";
 import {get, key_path, message_of, write} from "../core/api.js";
 import {confirm, notify, prompt} from "../core/dialogs.js";
 import {h, link, plural, user_text} from "../core/dom.js";
 import {List} from "../core/list.js";
-import {datacenter, here, place} from "../core/route.js";
+import {datacenter, here, place, take_create_request} from "../core/route.js";
 import {keep_for_undo, undo_bar} from "./undo.js";
 
 const shown_max = 5000;
@@ -149,9 +149,12 @@ export function open(here, frame) {
   }
 
   async function create() {
-    const path = await prompt("Create a key", {action: "Continue", label: "Path", value: name, required: true});
-    if (path) location.hash = place("keys", path.replace(/^\/+/, ""));
+    const key_at = (/** @type {string} */ path) => path.replace(/^\/+/, "");
+    const check = (/** @type {string} */ path) => require_permission({resource: "key", segment: key_at(path)});
+    const path = await prompt("Create a key", {action: "Continue", label: "Path", value: name, required: true, check});
+    if (path) location.hash = place("keys", key_at(path));
   }
+  if (take_create_request()) create();
 
   /** @param {string[] | null} body */
   const take = body => {

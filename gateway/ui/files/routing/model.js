@@ -189,18 +189,46 @@ export function steps_of(chain, resolvers) {
 }
 
 /**
- * @param {{Checks: {Status: string}[]}[]} instances @param {boolean} only_passing
- * @returns {{tone: "passing" | "warning" | "critical", text: string}}
+ * @typedef {object} Instance
+ * @property {{Node: string}} Node
+ * @property {{ID: string, Kind?: string, Proxy?: {DestinationServiceID?: string}}} Service
+ * @property {{Status: string}[]} Checks
  */
-export function health_of(instances, only_passing) {
-  if (instances.length === 0) return {tone: "critical", text: "no mesh instances"};
-  const count = (/** @type {string[]} */ states) =>
+
+/** @param {Instance} proxy @param {Instance} instance */
+function serves({Node, Service}, instance) {
+  if (Service.Kind === "terminating-gateway") return true;
+  const id = Service.Proxy?.DestinationServiceID;
+  return Boolean(Service.Kind) && Node.Node === instance.Node.Node && (!id || id === instance.Service.ID);
+}
+
+/**
+ * Requests follow the health of the proxies, which need not reflect that of the instances behind them.
+ * @param {Instance[]} proxies Or native instances. @param {Instance[]} own The service's, at least those with problems.
+ * @param {boolean} only_passing
+ * @returns {{tone: "passing" | "warning" | "critical", text: string, hint?: string}}
+ */
+export function health_of(proxies, own, only_passing) {
+  if (proxies.length === 0) return {tone: "critical", text: "no mesh instances"};
+  const count = (/** @type {Instance[]} */ instances, /** @type {string[]} */ states) =>
     instances.filter(each => each.Checks.some(check => states.includes(check.Status))).length;
-  const failing = count(only_passing ? ["critical", "warning"] : ["critical"]);
-  if (failing > 0) return {tone: "critical", text: `${failing} of ${instances.length} failing`};
-  const warning = count(["warning"]);
-  return {
-    tone: warning ? "warning" : "passing",
-    text: warning ? `${warning} of ${instances.length} warning` : `${instances.length} healthy`,
-  };
+  const instances = (/** @type {number} */ number) => `${number} instance${number === 1 ? "" : "s"}`;
+  const total = proxies.length;
+  const all = proxies.some(each => each.Service.Kind)
+    ? `${total} ${total === 1 ? "proxy" : "proxies"}`
+    : instances(total);
+  const failing = count(proxies, only_passing ? ["critical", "warning"] : ["critical"]);
+  if (failing > 0) return {tone: "critical", text: `${failing} of ${all} failing`};
+  const behind = own.filter(instance => proxies.some(proxy => serves(proxy, instance)));
+  const down = count(behind, ["critical"]);
+  if (down > 0)
+    return {
+      tone: "critical",
+      text: `${instances(down)} failing`,
+      hint: "No proxy is failing, so requests still go there. A sidecar needs an alias check to follow its service.",
+    };
+  const [warning, own_warning] = [count(proxies, ["warning"]), count(behind, ["warning"])];
+  if (warning > 0) return {tone: "warning", text: `${warning} of ${all} warning`};
+  if (own_warning > 0) return {tone: "warning", text: `${instances(own_warning)} warning`};
+  return {tone: "passing", text: `${all} healthy`};
 }

@@ -8,7 +8,7 @@ import {counted} from "../topology/words.js";
 import {health_of, steps_of} from "./model.js";
 
 /** @typedef {import("./model.js").Step} Step */
-/** @typedef {{tone: import("../graph/parts.js").Tone, text: string, problem?: string}} Health */
+/** @typedef {{tone: import("../graph/parts.js").Tone, text: string, problem?: string, hint?: string}} Health */
 
 const LINKS_DRAWN_MAX = 80;
 const ROWS_MAX = 500;
@@ -16,18 +16,21 @@ const TARGETS_CHECKED_MAX = 40;
 const REFRESH_MS = 3000;
 const TIMEOUT_MS = 10000;
 const RETRY_MS = 15000;
+const WITH_PROBLEMS = 'Checks.Status == "critical" or Checks.Status == "warning"';
 
 /** The instances that a proxy would use. @param {import("./model.js").Target} target @returns {Promise<Health>} */
 async function read_health({Service, Datacenter, Peer, Subset, External}) {
   if (External) return {tone: "unknown", text: "external"};
-  const query = new URLSearchParams({...(Subset?.Filter && {filter: Subset.Filter}), ...(Peer && {peer: Peer})});
+  /** @param {string} endpoint @param {string | undefined} filter */
+  const read_instances = (endpoint, filter) => {
+    const query = new URLSearchParams({...(filter && {filter}), ...(Peer && {peer: Peer})});
+    const options = {dc: Peer ? undefined : Datacenter, stale: true, timeout_ms: TIMEOUT_MS};
+    return read(`health/${endpoint}/${part(Service)}?${query}`, options);
+  };
   try {
-    const found = await read(`health/connect/${part(Service)}?${query}`, {
-      dc: Peer ? undefined : Datacenter,
-      stale: true,
-      timeout_ms: TIMEOUT_MS,
-    });
-    const health = health_of(found.body ?? [], Boolean(Subset?.OnlyPassing));
+    const found = await read_instances("connect", Subset?.Filter);
+    const own = await read_instances("service", WITH_PROBLEMS);
+    const health = health_of(found.body ?? [], own.body ?? [], Boolean(Subset?.OnlyPassing));
     if (found.filtered && (health.tone === "passing" || !found.body?.length))
       return {tone: "unknown", text: "hidden by ACLs"};
     if (found.stale || found.peer_age) return {tone: "unknown", text: `was: ${health.text}`};
@@ -89,7 +92,8 @@ export function open(here, frame) {
 
   /** @param {Step} step */
   function cell_of(step) {
-    const {tone, text, problem} = health_at(step);
+    const {tone, text, problem, hint} = health_at(step);
+    const remark = problem || hint;
     const filter = step.target?.Subset?.Filter;
     return [
       `${step.type} `,
@@ -97,8 +101,18 @@ export function open(here, frame) {
       " ",
       quiet(user_text([step.detail, filter].filter(Boolean).join(": "))),
       " ",
-      step.target && [status(tone, text), problem && [" ", quiet(user_text(problem))]],
+      step.target && [status(tone, text), remark && [" ", quiet(user_text(remark))]],
     ];
+  }
+
+  /** @param {string} kind */
+  function entry_link(kind) {
+    const is_own = (/** @type {string} */ other) => other.toLowerCase() === name.toLowerCase();
+    const exists =
+      kind === "resolver"
+        ? resolvers?.some(entry => is_own(entry.Name))
+        : graph.steps.some(step => step.type.toLowerCase() === kind && is_own(step.name));
+    return link(place("config", [`service-${kind}`, name]), exists ? kind : `create ${kind}`);
   }
 
   function draw() {
@@ -121,7 +135,7 @@ export function open(here, frame) {
       ),
       note(
         "Config entries: ",
-        kinds.map((kind, i) => [i > 0 && ", ", link(place("config", [`service-${kind}`, name]), kind)]),
+        kinds.map((kind, i) => [i > 0 && ", ", entry_link(kind)]),
       ),
     );
     canvas.show(

@@ -6,6 +6,7 @@ import {decoded, parse_route, place} from "../core/route.js";
 
 /** @param {string[]} parts After "intentions": an ID, or PARTITION:NAMESPACE:SOURCE:PARTITION:NAMESPACE:DESTINATION. */
 function intention([id = ""]) {
+  if (id === "create") return /** @type {Target} */ (["intentions", "", {create: "1"}]);
   const names = id.split(":");
   return /** @type {Target} */ (
     names.length === 6 && names[0] !== "peer" ? ["intentions", [names[2], names[5]]] : ["intentions"]
@@ -16,7 +17,8 @@ function intention([id = ""]) {
 function service([name, tab, ...rest]) {
   if (!name) return ["services"];
   if (tab === "topology" || tab === "routing") return [tab, name];
-  if (tab === "intentions") return rest[0]?.includes(":") ? intention(rest) : ["intentions", "", {q: name}];
+  if (tab === "intentions")
+    return rest[0]?.includes(":") || rest[0] === "create" ? intention(rest) : ["intentions", "", {q: name}];
   if (tab === "instances" && rest.length >= 2) return ["service", name, {node: rest[0], instance: rest[1]}];
   return ["service", name];
 }
@@ -26,7 +28,7 @@ function key(parts) {
   const last = parts.at(-1);
   if (last === "edit" && parts.length > 1) return ["keys", parts.slice(0, -1).join("/")];
   const folder = (last === "create" ? parts.slice(0, -1) : parts).join("/").replace(/\/+$/, "");
-  return ["keys", folder && `${folder}/`];
+  return ["keys", folder && `${folder}/`, last === "create" ? {create: "1"} : {}];
 }
 
 /** @type {Record<string, (parts: string[]) => Target>} */
@@ -36,7 +38,7 @@ const sections = {
   nodes: ([name]) => (name ? ["node", name] : ["nodes"]),
   kv: key,
   intentions: intention,
-  acls: ([kind, id]) => ["acls", id && id !== "create" ? [kind, id] : kind || "tokens"],
+  acls: ([kind, id]) => ["acls", id ? [kind, id] : kind || "tokens"],
   peers: ([name, tab]) => (name && tab === "imported-services" ? ["services", "", {peer: name}] : ["datacenters"]),
   "routing-config": ([name]) => ["routing", name],
 };

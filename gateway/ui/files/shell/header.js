@@ -15,17 +15,24 @@ let timeline = null;
 let stop_counting = () => {};
 let roster_read = 0;
 
+/** Only a leader's autopilot knows which are healthy. @param {import("../cluster/roster.js").Roster} known */
+function count_text({servers, tolerance}) {
+  const good = servers.filter(one => one.state === "alive").length;
+  const lagging = servers.filter(one => one.state === "unhealthy").length;
+  const count = `${good} of ${plural(servers.length, "server")}`;
+  if (tolerance === null) return `${count} alive`;
+  return `${count} healthy${lagging ? ` (${good + lagging} alive)` : ""}, ${tolerance} may fail`;
+}
+
 function servers_text() {
   const status = cluster_status();
   if (!status || status.agent_down) return "";
-  const {servers = [], tolerance = null} = roster() || {};
-  const leader = servers.find(one => one.role === "leader")?.name || status.leader;
+  const known = roster();
+  const leader = known?.servers.find(one => one.role === "leader")?.name || status.leader;
   const elected = since(timeline?.entries.find(each => each.Kind === "leader")?.Time);
-  const alive = servers.filter(one => one.state === "alive").length;
   return [
     status.leader ? `Leader ${leader}${elected && ` for ${elected}`}` : status.error ? "Leader unknown" : "No leader",
-    servers.length > 0 &&
-      `${alive} of ${plural(servers.length, "server")}${tolerance === null ? "" : `, ${tolerance} may fail`}`,
+    known?.servers.length && count_text(known),
   ]
     .filter(Boolean)
     .join(" · ");

@@ -29,7 +29,10 @@
  * @typedef {{Services: ApiService[], Edges: ApiEdge[], DefaultAllow: boolean, Truncated: boolean,
  *   FilteredByACLs: boolean}} ApiTopology
  */
-/** @typedef {{id: string, api: ApiService, severity: number, callers: Edge[], upstreams: Edge[]}} Service */
+/**
+ * @typedef {{id: string, api: ApiService, severity: number, is_outdated: boolean, callers: Edge[],
+ *   upstreams: Edge[]}} Service
+ */
 /** @typedef {{api: ApiEdge, from: Service, to: Service, severity: number}} Edge */
 /** @typedef {{services: Service[], edges: Edge[]}} Mesh */
 
@@ -57,13 +60,14 @@ export const is_wildcard = service => service.api.Name === "*";
 export const id_of = ({Name, Kind, Datacenter, Peer}) =>
   JSON.stringify([Name.toLowerCase(), Datacenter ?? "", Peer ?? "", Kind === "prepared-query"]);
 
-/** @param {ApiTopology} topology @returns {Mesh} */
-export function mesh_of(topology) {
+/** @param {ApiTopology} topology @param {boolean} is_outdated Its health is the last known. @returns {Mesh} */
+export function mesh_of(topology, is_outdated) {
   /** @type {Service[]} */
   const services = topology.Services.map(api => ({
     id: id_of(api),
     api,
     severity: HEALTH_SEVERITY[api.Health ?? ""] ?? 0,
+    is_outdated,
     callers: [],
     upstreams: [],
   }));

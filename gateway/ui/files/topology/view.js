@@ -1,6 +1,7 @@
 // Which services talk to which: #/topology and #/topology/SERVICE.
 import {button, card, h, link, note, redraw, user_text} from "../core/dom.js";
 import {place, set_query} from "../core/route.js";
+import {token} from "../core/session.js";
 import {Canvas} from "../graph/canvas.js";
 import {drawing_of, legend} from "./drawing.js";
 import * as model from "./model.js";
@@ -29,11 +30,17 @@ function choice(label, options, chosen, change) {
 function extent_text(selected, drawn) {
   const services = (/** @type {Mesh} */ mesh) => mesh.services.filter(each => !model.is_wildcard(each)).length;
   const problems = (/** @type {Mesh} */ mesh) => mesh.services.filter(each => each.severity > 0).length;
-  const blocked = selected.edges.filter(edge => model.is_blocked(edge.api)).length;
+  const blocked = selected.edges.filter(edge => model.is_blocked(edge.api));
+  const tried = blocked.filter(edge => model.is_observed(edge.api)).length;
   const observed = selected.edges.filter(edge => model.is_observed(edge.api)).length;
   const totals = `${counted(services(selected), "service")} and ${counted(selected.edges.length, "connection")}`;
-  const parts = [blocked && `${count_text(blocked)} in use but denied`, observed && `${count_text(observed)} observed`];
-  const all = [totals, ...parts].filter(Boolean).join(", ") + ".";
+  const denied = [
+    tried && `${count_text(tried)} observed`,
+    blocked.length > tried && `${count_text(blocked.length - tried)} declared but not observed`,
+  ].filter(Boolean);
+  const all =
+    `${totals}${observed ? `, ${count_text(observed)} observed` : ""}.` +
+    (denied.length ? ` Denied: ${denied.join(", ")}.` : "");
   if (drawn.edges.length === selected.edges.length && drawn.services.length === selected.services.length) return all;
   const hidden = problems(selected) - problems(drawn);
   return (
@@ -116,6 +123,7 @@ export function open(here, frame) {
     if (is_missing) return [user_text(name), ` is not among the services of the mesh${doubt}.`];
     if (search) return `No service matches${doubt}.`;
     if (only_problems) return `No problems are known${doubt}.`;
+    if (state?.meta.filtered && !token()) return "Log in to see the services of the mesh.";
     return state?.meta.filtered
       ? "Your token may read no service of the mesh."
       : [
@@ -165,7 +173,7 @@ export function open(here, frame) {
     "internal/ui/topology",
     (topology, meta) => {
       if (!topology) return redraw(summary, note("This agent does not provide the topology."));
-      state = {topology, mesh: model.mesh_of(topology), meta};
+      state = {topology, mesh: model.mesh_of(topology, frame.is_outdated), meta};
       draw(false);
     },
     {
@@ -176,6 +184,11 @@ export function open(here, frame) {
       },
     },
   );
+
+  frame.on_outdated(() => {
+    if (state) state.mesh = model.mesh_of(state.topology, frame.is_outdated);
+    draw(false);
+  });
 
   const controls = [
     name &&

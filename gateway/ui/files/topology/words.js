@@ -26,8 +26,17 @@ export function caption_of({api}) {
 /** @param {Service} service */
 export const full_name_of = service => name_of(service) + (caption_of(service) && ` (${caption_of(service)})`);
 
-/** @param {Service} service @returns {{tone: import("../graph/parts.js").Tone, text: string}} */
-export function health_of({api, severity}) {
+/** @typedef {{tone: import("../graph/parts.js").Tone, text: string}} Health */
+
+/** @param {Service} service @returns {Health} */
+export function health_of(service) {
+  const health = recorded_health(service);
+  const is_claim = health.tone !== "plain" && health.tone !== "unknown";
+  return service.is_outdated && is_claim ? {tone: "unknown", text: `was: ${health.text}`} : health;
+}
+
+/** @param {Service} service @returns {Health} */
+function recorded_health({api, severity}) {
   const {Instances: all = 0, Failing: failing = 0} = api;
   switch (api.Health) {
     case undefined:
