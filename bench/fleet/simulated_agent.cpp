@@ -7,6 +7,7 @@
 #include <google/protobuf/io/coded_stream.h>
 
 #include "actors/agent/registry/anti_entropy_core.hpp"
+#include "actors/rpc/router/server_fault.hpp"
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/runtime/patience.hpp"
 #include "messages/acl/acl.pb.h"
@@ -145,10 +146,10 @@ void simulated_agent::on_refused(const std::shared_ptr<forwarded>& request, cons
     set_confirmed(*request->of, false);
     request->options->set_wait_ms(1);  // the router first checks that it is the same cluster
   }
-  if (why.code != errc::not_leader)
-    servers_.failed(by, now);
-  else if (servers_.learned_leader(why.detail))
+  if (why.code == errc::not_leader && servers_.learned_leader(why.detail))
     return send(request);
+  if (why.code != errc::not_leader && actors::router::is_server_fault(why))
+    servers_.failed(by, now);
   using since = retry_schedule::since;
   const auto pause =
       request->schedule.on_failed(now, why.code == errc::no_leader ? since::sent : since::now);
@@ -297,7 +298,8 @@ void simulated_agent::on_watched(watch& which, const std::string& response, bool
     }
   }
   set_confirmed(which, true);
-  // The index of a node's checks moves with every node's, so an agent brakes: see anti_entropy_core.
+  // The index of a node's checks moves with every node's, so an agent brakes: see
+  // anti_entropy_core.
   const actors::anti_entropy_options brake;
   const bool was_short = steady_clock::now() - which.asked < brake.watch_pause;
   which.short_waits = was_short ? which.short_waits + 1 : 0;

@@ -1,6 +1,7 @@
 #include "actors/rpc/router/forwarded_request.hpp"
 
 #include "actors/rpc/router/router_actor.hpp"
+#include "actors/rpc/router/server_fault.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/failure_text.hpp"
@@ -149,10 +150,10 @@ void forwarded_request::on_refused(const std::string& by, messages::failure why)
   probes_ = cluster_id_ != 0;
   if (is_unanswered(why.code))
     router_.metrics().failed.add();
-  if (why.code != errc::not_leader)
-    router_.servers().failed(by, router_.now());
-  else if (router_.servers().learned_leader(why.detail))
+  if (why.code == errc::not_leader && router_.servers().learned_leader(why.detail))
     return send();
+  if (why.code != errc::not_leader && is_server_fault(why))
+    router_.servers().failed(by, router_.now());
   // Users of the request cache have a fallback for old servers, and must not wait to learn of one.
   const auto* options = request_.options();
   const bool is_for_cache = options != nullptr && options->cache().use();

@@ -11,6 +11,7 @@
 #include "actors/kv_shard/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/errors.hpp"
 #include "tests/support/played_actor.hpp"
 
@@ -195,6 +196,18 @@ TEST_F(router_among_others, of_a_client_asks_another_server_when_one_is_lost) {
   EXPECT_EQ(servers_[second].asked, 1);
   EXPECT_TRUE(get());
   EXPECT_EQ(servers_[second].asked, 2) << "it stays with whom it found";
+}
+
+TEST_F(router_among_others, of_a_client_stays_with_a_server_that_denies_or_sheds) {
+  start_client();
+  ASSERT_TRUE(get());
+  auto& chosen = servers_[servers_["a"].asked > 0 ? "a" : "b"];
+  chosen.refusals = {
+      {}, {errc::forbidden, "denied"}, admission::shed_failure(admission::request_class::read)};
+  EXPECT_FALSE(get());
+  EXPECT_FALSE(get());
+  EXPECT_TRUE(get());
+  EXPECT_EQ(chosen.asked, 4);
 }
 
 TEST_F(router_among_others, of_a_client_learns_who_leads_and_writes_there_from_then_on) {
