@@ -33,6 +33,18 @@ double cost_of(request_class kind, std::size_t bytes) {
          static_cast<double>(bytes) / bytes_per_cost;
 }
 
+// The first flows may be held by their own requests in flight. The search past them is bounded.
+template <class Flows, class Test>
+auto first_with_room(Flows& flows, Test has_room) {
+  constexpr int searched = 16;
+  auto each = flows.begin();
+  for (int n = 0; n < searched && each != flows.end(); ++n, ++each) {
+    if (has_room(*each->second))
+      return each;
+  }
+  return flows.end();
+}
+
 }  // namespace
 
 admission_core::caller& admission_core::caller_of(const arrival& arriving) {
@@ -183,11 +195,11 @@ void admission_core::begin_turn() {
 
 std::optional<admission_core::request_key> admission_core::next(bool workers_busy) {
   for (auto& in : lanes_) {
-    if (in.flows.empty() || in.spent >= turn_cost)
+    const auto first =
+        first_with_room(in.flows, [&](const flow& of) { return has_room(in, of, workers_busy); });
+    if (first == in.flows.end() || in.spent >= turn_cost)
       continue;
-    auto& own = *in.flows.begin()->second;
-    if (!has_room(in, own, workers_busy))
-      continue;
+    auto& own = *first->second;
     const auto key = own.waiting.front();
     auto& one = requests_.at(key);
     dequeue(one);
@@ -212,7 +224,9 @@ std::optional<admission_core::request_key> admission_core::next(bool workers_bus
 
 bool admission_core::has_work(bool workers_busy) const {
   return std::ranges::any_of(lanes_, [&](const lane& in) {
-    return !in.flows.empty() && has_room(in, *in.flows.begin()->second, workers_busy);
+    return first_with_room(in.flows, [&](const flow& of) {
+             return has_room(in, of, workers_busy);
+           }) != in.flows.end();
   });
 }
 

@@ -52,6 +52,9 @@ TEST_F(admission_test, a_light_writer_passes_a_flood_and_a_renewal_never_waits) 
   EXPECT_EQ(next(), last_key);
   EXPECT_EQ(next(), std::nullopt);
   core.leave(last_key, 0);
+  EXPECT_EQ(enter("light", request_class::write), verdict::wait);
+  EXPECT_EQ(next(), last_key) << "also once the stuck flood is first in line";
+  core.leave(last_key, 0);
   core.leave(1, 0);
   EXPECT_EQ(next(), admission_in_flight_max + 1);
 }
@@ -64,6 +67,7 @@ TEST_F(admission_test, callers_get_equal_cost_whatever_they_offer) {
   for (int n = 0; n < 1000; ++n)
     enter("large", request_class::write, 3200);  // twice the cost
   core.leave(1, 0);
+  core.leave(2, 0);
   std::map<std::string, int> served;
   for (int n = 0; n < 900; ++n) {
     const auto key = next().value_or(0);
