@@ -36,6 +36,7 @@ struct fleet {
   };
 
   boost::asio::io_context io{1};
+  // NOLINTNEXTLINE(bugprone-random-generator-seed): runs are to be comparable
   actors::link::prng random{1};
   fleet_size size;
   std::string token;

@@ -63,6 +63,7 @@ std::string ask(int port, const std::string& method, const std::string& target,
 // The flood's first kind comes from 127.0.0.2, the next from 127.0.0.3, and so on.
 std::vector<request_stream> streams_of(const datacenter& cluster, std::size_t kind, double rate) {
   std::vector<request_stream> streams;
+  streams.reserve(agents);
   for (std::size_t agent = 0; agent < agents; ++agent)
     streams.push_back({cluster.port(agent), static_cast<int>(2 + kind), rate / agents,
                        rate > 0 ? open_connections_max : kinds.at(kind).closed_loop_connections,
@@ -145,6 +146,7 @@ class overload_run {
         give_up("a session could not be created");
     }
     std::vector<request_stream> streams;
+    streams.reserve(agents + 1);
     for (std::size_t agent = 0; agent < agents; ++agent)
       streams.push_back(
           {cluster_.port(agent), 2, sessions, 100, [this](std::uint64_t n, std::uint64_t) {

@@ -2,6 +2,7 @@
 
 #include "actors/rpc/request_type.hpp"
 #include "actors/runtime/protobuf_messages.hpp"
+#include "messages/session/session.pb.h"
 
 namespace troupe::actors::link {
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "bench/gossip_scale/scenario.hpp"
@@ -39,8 +40,8 @@ inline constexpr std::chrono::minutes fault_duration{5};
 class settings_search {
  public:
   // Once `stop` is set, all results are meaningless.
-  settings_search(const tune_options& options, const std::atomic<bool>& stop)
-      : options_(options), stop_(&stop) {}
+  settings_search(tune_options options, const std::atomic<bool>& stop)
+      : options_(std::move(options)), stop_(&stop) {}
 
   std::vector<swim::swim_settings> grid() const;
   candidate measure(const swim::swim_settings& settings);
