@@ -1,4 +1,4 @@
-// The write of cluster peering. Users' requests reach the leader's peering actor, which proposes it.
+// The write of cluster peering. The leader's peering actor proposes it for users' requests.
 #pragma once
 
 #include "actors/rpc/writes.hpp"
