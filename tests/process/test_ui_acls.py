@@ -141,7 +141,15 @@ def test_auth_methods_are_shown_without_secrets(tab, tmp_path):
     jwt = "eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJ4In0.c2VjcmV0"
     config = {"Host": "https://127.0.0.1:1", "CACert": certificate(tmp_path)[0], "serviceaccountjwt": jwt}
     tab.api("acl/auth-method", {"Name": "cluster", "Type": "kubernetes", "Description": HOSTILE, "Config": config})
-    tab.api("acl/binding-rule", {"AuthMethod": "cluster", "Selector": "serviceaccount.namespace==prod", "BindType": "service", "BindName": "${serviceaccount.name}"})
+    tab.api(
+        "acl/binding-rule",
+        {
+            "AuthMethod": "cluster",
+            "Selector": "serviceaccount.namespace==prod",
+            "BindType": "service",
+            "BindName": "${serviceaccount.name}",
+        },
+    )
     tab.open("#/acls/auth-methods")
     tab.click("cluster")
     tab.shows("https://127.0.0.1:1", "Hidden", HOSTILE, "serviceaccount.namespace==prod", "${serviceaccount.name}")
