@@ -107,7 +107,7 @@ def test_a_client_registers_without_servers_and_a_restart_leaves_the_catalog_alo
 @pytest.mark.parametrize(
     "service, why",
     [
-        ({"Hosted": True}, "only valid for a SidecarService or a connect-proxy"),
+        ({"Hosted": True}, "only valid for a SidecarService, a connect-proxy or a mesh-gateway"),
         ({"Kind": "terminating-gateway", "Proxy": {"Config": {"hosted": True}}}, "only valid for a SidecarService"),
         ({"Connect": {"SidecarService": {"Proxy": {"Config": {"hosted": "true"}}}}}, "must be true or false"),
         ({"SocketPath": "/run/a", "Connect": {"SidecarService": {"Hosted": True}}}, "Unix socket"),
