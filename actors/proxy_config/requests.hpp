@@ -21,13 +21,23 @@ template <>
 struct rule<m::MeshGatewaysQuery> : answered<m::ServiceHealth, answerer::state_reader>,
                                     shows_what_may_be_seen {};
 
+// These name peers, and services that the caller may not read, so they need what a gateway has.
+struct for_mesh_gateways {
+  template <class Request>
+  static m::result<void> permit(const Request& /*request*/, const asking& who) {
+    if (who.by.may.allow_any(resource::service, access::write))
+      return {};
+    return denied(who.by, resource::service, {}, access::write);
+  }
+};
+
 template <>
 struct rule<m::MeshRoutesQuery> : answered<m::MeshRoutes, answerer::state_reader>,
-                                  shows_what_may_be_seen {};
+                                  for_mesh_gateways {};
 
 template <>
 struct rule<m::MeshEndpointsQuery> : answered<m::MeshEndpoints, answerer::state_reader>,
-                                     shows_what_may_be_seen {};
+                                     for_mesh_gateways {};
 
 template <>
 struct rule<m::PeerTrustQuery> : answered<m::PeerTrustBundles, answerer::state_reader> {
