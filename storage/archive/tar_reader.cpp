@@ -90,9 +90,13 @@ result<void> tar_reader::verify() {
   if (!std::ranges::all_of(
           expected, [&](const auto& line) { return written->find(line) != std::string::npos; }))
     return unreadable_snapshot("the archive is damaged: checksum mismatch");
-  std::array<char, (2 * tar_block_bytes) + 1> rest{};
+  // Only the end of the stream shows gzip's own checksum. tar programs pad to at most 20 blocks.
+  std::array<char, 32 * tar_block_bytes> rest{};
   const auto count = in_.read(rest.data(), rest.size());
-  return count ? result<void>() : count.error();
+  if (!count)
+    return count.error();
+  return *count < rest.size() ? result<void>()
+                              : unreadable_snapshot("the archive has trailing data");
 }
 
 }  // namespace troupe::storage

@@ -147,14 +147,8 @@ TEST_F(archive, that_is_cut_off_or_damaged_anywhere_is_refused) {
   for (std::size_t size = 0; size < whole.size(); size += 1 + whole.size() / 50)
     EXPECT_NE(why(whole.substr(0, size)), "") << "cut after " << size << " of " << whole.size();
   EXPECT_NE(why(whole.substr(0, whole.size() - 1)), "");
-  for (std::size_t at = 10; at < whole.size(); at += 1 + whole.size() / 100) {
-    const auto damaged = damaged_at(at, whole);
-    // The last bytes of the compressed data may encode the same content in several ways.
-    constexpr std::size_t trailer_and_padding = 12;
-    if (at + trailer_and_padding < whole.size() || unpacked(damaged) != unpacked(whole)) {
-      EXPECT_NE(why(damaged), "") << "changed at " << at << " of " << whole.size();
-    }
-  }
+  for (std::size_t at = 10; at < whole.size(); at += 1 + whole.size() / 100)
+    EXPECT_NE(why(damaged_at(at, whole)), "") << "changed at " << at << " of " << whole.size();
 }
 
 }  // namespace
