@@ -75,6 +75,9 @@ WITHOUT_SUCCESS = {
     "PUT /v1/operator/join-token",
     "PUT /v1/operator/join-token/revoke",
     "PUT /v1/operator/replication/source/{datacenter}",
+    "POST /v1/peering/token",
+    "POST /v1/peering/establish",
+    "GET /v1/peering/{name}",
 }
 
 

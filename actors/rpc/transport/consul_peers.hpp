@@ -2,8 +2,8 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <chrono>
-#include <optional>
 #include <string_view>
 
 #include "actors/runtime/elapsed_clock.hpp"
@@ -26,15 +26,13 @@ inline bool is_handshake_rejection(std::string_view why) {
          !why.starts_with("refused: ") && why != "i/o timeout";
 }
 
-// Both sides retry for as long as a migration takes, so each thread logs once in 10 seconds.
+// Both sides retry for as long as a migration takes, so this is logged once in 10 seconds.
 inline bool may_log_consul_peer(bool inbound) {
-  thread_local std::array<std::optional<elapsed_clock::time_point>, 2> logged;
-  auto& last = logged.at(inbound ? 1 : 0);
+  static std::array<std::atomic<elapsed_clock::time_point>, 2> quiet_until{};
+  auto& until = quiet_until.at(inbound ? 1 : 0);
   const auto now = elapsed_clock::now();
-  if (last && now - *last < std::chrono::seconds{10})
-    return false;
-  last = now;
-  return true;
+  auto seen = until.load();
+  return now >= seen && until.compare_exchange_strong(seen, now + std::chrono::seconds{10});
 }
 
 }  // namespace troupe::actors::link
