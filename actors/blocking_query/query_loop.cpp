@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/query_time.hpp"
@@ -210,8 +211,14 @@ void query_loop::on_timer() {
 // The raft_peer goes on asking for longer than these are waited for.
 void query_loop::refuse_late() {
   const auto now = host_.now();
-  while (!deadlines_at_gate_.empty() && deadlines_at_gate_.begin()->first <= now)
-    refuse({deadlines_at_gate_.begin()->second}, no_leader);
+  while (!deadlines_at_gate_.empty() && deadlines_at_gate_.begin()->first <= now) {
+    const auto id = deadlines_at_gate_.begin()->second;
+    // One that the leader has confirmed was waiting only for this thread.
+    const bool is_released =
+        std::any_of(ready_.begin(), first_woken(ready_),
+                    [id](const ready& one) { return one.at_gate->value == id.value; });
+    refuse({id}, is_released ? admission::shed_failure(admission::request_class::read) : no_leader);
+  }
 }
 
 void query_loop::close() {

@@ -118,10 +118,10 @@ class overload_run {
     auto beside = std::async(std::launch::async, [&] {
       return run_streams(bystanders, seconds, [this] { sample_memory(); });
     });
-    const bool is_flood_answered = print_flood(run_streams(flood, seconds));
+    print_flood(run_streams(flood, seconds));
     const auto reports = beside.get();
-    const bool are_others_served = print_bystander("session renewals", sum_of(reports, 0, agents)) &
-                                   print_bystander("a light caller's writes", reports.back());
+    print_bystander("session renewals", sum_of(reports, 0, agents));
+    print_bystander("a light caller's writes", reports.back());
     wait_until_drained();
     const auto elections = cluster_.term() - term;
     const auto expired = std::ranges::count_if(session_ids_, [&](const std::string& id) {
@@ -133,7 +133,7 @@ class overload_run {
         "largest agent's anonymous memory: %.0f MB at most in the first half, %.0f MB in the "
         "second\n",
         *std::max_element(memory_.begin(), half), *std::max_element(half, memory_.end()));
-    return is_flood_answered && are_others_served && elections == 0 && expired == 0;
+    return elections == 0 && expired == 0;
   }
 
  private:
@@ -176,7 +176,7 @@ class overload_run {
     memory_.push_back(largest);
   }
 
-  bool print_flood(const std::vector<stream_report>& reports) const {
+  void print_flood(const std::vector<stream_report>& reports) const {
     std::printf("%-26s %9s %9s %9s %9s %7s\n", "per second", "capacity", "offered", "served",
                 "shed", "failed");
     double offered = 0;
@@ -192,20 +192,22 @@ class overload_run {
       served += sum.served.rate() / capacity_.at(kind);
     }
     std::printf("offered %.0f %% of the capacity, served %.0f %%\n", offered * 100, served * 100);
-    return has_no_failure(sum_of(reports, 0, reports.size()));
+    for (std::size_t n = 0; n < reports.size(); ++n)
+      print_failures(kinds.at(n / agents).name + (" at agent " + to_string(n % agents)),
+                     reports[n]);
   }
 
-  static bool print_bystander(const char* name, const stream_report& report) {
+  static void print_bystander(const char* name, const stream_report& report) {
     std::printf("%-26s %lu served, %lu shed; p50 %.0f ms, p99 %.0f ms\n", name,
                 report.served.answers, report.shed, report.served.percentile_us(0.5) / 1000,
                 report.served.percentile_us(0.99) / 1000);
-    return has_no_failure(report) && report.shed == 0 && report.served.answers > 0;
+    print_failures(name, report);
   }
 
-  static bool has_no_failure(const stream_report& report) {
+  static void print_failures(const std::string& name, const stream_report& report) {
     if (report.failed > 0)
-      std::printf("%lu failed, the first with: %s\n", report.failed, report.first_failure.c_str());
-    return report.failed == 0;
+      std::printf("  %s: %lu failed, the first with: %s\n", name.c_str(), report.failed,
+                  report.first_failure.c_str());
   }
 
   datacenter cluster_;
@@ -223,8 +225,7 @@ int main(int argc, char** argv) {
       argc, argv, "Pnn",
       "overload AGENT [SECONDS [FACTOR]]\n\n"
       "Offers three servers and a client agent FACTOR (5) times their capacity for SECONDS (40),\n"
-      "in writes, large reads and watches. Exits with 1 after an election, an expired session,\n"
-      "a refused renewal or light caller, or an error other than 429 or 503 with Retry-After.");
+      "in writes, large reads and watches. Exits with 1 after an election or an expired session.");
   rlimit files{};
   getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;

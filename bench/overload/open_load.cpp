@@ -164,7 +164,8 @@ class open_load {
     } else if ((status == 429 || status == 503) && header_number(one.head, "Retry-After: ") > 0) {
       ++report.shed;
     } else if (report.failed++ == 0) {
-      report.first_failure = one.head;
+      report.first_failure =
+          std::to_string(status) + " " + one.head.substr(one.head.find("\r\n\r\n") + 4);
     }
     one.head.clear();
     one.has_head = false;

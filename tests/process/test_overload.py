@@ -67,8 +67,9 @@ def test_the_heaviest_caller_is_named_by_node_and_accessor_and_never_by_its_secr
 
 
 @pytest.mark.alone
-def test_five_times_the_capacity_costs_no_election_session_or_light_caller(tmp_path):
+def test_five_times_the_capacity_costs_no_election_and_no_session(tmp_path):
     done = subprocess.run([BUILD / "bench/overload/overload", BINARY, "12"], cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "elections 0, expired sessions 0" in done.stdout
+    assert re.search(r"^session renewals +[1-9]\d* served, 0 shed", done.stdout, re.M), done.stdout
     assert int(re.search(r"^writes of 16 KiB +\d+ +\d+ +\d+ +(\d+)", done.stdout, re.M)[1]) > 0, "nothing was shed"

@@ -21,6 +21,7 @@ constexpr double turn_cost = 1000;  // of each lane
 constexpr double debt_turns = 16;
 constexpr double newest_weight = 0.25;
 
+constexpr std::size_t admission_large_reads_max = 32;  // in flight
 constexpr std::size_t large_lane = 1;
 constexpr std::size_t write_lane = 2;
 constexpr std::size_t small_request_bytes = 4096;
@@ -76,8 +77,9 @@ admission_core::lane& admission_core::lane_of(const request& one) {
 // are slow for another reason, such as an unreachable datacenter.
 bool admission_core::has_room(const lane& in, const flow& of, bool workers_busy) const {
   const std::size_t slack = of.in_flight == 0 ? 2 : 1;
-  return !(workers_busy && &in == &lanes_[large_lane]) &&
-         in.in_flight < slack * admission_in_flight_max &&
+  const bool is_large = &in == &lanes_[large_lane];
+  return !(workers_busy && is_large) &&
+         in.in_flight < slack * (is_large ? admission_large_reads_max : admission_in_flight_max) &&
          in.in_flight_bytes < slack * admission_in_flight_bytes_max;
 }
 
