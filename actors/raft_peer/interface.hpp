@@ -5,7 +5,7 @@
 
 namespace troupe::actors {
 
-// Makes the Raft log and the hard state durable: one commit a message. Detached.
+// Makes the Raft log and the hard state durable: one commit a message.
 using log_writer_actor = caf::typed_actor<
     // Answered once all of it is durable; answers come in order.
     caf::replies_to<m::AppendToLog>::with<m::LogPersisted>,
@@ -15,7 +15,6 @@ using log_writer_actor = caf::typed_actor<
     caf::replies_to<m::ResetLog>::with<m::LogReset>>;
 
 // The only writer of the replicated state: applies what is committed, one transaction a message.
-// Detached.
 using state_machine_actor =
     caf::typed_actor<caf::replies_to<m::ApplyEntries>::with<m::Applied>,
                      // From now on the sender is sent a ChangeSet after every batch.
@@ -41,7 +40,7 @@ using distant_raft_peer_actor = caf::typed_actor<
     caf::replies_to<m::PromiseBootstrap>::with<m::BootstrapPromise>,
     caf::replies_to<m::BootstrapRaft>::with<m::RaftServersChanged>>;
 
-// Replicates commands among the servers of one datacenter. Detached.
+// Replicates commands among the servers of one datacenter.
 using raft_peer_actor = distant_raft_peer_actor::extend<
     // Appends a command; answered once it is committed and applied. Without a leader it waits up to
     // limits::rpc_hold_timeout, then errc::no_leader. errc::bad_request for one that the log must
