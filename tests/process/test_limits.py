@@ -174,6 +174,7 @@ def test_too_many_dns_connections_are_closed(server):
     assert limits == {"dns_tcp_connections_max": 1}
 
 
+@pytest.mark.alone  # under load the client can give up on the busy server and repeat the read
 def test_a_response_too_large_for_rpc_is_refused_by_name(server):
     for n in range(22):
         assert server.put(f"/v1/kv/large/{n}", os.urandom(3 << 20)).text == "true"
@@ -181,7 +182,7 @@ def test_a_response_too_large_for_rpc_is_refused_by_name(server):
         with counting(server) as limits:
             refused = client.get("/v1/kv/large/?recurse", timeout=120)
         assert refused.status == 413 and "exceeds the RPC limit" in refused.text, refused.text[:200]
-        assert set(limits) == {"link_frame_bytes_max"}  # on a slow machine the client repeats the read
+        assert limits == {"link_frame_bytes_max": 1}
         assert len(client.get("/v1/kv/large/?keys").json()) == 22
 
 

@@ -21,7 +21,8 @@ from acl_matrix.cluster import Agent
 from acl_matrix.observe import CASES
 from acl_matrix.outcome import send
 from acl_matrix.write_cases import INTENTION, LEAVE, created
-from support.agent import BINARY
+from support import peering
+from support.agent import BINARY, wait_for
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "deploy/reference"
 sys.path.insert(0, str(FOLDER))
@@ -75,9 +76,6 @@ WITHOUT_SUCCESS = {
     "PUT /v1/operator/join-token",
     "PUT /v1/operator/join-token/revoke",
     "PUT /v1/operator/replication/source/{datacenter}",
-    "POST /v1/peering/token",
-    "POST /v1/peering/establish",
-    "GET /v1/peering/{name}",
 }
 
 
@@ -153,9 +151,34 @@ def test_the_required_acls_agree_with_the_permission_matrix():
     assert compared > 70
 
 
+def peering_problems(agents, succeeded):
+    """These operations need two clusters."""
+
+    def request(node, case):
+        body = case.body and json.dumps(case.body).encode()
+        response, text = send(node, case, "anonymous", case.target, body)
+        assert response.status == 200, text
+        name = operation_for(case.method, case.target)
+        succeeded.add(name)
+        found = response_problems(OPERATIONS[name], response, text) + request_problems(OPERATIONS[name], case.target, body)
+        problems.extend(f"{case.name}: {each}" for each in found)
+        return json.loads(text)
+
+    problems = []
+    east, west = (peering.server(agents, name) for name in ("east", "west"))
+    wait_for(lambda: west.request("POST", "/v1/peering/token", {"PeerName": "east"}).status == 200, what="the CA of west")
+    wait_for(lambda: east.get("/v1/connect/ca/roots").json()["Roots"], what="the CA of east")
+    token = request(west, Case("POST /v1/peering/token", {"PeerName": "east"}))["PeeringToken"]
+    request(east, Case("POST /v1/peering/establish", {"PeerName": "west", "PeeringToken": token}))
+    peering.wait_for_state(east, "west", "ACTIVE")
+    request(east, Case("GET /v1/peering/west"))
+    return problems
+
+
 @pytest.mark.long
-def test_real_requests_and_responses_match_the_description():
-    problems, succeeded = [], set()
+def test_real_requests_and_responses_match_the_description(agents):
+    succeeded = set()
+    problems = peering_problems(agents, succeeded)
     with contextlib.ExitStack() as stack:
         server = stack.enter_context(contextlib.closing(Agent(BINARY, "s1")))
         server.wait_for_leader()
