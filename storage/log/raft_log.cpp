@@ -143,7 +143,8 @@ result<void> raft_log::remove_covered_segments() {
   const auto first = content().find(content().first_known());
   const auto needed = first ? first->segment : segment_;
   while (content().segments.begin()->first < needed) {
-    const auto oldest = content().segments.begin()->first;
+    // The last close frees the file's blocks, which is slow: it must not happen under the lock.
+    const auto [oldest, file] = *content().segments.begin();
     if (auto removed = files_->remove(segment_name(oldest)); !removed)
       return sound_ = removed;
     const std::lock_guard lock(shared_->mutex);

@@ -40,6 +40,7 @@ class lossy_log_files final : public log_files {
   bool has_stopped() const { return changes_left_ == 0; }
   void fail_next_sync() { next_sync_fails_ = true; }
   void have_space(std::uint64_t bytes) { space_ = bytes; }
+  void call_on_close(std::function<void()> then) { *on_close_ = std::move(then); }
   std::uint64_t changes() const { return changes_; }
   std::uint64_t bytes() const {
     std::uint64_t all = 0;
@@ -178,7 +179,8 @@ class lossy_log_files final : public log_files {
   class opened final : public log_file {
    public:
     opened(lossy_log_files& machine, std::shared_ptr<stored> file)
-        : machine_(machine), file_(std::move(file)) {}
+        : machine_(machine), file_(std::move(file)), on_close_(machine.on_close_) {}
+    ~opened() override { (*on_close_)(); }
 
     m::result<std::uint64_t> size() const override { return file_->now.size(); }
     m::result<std::string> read(std::uint64_t offset, std::size_t bytes) const override {
@@ -212,6 +214,7 @@ class lossy_log_files final : public log_files {
    private:
     lossy_log_files& machine_;
     std::shared_ptr<stored> file_;
+    std::shared_ptr<std::function<void()>> on_close_;
   };
 
   static m::failure failure(const std::string& why) { return {m::errc::io, why}; }
@@ -239,6 +242,7 @@ class lossy_log_files final : public log_files {
   std::uint64_t changes_ = 0;
   std::uint64_t space_ = UINT64_MAX;
   bool next_sync_fails_ = false;
+  std::shared_ptr<std::function<void()>> on_close_ = std::make_shared<std::function<void()>>([] {});
 };
 
 }  // namespace troupe::storage::tests

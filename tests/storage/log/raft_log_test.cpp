@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <future>
 #include <random>
 
 #include "storage/log/log_recovery.hpp"
@@ -211,6 +212,23 @@ TEST_F(raft_log_test, keeps_no_more_bytes_behind_a_snapshot_than_it_may) {
     used_max = std::max(used_max, used);
   }
   EXPECT_LT(used_max, 500'000u);
+}
+
+// Closing a removed file frees its blocks, and Raft's heartbeats depend on the reader.
+TEST(slow_close_test, does_not_block_a_reader) {
+  const auto files = std::make_shared<lossy_log_files>(1);
+  const auto log = raft_log::open(files, {.segment_bytes = 20'000, .prepared_bytes = 4096});
+  ASSERT_TRUE(log);
+  for (std::uint64_t i = 1; i <= 5; ++i)
+    ASSERT_TRUE((*log)->append(std::vector{entry(i, 1, std::string(10'000, 'd'))}));
+  std::vector<std::future<m::log_index>> reads;
+  files->call_on_close([&] {
+    reads.push_back(std::async(std::launch::async, [&] { return (*log)->view().last_index(); }));
+    EXPECT_EQ(reads.back().wait_for(std::chrono::seconds{10}), std::future_status::ready);
+  });
+  EXPECT_TRUE((*log)->compact({5}, 0));
+  files->call_on_close([] {});
+  EXPECT_FALSE(reads.empty());
 }
 
 TEST(full_disk_test, keeps_nothing_of_what_it_had_no_space_for_and_can_be_cut) {
