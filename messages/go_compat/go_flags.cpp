@@ -73,7 +73,9 @@ struct assigner {
   const char* assign(std::chrono::nanoseconds& into) const {
     const auto parsed = parse_go_duration(value);
     if (!parsed)
-      return "parse error";
+      return parse_go_duration(value + "s")
+                 ? "parse error: a duration needs a unit, such as ms or s"
+                 : "parse error";
     into = *parsed;
     return nullptr;
   }

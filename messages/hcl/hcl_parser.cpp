@@ -165,7 +165,7 @@ class hcl_parser {
         out.is = kind::boolean;
         out.boolean = next_.text == "true";
         if (!out.boolean && next_.text != "false")
-          return fail("Unknown token: " + next_.text);
+          return fail("Unknown token: a string needs double quotes");  // the word may be a secret
         take();
         return true;
       case token_kind::integer:
@@ -208,7 +208,7 @@ class hcl_parser {
       out.number = negative ? -out.number : out.number;
     }
     if (read.ec != std::errc{} || read.ptr != end)
-      return fail("illegal number " + next_.text);
+      return fail("illegal number");
     take();
     return true;
   }

@@ -118,7 +118,8 @@ TEST(hcl, says_where_the_text_is_wrong) {
   EXPECT_EQ(read("a {\n  b = 1\n"), "At 3:1: object expected closing RBRACE got: EOF");
   EXPECT_EQ(read("a = [1 2]"),
             "At 1:8: error parsing list, expected comma or list end, got: NUMBER");
-  EXPECT_EQ(read("a = b"), "At 1:5: Unknown token: b");
+  EXPECT_EQ(read("a = b"), "At 1:5: Unknown token: a string needs double quotes");
+  EXPECT_EQ(read("a = 99999999999999999999"), "At 1:5: illegal number");
   EXPECT_EQ(read("a = <<EOF\nx"), "At 1:5: heredoc not terminated");
   EXPECT_EQ(read("a ! b"), "At 1:3: illegal char");
   EXPECT_EQ(read("/* x"), "At 1:1: comment not terminated");
