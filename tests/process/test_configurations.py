@@ -23,7 +23,8 @@ SHOWN = {
         "LeaveDrainTime": "2s", "AutopilotCleanupDeadServers": False, "AutopilotLastContactThreshold": "500ms",
         "AutopilotMaxTrailingLogs": 500, "AutopilotServerStabilizationTime": "20s", "HTTPMaxConnsPerClient": 250,
         "KVMaxValueSize": 1048576, "RetryJoinIntervalLAN": "1m0s", "RaftSnapshotThreshold": 8192},
-    "client": {"Datacenter": "dc1", "ServerMode": False, "LeaveOnTerm": True, "ClientAddrs": ["127.0.0.1"]},
+    "client": {"Datacenter": "dc1", "ServerMode": False, "LeaveOnTerm": True, "ClientAddrs": ["127.0.0.1"],
+               "GossipLANProbeInterval": "1s", "GossipLANSuspicionMult": 4, "GossipWANProbeTimeout": "3s"},
     "checks": {"EnableLocalScriptChecks": True, "EnableRemoteScriptChecks": False},
     "telemetry": {
         "Telemetry": {"PrometheusOpts": {"Expiration": "1m0s"}, "DisableHostname": True, "MetricsPrefix": "shop",

@@ -69,6 +69,7 @@ def test_both_refuse(tmp_path, config, cause):
         ({**CLIENT, "auto_encrypt": {"allow_tls": True}}, "auto_encrypt.allow_tls: has no effect on a client agent"),
         ({**CLIENT, "retry_join_wan": ["127.0.0.1"]}, "retry_join_wan: has no effect on a client agent"),
         ({**CLIENT, "limits": {"request_limits": {"mode": "enforcing"}}}, "limits.request_limits: has no effect on a client agent"),
+        ({"limits": {"request_limits": {"write_rate": 100}}}, "limits.request_limits: has no effect without mode"),
         ({"advertise_reconnect_timeout": "1h"}, "advertise_reconnect_timeout: has no effect on a server"),
         ({"ports": {"https": 8500}}, "ports.https (127.0.0.1:8500) conflicts with ports.http"),
         ({"advertise_addr_ipv6": "127.0.0.1"}, "is not an IPv6 address"),

@@ -73,6 +73,10 @@ void warn_of_values(const agent_config& config, std::vector<std::string>& to) {
           std::string(key) +
           ": is below 8h: nodes are removed from the cluster after an outage of that length");
   }
+  const auto& rates = config.source.limits().request_limits();
+  if (rates.mode().empty() && (rates.read_rate() > 0 || rates.write_rate() > 0))
+    to.emplace_back(
+        "limits.request_limits: has no effect without mode = \"enforcing\" or \"permissive\"");
   const auto& tls = config.tls;
   if (std::ranges::any_of(std::array{&tls.internal, &tls.https, &tls.dns, &tls.grpc},
                           [](const auto* each) {

@@ -106,6 +106,19 @@ void show_node(const agent_config& config, shown_object& to) {
   logging.set("LogLevel", config.log.level);
 }
 
+void show_gossip(const agent_config& config, shown_object& to) {
+  for (const auto& [name, gossip] :
+       {std::pair("GossipLAN", &config.gossip_lan), std::pair("GossipWAN", &config.gossip_wan)}) {
+    const std::string pool = name;
+    to.set(pool + "GossipInterval", gossip->gossip_interval);
+    to.set(pool + "GossipNodes", gossip->gossip_nodes);
+    to.set(pool + "ProbeInterval", gossip->probe_interval);
+    to.set(pool + "ProbeTimeout", gossip->probe_timeout);
+    to.set(pool + "RetransmitMult", gossip->retransmit_multiplier);
+    to.set(pool + "SuspicionMult", gossip->suspicion_multiplier);
+  }
+}
+
 void show_network(const agent_config& config, shown_object& to) {
   const auto& addresses = config.addresses;
   to.set("AdvertiseAddrLAN", addresses.advertise);
@@ -219,8 +232,8 @@ Struct debug_config(const agent_config& config, const std::string& id) {
   shown_object to(out);
   to.set("NodeID", id);
   to.set("Version", std::string(messages::consul_version));
-  for (const auto show :
-       {show_node, show_network, show_grpc, show_dns, show_checks_and_limits, show_servers})
+  for (const auto show : {show_node, show_gossip, show_network, show_grpc, show_dns,
+                          show_checks_and_limits, show_servers})
     show(config, to);
   return out;
 }
