@@ -192,6 +192,19 @@ result<void> fill_scenario(const raw_options& raw, simulate_options& made) {
   return {};
 }
 
+result<void> refuse_unused(const messages::go_flags& flags) {
+  for (const auto& [detail, fault] :
+       {std::pair("anomaly-length", "anomalies"), std::pair("anomaly-interval", "anomalies"),
+        std::pair("stopped", "anomalies"), std::pair("lossy-inbound", "lossy"),
+        std::pair("lossy-outbound", "lossy"), std::pair("flapping-period", "flapping"),
+        std::pair("flip-flop-period", "flip-flop"), std::pair("slow-handling", "slow"),
+        std::pair("join-time", "bootstrap")}) {
+    if (flags.given(detail) && !flags.given(fault))
+      return failure{errc::bad_request, std::string("-") + detail + " requires -" + fault};
+  }
+  return {};
+}
+
 }  // namespace
 
 result<simulate_options> parse_simulate_options(const std::vector<std::string>& args) {
@@ -217,6 +230,8 @@ result<simulate_options> parse_simulate_options(const std::vector<std::string>& 
   made.what.settings = *settings;
   if (const auto filled = fill_scenario(raw, made); !filled)
     return filled.error();
+  if (const auto used = refuse_unused(flags); !used)
+    return used.error();
   made.settings_name = raw.settings;
   return made;
 }

@@ -70,6 +70,9 @@ def test_the_predicted_share_of_pauses_that_fail_is_what_simulated_pauses_show(t
     [
         (["-bandwidth=1", "-loss=0"], 1, "no settings were shown to stay within"),
         (["-loss=5"], 2, "-loss must be a number from 0 to 0.5"),
+        (["-rtt=5"], 2, "a duration needs a unit"),
+        (["-config=agent.conf"], 2, "an agent skips a file whose extension"),
+        (["-plot=typo.hcl/plots"], 2, "cannot write plots into typo.hcl/plots: Not a directory"),
         (["-pool=man"], 2, "-pool must be lan or wan"),
         (["-config=absent.hcl"], 2, "absent.hcl: no such file"),
         (["-config=typo.hcl"], 2, "probe_intervall"),
@@ -79,6 +82,21 @@ def test_no_block_is_printed_without_an_answer(arguments, status, reason, tmp_pa
     (tmp_path / "typo.hcl").write_text('gossip_lan { probe_intervall = "1s" }')
     code, error = refusal(arguments, tmp_path)
     assert (code, reason in error) == (status, True), error
+
+
+def test_a_substituted_setting_is_reported_and_a_bound_is_marked(tmp_path):
+    (tmp_path / "short.hcl").write_text('gossip_lan { probe_interval = "200ms" suspicion_mult = 0 }')
+    command = [RUN, "tune", "-members=3", "-crashes=1", "-loss=0", "-config=short.hcl"]
+    done = subprocess.run(command, cwd=tmp_path, env=ENVIRONMENT, capture_output=True, text=True, check=True)
+    assert "gossip_lan.probe_timeout: exceeds probe_interval" in done.stderr
+    assert "gossip_lan.suspicion_mult: is not positive" in done.stderr
+    assert re.search(r"^current .* <\d", done.stdout, re.M), done.stdout
+
+
+def test_an_option_of_a_fault_needs_the_fault(tmp_path):
+    command = [RUN, "simulate", "-members=8", "-lossy-outbound=0.8"]
+    done = subprocess.run(command, cwd=tmp_path, env=ENVIRONMENT, capture_output=True, text=True, check=False)
+    assert (done.returncode, "-lossy-outbound requires -lossy" in done.stderr) == (2, True), done.stderr
 
 
 def test_rack_outbound_loss_and_flapping(tmp_path):

@@ -24,18 +24,25 @@ std::string extension_of(const fs::path& file) {
   return messages::folded(file.extension().string());
 }
 
+bool is_config_file(const fs::path& file) {
+  return extension_of(file) == ".hcl" || extension_of(file) == ".json";
+}
+
 messages::result<std::vector<fs::path>> files_at(const fs::path& path) {
   std::error_code error;
-  if (!fs::is_directory(path, error))
+  if (!fs::is_directory(path, error)) {
+    if (!is_config_file(path))
+      return messages::failure{
+          messages::errc::bad_request,
+          path.string() + ": an agent skips a file whose extension is not .hcl or .json"};
     return std::vector{path};
+  }
   std::vector<fs::path> files;
   for (fs::directory_iterator each(path, error); !error && each != fs::directory_iterator();
        each.increment(error)) {
-    const auto extension = extension_of(each->path());
     const bool is_editor_lock = each->path().filename().string().starts_with(".#");
     std::error_code ignored;
-    if ((extension == ".hcl" || extension == ".json") && !is_editor_lock &&
-        !each->is_directory(ignored))
+    if (is_config_file(each->path()) && !is_editor_lock && !each->is_directory(ignored))
       files.push_back(each->path());
   }
   if (error)
@@ -60,24 +67,37 @@ messages::result<void> merge_file(const fs::path& file, bool is_wan, messages::G
 }
 
 // As in the agent, a value that is not positive is unset.
-void override_with(const messages::GossipConfig& given, swim_settings& settings) {
-  const auto take = [](auto value, auto& into) {
+void override_with(const messages::GossipConfig& given, swim_settings& settings,
+                   std::vector<std::string>& warnings) {
+  const auto take = [&](const char* key, bool is_given, auto value, auto& into) {
     if (value > decltype(value){})
       into = value;
+    else if (is_given)
+      warnings.push_back(std::string(key) + ": is not positive; using the default");
   };
-  take(std::chrono::nanoseconds(given.probe_interval()), settings.probe_interval);
-  take(std::chrono::nanoseconds(given.probe_timeout()), settings.probe_timeout);
-  take(std::chrono::nanoseconds(given.gossip_interval()), settings.gossip_interval);
-  take(given.suspicion_mult(), settings.suspicion_multiplier);
-  take(given.gossip_nodes(), settings.gossip_nodes);
-  take(given.retransmit_mult(), settings.retransmit_multiplier);
-  settings.probe_timeout = std::min(settings.probe_timeout, settings.probe_interval);
+  using std::chrono::nanoseconds;
+  take("probe_interval", given.has_probe_interval(), nanoseconds(given.probe_interval()),
+       settings.probe_interval);
+  take("probe_timeout", given.has_probe_timeout(), nanoseconds(given.probe_timeout()),
+       settings.probe_timeout);
+  take("gossip_interval", given.has_gossip_interval(), nanoseconds(given.gossip_interval()),
+       settings.gossip_interval);
+  take("suspicion_mult", given.has_suspicion_mult(), given.suspicion_mult(),
+       settings.suspicion_multiplier);
+  take("gossip_nodes", given.has_gossip_nodes(), given.gossip_nodes(), settings.gossip_nodes);
+  take("retransmit_mult", given.has_retransmit_mult(), given.retransmit_mult(),
+       settings.retransmit_multiplier);
+  if (settings.probe_timeout > settings.probe_interval) {
+    settings.probe_timeout = settings.probe_interval;
+    warnings.emplace_back("probe_timeout: exceeds probe_interval; using probe_interval");
+  }
 }
 
 }  // namespace
 
 messages::result<swim_settings> read_agent_settings(const std::vector<std::string>& paths,
-                                                    bool is_wan) {
+                                                    bool is_wan,
+                                                    std::vector<std::string>& warnings) {
   messages::GossipConfig given;
   for (const auto& path : paths) {
     const auto files = files_at(path);
@@ -89,7 +109,7 @@ messages::result<swim_settings> read_agent_settings(const std::vector<std::strin
     }
   }
   auto settings = is_wan ? swim_settings::wan() : swim_settings::lan();
-  override_with(given, settings);
+  override_with(given, settings, warnings);
   if (auto valid = validate(settings); !valid)
     return valid.error();
   return settings;

@@ -11,7 +11,7 @@ namespace troupe::gossip_scale {
 
 // The defaults of the pool, overridden by these files and directories in order.
 messages::result<actors::gossip::swim::swim_settings> read_agent_settings(
-    const std::vector<std::string>& paths, bool is_wan);
+    const std::vector<std::string>& paths, bool is_wan, std::vector<std::string>& warnings);
 
 // The gossip_lan or gossip_wan block, in HCL.
 std::string settings_block(const actors::gossip::swim::swim_settings& settings, bool is_wan);

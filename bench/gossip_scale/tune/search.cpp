@@ -157,13 +157,14 @@ settings_search::loss_sample settings_search::sample_loss(const swim::swim_setti
 }
 
 // Failures are too rare to count at a realistic loss, so they are counted at falling higher ones.
-double settings_search::failures_per_probe(const swim::swim_settings& settings) const {
+settings_search::loss_estimate settings_search::failures_per_probe(
+    const swim::swim_settings& settings) const {
   const double real = options_.loss;
   const bool fails_only_by_loss =
       settings.probe_interval >= round_trips_per_probe * options_.round_trip &&
       settings.probe_timeout <= settings.probe_interval * 3 / 5;
   if (fails_only_by_loss && real == 0)
-    return 0;
+    return {};
   double bound = 1;
   double extrapolated = 1;
   std::optional<loss_sample> higher;
@@ -171,9 +172,10 @@ double settings_search::failures_per_probe(const swim::swim_settings& settings) 
     const auto sample = sample_loss(settings, fails_only_by_loss ? std::max(raised, real) : real);
     const double rate = static_cast<double>(sample.failures) / sample.probes;
     const double at_most = count_upper_bound(sample.failures) / sample.probes;
+    if (sample.loss == real && sample.failures >= failures_for_a_slope)
+      return {rate};
     if (sample.loss == real)
-      return sample.failures >= failures_for_a_slope ? rate
-                                                     : std::min({at_most, bound, extrapolated});
+      return {std::min({at_most, bound, extrapolated}), !fails_only_by_loss};
     if (!sample.is_saturated)
       bound = std::min(bound, at_most * probe_failure_chance(real, settings) /
                                   probe_failure_chance(sample.loss, settings));
@@ -187,11 +189,13 @@ double settings_search::failures_per_probe(const swim::swim_settings& settings) 
     }
     higher = sample;
   }
-  return std::min(bound, extrapolated);
+  return {std::min(bound, extrapolated)};
 }
 
 void settings_search::measure_loss(candidate& one) const {
-  one.from_loss = failures_per_probe(one.settings) * options_.members * seconds_per_day /
+  const auto failures = failures_per_probe(one.settings);
+  one.is_loss_a_bound = failures.is_bound;
+  one.from_loss = failures.per_probe * options_.members * seconds_per_day /
                   in_seconds(one.settings.probe_interval);
 }
 

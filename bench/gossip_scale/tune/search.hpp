@@ -23,6 +23,7 @@ struct candidate {
   // False positives a day in the pool.
   double from_pauses = 0;
   std::optional<double> from_loss{};  // simulated only for those in contention
+  bool is_loss_a_bound = false;       // too few to count, and no way to extrapolate
 
   double false_positives() const { return from_pauses + from_loss.value_or(0); }
 };
@@ -59,8 +60,13 @@ class settings_search {
     bool is_saturated = false;
   };
 
+  struct loss_estimate {
+    double per_probe = 0;
+    bool is_bound = false;
+  };
+
   loss_sample sample_loss(const swim::swim_settings& settings, double loss) const;
-  double failures_per_probe(const swim::swim_settings& settings) const;
+  loss_estimate failures_per_probe(const swim::swim_settings& settings) const;
   scenario pool_with(const swim::swim_settings& settings) const;
   figures run_seeds(const scenario& what, std::uint64_t runs, std::uint64_t first = 0) const;
   nanoseconds detection_time_max(const swim::swim_settings& settings) const;

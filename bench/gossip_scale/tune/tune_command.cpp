@@ -1,9 +1,13 @@
 #include "bench/gossip_scale/tune/tune_command.hpp"
 
+#include <cerrno>
 #include <chrono>
 #include <cstdio>
+#include <filesystem>
+#include <system_error>
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include "bench/gossip_scale/progress_line.hpp"
 #include "bench/gossip_scale/tune/tune_report.hpp"
@@ -32,6 +36,17 @@ void search_settings(const tune_options& options, const std::atomic<bool>& stop,
   result.chosen_faults = search.try_faults(result.chosen->settings);
 }
 
+// Before the search, which can take minutes.
+std::error_code prepare_plot_folder(const std::string& folder) {
+  std::error_code why;
+  if (folder.empty())
+    return why;
+  std::filesystem::create_directories(folder, why);
+  if (!why && ::access(folder.c_str(), W_OK) != 0)
+    why.assign(errno, std::generic_category());
+  return why;
+}
+
 int fail_with(int status, const std::string& reason) {
   fmt::print(stderr, "{}\n", reason);
   return status;
@@ -47,6 +62,10 @@ int tune_command(const std::vector<std::string>& args, const std::atomic<bool>& 
     fmt::print("{}", options->help);
     return 0;
   }
+  if (const auto why = prepare_plot_folder(options->plot_folder))
+    return fail_with(2, "cannot write plots into " + options->plot_folder + ": " + why.message());
+  for (const auto& warning : options->warnings)
+    fmt::print(stderr, "warning: gossip_{}.{}\n", options->is_wan ? "wan" : "lan", warning);
   tune_result result;
   search_settings(*options, stop, result);
   if (stop)
@@ -54,9 +73,11 @@ int tune_command(const std::vector<std::string>& args, const std::atomic<bool>& 
   fmt::print("{}", tune_report(*options, result));
   std::fflush(stdout);
   if (!options->plot_folder.empty() && !write_tune_plots(*options, result))
-    return fail_with(1, "cannot write plots into " + options->plot_folder);
+    return fail_with(2, "cannot write plots into " + options->plot_folder);
   if (result.chosen == nullptr)
-    return fail_with(1, "no settings were shown to stay within -false-positives and -bandwidth");
+    return fail_with(1, fmt::format("no settings were shown to stay within -false-positives{}; the "
+                                    "table shows what the candidates reach",
+                                    options->bytes_per_second_max > 0 ? " and -bandwidth" : ""));
   return 0;
 }
 

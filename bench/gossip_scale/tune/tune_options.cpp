@@ -28,7 +28,7 @@ void declare(messages::go_flags& flags, tune_flags& raw, tune_options& made) {
       .add("pool", &raw.pool, "lan or wan")
       .add("config", &raw.config,
            "an agent's configuration file or directory, for the current settings; may be repeated")
-      .add("loss", &raw.loss, "fraction of packets lost, 0 to 0.5")
+      .add("loss", &raw.loss, "fraction of packets lost, 0 to 0.5; 5 % is 0.05")
       .add("rtt", &made.round_trip, "mean round-trip time")
       .shown_default("1ms; for -pool=wan 100ms")
       .add(
@@ -70,7 +70,10 @@ messages::result<tune_options> parse_tune_options(const std::vector<std::string>
   messages::go_flags flags;
   declare(flags, raw, made);
   if (const auto parsed = flags.parse(args); flags.help_requested())
-    made.help = flags.usage();
+    made.help =
+        "Usage: gossip_scale tune [options]\n\nFinds the gossip settings that detect a crash "
+        "fastest within a rate of false positives.\n\n" +
+        flags.usage();
   else if (!parsed)
     return parsed.error();
   if (!made.help.empty())
@@ -84,13 +87,15 @@ messages::result<tune_options> parse_tune_options(const std::vector<std::string>
   if (const auto* problem = range_problem(raw, made))
     return messages::failure{messages::errc::bad_request, problem};
   const auto loss = number_of("loss", raw.loss, 0, 0.5);
+  if (!loss)
+    return messages::failure{loss.error().code, loss.error().detail + "; 5 % is 0.05"};
   const auto pauses = number_of("pauses", raw.pauses, 0, 1000);
   const auto tolerated = number_of("false-positives", raw.false_positives, 0.0001, 100'000);
-  for (const auto* each : {&loss, &pauses, &tolerated}) {
+  for (const auto* each : {&pauses, &tolerated}) {
     if (!*each)
       return each->error();
   }
-  const auto current = read_agent_settings(raw.config, made.is_wan);
+  const auto current = read_agent_settings(raw.config, made.is_wan, made.warnings);
   if (!current)
     return current.error();
   made.members = static_cast<std::uint32_t>(raw.members);

@@ -25,7 +25,8 @@ struct tune_options {
   std::uint64_t seed = 1;
   std::uint64_t cores = 1;
   std::string plot_folder;
-  std::string help;  // if it was asked for; then nothing else is set
+  std::vector<std::string> warnings;  // about the agent's configuration
+  std::string help;                   // if it was asked for; then nothing else is set
 };
 
 messages::result<tune_options> parse_tune_options(const std::vector<std::string>& args);

@@ -19,7 +19,7 @@ namespace {
 using messages::to_go_duration;
 
 constexpr double smallest_rate = 0.0001;
-constexpr const char* candidate_format = "{:<12} {:>6} {:>4} {:>10} {:>9} {:>12} {:>11} {:>8}\n";
+constexpr const char* candidate_format = "{:<12} {:>6} {:>5} {:>11} {:>9} {:>12} {:>11} {:>8}\n";
 
 std::string rate_text(double per_day) {
   if (per_day > 0 && per_day < smallest_rate)
@@ -32,7 +32,8 @@ std::string time_text(double seconds) {
 }
 
 std::string candidate_line(const char* label, const candidate& one) {
-  const auto loss = one.from_loss ? rate_text(*one.from_loss) : "-";
+  const auto loss =
+      one.from_loss ? (one.is_loss_a_bound ? "<" : "") + rate_text(*one.from_loss) : "-";
   return fmt::format(fmt::runtime(candidate_format), label,
                      to_go_duration(one.settings.probe_interval), one.settings.suspicion_multiplier,
                      time_text(one.first_detection_s), time_text(one.dissemination_s),
@@ -42,7 +43,7 @@ std::string candidate_line(const char* label, const candidate& one) {
 // Those that are safer than every faster one, until nothing is left to gain.
 std::string candidate_table(const tune_result& result) {
   auto text =
-      fmt::format("{:<24} {:>20} {:>24}\n", "", "a crash is known to", "false positives a day") +
+      fmt::format("{:<25} {:>21} {:>24}\n", "", "a crash is known to", "false positives a day") +
       fmt::format(fmt::runtime(candidate_format), "", "probe", "mult", "one member", "all",
                   "from pauses", "from loss", "bytes/s");
   double safest = INFINITY;
