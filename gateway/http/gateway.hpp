@@ -19,6 +19,7 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/agent/interface.hpp"
+#include "actors/agent/service_list.hpp"
 #include "actors/ca/interface.hpp"
 #include "actors/cluster/interface.hpp"
 #include "actors/gossip_member/interface.hpp"
@@ -51,8 +52,9 @@ struct gateway_needs {
   std::shared_ptr<actors::shared_answers>
       shared{};  // with the readers of its io_thread; null: there are none
   actors::state_restorer_actor restorer{};
-  caf::actor proxies{};  // a proxy_configs_actor
-  caf::actor xds{};      // responds to XdsStatusQuery
+  caf::actor proxies{};                                          // a proxy_configs_actor
+  caf::actor xds{};                                              // responds to XdsStatusQuery
+  std::shared_ptr<const actors::published_services> services{};  // null: the registry is asked
 };
 
 class gateway : public actors::io_actor<actors::gateway_actor>, public http_gateway {
@@ -142,6 +144,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   void note_finished(const exchange& what);
   std::size_t body_bytes_max(const api_request& request) const;
   void resolve_open_requests();
+  void measure_callers();
   void tick_later();
   void on_tick();
 
@@ -158,7 +161,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   std::unordered_map<caf::message_id, sent_request> unanswered_;
   // Under way, by question and digest.
   std::map<std::pair<std::uint64_t, std::string>, std::shared_ptr<decoding>> decodings_;
-  std::set<std::string> resolving_;  // tokens of open requests
+  std::set<std::string> resolving_;  // tokens of open requests and heavy callers
   std::uint64_t tick_ = 0;           // seconds since the start
 };
 

@@ -29,6 +29,9 @@ json_writer& json_writer::end_object() {
 }
 
 json_writer& json_writer::begin_array() {
+  constexpr std::size_t usual_bytes = 480;  // spares a small response five reallocations
+  if (out_->empty())
+    out_->reserve(usual_bytes);
   before_value();
   *out_ += '[';
   ++depth_;

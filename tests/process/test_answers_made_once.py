@@ -162,16 +162,17 @@ def test_the_agents_service_list_is_what_it_is_without_kept_json_after_each_chan
     server, agent = datacenter(agents, **DENY)
     for each in server, agent:
         assert ask(each, "PUT", "/v1/agent/token/agent", ROOT, {"Token": ROOT}).status == 200
-    of_web = token_for(server, 'service "web" { policy = "read" }')["SecretID"]
+    web_token = token_for(server, 'service "web" { policy = "read" }')
+    of_web = web_token["SecretID"]
 
     def listed():
-        """A filter bypasses what the registry keeps."""
+        """The first read makes the registry publish its list, the second is served from that, and a filter bypasses it."""
         for token in None, of_web, ROOT:
-            kept, fresh = (ask(agent, "GET", "/v1/agent/services" + query, token) for query in ("", "?filter=ID%20!%3D%20none"))
+            *kept, fresh = (ask(agent, "GET", "/v1/agent/services" + query, token) for query in ("", "", "?filter=ID%20!%3D%20none"))
             header = "x-consul-results-filtered-by-acls"
-            if (kept.status, kept.text, kept.headers.get(header)) != (200, fresh.text, fresh.headers.get(header)):
+            if {(each.status, each.text, each.headers.get(header)) for each in kept} != {(200, fresh.text, fresh.headers.get(header))}:
                 return ""
-        return kept.text
+        return fresh.text
 
     web = {"Name": "web", "ID": 'w<"b', "Port": 80, "EnableTagOverride": True, "Connect": {"SidecarService": {}}}
     row = {"Node": agent.get("/v1/agent/self", headers={"X-Consul-Token": ROOT}).json()["Config"]["NodeName"], "SkipNodeUpdate": True}
@@ -191,3 +192,8 @@ def test_the_agents_service_list_is_what_it_is_without_kept_json_after_each_chan
         wait_for(lambda shown=shown: shown in listed(), what=f"both lists to have {shown}")
     assert ask(agent, "PUT", "/v1/agent/service/deregister/db", ROOT).status == 200
     assert listed() and '"db"' not in listed()
+    for port in range(1, 30):
+        assert ask(agent, "PUT", "/v1/agent/service/register", ROOT, {"Name": "db", "Port": port}).status == 200
+        assert ask(agent, "GET", "/v1/agent/services", ROOT).json()["db"]["Port"] == port
+    assert ask(server, "DELETE", "/v1/acl/token/" + web_token["AccessorID"], ROOT).status == 200
+    wait_for(lambda: ask(agent, "GET", "/v1/agent/services", of_web).status == 403, what="the deleted token to be refused")

@@ -62,11 +62,13 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
   settings_ = std::move(settings);
   needs_ = std::move(needs);
   random_.seed(settings_.random_seed);
-  state_.emplace(local_state_options{.datacenter = settings_.node.datacenter(),
-                                     .check_update_interval = settings_.check_update_interval,
-                                     .discard_check_output = settings_.discard_check_output,
-                                     .sidecar_ports = settings_.sidecar_ports},
-                 random_);
+  state_.emplace(
+      local_state_options{.datacenter = settings_.node.datacenter(),
+                          .check_update_interval = settings_.check_update_interval,
+                          .discard_check_output = settings_.discard_check_output,
+                          .sidecar_ports = settings_.sidecar_ports,
+                          .on_service_change = [this] { needs_.services->store(nullptr); }},
+      random_);
   core_.emplace(settings_.anti_entropy, random_, now());
   central_.emplace(random_);
   exposed_.emplace(settings_.expose_ports);
@@ -254,19 +256,17 @@ caf::result<m::LocalServices> local_registry_state::on_services(
 
 caf::result<m::LocalServicesJson> local_registry_state::on_services_json(
     const m::LocalServicesJsonQuery& query) {
-  const auto who = find_caller(query.context());
-  if (!who)
-    return to_caf(who.error());
-  m::LocalServicesJson answer;
-  auto& json = answer.mutable_json()->assign("{");
-  for (const auto& [id, entry] : state_->services()) {
-    if ((*who)->may.allow(resource::service, entry.service.service(), access::read))
-      json.append(json.size() > 1 ? "," : "").append(state_->json_member(entry));
-    else
-      answer.set_filtered(is_named(**who));
+  auto list = needs_.services->load();
+  if (!list) {
+    auto made = std::make_shared<service_list>(needs_.access);
+    for (const auto& [id, entry] : state_->services())
+      made->add(state_->agent_service(entry.service));
+    needs_.services->store(list = std::move(made));
   }
-  json += '}';
-  return answer;
+  auto answer = list->read(query.context());
+  if (!answer)
+    return to_caf(answer.error());
+  return *std::move(answer);
 }
 
 caf::result<m::LocalService> local_registry_state::on_service(const m::LocalServiceQuery& query) {

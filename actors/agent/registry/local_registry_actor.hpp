@@ -18,6 +18,7 @@
 #include "actors/agent/registry/anti_entropy_core.hpp"
 #include "actors/agent/registry/check_rules.hpp"
 #include "actors/agent/registry/sidecar.hpp"
+#include "actors/agent/service_list.hpp"
 #include "actors/health_prober/interface.hpp"
 #include "actors/runtime/agent_tokens.hpp"
 #include "actors/telemetry/metrics.hpp"
@@ -67,6 +68,7 @@ struct local_registry_needs {
   std::function<std::size_t()> cluster_nodes;  // alive members of the cluster, this one included
   access_rules access = {};                    // null: everybody may do everything
   std::shared_ptr<agent_tokens> tokens = std::make_shared<agent_tokens>();
+  std::shared_ptr<published_services> services = std::make_shared<published_services>();
   metrics_registry* metrics = &process_metrics();
   // Proxies and gateways whose merged record or caller changed, or that are gone. The first call
   // has all that were persisted or configured, also if there is none. Called on the registry's

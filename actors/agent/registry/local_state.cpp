@@ -9,7 +9,6 @@
 #include "actors/agent/registry/service_update.hpp"
 #include "actors/agent/registry/sidecar.hpp"
 #include "messages/catalog/check_ids.hpp"
-#include "messages/json/json_writer.hpp"
 #include "messages/mesh/central_config.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -73,7 +72,7 @@ local_state::local_state(local_state_options options, std::mt19937_64& random)
 
 void local_state::change(const std::string& id, service_entry& service) {
   service.sync = {.in_sync = false, .version = ++versions_};
-  service.json.clear();
+  options_.on_service_change();
   services_to_sync_.insert(id);
 }
 
@@ -219,6 +218,7 @@ local_state::removal local_state::remove_service(const std::string& id, const st
     // The caller was authorized for the service, not for its sidecar.
     const auto own = credential_of(service);
     services_.erase(service);
+    options_.on_service_change();
     forget_proxy(service);
     service_spellings_.erase({messages::folded(service), service});
     services_to_sync_.erase(service);
@@ -349,7 +349,7 @@ void local_state::adopt_tags(const std::string& id,
   if (found == services_.end())
     return;
   *found->second.service.mutable_tags() = tags;
-  found->second.json.clear();
+  options_.on_service_change();
   if (const auto& unsynced = found->second.unsynced_tags)
     update_tags(*unsynced, *found->second.service.mutable_tags());
   if (proxies_.contains(id))
@@ -476,15 +476,6 @@ messages::AgentService local_state::agent_service(const messages::NodeService& s
   if (service.has_locality())
     *shown.mutable_locality() = service.locality();
   return shown;
-}
-
-const std::string& local_state::json_member(const service_entry& entry) const {
-  if (entry.json.empty()) {
-    messages::json_writer(entry.json).text(entry.service.id());
-    entry.json += ':';
-    messages::json_writer(entry.json).message(agent_service(entry.service));
-  }
-  return entry.json;
 }
 
 messages::AgentServiceHealth local_state::health_of(const messages::NodeService& service) const {

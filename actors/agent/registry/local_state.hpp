@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <random>
@@ -27,6 +28,7 @@ struct local_state_options {
   std::chrono::nanoseconds check_update_interval{};  // 0: every change of an output is news
   bool discard_check_output = false;
   port_range sidecar_ports = {};
+  std::function<void()> on_service_change = [] {};  // added, changed or removed
 };
 
 // Whether the catalog has an item. `version` moves with every change, so that an answer about an
@@ -50,7 +52,6 @@ class local_state {
     sync_flag sync;
     // With enable_tag_override: tag changes that the catalog lacks, to apply on top of its tags.
     std::optional<messages::ServiceUpdate> unsynced_tags;
-    mutable std::string json;  // for json_member(); cleared whenever `service` changes
   };
   struct proxy_entry {
     messages::ServiceProxy registered;
@@ -179,8 +180,6 @@ class local_state {
   sync_credential credential_of(const std::string& service_id) const;
 
   messages::AgentService agent_service(const messages::NodeService& service) const;
-  // The same as a member of a JSON object: "ID":{...}
-  const std::string& json_member(const service_entry& entry) const;
   // Its own checks and the node's. As /v1/agent/health shows it: the worst status, or
   // "maintenance".
   messages::AgentServiceHealth health_of(const messages::NodeService& service) const;

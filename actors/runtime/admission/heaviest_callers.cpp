@@ -13,6 +13,10 @@ namespace troupe::actors::admission {
 
 namespace {
 
+constexpr std::size_t measured_callers = 5;
+constexpr double microseconds_per_second = 1e6;
+constexpr double cores_worth_a_series = 0.01;
+
 using caller_name = std::pair<std::string, std::string>;  // origin and token
 
 struct caller_board {
@@ -24,6 +28,15 @@ struct caller_board {
 caller_board& board() {
   static caller_board all;
   return all;
+}
+
+std::vector<caller_load> published_loads() {
+  auto& all = board();
+  const std::lock_guard lock(all.mutex);
+  std::vector<caller_load> published;
+  for (const auto& [queue, loads] : all.by_queue)
+    published.insert(published.end(), loads.begin(), loads.end());
+  return published;
 }
 
 std::string accessor_of(const access_rules& rules, const std::string& secret) {
@@ -44,7 +57,7 @@ gauge_metric& gauge_of(caller_board& all, caller_name name) {
   if (gauge == nullptr)
     gauge = &process_metrics().gauge(
         {"admission.caller.load", {{"origin", name.first}, {"accessor", name.second}}},
-        "Estimated cores that one of the five heaviest callers uses.");
+        "Load of one of the five heaviest callers, estimated from its requests and bytes.");
   return *gauge;
 }
 
@@ -59,16 +72,23 @@ void publish_callers(const void* queue, std::vector<caller_load> heaviest) {
     all.by_queue[queue] = std::move(heaviest);
 }
 
-std::vector<caller_load> heaviest_callers(const access_rules& rules) {
-  std::vector<caller_load> published;
-  {
-    auto& all = board();
-    const std::lock_guard lock(all.mutex);
-    for (const auto& [queue, loads] : all.by_queue)
-      published.insert(published.end(), loads.begin(), loads.end());
-  }
-  std::map<caller_name, caller_load> sums;
+std::set<std::string> heavy_tokens() {
+  auto published = published_loads();
+  std::ranges::stable_sort(published, std::greater{}, &caller_load::cost);
+  std::set<std::string> secrets;
   for (const auto& each : published) {
+    if (secrets.size() == measured_callers ||
+        each.cost / microseconds_per_second < cores_worth_a_series)
+      break;
+    if (!each.token.empty())
+      secrets.insert(each.token);
+  }
+  return secrets;
+}
+
+std::vector<caller_load> heaviest_callers(const access_rules& rules) {
+  std::map<caller_name, caller_load> sums;
+  for (const auto& each : published_loads()) {
     auto& sum = sums[{each.origin, accessor_of(rules, each.token)}];
     for (const auto figure : {&caller_load::cost, &caller_load::reads, &caller_load::writes,
                               &caller_load::bytes, &caller_load::shed})
@@ -85,11 +105,8 @@ std::vector<caller_load> heaviest_callers(const access_rules& rules) {
 }
 
 void measure_heaviest_callers(const access_rules& rules) {
-  constexpr std::size_t measured = 5;
-  constexpr double microseconds_per_second = 1e6;
-  constexpr double cores_worth_a_series = 0.01;
   auto heaviest = heaviest_callers(rules);
-  heaviest.resize(std::min(heaviest.size(), measured));
+  heaviest.resize(std::min(heaviest.size(), measured_callers));
   auto& all = board();
   const std::lock_guard lock(all.mutex);
   std::map<gauge_metric*, double> loads;

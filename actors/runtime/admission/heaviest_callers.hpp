@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,9 @@ void publish_callers(const void* queue, std::vector<caller_load> heaviest);
 // The costliest first. `token` is the accessor ID here: empty without one, "unknown" if this agent
 // has not resolved it.
 std::vector<caller_load> heaviest_callers(const access_rules& rules);
+
+// The secrets of the first few, for an agent that has to resolve them to name them.
+std::set<std::string> heavy_tokens();
 
 // Updates the gauges of the first few. To be called each second.
 void measure_heaviest_callers(const access_rules& rules);

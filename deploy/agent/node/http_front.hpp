@@ -11,6 +11,7 @@
 
 #include "actors/agent/interface.hpp"
 #include "actors/agent/remote_exec/remote_job.hpp"
+#include "actors/agent/service_list.hpp"
 #include "actors/agent/watches/watches.hpp"
 #include "actors/ca/interface.hpp"
 #include "actors/cluster/interface.hpp"
@@ -47,6 +48,7 @@ struct http_front_needs {
   std::filesystem::path data_dir = {};
   caf::actor proxies = {};
   caf::actor xds = {};
+  std::shared_ptr<const actors::published_services> services = {};
 };
 
 class http_front {

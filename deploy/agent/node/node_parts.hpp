@@ -140,6 +140,7 @@ struct node::parts {
   std::vector<actors::router_actor> own_routers;
   actors::request_cache_actor cache;
   actors::local_registry_actor registry;
+  std::shared_ptr<const actors::published_services> services;
   shared_mesh_actors mesh = std::make_shared<actors::latest<mesh_actors>>();
   actors::agent_self_actor self;
   actors::leader_duties_actor duties;

@@ -419,6 +419,7 @@ result<void> node::parts::start_registry() {
   needs.cluster_nodes = [pools_of_it = gossip.get()] { return pools_of_it->lan_members(); };
   needs.access = registry_access ? registry_access : access;
   needs.tokens = tokens;
+  services = needs.services;
   needs.on_proxies = proxy_reporter(mesh);
   registry = actors::spawn_local_registry(*system, std::move(settings_of_it), std::move(needs));
   return {};
@@ -540,10 +541,11 @@ void node::parts::start_keeper(std::function<void()> on_leave) {
 }
 
 result<void> node::parts::start_http() {
-  auto opened = http_front::open(*system, config,
-                                 {&threads, routers, registry, self, keeper, cache, pools, events,
-                                  leaves, connections_per_client_max, access, tokens, tls.https,
-                                  shared, restorer, directory->path(), mesh->load()->configs, xds});
+  auto opened =
+      http_front::open(*system, config,
+                       {&threads, routers, registry, self, keeper, cache, pools, events, leaves,
+                        connections_per_client_max, access, tokens, tls.https, shared, restorer,
+                        directory->path(), mesh->load()->configs, xds, services});
   if (!opened)
     return opened.error();
   http = std::move(*opened);

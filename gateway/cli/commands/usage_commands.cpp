@@ -148,6 +148,8 @@ int show_callers(const command& self, const std::vector<std::string>& args, cons
   client.add_flags(flags);
   if (const auto done = format.read_flags(self, flags, args, with))
     return *done;
+  if (!flags.rest().empty())
+    return wrong_usage(with, "Too many arguments (expected 0)");
   const auto answer = client.expect("GET", "/v1/agent/callers");
   if (!answer)
     return failed_request(with, "Error fetching the agent's callers", answer.error());
@@ -198,19 +200,20 @@ int report_utilization(const command& self, const std::vector<std::string>& args
 }  // namespace
 
 std::vector<command> usage_commands() {
-  return {{"operator utilization", "Request a license report (Consul Enterprise only)", "[options]",
-           "License utilization reports are a Consul Enterprise feature and are not implemented, "
-           "so this command fails as it does in Consul CE. Use `$0 operator usage instances` to "
-           "count nodes and services.",
-           "$0 operator utilization", report_utilization},
-          {"operator usage callers", "List the callers that cause an agent's load", "[options]",
-           "Lists the heaviest callers of one agent over about the last ten seconds, by address or "
-           "node and by token. Load is in cores, estimated from requests and bytes. Shed requests "
-           "got 429 or 503. Query a server to see all agents that use it. Requires agent:read.",
-           "$0 operator usage callers -http-addr=10.0.0.1:8500", show_callers},
-          {"operator usage instances", "Count nodes and service instances", "[options]",
-           "Counts the nodes, services and service instances in a datacenter.",
-           "$0 operator usage instances -all-datacenters", show_instances}};
+  return {
+      {"operator utilization", "Request a license report (Consul Enterprise only)", "[options]",
+       "License utilization reports are a Consul Enterprise feature and are not implemented, "
+       "so this command fails as it does in Consul CE. Use `$0 operator usage instances` to "
+       "count nodes and services.",
+       "$0 operator utilization", report_utilization},
+      {"operator usage callers", "List the callers that cause an agent's load", "[options]",
+       "Lists the heaviest callers of one agent over about the last ten seconds, by address or "
+       "node and by token. Load is estimated from requests and bytes, not measured. Shed requests "
+       "got 429 or 503. Query a server to see all agents that use it. Requires agent:read.",
+       "$0 operator usage callers -http-addr=10.0.0.1:8500", show_callers},
+      {"operator usage instances", "Count nodes and service instances", "[options]",
+       "Counts the nodes, services and service instances in a datacenter.",
+       "$0 operator usage instances -all-datacenters", show_instances}};
 }
 
 }  // namespace troupe::gateway::cli

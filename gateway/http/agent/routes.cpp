@@ -1,6 +1,7 @@
 // The routes of this folder's endpoints.
 #include "gateway/http/agent/agent.hpp"
 #include "gateway/http/agent/serve_callers.hpp"
+#include "gateway/http/agent/serve_services.hpp"
 #include "gateway/http/agent/telemetry.hpp"
 #include "gateway/http/route_table.hpp"
 
@@ -16,19 +17,12 @@ void read_service_below_update(gateway& self, exchange& what) {
   serve<agent_service>(self, what);
 }
 
-void list_services(gateway& self, exchange& what) {
-  if (what.request.pretty || what.request.has("filter"))
-    serve<agent_services>(self, what);
-  else
-    serve<agent_services_json>(self, what);
-}
-
 // clang-format off
 constexpr route routes[] = {
     {"/v1/agent/self", {{get<agent_self>}}},
     {"/v1/agent/version", {{get_version}}},
     {"/v1/agent/members", {{get<agent_members>}}},
-    {"/v1/agent/services", {{{GET, &list_services}}}},
+    {"/v1/agent/services", {{{GET, &serve_services}}}},
     {"/v1/agent/service/", {{get<agent_service>}}},
     {"/v1/agent/checks", {{get<agent_checks>}}},
     {"/v1/agent/health/service/id/", {{get<agent_health_by_id>}}},

@@ -20,6 +20,9 @@ constexpr std::array<std::string_view, 25> white_space = {
     "\xe3\x80\x80"};
 
 bool has_outer_space(std::string_view key) {
+  const auto is_graphic = [](char c) { return c > ' ' && c < '\x7f'; };
+  if (key.empty() || (is_graphic(key.front()) && is_graphic(key.back())))
+    return false;
   return std::any_of(white_space.begin(), white_space.end(), [&](std::string_view space) {
     return key.starts_with(space) || key.ends_with(space);
   });
