@@ -91,6 +91,8 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
       write();
   }
 
+  bool is_backlogged() const { return waits_to_write_; }
+
  private:
   using outcome = net::byte_stream::outcome;
 
@@ -117,8 +119,11 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
     waits_to_write_ = true;
     stream_.wait_to_write([self = shared_from_this()](const error_code& why) {
       self->waits_to_write_ = false;
-      if (!why)
-        self->write();
+      if (why)
+        return;
+      self->write();
+      if (!self->waits_to_write_ && self->needs_.on_drained)
+        self->needs_.on_drained();
     });
   }
 
@@ -234,6 +239,10 @@ frame_channel::~frame_channel() {
 
 void frame_channel::send(const messages::LinkFrame& frame) {
   parts_->send(frame);
+}
+
+bool frame_channel::is_backlogged() const {
+  return parts_->is_backlogged();
 }
 
 }  // namespace troupe::actors::link

@@ -32,6 +32,8 @@ class frame_channel {
     // Once, as a turn of its own: the other side hung up, said what is no frame or a larger one
     // than may be, or does not read.
     std::function<void(const std::string& why)> on_end;
+    // is_backlogged() has become false. May be empty; must not destroy the channel.
+    std::function<void()> on_drained = {};
   };
 
   frame_channel(boost::asio::io_context& io, std::unique_ptr<net::byte_stream> stream,
@@ -43,6 +45,8 @@ class frame_channel {
 
   // Written at once as far as the socket takes it. Does nothing once the channel has ended.
   void send(const messages::LinkFrame& frame);
+  // Whether the socket has not taken all that was sent.
+  bool is_backlogged() const;
 
  private:
   class parts;

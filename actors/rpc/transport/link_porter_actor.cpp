@@ -30,6 +30,8 @@ constexpr nanoseconds sweep_interval_per_connection = std::chrono::microseconds{
 // pong; but before the other side has to wait for it.
 constexpr std::size_t confirmations_max = messages::limits::link_one_way_in_flight_max / 4;
 constexpr std::size_t confirmed_bytes_max = messages::limits::link_one_way_in_flight_bytes_max / 4;
+// Then the thread's other connections have their turn.
+constexpr std::size_t backlog_bytes_a_turn = 4 * messages::limits::link_parcel_bytes_max;
 
 // Counts the request, and tells the router that it has been counted.
 messages::result<void> admit_from_link(request_limits& limits, const message_kind& kind,
@@ -49,6 +51,14 @@ void make_cancelable(const message_kind& kind, caf::message& content, std::uint6
     return;
   if (const auto* type = find_request_type(std::string_view(kind.name)))
     type->mutable_context(m::mutable_protobuf_in(content)).set_ticket(ticket);
+}
+
+m::LinkAnswer refusal_of(std::uint64_t ticket, const failure& why) {
+  m::LinkAnswer answer;
+  answer.set_ticket(ticket);
+  answer.mutable_failure()->set_code(static_cast<int>(why.code));
+  answer.mutable_failure()->set_detail(why.detail);
+  return answer;
 }
 
 }  // namespace
@@ -96,7 +106,8 @@ void link_porter::open(inbound_number number, std::unique_ptr<net::byte_stream> 
       home().context(), std::move(stream), needs_.options.frames,
       frame_channel::needs{
           [this, number, keep](const m::LinkFrame& frame) { on_frame(number, frame); },
-          [this, number, keep](const std::string&) { end(number); }});
+          [this, number, keep](const std::string&) { end(number); },
+          [this, number, keep] { dispatch_later(number, connections_.at(number)); }});
   if (!std::exchange(sweep_is_due_, true))
     sweep_later();
 }
@@ -217,7 +228,10 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request) {
   arriving.origin = from.origin;
   arriving.bytes = request.content().size();
   const auto key = id.request_id().integer_value();
-  under_way_.at(key).content = std::move(content);
+  auto& entered = under_way_.at(key);
+  entered.content = std::move(content);
+  entered.is_read = arriving.kind == admission::request_class::read ||
+                    arriving.kind == admission::request_class::watch;
   admission_->enter(key, arriving, [this, key](bool may_run) { on_admission(key, may_run); });
 }
 
@@ -270,29 +284,53 @@ bool link_porter::on_answer(caf::mailbox_element& message) {
   m::LinkAnswer answer;
   answer.set_ticket(request.ticket);
   answer.set_content(std::move(*bytes));
-  pack(request.by, std::move(answer));
+  pack(request.by, std::move(answer), request.is_read);
   return true;
 }
 
 void link_porter::refuse(inbound_number to, std::uint64_t ticket, const failure& why) {
   if (needs_.counts)
     needs_.counts->errors.add();
-  m::LinkAnswer answer;
-  answer.set_ticket(ticket);
-  answer.mutable_failure()->set_code(static_cast<int>(why.code));
-  answer.mutable_failure()->set_detail(why.detail);
-  pack(to, std::move(answer));
+  pack(to, refusal_of(ticket, why));
 }
 
 // Leaves with what the rest of this thread's turn brings.
-void link_porter::pack(inbound_number to, m::LinkAnswer answer) {
+void link_porter::pack(inbound_number to, m::LinkAnswer answer, bool is_read) {
   auto& one = connections_.at(to);
+  if (one.backlog.empty() && !one.channel->is_backlogged()) {
+    add_to_parcel(one, std::move(answer));
+    return dispatch_later(to, one);
+  }
+  one.backlog.push(std::move(answer), is_read);
+  limit_backlog(to, one);
+}
+
+// Closing the connection fails every request on it, so that is the last resort.
+void link_porter::limit_backlog(inbound_number number, connection& of) {
+  while (of.backlog.bytes() > needs_.options.frames.unsent_bytes_max) {
+    messages::limit_reached<"link_unsent_bytes_max">();
+    const auto ticket = of.backlog.shed();
+    if (!ticket)
+      return hang_up(number);
+    admission::count_shed();
+    of.backlog.push(refusal_of(*ticket, admission::shed_failure(admission::request_class::read)),
+                    false);
+  }
+}
+
+void link_porter::add_to_parcel(connection& to, m::LinkAnswer answer) {
   const auto bytes = answer.content().size();
-  if (one.parcel_bytes > 0 && one.parcel_bytes + bytes > messages::limits::link_parcel_bytes_max)
-    dispatch(one);
-  one.parcel_bytes += bytes;
-  *one.parcel.add_answers() = std::move(answer);
-  dispatch_later(to, one);
+  if (to.parcel_bytes > 0 && to.parcel_bytes + bytes > messages::limits::link_parcel_bytes_max)
+    dispatch(to);
+  to.parcel_bytes += bytes;
+  *to.parcel.add_answers() = std::move(answer);
+}
+
+void link_porter::send_backlog(connection& to) {
+  const auto before = to.backlog.bytes();
+  while (!to.backlog.empty() && !to.channel->is_backlogged() &&
+         before - to.backlog.bytes() < backlog_bytes_a_turn)
+    add_to_parcel(to, to.backlog.pop());
 }
 
 void link_porter::confirm(inbound_number number, const m::LinkRequest& message) {
@@ -311,8 +349,12 @@ void link_porter::dispatch_later(inbound_number number, connection& to) {
     const auto found = connections_.find(number);
     if (found == connections_.end())
       return;
-    found->second.dispatch_is_due = false;
-    dispatch(found->second);
+    auto& due = found->second;
+    due.dispatch_is_due = false;
+    send_backlog(due);
+    dispatch(due);
+    if (!due.backlog.empty() && !due.channel->is_backlogged())
+      dispatch_later(number, due);
   });
 }
 

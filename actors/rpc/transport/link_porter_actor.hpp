@@ -16,6 +16,7 @@
 #include <caf/message.hpp>
 
 #include "actors/rpc/transport/peer_link_actor.hpp"
+#include "actors/rpc/transport/response_backlog.hpp"
 #include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/request_limits.hpp"
@@ -81,6 +82,7 @@ class link_porter : public io_actor<untyped_actor> {
     std::unordered_set<std::uint64_t> under_way{};  // its keys in under_way_
     m::LinkFrame parcel{};                          // not empty: dispatch() is to come
     std::size_t parcel_bytes = 0;
+    response_backlog backlog{};
     bool dispatch_is_due = false;
     std::size_t confirmations = 0;  // in the parcel; they wait for company
     std::size_t confirmed_bytes = 0;
@@ -91,6 +93,7 @@ class link_porter : public io_actor<untyped_actor> {
     const message_kind* kind = nullptr;
     std::uint64_t query = 0;  // what a CancelQuery would name; 0: none
     caf::message content{};   // until it is admitted
+    bool is_read = false;
   };
 
   void open(inbound_number number, std::unique_ptr<net::byte_stream> stream,
@@ -100,7 +103,10 @@ class link_porter : public io_actor<untyped_actor> {
   void on_admission(std::uint64_t id, bool may_run);
   bool on_answer(caf::mailbox_element& message);
   void refuse(inbound_number to, std::uint64_t ticket, const messages::failure& why);
-  void pack(inbound_number to, m::LinkAnswer answer);
+  void pack(inbound_number to, m::LinkAnswer answer, bool is_read = false);
+  void limit_backlog(inbound_number number, connection& of);
+  void add_to_parcel(connection& to, m::LinkAnswer answer);
+  void send_backlog(connection& to);
   void confirm(inbound_number number, const m::LinkRequest& message);
   void dispatch_later(inbound_number number, connection& to);
   void dispatch(connection& to);

@@ -25,6 +25,7 @@ constexpr std::size_t admission_large_reads_max = 32;  // in flight
 constexpr std::size_t large_lane = 1;
 constexpr std::size_t write_lane = 2;
 constexpr std::size_t small_request_bytes = 4096;
+constexpr std::size_t light_caller_bytes = admission_queued_bytes_max / 32;
 // Beyond these, callers are merged: invented tokens must not buy more shares.
 constexpr std::size_t tokens_per_origin = 64;
 constexpr std::size_t tracked_callers = 65'536;
@@ -83,9 +84,10 @@ bool admission_core::has_room(const lane& in, const flow& of, bool workers_busy)
          in.in_flight_bytes < slack * admission_in_flight_bytes_max;
 }
 
-// The second half of the memory is for callers that hold none of it.
+// The second half of the memory is for callers that hold little of it.
 bool admission_core::may_queue(const request& one) const {
-  const auto limit = admission_queued_bytes_max / (one.from->queued_bytes == 0 ? 1 : 2);
+  const auto limit =
+      admission_queued_bytes_max / (one.from->queued_bytes < light_caller_bytes ? 1 : 2);
   return one.bytes <= small_request_bytes || queued_bytes_ < limit;
 }
 

@@ -33,6 +33,10 @@ messages::failure shed_failure(request_class kind) {
           "the agent or its server is overloaded and did not run the request, try again later"};
 }
 
+void count_shed() {
+  shed_requests().add();
+}
+
 admission_queue::~admission_queue() {
   waiting_requests().add(-static_cast<double>(undecided_.size()));
   publish_callers(this, {});

@@ -13,6 +13,8 @@ namespace troupe::actors::admission {
 
 // 503 for a write, which no other server could take; else 429.
 messages::failure shed_failure(request_class kind);
+// For a request that is shed outside a queue.
+void count_shed();
 
 class admission_queue : public std::enable_shared_from_this<admission_queue> {
  public:

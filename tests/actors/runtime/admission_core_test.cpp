@@ -112,7 +112,9 @@ TEST_F(admission_test, one_caller_cannot_take_all_the_memory_for_waiting_bodies)
   while (enter("flood", request_class::write, body) == verdict::wait) {
   }
   EXPECT_EQ(core.waiting() * body, admission_queued_bytes_max / 2);
+  EXPECT_EQ(enter("other", request_class::write, body / 2), verdict::wait);
   EXPECT_EQ(enter("other", request_class::write, body), verdict::wait);
+  EXPECT_EQ(enter("other", request_class::write, body), verdict::shed);
   EXPECT_EQ(enter("flood", request_class::write, 100), verdict::wait);
 }
 

@@ -135,12 +135,14 @@ TEST_F(frame_channel_test, sends_at_once_what_the_socket_takes_and_the_rest_when
     channel->send(one);
     wanted += bytes_of(one);
   }
+  EXPECT_TRUE(channel->is_backlogged());
   std::string all;
   for (int i = 0; i < 1000 && all.size() < wanted.size(); ++i) {
     all += heard();
     turn();
   }
   EXPECT_EQ(all, wanted);
+  EXPECT_FALSE(channel->is_backlogged());
   EXPECT_EQ(ended, reasons{});
 }
 

@@ -1,5 +1,7 @@
 // Links between nodes of one process: what travels, what is refused, how a link comes and goes.
+#include <algorithm>
 #include <future>
+#include <iterator>
 
 #include <caf/send.hpp>
 #include <gtest/gtest.h>
@@ -91,6 +93,37 @@ TEST_F(peer_links_test, bring_no_command_to_a_raft_peer) {
   EXPECT_EQ(written.error().code, m::errc::bad_request);
   EXPECT_EQ(written.error().detail, "unknown RPC request");
   EXPECT_EQ(b.traffic().raft_requests, 0U);
+}
+
+TEST(link_backlog_test, more_responses_than_a_connection_holds_are_shed_and_it_stays_up) {
+  constexpr std::size_t response_bytes = 2'000'000;
+  auto options = quick_options();
+  options.core.ping_interval = 5s;
+  options.frames = {.frame_bytes_max = 2 * response_bytes, .unsent_bytes_max = 4 * response_bytes};
+  test_node client({.id = "client", .links = options});
+  test_node server({.id = "server", .links = options});
+  client.knows({server.as_known()});
+  ASSERT_TRUE(client.get("server", "small"));
+  const caf::scoped_actor self(client.system());
+  const auto read = [&] {
+    return self->request(client.to("server").router, 60s,
+                         kv_get("size:" + std::to_string(response_bytes)));
+  };
+  std::vector<decltype(read())> reads;
+  std::generate_n(std::back_inserter(reads), 60, read);
+  EXPECT_TRUE(client.get("server", "small"));
+  int served = 0;
+  for (auto& each : reads) {
+    each.receive(
+        [&](const m::KvEntries& found) {
+          served += found.entries(0).value().size() == response_bytes ? 1 : 0;
+        },
+        [](const caf::error& why) {
+          EXPECT_EQ(actors::from_caf(why).code, m::errc::too_many_requests);
+        });
+  }
+  EXPECT_GE(served, 4);
+  EXPECT_EQ(client.status_to("server").losses(), 0U);
 }
 
 TEST_F(peer_links_test, have_a_connection_for_each_direction) {
