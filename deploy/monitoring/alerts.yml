@@ -92,6 +92,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has reached limits.rpc_rate."
           runbook_url: deploy/docs/limits.md#rpc
+      - alert: TroupeOverloaded
+        expr: rate(consul_admission_shed[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded and sheds requests."
+          runbook_url: deploy/docs/runbook/alerts.md#overload
       - alert: TroupeLimitReached
         expr: increase(consul_limit_reached[10m]) > 0
         labels: { severity: warning }

@@ -187,6 +187,19 @@ tests:
             exp_annotations:
               summary: "a has reached limits.rpc_rate."
               runbook_url: deploy/docs/limits.md#rpc
+  - name: Overloaded
+    interval: 1m
+    input_series:
+      - { series: 'consul_admission_shed{job="troupe",dc="dc1",instance="a"}', values: "0+1x90" }
+      - { series: 'consul_admission_shed{job="troupe",dc="dc2",instance="a"}', values: "0x55 100x10" }
+    alert_rule_test:
+      - eval_time: 60m
+        alertname: TroupeOverloaded
+        exp_alerts:
+          - exp_labels: { job: troupe, dc: dc1, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a is overloaded and sheds requests."
+              runbook_url: deploy/docs/runbook/alerts.md#overload
   - name: LimitReached
     interval: 1m
     input_series:
