@@ -119,27 +119,35 @@ void connection::read_more() {
 }
 
 void connection::on_readable(const boost::system::error_code& failed) {
-  using outcome = actors::net::byte_stream::outcome;
   reading_ = false;
   if (phase_ == phase::closed)
     return;
   if (failed)
     return close();
+  // A body usually arrives with its header. Under load, another event would take a whole turn.
+  const bool was_header = phase_ == phase::header;
+  if (read_some() && was_header && phase_ == phase::body && !storing_)
+    read_some();
+  read_more();
+}
+
+// True: it filled the buffer, so more may be there.
+bool connection::read_some() {
+  using outcome = actors::net::byte_stream::outcome;
   const bool is_body = phase_ == phase::body || phase_ == phase::draining;
   const auto room = buffer_.prepare(is_body ? body_read_bytes : header_read_bytes);
   const auto step = client_.read({static_cast<char*>(room.data()), room.size()});
   if (step.what == outcome::ended)
-    return on_peer_gone(step.why == asio::error::eof);
+    on_peer_gone(step.why == asio::error::eof);
   if (step.what != outcome::done)
-    return read_more();
+    return false;
   buffer_.commit(step.bytes);
   if (phase_ == phase::draining)
-    return drain(step.bytes);
+    drain(step.bytes);
   if (phase_ == phase::header)
     request.peer = client_->peer();
-  if (phase_ == phase::header || phase_ == phase::body)
-    parse();
-  read_more();
+  parse();
+  return step.bytes == room.size();
 }
 
 // A client may have closed its sending half and still wait for what it asked, and sent ahead.

@@ -53,6 +53,7 @@ class connection final : public exchange {
 
   void begin_request();
   void read_more();
+  bool read_some();
   void on_readable(const boost::system::error_code& failed);
   void on_peer_gone(bool half);
   bool owes_answer() const;
