@@ -300,11 +300,20 @@ void query_loop::run_ready() {
     }
     end_read();
   }
+  report_backlog();
   if (ready_.empty()) {
     arm_timer();
   } else if (!std::exchange(continuing_, true)) {
     host_.continue_later();
   }
+}
+
+// Admission does not count watches as in flight, so it would let them pile up here.
+void query_loop::report_backlog() {
+  const auto released = static_cast<std::size_t>(first_woken(ready_) - ready_.begin());
+  const bool is_backlogged = released > queries_a_turn;
+  if (std::exchange(is_backlogged_, is_backlogged) != is_backlogged)
+    admission::count_backlogged_reader(is_backlogged);
 }
 
 void query_loop::run_one(const ready& next, const storage::read_transaction& txn) {
@@ -375,6 +384,7 @@ void query_loop::fail_ready(const failure& why) {
       found.mapped()->fail(why);
     }
   }
+  report_backlog();
   arm_timer();
 }
 

@@ -161,6 +161,7 @@ class query_loop {
   void start_round();
   void refuse(const std::vector<read_id>& reads, const messages::failure& why);
   void wake(const std::vector<watch_id>& touched, std::uint64_t from);
+  void report_backlog();
   void run_one(const ready& next, const storage::read_transaction& txn);
   void run_released(read_id id, const storage::read_transaction& txn);
   void run_woken(watch_id id, const storage::read_transaction& txn);
@@ -199,6 +200,7 @@ class query_loop {
   std::unordered_map<std::uint64_t, read_id> tickets_at_gate_;
   std::set<std::pair<time_point, read_id>> deadlines_at_gate_;
   std::deque<ready> ready_;
+  bool is_backlogged_ = false;  // as reported to admission
   // Those who ask what is being looked for beside: since before that began, and since later.
   struct followers {
     std::vector<watch_id> in_time;

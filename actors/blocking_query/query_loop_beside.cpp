@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "actors/blocking_query/query_loop.hpp"
+#include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/filter_deadline.hpp"
+#include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::actors::reads {
@@ -32,6 +34,7 @@ struct query_loop::beside {
   filter_deadline::clock::time_point filter_until;
   std::uint64_t found_at = 0;
   std::optional<failure> broken = {};
+  filter_deadline::clock::time_point queued_at = filter_deadline::clock::now();
 
   bool is_answer() const { return is_due || found_at > one->options().min_index(); }
   void run(const storage::environment& state);
@@ -40,6 +43,14 @@ struct query_loop::beside {
 // The state may be a newer one than the query was let in with, which is as good. What is no answer
 // is freed here: that, too, takes its time.
 void query_loop::beside::run(const storage::environment& state) {
+  // Its caller would time out while it runs. A blocking query loses nothing by waiting.
+  if (one->options().min_index() == 0 &&
+      filter_deadline::clock::now() - queued_at > admission::admission_wait_max) {
+    messages::limit_reached<"admission_wait_max">();
+    admission::count_shed();
+    broken = admission::shed_failure(admission::request_class::read);
+    return;
+  }
   auto txn = storage::read_transaction::open(state);
   if (!txn) {
     broken = txn.error();

@@ -11,8 +11,9 @@ namespace troupe::actors {
 
 namespace {
 
-// Memory that a burst took goes back to the system with the burst. This costs no more than waiting:
-// what is written and read in between reuses its pages before they are free.
+// Memory that a burst took goes back to the system with the burst. With any delay, mimalloc 2.0
+// keeps it for as long as the thread is idle. The price is page faults for large requests and
+// responses.
 [[maybe_unused]] const bool gives_back_at_once = [] {
   mi_option_set(mi_option_decommit_delay, 0);
   return true;

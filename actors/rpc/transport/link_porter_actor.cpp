@@ -53,6 +53,14 @@ void make_cancelable(const message_kind& kind, caf::message& content, std::uint6
     type->mutable_context(m::mutable_protobuf_in(content)).set_ticket(ticket);
 }
 
+// Compressed rows have cost what their plain form would.
+std::size_t plain_rows_size(const message_kind& kind, const caf::message& response) {
+  const auto* type = find_request_type(std::string_view(kind.name));
+  const auto* meta =
+      type != nullptr && kind.for_router ? type->meta(m::protobuf_in(response)) : nullptr;
+  return meta != nullptr && !meta->encoded().data().empty() ? meta->encoded().size() : 0;
+}
+
 m::LinkAnswer refusal_of(std::uint64_t ticket, const failure& why) {
   m::LinkAnswer answer;
   answer.set_ticket(ticket);
@@ -266,7 +274,8 @@ bool link_porter::on_answer(caf::mailbox_element& message) {
     return true;
   }
   auto bytes = request.kind->answer_to_bytes(content);
-  admission_->leave(id, bytes ? bytes->size() : 0);
+  admission_->leave(id,
+                    bytes ? std::max(bytes->size(), plain_rows_size(*request.kind, content)) : 0);
   if (!bytes) {
     refuse(request.by, request.ticket, {errc::failed, "unexpected RPC response type"});
     return true;

@@ -137,8 +137,9 @@ void peer_link::take(caf::mailbox_element& message, const message_kind& kind, ro
   shape.deadline =
       now() + (shape.blocking ? patience : std::min(patience, needs_.options.request_timeout));
   // Like a blocking query, it must not wait behind a window that an overloaded server keeps full.
-  shape.blocking =
-      shape.blocking || classify(kind, content).kind == admission::request_class::priority;
+  const auto caller = classify(kind, content);
+  shape.blocking = shape.blocking || caller.kind == admission::request_class::priority;
+  shape.flow = std::hash<std::string_view>{}(caller.token) + static_cast<std::size_t>(caller.kind);
   const auto query = kind.query_ticket(content.get(0));
   take_request({to, &kind, std::move(content), query,
                 caf::response_promise(caf::strong_actor_ptr(ctrl()), message), now()},
@@ -196,10 +197,16 @@ void peer_link::take_request(held_request held, const request_shape& shape) {
 void peer_link::pump() {
   if (core_.state() != link_state::up)
     return;
+  const auto at = now();
+  // As in admission: a burst may wait long, but a queue that never empties only adds latency.
+  const bool is_overloaded =
+      backlogged_since_ && at - *backlogged_since_ > admission::admission_wait_max;
+  const auto wait_max =
+      is_overloaded ? admission::admission_overload_wait_max : admission::admission_wait_max;
   while (auto next = window_.next()) {
     auto& held = *next->second;
     // It would time out at the server, and its caller could not know whether it was executed.
-    if (now() - held.queued > admission::admission_wait_max) {
+    if (at - held.queued > wait_max) {
       ++counted_.shed;
       messages::limit_reached<"admission_wait_max">();
       const auto why = admission::shed_failure(classify(*held.kind, held.content).kind);
@@ -209,6 +216,8 @@ void peer_link::pump() {
     ++counted_.requests;
     pack(next->first.value, held.to, *held.kind, held.content);
   }
+  backlogged_since_ =
+      window_.queued() > 0 ? backlogged_since_.value_or(at) : std::optional<time_point>();
   while (auto next = one_way_.next()) {
     ++counted_.one_way;
     const auto ticket = one_way_tickets | ++last_one_way_;
@@ -385,6 +394,7 @@ void peer_link::fail_all() {
     held.promise.deliver(to_caf(was_sent ? connection_lost() : unreachable()));
   }
   queries_.clear();
+  backlogged_since_.reset();
   counted_.one_way_dropped += one_way_.clear();
 }
 

@@ -151,6 +151,7 @@ class peer_link : public io_actor<untyped_actor> {
   std::uint64_t last_one_way_ = 0;
   m::LinkFrame parcel_;
   std::size_t parcel_bytes_ = 0;
+  std::optional<time_point> backlogged_since_;  // requests have waited for the window since then
   bool dispatch_is_due_ = false;
   std::uint64_t attempt_ = 0;  // tells a dial that was given up from the one under way
   std::string last_error_ = "not connected yet";

@@ -1,12 +1,12 @@
 // The requests under way to one other node: so many in flight, some more waiting their turn, the
-// rest refused; each with a deadline. Blocking queries, which wait at the other side by nature,
-// have a number of their own and never take a place of the window. Pure; `Held` is whatever the
-// shell needs to send the request and to answer it.
+// rest refused; each with a deadline. Waiting flows take turns, so a flood delays little but
+// itself. Blocking queries, which wait at the other side by nature, have a number of their own and
+// never take a place of the window. Pure; `Held` is whatever the shell needs to send the request
+// and to answer it.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <set>
 #include <unordered_map>
@@ -33,6 +33,7 @@ struct request_shape {
   std::size_t bytes = 0;
   bool blocking = false;
   time_point deadline;
+  std::size_t flow = 0;  // equal for one caller's requests of one class
 };
 
 template <class Held>
@@ -47,17 +48,29 @@ class request_window {
     const request_ticket ticket{++last_ticket_};
     (shape.blocking ? blocking_ : queued_) += 1;
     queued_bytes_ += shape.blocking ? 0 : shape.bytes;
-    (shape.blocking ? blocking_turn_ : turn_).push_back(ticket);
+    const auto round = shape.blocking ? 0 : next_round_of(shape.flow);
+    turns_.emplace(round, ticket);
     deadlines_.emplace(shape.deadline, ticket);
-    entries_.emplace(ticket.value, entry{std::move(held), shape, false});
+    entries_.emplace(ticket.value, entry{std::move(held), shape, round, false});
     return ticket;
   }
 
   // The next request that may be sent now; it counts as in flight from here on.
   std::optional<std::pair<request_ticket, Held*>> next() {
-    if (auto found = pop(blocking_turn_))
-      return found;
-    return in_flight_ < options_.in_flight_max ? pop(turn_) : std::nullopt;
+    if (turns_.empty())
+      return std::nullopt;
+    const auto [round, ticket] = *turns_.begin();
+    auto& chosen = entries_.at(ticket.value);
+    if (!chosen.shape.blocking) {
+      if (in_flight_ >= options_.in_flight_max)
+        return std::nullopt;
+      round_ = round;
+      leave_queue(chosen);
+      ++in_flight_;
+    }
+    turns_.erase(turns_.begin());
+    chosen.sent = true;
+    return std::pair(ticket, &chosen.held);
   }
 
   // Answered, or its sender is gone.
@@ -67,6 +80,8 @@ class request_window {
       return std::nullopt;
     auto& done = found->second;
     forget(done);
+    if (!done.sent)
+      turns_.erase({done.round, ticket});
     deadlines_.erase({done.shape.deadline, ticket});
     std::optional<Held> held(std::move(done.held));
     entries_.erase(found);
@@ -97,8 +112,8 @@ class request_window {
     }
     entries_.clear();
     deadlines_.clear();
-    turn_.clear();
-    blocking_turn_.clear();
+    turns_.clear();
+    flows_.clear();
     in_flight_ = queued_ = queued_bytes_ = blocking_ = 0;
     return all;
   }
@@ -114,7 +129,12 @@ class request_window {
   struct entry {
     Held held;
     request_shape shape;
+    std::uint64_t round;
     bool sent;
+  };
+  struct waiting_flow {
+    std::size_t waiting = 0;
+    std::uint64_t last_round = 0;
   };
 
   // What the window takes at once needs no place in the queue.
@@ -124,23 +144,18 @@ class request_window {
                                             queued_bytes_ + bytes <= options_.queued_bytes_max);
   }
 
-  std::optional<std::pair<request_ticket, Held*>> pop(std::deque<request_ticket>& turn) {
-    while (!turn.empty()) {
-      const auto ticket = turn.front();
-      turn.pop_front();
-      const auto found = entries_.find(ticket.value);
-      if (found == entries_.end())
-        continue;  // expired while it waited
-      auto& chosen = found->second;
-      chosen.sent = true;
-      if (!chosen.shape.blocking) {
-        --queued_;
-        queued_bytes_ -= chosen.shape.bytes;
-        ++in_flight_;
-      }
-      return std::pair(ticket, &chosen.held);
-    }
-    return std::nullopt;
+  // A flow that was idle joins the next round.
+  std::uint64_t next_round_of(std::size_t flow) {
+    auto& own = flows_[flow];
+    own.last_round = own.waiting++ == 0 ? round_ + 1 : own.last_round + 1;
+    return own.last_round;
+  }
+
+  void leave_queue(const entry& one) {
+    --queued_;
+    queued_bytes_ -= one.shape.bytes;
+    if (const auto own = flows_.find(one.shape.flow); --own->second.waiting == 0)
+      flows_.erase(own);
   }
 
   void forget(const entry& done) {
@@ -149,17 +164,17 @@ class request_window {
     } else if (done.sent) {
       --in_flight_;
     } else {
-      --queued_;
-      queued_bytes_ -= done.shape.bytes;
+      leave_queue(done);
     }
   }
 
   request_window_options options_;
   std::unordered_map<std::uint64_t, entry> entries_;
   std::set<std::pair<time_point, request_ticket>> deadlines_;
-  // Tickets of those not sent yet; one that is gone by then is passed over.
-  std::deque<request_ticket> turn_;
-  std::deque<request_ticket> blocking_turn_;
+  // Those not sent yet, by round. Blocking ones have round 0.
+  std::set<std::pair<std::uint64_t, request_ticket>> turns_;
+  std::unordered_map<std::size_t, waiting_flow> flows_;
+  std::uint64_t round_ = 0;    // of the last one sent
   std::size_t in_flight_ = 0;  // without the blocking ones
   std::size_t queued_ = 0;     // likewise
   std::size_t queued_bytes_ = 0;

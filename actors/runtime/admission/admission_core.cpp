@@ -80,6 +80,7 @@ bool admission_core::has_room(const lane& in, const flow& of, bool workers_busy)
   const std::size_t slack = of.in_flight == 0 ? 2 : 1;
   const bool is_large = &in == &lanes_[large_lane];
   return !(workers_busy && is_large) &&
+         !(are_reads_backlogged_ && (is_large || of.is_of_watches)) &&
          in.in_flight < slack * (is_large ? admission_large_reads_max : admission_in_flight_max) &&
          in.in_flight_bytes < slack * admission_in_flight_bytes_max;
 }
@@ -100,6 +101,7 @@ verdict admission_core::enter(request_key key, const arrival& arriving, bool wor
   one = {.from = &from, .kind = arriving.kind, .bytes = arriving.bytes, .arrived = now};
   if (one.kind == request_class::priority)
     return verdict::run;
+  one.own_flow().is_of_watches = one.kind == request_class::watch;
   auto& in = lane_of(one);
   if (in.flows.empty() && in.spent < turn_cost && has_room(in, one.own_flow(), workers_busy)) {
     start(one, in);

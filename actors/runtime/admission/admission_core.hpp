@@ -60,6 +60,9 @@ class admission_core {
   // It was answered, or its client is gone. An unknown key is ignored.
   void leave(request_key key, std::size_t response_bytes);
 
+  // While admitted reads wait for this thread, no watch or large read starts.
+  void set_reads_backlogged(bool is_so) { are_reads_backlogged_ = is_so; }
+
   // The event loop has polled its sockets again.
   void begin_turn();
   // The next waiting request that may run.
@@ -83,6 +86,7 @@ class admission_core {
   // One caller's requests of one class, first in first out.
   struct flow {
     std::list<request_key> waiting;
+    bool is_of_watches = false;
     std::size_t in_flight = 0;
     double mean_cost = 0;  // of a read; 0: unknown
     lane* last_lane = nullptr;
@@ -131,6 +135,7 @@ class admission_core {
   std::string name_;  // keeps its memory
   std::size_t waiting_ = 0;
   std::size_t queued_bytes_ = 0;
+  bool are_reads_backlogged_ = false;
 };
 
 }  // namespace troupe::actors::admission

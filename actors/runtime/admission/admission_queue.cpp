@@ -13,6 +13,8 @@ namespace {
 // While any request waits: for expiry, and for workers that another queue had kept busy.
 constexpr auto poll_interval = 20ms;
 
+thread_local int backlogged_readers = 0;
+
 gauge_metric& waiting_requests() {
   static auto& metric = process_metrics().gauge(
       {"admission.waiting"}, "Requests that wait because this agent is at its capacity.");
@@ -37,6 +39,10 @@ void count_shed() {
   shed_requests().add();
 }
 
+void count_backlogged_reader(bool is_backlogged) {
+  backlogged_readers += is_backlogged ? 1 : -1;
+}
+
 admission_queue::~admission_queue() {
   waiting_requests().add(-static_cast<double>(undecided_.size()));
   publish_callers(this, {});
@@ -49,6 +55,7 @@ void admission_queue::enter(request_key key, const arrival& request,
     (void)shed_requests();
     call_after(1s, &admission_queue::on_second);
   }
+  core_.set_reads_backlogged(backlogged_readers > 0);
   const auto outcome =
       core_.enter(key, request, side_threads::are_busy(), std::chrono::steady_clock::now());
   if (outcome == verdict::shed)
@@ -82,6 +89,7 @@ void admission_queue::decide(request_key key, bool may_run) {
 
 // Behind all that the thread has ready, so Raft, gossip and priority requests run in between.
 void admission_queue::schedule_turn() {
+  core_.set_reads_backlogged(backlogged_readers > 0);
   if (is_turn_due_ || !core_.has_work(side_threads::are_busy()))
     return;
   is_turn_due_ = true;

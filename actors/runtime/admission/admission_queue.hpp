@@ -15,6 +15,8 @@ namespace troupe::actors::admission {
 messages::failure shed_failure(request_class kind);
 // For a request that is shed outside a queue.
 void count_shed();
+// One of this thread's readers has more admitted reads than it runs in a turn, or no longer has.
+void count_backlogged_reader(bool is_backlogged);
 
 class admission_queue : public std::enable_shared_from_this<admission_queue> {
  public:

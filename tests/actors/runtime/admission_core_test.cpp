@@ -95,6 +95,20 @@ TEST_F(admission_test, busy_workers_hold_up_only_those_who_read_much) {
   EXPECT_EQ(next(), last_key - 1);
 }
 
+TEST_F(admission_test, a_backlog_of_reads_holds_up_watches_and_large_reads_only) {
+  enter("lister", request_class::read);
+  core.leave(last_key, std::size_t{1} << 20U);
+  core.set_reads_backlogged(true);
+  EXPECT_EQ(enter("other", request_class::read), verdict::run);
+  EXPECT_EQ(enter("other", request_class::write), verdict::run);
+  EXPECT_EQ(enter("other", request_class::watch), verdict::wait);
+  EXPECT_EQ(enter("lister", request_class::read), verdict::wait);
+  EXPECT_EQ(next(), std::nullopt);
+  core.set_reads_backlogged(false);
+  EXPECT_EQ(next(), last_key - 1);
+  EXPECT_EQ(next(), last_key);
+}
+
 TEST_F(admission_test, a_burst_may_wait_longer_than_a_lasting_overload) {
   saturate("flood", request_class::write);
   const auto first = last_key;

@@ -173,6 +173,28 @@ TEST(handshake_queue, a_flooding_address_waits_behind_the_others_and_is_dropped_
   EXPECT_EQ(queue.take_first(), 7);
 }
 
+TEST(request_window, a_light_flow_passes_a_flood_and_each_flow_keeps_its_order) {
+  request_window<int> window({.in_flight_max = 1});
+  const auto add = [&](int number, std::size_t flow) {
+    ASSERT_TRUE(window.admit(number, {.deadline = time_point::max(), .flow = flow}));
+  };
+  std::vector<int> order;
+  const auto serve = [&](int count) {
+    for (int n = 0; n < count; ++n) {
+      const auto next = window.next();
+      ASSERT_TRUE(next);
+      order.push_back(*window.finish(next->first));
+    }
+  };
+  for (int number = 1; number <= 100; ++number)
+    add(number, 1);
+  serve(2);
+  add(201, 2);
+  add(202, 2);
+  serve(6);
+  EXPECT_EQ(order, (std::vector{1, 2, 3, 201, 4, 202, 5, 6}));
+}
+
 TEST(request_window, agrees_with_a_simple_model) {
   for (unsigned seed = 1; seed <= 50; ++seed) {
     prng random(seed);
@@ -185,7 +207,7 @@ TEST(request_window, agrees_with_a_simple_model) {
       const auto dice = random() % 10;
       if (dice < 5) {
         const request_shape shape{random() % 10, random() % 4 == 0,
-                                  now + nanoseconds(random() % 50 + 1)};
+                                  now + nanoseconds(random() % 50 + 1), random() % 3};
         int wanted = step;
         if (const auto ticket = window.admit(wanted, shape))
           held[*ticket] = {shape.blocking, shape.deadline};
