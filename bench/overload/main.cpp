@@ -21,11 +21,11 @@ constexpr int large_instances = 1000;
 constexpr int watched_instances = 200;
 constexpr std::size_t value_bytes = std::size_t{16} << 10U;
 constexpr std::size_t agents = datacenter::servers + 1;
-constexpr std::size_t open_connections_max = 1500;  // of a stream
 
 struct load_kind {
   const char* name;
-  std::size_t closed_loop_connections;  // at each agent
+  std::size_t closed_loop_connections;    // at each agent
+  std::size_t open_loop_connections_max;  // likewise; all together stay below 20,000
   std::string (*request)(std::uint64_t n, std::uint64_t index);
 };
 
@@ -36,14 +36,14 @@ std::string health_request(const std::string& service, std::uint64_t n, const st
 }
 
 constexpr std::array kinds{
-    load_kind{"writes of 16 KiB", 16,
+    load_kind{"writes of 16 KiB", 16, 2000,
               [](std::uint64_t n, std::uint64_t) {
                 return http_request("PUT", "/v1/kv/load/" + to_string(n % 1000),
                                     to_string(n) + std::string(value_bytes, 'v'));
               }},
-    load_kind{"reads of 1,000 instances", 2,
+    load_kind{"reads of 1,000 instances", 2, 400,
               [](std::uint64_t n, std::uint64_t) { return health_request("large", n, ""); }},
-    load_kind{"watches of 200 instances", 32, [](std::uint64_t n, std::uint64_t index) {
+    load_kind{"watches of 200 instances", 32, 2300, [](std::uint64_t n, std::uint64_t index) {
                 return health_request("watched", n, "&index=" + to_string(index));
               }}};
 
@@ -66,7 +66,8 @@ std::vector<request_stream> streams_of(const datacenter& cluster, std::size_t ki
   streams.reserve(agents);
   for (std::size_t agent = 0; agent < agents; ++agent)
     streams.push_back({cluster.port(agent), static_cast<int>(2 + kind), rate / agents,
-                       rate > 0 ? open_connections_max : kinds.at(kind).closed_loop_connections,
+                       rate > 0 ? kinds.at(kind).open_loop_connections_max
+                                : kinds.at(kind).closed_loop_connections,
                        kinds.at(kind).request});
   return streams;
 }
