@@ -19,12 +19,12 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/agent/interface.hpp"
-#include "actors/agent/service_list.hpp"
 #include "actors/ca/interface.hpp"
 #include "actors/cluster/interface.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/service_list.hpp"
 #include "actors/runtime/shared_answers.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "gateway/http/exchange.hpp"
@@ -89,7 +89,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   bool knows(const messages::RequestContext& asked) const;
   // Calls `then` once this agent knows what whoever asks may do, so nearly always at once on a
   // server.
-  void when_known(const messages::RequestContext& asked, std::function<void()> then);
+  void when_known(const messages::RequestContext& asked, const std::function<void()>& then);
   // The same for an exchange that no actor is asked for; it fails with what may not be.
   void when_allowed(exchange& what, actors::resource of, const std::string& name,
                     actors::access wanted, std::function<void(exchange&)> then);

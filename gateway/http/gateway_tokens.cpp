@@ -20,7 +20,7 @@ bool gateway::knows(const messages::RequestContext& asked) const {
                     (rules->wants_to_be_told() || rules->find(asked)));
 }
 
-void gateway::when_known(const messages::RequestContext& asked, std::function<void()> then) {
+void gateway::when_known(const messages::RequestContext& asked, const std::function<void()>& then) {
   if (knows(asked) || !needs_.cache)
     return then();
   messages::AclRightsQuery query;

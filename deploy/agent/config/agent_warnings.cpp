@@ -76,7 +76,7 @@ void warn_of_values(const agent_config& config, std::vector<std::string>& to) {
   const auto& rates = config.source.limits().request_limits();
   if (rates.mode().empty() && (rates.read_rate() > 0 || rates.write_rate() > 0))
     to.emplace_back(
-        "limits.request_limits: has no effect without mode = \"enforcing\" or \"permissive\"");
+        R"(limits.request_limits: has no effect without mode = "enforcing" or "permissive")");
   const auto& tls = config.tls;
   if (std::ranges::any_of(std::array{&tls.internal, &tls.https, &tls.dns, &tls.grpc},
                           [](const auto* each) {

@@ -11,7 +11,6 @@
 
 #include "actors/agent/interface.hpp"
 #include "actors/agent/remote_exec/remote_job.hpp"
-#include "actors/agent/service_list.hpp"
 #include "actors/agent/watches/watches.hpp"
 #include "actors/ca/interface.hpp"
 #include "actors/cluster/interface.hpp"
@@ -20,6 +19,7 @@
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/agent_tokens.hpp"
 #include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/service_list.hpp"
 #include "actors/runtime/shared_answers.hpp"
 #include "actors/runtime/shared_number.hpp"
 #include "deploy/agent/config/agent_config.hpp"

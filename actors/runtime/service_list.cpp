@@ -1,4 +1,4 @@
-#include "actors/agent/service_list.hpp"
+#include "actors/runtime/service_list.hpp"
 
 #include <utility>
 
