@@ -173,7 +173,8 @@ def test_destinations_behind_a_terminating_gateway(agents, envoys, outbound_port
 
     db = builtin(envoys, agent, "db")
     leads_to(db, greeted, virtual_ip(agent, "db"), 80)
-    assert greeted(virtual_ip(agent, "db"), queue.port) == "db", "a destination's port hides no virtual IP"
+    # A destination's port hides no virtual IP. The gateway serves db too, so its sidecar may not listen yet.
+    leads_to(db, greeted, virtual_ip(agent, "db"), queue.port)
     gateway = api(agent, "GET", "catalog/service/exit")[0]
     leads_to(legacy, greeted, gateway["ServiceTaggedAddresses"]["consul-virtual:legacy"]["Address"], 80)
     intentions(agent, "vault", {"front": "deny"})
