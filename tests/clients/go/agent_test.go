@@ -2,6 +2,7 @@ package clients
 
 import (
 	"encoding/json"
+	"math/rand"
 	"net"
 	"os"
 	"os/exec"
@@ -71,10 +72,21 @@ func listen(t *testing.T) net.Listener {
 	return listener
 }
 
+// The ports are below the kernel's ephemeral range. One from that range could be returned twice, or
+// be taken by a connection before the agent binds it.
+var lastPort = 10000 + rand.Intn(20000)
+
 func freePort(t *testing.T) int {
-	listener := listen(t)
-	defer listener.Close()
-	return listener.Addr().(*net.TCPAddr).Port
+	t.Helper()
+	for range 100 {
+		lastPort++
+		if listener, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(lastPort)); err == nil {
+			must(t, listener.Close())
+			return lastPort
+		}
+	}
+	t.Fatal("no free port")
+	return 0
 }
 
 func must(t *testing.T, err error) {

@@ -64,10 +64,14 @@ func startGRPCServer(t *testing.T, name string, settings object) *grpcServer {
 	t.Cleanup(func() { s.command.Process.Kill(); s.command.Wait() })
 	s.http, err = api.NewClient(&api.Config{Address: address("http"), Token: rootToken})
 	must(t, err)
+	// One request for each wait: under a rate limit, the first of two would take every token.
 	eventually(t, "the CA", func() bool {
 		roots, _, err := s.http.Connect().CARoots(nil)
-		_, _, denied := s.http.Catalog().Nodes(nil)
-		return err == nil && denied == nil && len(roots.Roots) > 0
+		return err == nil && len(roots.Roots) > 0
+	})
+	eventually(t, "the management token", func() bool {
+		_, _, err := s.http.Catalog().Nodes(nil)
+		return err == nil
 	})
 	s.ClientConn, err = grpc.NewClient(address("grpc"), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must(t, err)

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -39,16 +40,21 @@ func startLock(t *testing.T, a *agent, flags ...string) (*exec.Cmd, string) {
 	return command, command.Dir
 }
 
-// contend starts one more who wants the lock, and returns once he has a session and waits.
+// contend starts another contender, and returns once it has a session. A count of the sessions would
+// not show that: the library destroys the session of a released lock in the background.
 func contend(t *testing.T, a *agent, start func()) {
 	t.Helper()
 	sessions := a.client(t).Session()
 	before, _, err := sessions.List(nil)
 	must(t, err)
+	known := map[string]bool{}
+	for _, session := range before {
+		known[session.ID] = true
+	}
 	start()
-	eventually(t, "one more session", func() bool {
+	eventually(t, "a new session", func() bool {
 		now, _, err := sessions.List(nil)
-		return err == nil && len(now) > len(before)
+		return err == nil && slices.ContainsFunc(now, func(session *api.SessionEntry) bool { return !known[session.ID] })
 	})
 }
 
