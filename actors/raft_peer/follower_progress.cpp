@@ -1,30 +1,44 @@
 #include "actors/raft_peer/follower_progress.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::actors::raft {
 
 using messages::log_index;
 
-void follower_progress::sent(log_index last_sent) {
+std::size_t follower_progress::in_flight_bytes() const {
+  std::size_t bytes = 0;
+  for (const auto& message : in_flight_)
+    bytes += message.bytes;
+  return bytes;
+}
+
+void follower_progress::sent(log_index last_sent, std::size_t bytes, time_point now) {
   if (!replicating_) {
     probe_under_way_ = true;
     return;
   }
-  in_flight_.push_back(last_sent);
+  in_flight_.push_back({last_sent, now, bytes});
   next_ = {last_sent.value + 1};
 }
 
-void follower_progress::echoed(time_point send_time, std::uint64_t read_round) {
+void follower_progress::echoed(time_point send_time, std::uint64_t read_round, time_point now) {
+  last_response_ = now;
+  // What was sent earlier has arrived and only waits for the disk, where it delays no heartbeat.
+  for (auto& message : in_flight_) {
+    if (message.sent_at < send_time)
+      window_.on_arrived(std::exchange(message.bytes, 0), now);
+  }
   echoed_send_time_ = std::max(echoed_send_time_, send_time);
   echoed_read_round_ = std::max(echoed_read_round_, read_round);
 }
 
-void follower_progress::accepted(log_index match) {
+void follower_progress::accepted(log_index match, time_point now) {
   match_ = std::max(match_, match);
   next_ = std::max(next_, log_index{match_.value + 1});
-  while (!in_flight_.empty() && in_flight_.front() <= match_)
-    in_flight_.pop_front();
+  for (; !in_flight_.empty() && in_flight_.front().last <= match_; in_flight_.pop_front())
+    window_.on_arrived(in_flight_.front().bytes, now);
   if (!replicating_ && !transfer_) {
     replicating_ = true;
     probe_under_way_ = false;

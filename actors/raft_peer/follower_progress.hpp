@@ -14,6 +14,7 @@
 #include <deque>
 #include <optional>
 
+#include "actors/raft_peer/send_window.hpp"
 #include "actors/runtime/elapsed_clock.hpp"
 #include "messages/ids.hpp"
 
@@ -24,7 +25,7 @@ class follower_progress {
   using time_point = elapsed_clock::time_point;
 
   // `next`: the leader's guess, the entry after its own last one.
-  explicit follower_progress(messages::log_index next) : next_(next) {}
+  follower_progress(messages::log_index next, send_window window) : next_(next), window_(window) {}
 
   // Decreases only if the follower has lost entries.
   messages::log_index match_index() const { return match_; }
@@ -32,17 +33,22 @@ class follower_progress {
   bool is_replicating() const { return replicating_; }
   // The newest leader's send time that the follower echoed; min(): none yet.
   time_point echoed_send_time() const { return echoed_send_time_; }
+  // When its newest response arrived; min(): none yet.
+  time_point last_response() const { return last_response_; }
   std::uint64_t echoed_read_round() const { return echoed_read_round_; }
 
   // Whether a message with entries may be sent now.
-  bool may_send(std::size_t in_flight_max) const {
+  bool may_send(std::size_t in_flight_max, time_point now) const {
     if (transfer_)
       return false;
-    return replicating_ ? in_flight_.size() < in_flight_max : !probe_under_way_;
+    if (!replicating_)
+      return !probe_under_way_;
+    return in_flight_.size() < in_flight_max && in_flight_bytes() < window_bytes(now);
   }
+  std::size_t window_bytes(time_point now) const { return window_.bytes(now); }
 
   // A message whose last entry has this index has been sent. Heartbeats do not count.
-  void sent(messages::log_index last_sent);
+  void sent(messages::log_index last_sent, std::size_t bytes, time_point now);
   // A message said that so much is committed.
   void told(messages::log_index committed) {
     told_committed_ = std::max(told_committed_, committed);
@@ -53,12 +59,12 @@ class follower_progress {
            committed > told_committed_;
   }
   // The follower spoke in the leader's term, whether it agreed or not.
-  void echoed(time_point send_time, std::uint64_t read_round);
+  void echoed(time_point send_time, std::uint64_t read_round, time_point now);
   // What of log_vocabulary it knows; unset: it has not answered yet.
   std::optional<unsigned> vocabulary() const { return vocabulary_; }
   void knows(unsigned vocabulary) { vocabulary_ = vocabulary; }
   // The logs agree up to here.
-  void accepted(messages::log_index match);
+  void accepted(messages::log_index match, time_point now);
   // They do not agree at `refused_prev`, but may at the entry before `hint`. False: an answer that
   // was overtaken by later ones; nothing changed.
   bool refused(messages::log_index refused_prev, messages::log_index hint);
@@ -93,14 +99,24 @@ class follower_progress {
     time_point sent_at;
   };
 
+  struct sent_message {
+    messages::log_index last;
+    time_point sent_at;
+    std::size_t bytes = 0;  // 0 once it is known to have arrived
+  };
+
+  std::size_t in_flight_bytes() const;
+
   messages::log_index match_{};
   messages::log_index next_;
+  send_window window_;
   messages::log_index told_committed_{};
   bool replicating_ = false;
   bool probe_under_way_ = false;
-  std::deque<messages::log_index> in_flight_;  // replicating: last entries of unanswered messages
+  std::deque<sent_message> in_flight_;  // replicating: those that are not acknowledged yet
   std::optional<snapshot_transfer> transfer_;
   time_point echoed_send_time_ = time_point::min();
+  time_point last_response_ = time_point::min();
   std::uint64_t echoed_read_round_ = 0;
   std::optional<unsigned> vocabulary_;
 };

@@ -41,11 +41,11 @@ void raft_core::on_install_snapshot_reply(const std::string& from,
     ++ignored_.malformed;
     return;
   }
-  progress->echoed(sent_at, reply.read_round());
+  progress->echoed(sent_at, reply.read_round(), now);
   const bool is_current =
       progress->is_installing() && progress->transfer_number() == reply.transfer();
   if (reply.done()) {
-    progress->accepted({reply.last_index()});
+    progress->accepted({reply.last_index()}, now);
     if (is_current)
       progress->end_snapshot();
     advance_commit();

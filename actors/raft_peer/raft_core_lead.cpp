@@ -85,10 +85,11 @@ void raft_core::replicate(time_point now) {
 
 void raft_core::send_entries(const std::string& to, follower_progress& progress, time_point now) {
   while (progress.next_index() <= log_.last().index &&
-         progress.may_send(options_.appends_in_flight_max)) {
+         progress.may_send(options_.appends_in_flight_max, now)) {
     const log_index prev{progress.next_index().value - 1};
-    auto entries = log_.entries(progress.next_index(), options_.entries_per_message_max,
-                                options_.bytes_per_message_max);
+    auto entries =
+        log_.entries(progress.next_index(), options_.entries_per_message_max,
+                     std::min(options_.bytes_per_message_max, progress.window_bytes(now)));
     if (entries.empty() || !log_.term_at(prev))
       return;  // cut off in this moment
     RaftMessage message;
@@ -96,10 +97,13 @@ void raft_core::send_entries(const std::string& to, follower_progress& progress,
     request = append_after(prev, now);
     request.set_match_index(progress.match_index().value);
     const log_index last{entries.back().index()};
-    for (auto& entry : entries)
+    std::size_t bytes = 0;
+    for (auto& entry : entries) {
+      bytes += entry.data().size();
       *request.add_entries() = std::move(entry);
+    }
     send_now(to, std::move(message));
-    progress.sent(last);
+    progress.sent(last, bytes, now);
     progress.told(commit_index_);
   }
 }
@@ -160,10 +164,10 @@ void raft_core::on_append_reply(const std::string& from, const messages::AppendR
     return;
   }
   const bool wrong = is_seeded(seeded_fault::counts_its_lease_from_answers);
-  progress->echoed(wrong ? now : sent_at, reply.read_round());
+  progress->echoed(wrong ? now : sent_at, reply.read_round(), now);
   progress->knows(reply.vocabulary());
   if (reply.success()) {
-    progress->accepted({reply.match_index()});
+    progress->accepted({reply.match_index()}, now);
     advance_commit();
     advance_catch_up(from, now);
   } else if (reply.refilling() && reply.conflict_index() <= progress->match_index().value) {
@@ -205,7 +209,8 @@ void raft_core::advance_commit() {
 
 // -- leases and reads -------------------------------------------------------------
 
-// When a quorum was last known to follow: the send time that it echoed; else, or the election.
+// When a quorum was last known to follow. A lease may rely only on the send times that were echoed.
+// To keep leading, it is enough that responses arrive, however late; the election counts as one.
 time_point raft_core::quorum_contact(bool echoes_only) const {
   const auto& lead = std::get<leader>(role_);
   std::vector<time_point> contacts;
@@ -214,8 +219,8 @@ time_point raft_core::quorum_contact(bool echoes_only) const {
     if (peer == lead.peers.end())
       contacts.push_back(time_point::max());
     else
-      contacts.push_back(
-          std::max(peer->second.echoed_send_time(), echoes_only ? time_point::min() : lead.since));
+      contacts.push_back(echoes_only ? peer->second.echoed_send_time()
+                                     : std::max(peer->second.last_response(), lead.since));
   }
   return reached_by_majority(std::move(contacts));
 }

@@ -150,9 +150,11 @@ void raft_core::change_servers(RaftConfiguration servers) {
 void raft_core::sync_peers() {
   auto& peers = std::get<leader>(role_).peers;
   std::erase_if(peers, [this](const auto& one) { return !servers_.find(one.first); });
+  // A quarter leaves most of a lease for the heartbeat interval and the way back.
+  const send_window window(options_.send_window_bytes_min, options_.election_timeout_min / 4);
   for (const auto& server : configuration().servers()) {
     if (server.id() != options_.self.value)
-      peers.try_emplace(server.id(), log_index{log_.last().index.value + 1});
+      peers.try_emplace(server.id(), log_index{log_.last().index.value + 1}, window);
   }
 }
 

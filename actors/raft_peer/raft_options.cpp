@@ -17,7 +17,7 @@ messages::result<void> raft_options::validate() const {
                    "raft: the minimum election timeout must be below the maximum"};
   if (clock_drift_permille_max < 0 || clock_drift_permille_max > 200)
     return failure{errc::bad_request, "raft: the clock drift must be 0 to 200 thousandths"};
-  if (entries_per_message_max == 0 || appends_in_flight_max == 0)
+  if (entries_per_message_max == 0 || appends_in_flight_max == 0 || send_window_bytes_min == 0)
     return failure{errc::bad_request, "raft: limits must be greater than zero"};
   return {};
 }

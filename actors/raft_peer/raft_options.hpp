@@ -39,6 +39,8 @@ struct raft_options {
   std::size_t entries_per_message_max = messages::limits::raft_entries_per_message_max;
   std::size_t bytes_per_message_max = messages::limits::raft_bytes_per_message_max;
   std::size_t appends_in_flight_max = messages::limits::raft_appends_in_flight_max;
+  // What a follower is sent before anything is known of its bandwidth; see send_window.
+  std::size_t send_window_bytes_min = std::size_t{512} << 10;
   std::size_t reads_waiting_max = messages::limits::raft_reads_waiting_max;
   log_cache_options cache = {.entries_max = messages::limits::raft_cache_entries_max,
                              .bytes_max = messages::limits::raft_cache_bytes_max};

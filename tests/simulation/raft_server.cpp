@@ -81,6 +81,7 @@ void raft_server::start() {
   options.election_timeout_min = 150ms;
   options.election_timeout_max = around_.faults.election_timeout_max;
   options.appends_in_flight_max = 4;
+  options.send_window_bytes_min = 64;  // a few entries, so that the window is often full
   options.entries_per_message_max =
       static_cast<std::size_t>(around_.faults.entries_per_message_max);
   options.cache = {.entries_max = 16, .bytes_max = 4096};
