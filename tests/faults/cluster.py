@@ -59,6 +59,8 @@ class node:
     # -- the process
 
     def start(self):
+        # The loader would only warn, and the faults that they inject would not happen.
+        assert SLOW_DISK.exists() and SHIFTED_CLOCK.exists(), f"the libraries in {SLOW_DISK.parent} are not built"
         with open(self.home / "log", "ab") as log:
             # Whoever kills the test kills its agents.
             self.process = subprocess.Popen(
@@ -89,6 +91,12 @@ class node:
     def died(self):
         """Whether it ended though nobody asked it to."""
         return self.is_running and self.process.poll() is not None
+
+    # -- the network
+
+    def limit_bandwidth(self, megabits):
+        """Of all that this node sends, per second."""
+        self.network.run("tc", "qdisc", "replace", "dev", "eth0", "root", "tbf", "rate", f"{megabits}mbit", "burst", "256kb", "latency", "10ms")
 
     # -- the disk
 

@@ -26,7 +26,8 @@ def metrics(agent):
 def test_writes_that_pile_up_are_shed_unexecuted_while_the_agent_answers(agents):
     """Without a leader no write ends, which is the deterministic form of a slow one."""
     here = site(agents, "dc1")
-    config = {**TELEMETRY, "limits": {"http_max_conns_per_client": 1000}, "performance": {"raft_multiplier": 1, "rpc_hold_timeout": "60s"}}
+    # A busy test machine can stall a server for longer than the shortest election timeout.
+    config = {**TELEMETRY, "limits": {"http_max_conns_per_client": 1000}, "performance": {"raft_multiplier": 5, "rpc_hold_timeout": "60s"}}
     first = here.server(expect=2, wait=False, config=config)
     wait_for(lambda: first.get("/v1/status/leader").status == 200, what="the HTTP listener")
     count = 40 * THREADS
@@ -38,7 +39,7 @@ def test_writes_that_pile_up_are_shed_unexecuted_while_the_agent_answers(agents)
         here.server(expect=2, config=config)
         responses = [each.result() for each in writes]
     shed = [each for each in responses if each.status != 200]
-    assert {(each.status, each.headers["retry-after"], "overloaded" in each.text) for each in shed} == {(503, "1", True)}
+    assert {(each.status, each.headers.get("retry-after"), "overloaded" in each.text) for each in shed} == {(503, "1", True)}
     accepted = sorted(f"flood/{n}" for n, each in enumerate(responses) if each.status == 200)
     assert accepted and first.get("/v1/kv/flood/?keys").json() == accepted
     assert re.search(rf"^consul_admission_shed {len(shed)}$", metrics(first), re.M)

@@ -74,6 +74,11 @@ void link_core::on_lost(time_point now) {
     back_off(now);
 }
 
+void link_core::end_backoff(time_point now) {
+  if (state_ == link_state::backing_off)
+    due_ = std::min(due_, now);
+}
+
 void link_core::tick(time_point now, bool awaited) {
   if (awaited)
     last_wanted_ = now;

@@ -68,6 +68,8 @@ class link_core {
   void on_pong(time_point now);
   // Connecting failed, or the connection ended.
   void on_lost(time_point now);
+  // The peer is known to be back.
+  void end_backoff(time_point now);
   // `awaited`: somebody waits for an answer, so the connection is in use.
   void tick(time_point now, bool awaited);
 

@@ -184,9 +184,11 @@ void link_porter::on_frame(inbound_number number, const m::LinkFrame& frame) {
       messages::limit_reached<"link_served_requests_max">();
       return end(number);
     }
+    from.unacknowledged_bytes += request.content().size();
     unpack(number, request);
   }
-  if (frame.ping()) {
+  // On a slow network a ping waits behind large requests, so they get a pong too.
+  if (frame.ping() || from.unacknowledged_bytes >= messages::limits::link_parcel_bytes_max) {
     from.parcel.set_pong(true);
     dispatch(from);  // not a turn later, which is long under load
   }
@@ -374,7 +376,7 @@ void link_porter::dispatch(connection& to) {
   if (to.parcel_bytes > messages::limits::link_parcel_bytes_max)
     m::LinkFrame().Swap(&to.parcel);
   to.parcel.Clear();
-  to.parcel_bytes = to.confirmations = to.confirmed_bytes = 0;
+  to.parcel_bytes = to.confirmations = to.confirmed_bytes = to.unacknowledged_bytes = 0;
 }
 
 time_point link_porter::now() const {

@@ -86,6 +86,7 @@ class link_porter : public io_actor<untyped_actor> {
     bool dispatch_is_due = false;
     std::size_t confirmations = 0;  // in the parcel; they wait for company
     std::size_t confirmed_bytes = 0;
+    std::size_t unacknowledged_bytes = 0;  // received since the last frame was sent
   };
   struct asked {
     inbound_number by;

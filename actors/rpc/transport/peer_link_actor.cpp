@@ -134,15 +134,16 @@ void peer_link::take(caf::mailbox_element& message, const message_kind& kind, ro
     return take_one_way({to, &kind, std::move(content)}, shape.bytes);
   shape.blocking = kind.blocks(content.get(0));
   const auto patience = kind.patience(content.get(0));
-  shape.deadline =
-      now() + (shape.blocking ? patience : std::min(patience, needs_.options.request_timeout));
+  shape.arrived = now();
+  shape.deadline = shape.arrived +
+                   (shape.blocking ? patience : std::min(patience, needs_.options.request_timeout));
   // Like a blocking query, it must not wait behind a window that an overloaded server keeps full.
   const auto caller = classify(kind, content);
   shape.blocking = shape.blocking || caller.kind == admission::request_class::priority;
   shape.flow = std::hash<std::string_view>{}(caller.token) + static_cast<std::size_t>(caller.kind);
   const auto query = kind.query_ticket(content.get(0));
   take_request({to, &kind, std::move(content), query,
-                caf::response_promise(caf::strong_actor_ptr(ctrl()), message), now()},
+                caf::response_promise(caf::strong_actor_ptr(ctrl()), message)},
                shape);
 }
 
@@ -197,27 +198,18 @@ void peer_link::take_request(held_request held, const request_shape& shape) {
 void peer_link::pump() {
   if (core_.state() != link_state::up)
     return;
-  const auto at = now();
-  // As in admission: a burst may wait long, but a queue that never empties only adds latency.
-  const bool is_overloaded =
-      backlogged_since_ && at - *backlogged_since_ > admission::admission_wait_max;
-  const auto wait_max =
-      is_overloaded ? admission::admission_overload_wait_max : admission::admission_wait_max;
+  for (const auto at = now(); const auto ticket = window_.overdue(at);) {
+    ++counted_.shed;
+    messages::limit_reached<"admission_wait_max">();
+    auto held = finish(*ticket);
+    held->promise.deliver(
+        to_caf(admission::shed_failure(classify(*held->kind, held->content).kind)));
+  }
   while (auto next = window_.next()) {
     auto& held = *next->second;
-    // It would time out at the server, and its caller could not know whether it was executed.
-    if (at - held.queued > wait_max) {
-      ++counted_.shed;
-      messages::limit_reached<"admission_wait_max">();
-      const auto why = admission::shed_failure(classify(*held.kind, held.content).kind);
-      finish(next->first)->promise.deliver(to_caf(why));
-      continue;
-    }
     ++counted_.requests;
     pack(next->first.value, held.to, *held.kind, held.content);
   }
-  backlogged_since_ =
-      window_.queued() > 0 ? backlogged_since_.value_or(at) : std::optional<time_point>();
   while (auto next = one_way_.next()) {
     ++counted_.one_way;
     const auto ticket = one_way_tickets | ++last_one_way_;
@@ -315,6 +307,11 @@ void peer_link::scale_timing() {
     core_.set_options(scaled_for_pool(needs_.options.core, needs_.options.pool_members()));
 }
 
+void peer_link::end_backoff() {
+  core_.end_backoff(now());
+  carry_out();
+}
+
 void peer_link::dial_peer() {
   dial_plan plan;
   plan.to = {needs_.server.address(), static_cast<std::uint16_t>(needs_.server.port())};
@@ -394,7 +391,6 @@ void peer_link::fail_all() {
     held.promise.deliver(to_caf(was_sent ? connection_lost() : unreachable()));
   }
   queries_.clear();
-  backlogged_since_.reset();
   counted_.one_way_dropped += one_way_.clear();
 }
 

@@ -82,6 +82,8 @@ class peer_link : public io_actor<untyped_actor> {
   // -- from peer_links, on the same thread ---------------------------------------
 
   void move_to(const m::KnownServer& server) { needs_.server = server; }
+  // The server has connected to this node, so a dial is likely to succeed.
+  void end_backoff();
   // The server is gone or this node ends.
   void close();
   m::LinkStatus status() const;
@@ -93,7 +95,6 @@ class peer_link : public io_actor<untyped_actor> {
     caf::message content;
     std::uint64_t query;  // what a CancelQuery would name; 0: none
     caf::response_promise promise;
-    time_point queued{};
   };
   struct held_message {
     role to;
@@ -151,7 +152,6 @@ class peer_link : public io_actor<untyped_actor> {
   std::uint64_t last_one_way_ = 0;
   m::LinkFrame parcel_;
   std::size_t parcel_bytes_ = 0;
-  std::optional<time_point> backlogged_since_;  // requests have waited for the window since then
   bool dispatch_is_due_ = false;
   std::uint64_t attempt_ = 0;  // tells a dial that was given up from the one under way
   std::string last_error_ = "not connected yet";

@@ -21,7 +21,11 @@ using messages::result;
 namespace {
 
 // Connections of this datacenter's servers that are accepted beyond the limit: Raft needs them.
-constexpr std::size_t reserved_for_servers = 64;
+constexpr std::size_t reserved_for_servers = 2 * messages::limits::raft_servers_max;
+
+// The Raft connection greets as a process of its own, because a second connection of the same
+// process replaces the first.
+constexpr std::string_view raft_suffix = "/raft";
 
 // The rest is for the Raft log, the HTTP API and gossip, which must not fail because of agents.
 std::size_t descriptors_for_links() {
@@ -135,8 +139,10 @@ void peer_links::end(const caf::error& why) {
 }
 
 void peer_links::end_link(const linked& one) {
-  one.direct->close();
-  send_exit(one.link, caf::exit_reason::user_shutdown);
+  for (const auto& link : one.links) {
+    link.direct->close();
+    send_exit(link.actor, caf::exit_reason::user_shutdown);
+  }
   send_exit(one.raft_front, caf::exit_reason::user_shutdown);
 }
 
@@ -176,36 +182,45 @@ void peer_links::update_links() {
     auto [found, added] = links_.try_emplace(id);
     if (added)
       found->second = make_link(server);
-    found->second.direct->move_to(server);
-    shown[id] = {server, caf::actor_cast<router_actor>(found->second.link),
+    for (const auto& link : found->second.links)
+      link.direct->move_to(server);
+    shown[id] = {server, caf::actor_cast<router_actor>(found->second.links.front().actor),
                  found->second.raft_front};
   }
   needs_.directory->replace(std::move(shown));
 }
 
 peer_links::linked peer_links::make_link(const m::KnownServer& server) {
+  linked made;
+  made.links.push_back(spawn_link(server, ""));
+  if (needs_.own.server())
+    made.links.push_back(spawn_link(server, raft_suffix));
+  made.raft_front =
+      caf::actor_cast<distant_raft_peer_actor>(spawn_raft_front(system(), made.links.back().actor));
+  monitor(made.raft_front);
+  ++children_;
+  return made;
+}
+
+peer_links::spawned_link peer_links::spawn_link(const m::KnownServer& server,
+                                                std::string_view process_suffix) {
   peer_link_needs link;
   link.options = needs_.options;
   link.server = server;
   link.own = needs_.own;
+  link.own.mutable_process()->append(process_suffix);
   link.own_address = needs_.dial_from;
   link.random_seed = random_();
   const caf::actor actor = system().spawn<peer_link>(std::ref(home()), std::move(link));
-  linked made;
-  made.link = actor;
-  made.direct = static_cast<peer_link*>(caf::actor_cast<caf::abstract_actor*>(actor));
-  made.raft_front = caf::actor_cast<distant_raft_peer_actor>(spawn_raft_front(system(), actor));
-  made.server = server;
-  monitor(made.link);
-  monitor(made.raft_front);
-  children_ += 2;
-  return made;
+  monitor(actor);
+  ++children_;
+  return {actor, static_cast<peer_link*>(caf::actor_cast<caf::abstract_actor*>(actor))};
 }
 
 m::LinkStatuses peer_links::statuses() const {
   m::LinkStatuses all;
   for (const auto& [id, one] : links_)
-    *all.add_links() = one.direct->status();
+    *all.add_links() = one.links.front().direct->status();
   all.set_inbound(inbound_.size());
   all.set_inbound_accepted(inbound_accepted_);
   all.set_inbound_refused(inbound_refused_);
@@ -218,7 +233,7 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
                                  const net::peer_identity& peer) const {
   m::LinkVerdict verdict;
   *verdict.mutable_from() = needs_.own;
-  const auto counted = inbound_by_address_.find(peer.address);
+  const auto counted = inbound_by_address_.find(counted_as(greeting, peer.address));
   const auto from_there = counted == inbound_by_address_.end() ? 0 : counted->second;
   if (closed_ || porters_.empty())
     verdict.set_reason("this node is shutting down");
@@ -258,10 +273,21 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
   return verdict;
 }
 
+bool peer_links::is_raft_peer(const m::LinkGreeting& greeting) const {
+  return greeting.server() && !greeting.enrolls() &&
+         greeting.datacenter() == needs_.own.datacenter();
+}
+
+// Raft connections have a count of their own, so that other RPC from the same address cannot keep
+// them out.
+std::string peer_links::counted_as(const m::LinkGreeting& greeting,
+                                   const std::string& address) const {
+  const bool carries_raft = is_raft_peer(greeting) && greeting.process().ends_with(raft_suffix);
+  return carries_raft ? address + std::string(raft_suffix) : address;
+}
+
 bool peer_links::has_room_for(const m::LinkGreeting& greeting) const {
-  const bool is_raft_peer =
-      greeting.server() && !greeting.enrolls() && greeting.datacenter() == needs_.own.datacenter();
-  const auto reserve = is_raft_peer ? reserved_for_servers : 0;
+  const auto reserve = is_raft_peer(greeting) ? reserved_for_servers : 0;
   if (inbound_.size() < descriptors_ + reserve)
     return inbound_.size() < needs_.options.inbound_max + reserve;
   if (descriptors_told_.may_tell())
@@ -275,8 +301,8 @@ void peer_links::forget(inbound_number number) {
   if (!ended)
     return;
   const auto& one = ended.mapped();
-  if (--inbound_by_address_.at(one.address) == 0)
-    inbound_by_address_.erase(one.address);
+  if (--inbound_by_address_.at(one.counted_as) == 0)
+    inbound_by_address_.erase(one.counted_as);
   if (const auto newest = inbound_by_process_.find(one.process);
       newest != inbound_by_process_.end() && newest->second == number)
     inbound_by_process_.erase(newest);
@@ -292,15 +318,19 @@ void peer_links::on_connected(connected&& made) {
     inbound_.at(older->second).by->hang_up(older->second);
   const inbound_number number{++last_inbound_.value};
   inbound_by_process_[made.peer.process()] = number;
-  ++inbound_by_address_[made.stream->peer().address];
+  const auto address = counted_as(made.peer, made.stream->peer().address);
+  ++inbound_by_address_[address];
   const auto shared = porters_.size() - (needs_.reserves_last_router ? 1 : 0);
-  const bool is_raft_peer = made.peer.server() && made.peer.datacenter() == needs_.own.datacenter();
-  auto* by =
-      porters_[is_raft_peer && needs_.reserves_last_router ? shared : number.value % shared].direct;
+  const bool is_reserved = is_raft_peer(made.peer) && needs_.reserves_last_router;
+  auto* by = porters_[is_reserved ? shared : number.value % shared].direct;
   ++inbound_accepted_;
   counts_->connections.add();
-  inbound_[number] = {made.stream->peer().address, made.peer.process(), by};
+  inbound_[number] = {address, made.peer.process(), by};
   by->serve(number, std::move(made.stream), made.peer);
+  if (const auto back = links_.find({made.peer.node_id()}); back != links_.end()) {
+    for (const auto& link : back->second.links)
+      link.direct->end_backoff();
+  }
 }
 
 result<node_links> spawn_peer_links(caf::actor_system& system, io_thread& home,

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
@@ -55,11 +56,15 @@ class peer_links : public io_actor<peer_links_actor> {
   messages::result<std::optional<std::uint16_t>> open();
 
  private:
+  struct spawned_link {
+    caf::actor actor;
+    peer_link* direct = nullptr;  // of `actor`
+  };
   struct linked {
-    caf::actor link;
-    peer_link* direct = nullptr;  // of `link`
+    // The first carries requests for the router, and the last carries Raft. A server has two, so
+    // that no heartbeat or acknowledgment waits behind forwarded requests or their responses.
+    std::vector<spawned_link> links;
     distant_raft_peer_actor raft_front;
-    m::KnownServer server;
   };
   struct porter {
     caf::actor actor;
@@ -67,7 +72,7 @@ class peer_links : public io_actor<peer_links_actor> {
   };
   // A connection that another node made.
   struct inbound {
-    std::string address;
+    std::string counted_as;  // its key in inbound_by_address_
     std::string process;
     link_porter* by = nullptr;
   };
@@ -77,10 +82,13 @@ class peer_links : public io_actor<peer_links_actor> {
   void end_link(const linked& one);
   void end(const caf::error& why);
   linked make_link(const m::KnownServer& server);
+  spawned_link spawn_link(const m::KnownServer& server, std::string_view process_suffix);
   void make_porters();
   m::LinkStatuses statuses() const;
 
   m::LinkVerdict judge(const m::LinkGreeting& greeting, const net::peer_identity& peer) const;
+  bool is_raft_peer(const m::LinkGreeting& greeting) const;
+  std::string counted_as(const m::LinkGreeting& greeting, const std::string& address) const;
   bool has_room_for(const m::LinkGreeting& greeting) const;
   void on_connected(connected&& made);
   void forget(inbound_number number);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/rpc/transport/link_core.hpp"
+#include "actors/runtime/admission/wait_limit.hpp"
 #include "messages/ids.hpp"
 #include "messages/limits.hpp"
 
@@ -34,6 +35,7 @@ struct request_shape {
   bool blocking = false;
   time_point deadline;
   std::size_t flow = 0;  // equal for one caller's requests of one class
+  time_point arrived{};
 };
 
 template <class Held>
@@ -46,7 +48,11 @@ class request_window {
     if (shape.blocking ? blocking_ >= options_.blocking_max : !has_room_to_queue(shape.bytes))
       return std::nullopt;
     const request_ticket ticket{++last_ticket_};
+    if (!shape.blocking && queued_ == 0)
+      backlogged_since_ = shape.arrived;
     (shape.blocking ? blocking_ : queued_) += 1;
+    if (!shape.blocking)
+      arrivals_.insert(ticket);
     queued_bytes_ += shape.blocking ? 0 : shape.bytes;
     const auto round = shape.blocking ? 0 : next_round_of(shape.flow);
     turns_.emplace(round, ticket);
@@ -65,7 +71,7 @@ class request_window {
       if (in_flight_ >= options_.in_flight_max)
         return std::nullopt;
       round_ = round;
-      leave_queue(chosen);
+      leave_queue(ticket, chosen);
       ++in_flight_;
     }
     turns_.erase(turns_.begin());
@@ -79,13 +85,24 @@ class request_window {
     if (found == entries_.end())
       return std::nullopt;
     auto& done = found->second;
-    forget(done);
+    forget(ticket, done);
     if (!done.sent)
       turns_.erase({done.round, ticket});
     deadlines_.erase({done.shape.deadline, ticket});
     std::optional<Held> held(std::move(done.held));
     entries_.erase(found);
     return held;
+  }
+
+  // The oldest request that waits for the window, if it has waited too long. It would time out at
+  // the server, and its caller could not know whether it was executed.
+  std::optional<request_ticket> overdue(time_point now) const {
+    if (arrivals_.empty())
+      return std::nullopt;
+    const auto oldest = *arrivals_.begin();
+    const auto waited = now - entries_.at(oldest.value).shape.arrived;
+    return waited > admission::wait_limit(now - backlogged_since_) ? std::optional(oldest)
+                                                                   : std::nullopt;
   }
 
   // Those whose time is over, longest first.
@@ -113,6 +130,7 @@ class request_window {
     entries_.clear();
     deadlines_.clear();
     turns_.clear();
+    arrivals_.clear();
     flows_.clear();
     in_flight_ = queued_ = queued_bytes_ = blocking_ = 0;
     return all;
@@ -151,20 +169,21 @@ class request_window {
     return own.last_round;
   }
 
-  void leave_queue(const entry& one) {
+  void leave_queue(request_ticket ticket, const entry& one) {
+    arrivals_.erase(ticket);
     --queued_;
     queued_bytes_ -= one.shape.bytes;
     if (const auto own = flows_.find(one.shape.flow); --own->second.waiting == 0)
       flows_.erase(own);
   }
 
-  void forget(const entry& done) {
+  void forget(request_ticket ticket, const entry& done) {
     if (done.shape.blocking) {
       --blocking_;
     } else if (done.sent) {
       --in_flight_;
     } else {
-      leave_queue(done);
+      leave_queue(ticket, done);
     }
   }
 
@@ -173,6 +192,8 @@ class request_window {
   std::set<std::pair<time_point, request_ticket>> deadlines_;
   // Those not sent yet, by round. Blocking ones have round 0.
   std::set<std::pair<std::uint64_t, request_ticket>> turns_;
+  std::set<request_ticket> arrivals_;  // of those that wait for the window, oldest first
+  time_point backlogged_since_;        // when there last was none
   std::unordered_map<std::size_t, waiting_flow> flows_;
   std::uint64_t round_ = 0;    // of the last one sent
   std::size_t in_flight_ = 0;  // without the blocking ones

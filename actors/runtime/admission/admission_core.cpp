@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "actors/runtime/admission/wait_limit.hpp"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::actors::admission {
@@ -236,17 +237,15 @@ bool admission_core::has_work(bool workers_busy) const {
   });
 }
 
-// A burst may wait long. Once a lane has not been empty for that time, waiting only adds latency.
 // A watch loses nothing by waiting.
 std::vector<admission_core::request_key> admission_core::take_expired(time_point now) {
   std::vector<request_key> expired;
   for (const auto& in : lanes_) {
-    const bool is_overloaded = now - in.backlogged_since > admission_wait_max;
+    const auto limit = wait_limit(now - in.backlogged_since);
     for (const auto& [start, own] : in.flows) {
       for (const auto key : own->waiting) {
         const auto& one = requests_.at(key);
-        const bool is_cut_short = is_overloaded && one.kind != request_class::watch;
-        if (now - one.arrived < (is_cut_short ? admission_overload_wait_max : admission_wait_max))
+        if (now - one.arrived < (one.kind == request_class::watch ? admission_wait_max : limit))
           break;
         expired.push_back(key);
       }

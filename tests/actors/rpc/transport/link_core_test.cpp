@@ -195,6 +195,32 @@ TEST(request_window, a_light_flow_passes_a_flood_and_each_flow_keeps_its_order) 
   EXPECT_EQ(order, (std::vector{1, 2, 3, 201, 4, 202, 5, 6}));
 }
 
+TEST(request_window, a_burst_may_wait_longer_than_a_lasting_backlog) {
+  request_window<int> window({.in_flight_max = 1});
+  const time_point start{};
+  const auto add = [&](nanoseconds at, bool blocking = false) {
+    int held = 0;
+    return window.admit(
+        held, {.blocking = blocking, .deadline = time_point::max(), .arrived = start + at});
+  };
+  add(0s);
+  ASSERT_TRUE(window.next());
+  add(0s, true);
+  EXPECT_FALSE(window.overdue(start + 1h));
+  const auto first = add(1s);
+  const auto second = add(5500ms);
+  ASSERT_TRUE(first && second);
+  EXPECT_FALSE(window.overdue(start + 6s));
+  EXPECT_EQ(window.overdue(start + 6100ms), first);
+  window.finish(*first);
+  EXPECT_FALSE(window.overdue(start + 6500ms));
+  EXPECT_EQ(window.overdue(start + 6600ms), second);
+  window.finish(*second);
+  const auto after_a_pause = add(7s);
+  EXPECT_FALSE(window.overdue(start + 12s));
+  EXPECT_EQ(window.overdue(start + 12100ms), after_a_pause);
+}
+
 TEST(request_window, agrees_with_a_simple_model) {
   for (unsigned seed = 1; seed <= 50; ++seed) {
     prng random(seed);

@@ -202,7 +202,7 @@ TEST(link_faults, raft_messages_to_a_stopped_node_cost_bounded_memory) {
   test_node a({.id = "a", .links = {}});
   const other_process stopped("b");
   a.knows({stopped.as_known()});
-  ASSERT_TRUE(a.get("b", "x"));
+  ASSERT_TRUE(a.ask<m::ReadIndexReply>(a.to("b").raft_peer, m::ReadIndexQuery()));
   stopped.stop();
   [[maybe_unused]] const auto before = resident_megabytes();
   const auto send = link::raft_sender(a.directory());
@@ -216,7 +216,7 @@ TEST(link_faults, raft_messages_to_a_stopped_node_cost_bounded_memory) {
 #ifndef TROUPE_SANITIZE  // whose allocators hold back what is freed
   EXPECT_LT(resident_megabytes() - before, 150);
 #endif
-  EXPECT_GT(a.status_to("b").one_way_dropped(), 300U);
+  EXPECT_GT(a.raft_status_to("b").one_way_dropped(), 300U);
   stopped.go_on();
 }
 

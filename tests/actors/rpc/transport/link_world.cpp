@@ -166,6 +166,13 @@ m::LinkStatus test_node::status_to(const std::string& id) {
   return {};
 }
 
+m::LinkStatus test_node::raft_status_to(const std::string& id) {
+  auto status =
+      ask<m::LinkStatus>(caf::actor_cast<caf::actor>(to(id).raft_peer), m::LinkStatusQuery());
+  m::ensure(status.has_value());
+  return *status;
+}
+
 m::result<m::KvEntries> test_node::get(const std::string& id, const std::string& key) {
   return ask<m::KvEntries>(to(id).router, kv_get(key));
 }

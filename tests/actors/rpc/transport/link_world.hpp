@@ -58,6 +58,7 @@ class test_node {
 
   m::LinkStatuses statuses();
   m::LinkStatus status_to(const std::string& id);
+  m::LinkStatus raft_status_to(const std::string& id);
   node_traffic& traffic() { return *traffic_; }
   caf::actor_system& system() { return *system_; }
   const std::shared_ptr<link::link_directory>& directory() const { return directory_; }

@@ -160,7 +160,44 @@ TEST_F(peer_links_test, bring_raft_messages_to_the_raft_peer_in_order) {
   }
   EXPECT_TRUE(eventually([&] { return b.traffic().raft_messages == 500; }));
   EXPECT_EQ(b.traffic().last_raft_term, 500U);
-  EXPECT_EQ(a.status_to("b").one_way_dropped(), 0U);
+  EXPECT_EQ(a.raft_status_to("b").one_way(), 500U);
+  EXPECT_EQ(a.raft_status_to("b").one_way_dropped(), 0U);
+}
+
+TEST(peer_links, give_raft_a_connection_that_other_requests_neither_share_nor_keep_out) {
+  auto options = quick_options();
+  options.inbound_per_address_max = 1;
+  test_node server({.id = "s", .links = options});
+  test_node first({.id = "a", .links = quick_options()});
+  test_node second({.id = "b", .links = quick_options()});
+  const auto read_index = [](test_node& from) {
+    return from.ask<m::ReadIndexReply>(from.to("s").raft_peer, m::ReadIndexQuery());
+  };
+  first.knows({server.as_known()});
+  second.knows({server.as_known()});
+  ASSERT_TRUE(first.get("s", "x"));
+  ASSERT_TRUE(read_index(first));
+  ASSERT_TRUE(first.get("s", "y"));
+  EXPECT_EQ(server.statuses().inbound(), 2U);
+  EXPECT_EQ(first.status_to("s").requests(), 2U);
+  EXPECT_EQ(first.raft_status_to("s").requests(), 1U);
+  const auto refused = read_index(second);
+  ASSERT_FALSE(refused);
+  EXPECT_NE(refused.error().detail.find("too many connections"), std::string::npos);
+}
+
+TEST(peer_links, stop_backing_off_from_a_server_that_has_connected) {
+  auto options = quick_options();
+  options.core.backoff_min = options.core.backoff_max = std::chrono::hours{1};
+  test_node waiting({.id = "a", .links = options});
+  waiting.knows({known_server("b", 1)});
+  ASSERT_FALSE(waiting.get("b", "x"));
+  test_node back({.id = "b", .links = quick_options()});
+  waiting.knows({back.as_known()});
+  ASSERT_FALSE(waiting.get("b", "x"));
+  back.knows({waiting.as_known()});
+  ASSERT_TRUE(back.get("a", "x"));
+  EXPECT_TRUE(eventually([&] { return waiting.get("b", "x").has_value(); }));
 }
 
 TEST_F(peer_links_test, do_not_let_blocking_queries_take_places_of_the_window) {
