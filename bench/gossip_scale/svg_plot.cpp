@@ -127,7 +127,7 @@ std::string axes(const field& of, const std::string& x_name, const std::string& 
     body += text_at(field::left - 6, y + 4, "end", fmt::format("{:.4g}", i * of.y_step));
   }
   body += text_at(field::left + field::wide / 2, field::bottom + 38, "middle", x_name);
-  return body + text_at(8, field::top - 12, "start", y_name);
+  return body + text_at(8, field::top - 8, "start", y_name);
 }
 
 // Names in their colors, in one row.
@@ -143,6 +143,20 @@ std::string legend(const std::vector<curve>& curves) {
     body += box_at(x - 14, 38, 10, 10, colors[i % std::size(colors)]);
     body += text_at(x, 47, "start", curves[i].name);
     x += static_cast<double>(curves[i].name.size()) * letter + gap;
+  }
+  return body;
+}
+
+std::string threshold_lines(const field& of, const std::vector<threshold>& thresholds) {
+  std::string body;
+  for (const auto& each : thresholds) {
+    const double x = of.x_at(each.x);
+    if (x < field::left || x > field::left + field::wide)
+      continue;
+    const bool is_on_the_left = x < field::left + field::wide / 2;
+    body += line_at(x, field::top, x, field::bottom, "black");
+    body += text_at(x + (is_on_the_left ? 8 : -8), field::top + 14,
+                    is_on_the_left ? "start" : "end", each.name);
   }
   return body;
 }
@@ -188,7 +202,8 @@ std::string line_plot(const std::string& title, const std::string& x_name,
 }
 
 std::string scatter_plot(const std::string& title, const std::string& x_name,
-                         const std::string& y_name, const std::vector<curve>& groups, axis x_axis) {
+                         const std::string& y_name, const std::vector<curve>& groups, axis x_axis,
+                         const std::vector<threshold>& thresholds) {
   const auto drawn = field_for(groups, x_axis);
   std::string body = legend(groups) + axes(drawn, x_name, y_name);
   for (std::size_t i = 0; i < groups.size(); ++i) {
@@ -197,7 +212,7 @@ std::string scatter_plot(const std::string& title, const std::string& x_name,
           fmt::format("<circle cx=\"{:.1f}\" cy=\"{:.1f}\" r=\"{}\" fill=\"{}\"/>\n", drawn.x_at(x),
                       drawn.y_at(y), i < 2 ? 3 : 6, colors[i % std::size(colors)]);
   }
-  return framed(title, field::bottom + 50, body);
+  return framed(title, field::bottom + 50, body + threshold_lines(drawn, thresholds));
 }
 
 curve distribution_of(const std::string& name, std::vector<double> values) {

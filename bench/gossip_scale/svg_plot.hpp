@@ -34,9 +34,16 @@ std::string line_plot(const std::string& title, const std::string& x_name,
                       const std::string& y_name, const std::vector<curve>& curves,
                       axis x_axis = axis::linear);
 
+// A vertical line. One outside the field is left out.
+struct threshold {
+  std::string name;
+  double x = 0;
+};
+
 // The same field with a dot for each point. Groups from the third on have larger dots.
 std::string scatter_plot(const std::string& title, const std::string& x_name,
-                         const std::string& y_name, const std::vector<curve>& groups, axis x_axis);
+                         const std::string& y_name, const std::vector<curve>& groups, axis x_axis,
+                         const std::vector<threshold>& thresholds = {});
 
 // The share, in percent, of values up to each of them; at most 200 points.
 curve distribution_of(const std::string& name, std::vector<double> values);

@@ -36,7 +36,10 @@ def test_the_agent_accepts_the_recommendation_and_tune_reads_it_back(tmp_path):
     assert recommended[2] < default[2]
     assert sum(default[3:]) < sum(recommended[3:]) <= 1
     for plot in "false_positives", "bandwidth":
-        assert (tmp_path / f"plots/detection_by_{plot}.svg").read_text().count("<circle") > 10
+        drawn = (tmp_path / f"plots/detection_by_{plot}.svg").read_text()
+        assert drawn.count("<circle") > 10
+        assert f">recommended: {recommended[0]}, mult {recommended[1]}<" in drawn and ">current: 1s, mult 4<" in drawn
+        assert (">tolerated<" in drawn) == (plot == "false_positives")
 
     config = tmp_path / "conf.d"
     config.mkdir()

@@ -98,7 +98,8 @@ std::string fault_table(const tune_result& result) {
 
 std::string plot_against(const tune_options& options, const tune_result& result,
                          const std::string& x_name,
-                         const std::function<double(const candidate&)>& x_of) {
+                         const std::function<double(const candidate&)>& x_of,
+                         const std::vector<threshold>& thresholds = {}) {
   std::vector<curve> groups{
       {"few false positives", {}}, {"too many", {}}, {"recommended", {}}, {"current", {}}};
   // Much slower ones would crowd the rest into a corner.
@@ -111,11 +112,16 @@ std::string plot_against(const tune_options& options, const tune_result& result,
   };
   for (const auto& one : result.all)
     add(one.false_positives() <= options.false_positives_per_day ? 0 : 1, one);
+  const auto single_out = [&](std::size_t group, const candidate& one) {
+    add(group, one);
+    groups[group].name += fmt::format(": {}, mult {}", to_go_duration(one.settings.probe_interval),
+                                      one.settings.suspicion_multiplier);
+  };
   if (result.chosen != nullptr)
-    add(2, *result.chosen);
-  add(3, result.current);
+    single_out(2, *result.chosen);
+  single_out(3, result.current);
   return scatter_plot(fmt::format("Detection time of {} members", options.members), x_name,
-                      "seconds until all know of a crash", groups, axis::logarithmic);
+                      "seconds until all know of a crash", groups, axis::logarithmic, thresholds);
 }
 
 }  // namespace
@@ -139,7 +145,7 @@ bool write_tune_plots(const tune_options& options, const tune_result& result) {
   return write_file(
              options.plot_folder, "detection_by_false_positives.svg",
              plot_against(options, result, "false positives a day (at the left edge: or fewer)",
-                          false_positives)) &&
+                          false_positives, {{"tolerated", options.false_positives_per_day}})) &&
          write_file(options.plot_folder, "detection_by_bandwidth.svg",
                     plot_against(options, result, "bytes a second that an idle member sends",
                                  &candidate::bytes_per_second));
