@@ -25,6 +25,7 @@ constexpr double newest_weight = 0.25;
 constexpr std::size_t admission_large_reads_max = 32;  // in flight
 constexpr std::size_t large_lane = 1;
 constexpr std::size_t write_lane = 2;
+constexpr std::size_t in_flight_bytes_min = std::size_t{256} << 10U;
 constexpr std::size_t small_request_bytes = 4096;
 constexpr std::size_t light_caller_bytes = admission_queued_bytes_max / 32;
 // Beyond these, callers are merged: invented tokens must not buy more shares.
@@ -83,7 +84,8 @@ bool admission_core::has_room(const lane& in, const flow& of, bool workers_busy)
   return !(workers_busy && is_large) &&
          !(are_reads_backlogged_ && (is_large || of.is_of_watches)) &&
          in.in_flight < slack * (is_large ? admission_large_reads_max : admission_in_flight_max) &&
-         in.in_flight_bytes < slack * admission_in_flight_bytes_max;
+         in.in_flight_bytes <
+             (of.in_flight == 0 ? slack * admission_in_flight_bytes_max : in.in_flight_bytes_max);
 }
 
 // The second half of the memory is for callers that hold little of it.
@@ -170,6 +172,7 @@ void admission_core::leave(request_key key, std::size_t response_bytes) {
     --own.in_flight;
     --one.counted_in->in_flight;
     one.counted_in->in_flight_bytes -= one.bytes;
+    one.counted_in->completed_bytes += one.bytes;
   }
   if (one.queued) {
     dequeue(one);
@@ -258,9 +261,22 @@ std::vector<admission_core::request_key> admission_core::take_expired(time_point
   return expired;
 }
 
+// Every write waits behind those in flight. So under load they may be only a second's work, however
+// slow the network or the disk is.
+void admission_core::pace_writes() {
+  auto& in = lanes_[write_lane];
+  const auto completed = std::exchange(in.completed_bytes, 0);
+  if (in.in_flight == 0)
+    in.in_flight_bytes_max = admission_in_flight_bytes_max;
+  else if (!in.flows.empty())
+    in.in_flight_bytes_max =
+        std::clamp(completed, in_flight_bytes_min, admission_in_flight_bytes_max);
+}
+
 std::vector<caller_load> admission_core::end_second(std::size_t count) {
   constexpr double weight = 0.25;
   constexpr double negligible = 0.05;  // requests a second
+  pace_writes();
   std::vector<const caller_load*> all;
   for (auto each = callers_.begin(); each != callers_.end();) {
     auto& [flows, requests, queued_bytes, second, mean] = each->second;

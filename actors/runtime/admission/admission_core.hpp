@@ -106,6 +106,8 @@ class admission_core {
     double spent = 0;  // in this turn
     std::size_t in_flight = 0;
     std::size_t in_flight_bytes = 0;
+    std::size_t in_flight_bytes_max = admission_in_flight_bytes_max;
+    std::size_t completed_bytes = 0;  // in this second
     time_point backlogged_since{};
   };
   struct request {
@@ -127,6 +129,7 @@ class admission_core {
   void dequeue(request& one);
   void start(request& one, lane& in);
   void count_shed(request_key key);
+  void pace_writes();
 
   std::array<lane, 3> lanes_;  // small reads, large reads, writes
   std::unordered_map<std::string, caller> callers_;

@@ -1,5 +1,6 @@
 #include "actors/runtime/admission/admission_core.hpp"
 
+#include <deque>
 #include <map>
 #include <random>
 #include <set>
@@ -118,6 +119,36 @@ TEST_F(admission_test, a_burst_may_wait_longer_than_a_lasting_overload) {
   EXPECT_EQ(core.take_expired(now + 600ms), std::vector{first});
   EXPECT_EQ(core.take_expired(now + 1s), std::vector{last_key});
   EXPECT_EQ(core.waiting(), 0U);
+}
+
+TEST_F(admission_test, writes_in_flight_are_limited_to_what_was_completed_in_a_second) {
+  constexpr std::size_t bytes = 500'000;
+  std::deque<request_key> running;
+  // Keeps one waiting, completes so many, and returns how many are then in flight.
+  const auto second_with = [&](int completions) {
+    for (int n = 0; n <= completions; ++n) {
+      if (n > 0) {
+        core.leave(running.front(), 0);
+        running.pop_front();
+      }
+      while (const auto key = next())
+        running.push_back(*key);
+      for (; core.waiting() == 0; let_turns_pass()) {
+        if (enter("flood", request_class::write, bytes) == verdict::run)
+          running.push_back(last_key);
+      }
+    }
+    core.end_second(1);
+    return running.size();
+  };
+  EXPECT_EQ(second_with(2), 9U);
+  for (int n = 0; n < 3; ++n)
+    second_with(2);
+  EXPECT_EQ(second_with(2), 2U);
+  enter("light", request_class::write);
+  EXPECT_EQ(next(), last_key);
+  second_with(50);
+  EXPECT_EQ(second_with(50), 9U);
 }
 
 TEST_F(admission_test, one_caller_cannot_take_all_the_memory_for_waiting_bodies) {
