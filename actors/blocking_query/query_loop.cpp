@@ -217,7 +217,12 @@ void query_loop::refuse_late() {
     const bool is_released =
         std::any_of(ready_.begin(), first_woken(ready_),
                     [id](const ready& one) { return one.at_gate->value == id.value; });
-    refuse({id}, is_released ? admission::shed_failure(admission::request_class::read) : no_leader);
+    if (is_released)
+      refuse({id}, admission::shed_failure(admission::request_class::read));
+    else if (leads_.is_behind())
+      refuse({id}, {errc::timed_out, "timed out waiting for the state to catch up"});
+    else
+      refuse({id}, no_leader);
   }
 }
 

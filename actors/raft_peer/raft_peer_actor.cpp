@@ -154,6 +154,11 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
     return;
   tell_time();
   core_->receive(message, now());
+  if (const auto& sent = message.append_entries();
+      message.has_append_entries() && sent.term() == core_->status().term.value) {
+    lag_.observe({sent.leader_commit()}, applied_, now());
+    needs_->shared->set_behind(lag_.is_behind());
+  }
   flush_soon();
 }
 
@@ -545,6 +550,8 @@ void raft_peer_state::publish() {
   const bool was_leader = published_.role == role_name::leader;
   if (status.term == published_.term && leads == was_leader && status.leader == published_.leader)
     return;
+  lag_ = {};
+  needs_->shared->set_behind(false);
   needs_->shared->leads(leads);
   needs_->shared->leader_is(status.leader ? status.leader->value : std::string());
   if (was_leader && (!leads || status.term != published_.term))

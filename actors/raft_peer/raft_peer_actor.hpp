@@ -16,6 +16,7 @@
 #include <caf/actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
+#include "actors/raft_peer/apply_lag.hpp"
 #include "actors/raft_peer/awaited_results.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/raft_core.hpp"
@@ -191,6 +192,7 @@ struct raft_peer_state {
   counter_metric* rejected_messages_ = nullptr;
 
   std::vector<caf::actor> subscribers_;
+  apply_lag lag_;  // behind the current leader
   raft_status published_;
   bool flush_queued_ = false;
   time_point timer_due_ = time_point::max();

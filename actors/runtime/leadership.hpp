@@ -37,6 +37,7 @@ class leadership {
     leads_.store(does);
   }
   void applied(std::uint64_t index) { applied_.store(index); }
+  void set_behind(bool is_so) { is_behind_.store(is_so, std::memory_order_relaxed); }
   void cluster_id_is(std::uint64_t id) { cluster_id_.store(id); }
   // What the other servers are about to be told is committed, so that they may show it.
   void announces(std::uint64_t index) { announced_.store(index); }
@@ -61,6 +62,8 @@ class leadership {
   // Null: none is known.
   std::shared_ptr<const std::string> leader() const { return leader_.load(); }
   std::uint64_t applied_index() const { return applied_.load(); }
+  // A follower that is seconds behind its leader: a read would wait that long here.
+  bool is_behind() const { return is_behind_.load(std::memory_order_relaxed); }
   // 0: the cluster has none yet.
   std::uint64_t cluster_id() const { return cluster_id_.load(); }
 
@@ -74,6 +77,7 @@ class leadership {
   std::atomic<clock::time_point> lease_until_{clock::time_point::min()};
   std::atomic<clock::time_point> last_contact_{clock::now()};
   std::atomic<bool> leads_{false};
+  std::atomic<bool> is_behind_{false};
   std::atomic<std::uint64_t> times_won_{0};
   std::atomic<bool> leader_known_{false};  // of its own: looked at by every read
   latest<std::string> leader_;

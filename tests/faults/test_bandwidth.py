@@ -39,3 +39,19 @@ def test_a_ping_behind_large_writes_does_not_close_the_connection(start_datacent
     client.limit_bandwidth(20)
     server.slow_disk(1500)
     write_large_values([client], 8)
+
+
+def test_a_follower_that_is_far_behind_forwards_reads_to_the_leader(start_datacenter):
+    datacenter = start_datacenter(clients=0)
+    leader, behind = datacenter.leader(), datacenter.followers()[0]
+    behind.slow_disk(60_000)
+    assert leader.put("/v1/kv/new", 1).text == "true"
+    index = wait_for(lambda: behind.get("/v1/kv/new", timeout=1).headers.get("x-consul-index"), seconds=15, what="a current read")
+    assert behind.get("/v1/kv/new?stale").status == 404
+    assert behind.get("/v1/kv/new?consistent&raw").text == "1"
+    assert behind.get("/v1/kv/new?token=anonymous").status == 403
+    assert behind.get("/v1/health/service/consul").json() == leader.get("/v1/health/service/consul").json()
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        watch = pool.submit(behind.get, f"/v1/kv/new?raw&index={index}", timeout=15)
+        assert leader.put("/v1/kv/new", 2).text == "true"
+        assert watch.result().text == "2"

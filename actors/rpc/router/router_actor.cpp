@@ -37,6 +37,21 @@ failure rpc_rate_exceeded(router_metrics& metrics) {
   return {errc::too_many_requests, "RPC rate limit exceeded"};
 }
 
+// A read that needs the current state, at a follower that is far behind. This server's own actors
+// wait instead: they follow its state.
+bool would_wait_for_replication(const leadership* leads, const request_type& type,
+                                request_type::message& request) {
+  if (leads == nullptr || !leads->is_behind())
+    return false;
+  const auto by = type.is.by;
+  const auto& context = type.context(request);
+  if ((by != answerer::kv_shard && by != answerer::catalog && by != answerer::state_reader) ||
+      context.this_node() || context.to_leader())
+    return false;
+  const auto* options = type.mutable_options(request);
+  return options != nullptr && options->consistency() != m::STALE;
+}
+
 }  // namespace
 
 router_state::router_state(caf::actor_config& config, io_thread& home, router_needs needs)
@@ -79,9 +94,9 @@ void router_state::handle(const request_type& type, caf::message content) {
   if (auto admitted = admit(type, request); !admitted)
     return fail(admitted.error());
   type.redirect(request, *this);
-  if (is_for_another(type, request))
-    return forward(type, std::move(content));
   const bool is_certain = was_looked_at_again();
+  if (is_for_another(type, request) || would_wait_for_replication(needs_.leads, type, request))
+    return forward(type, std::move(content));
   if (needs_.access)
     type.narrow_identity(request, needs_.datacenter);
   if (needs_.resolution.tokens && !is_certain) {
