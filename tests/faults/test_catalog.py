@@ -8,6 +8,8 @@ import pytest
 from support.agent import wait_for
 
 SOON_S = 3
+# An agent waits this much longer for a server that has just responded late, as one does after a pause.
+SLOW_SERVER_S = 3
 REJOIN_S = 20
 
 
@@ -25,7 +27,7 @@ def members(asked):
     return {member["Name"] for member in asked.get("/v1/agent/members").json()}
 
 
-def wait_for_instances(asked, service, wanted, what):
+def wait_for_instances(asked, service, wanted, what, seconds=SOON_S):
     seen = {}
 
     def is_so():
@@ -33,11 +35,11 @@ def wait_for_instances(asked, service, wanted, what):
         return seen["now"] == wanted
 
     try:
-        wait_for(is_so, seconds=SOON_S, what=what)
+        wait_for(is_so, seconds=seconds, what=what)
     except AssertionError as late:
         differing = {name: (wanted.get(name), seen["now"].get(name)) for name in wanted.keys() | seen["now"].keys()
                      if wanted.get(name) != seen["now"].get(name)}
-        raise AssertionError(f"{what}: wanted and seen after {SOON_S} s: {differing}") from late
+        raise AssertionError(f"{what}: wanted and seen after {seconds} s: {differing}") from late
 
 
 @pytest.mark.safety
@@ -83,13 +85,13 @@ def test_a_change_reaches_the_catalog_once_there_is_a_leader(start_datacenter):
     datacenter = start_datacenter()
     client = datacenter.nodes[-1]
     assert register(client, "web").status == 200
-    for status in ("fail", "pass", "fail"):
+    for status, seconds in (("fail", SOON_S), ("pass", SOON_S + SLOW_SERVER_S), ("fail", SOON_S + SLOW_SERVER_S)):
         leader = datacenter.leader()
         other = datacenter.followers()[0]
         leader.pause()
         assert client.put(f"/v1/agent/check/{status}/service:web", None).status == 200
         datacenter.leader(asked=other, but_not=leader)
-        wait_for_instances(other, "web", {client.name: status == "pass"}, f"{status} in the catalog")
+        wait_for_instances(other, "web", {client.name: status == "pass"}, f"{status} in the catalog", seconds)
         leader.go_on()
         # What the old leader was told then does not come back.
         until = time.monotonic() + 1
