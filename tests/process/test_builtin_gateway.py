@@ -91,7 +91,10 @@ def passes(sender, receiver):
 
 def attempt(mesh, caller, *destinations):
     """(the destination that a new connection reaches, the caller's end, the other end); None if it is closed."""
-    near = mesh.dial(caller.upstream_port)
+    try:
+        near = mesh.dial(caller.upstream_port)
+    except ConnectionResetError:  # the reset can arrive before connect() returns
+        return None
 
     def outcome():
         for each in destinations:
@@ -138,9 +141,9 @@ def server_name(mesh, service, datacenter):
 
 def is_turned_away(mesh, port, sent):
     """Whether it is reset without a response."""
-    connection = mesh.dial(port)
-    connection.sendall(sent)
     try:
+        connection = mesh.dial(port)
+        connection.sendall(sent)
         connection.recv(1)
     except ConnectionResetError:
         return True
