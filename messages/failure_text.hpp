@@ -7,6 +7,11 @@
 
 namespace troupe::messages {
 
+// A read waited in vain for a follower to apply what the leader had committed.
+inline failure catch_up_timed_out() {
+  return {errc::timed_out, "timed out waiting for the state to catch up"};
+}
+
 // A refusal may say on a line of its own why, for those who may know: not part of the text.
 inline std::string reason_of(const failure& why) {
   const auto end = why.code == errc::forbidden ? why.detail.find('\n') : std::string::npos;

@@ -8,6 +8,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "messages/ensure.hpp"
+#include "messages/failure_text.hpp"
 
 namespace troupe::actors::reads {
 
@@ -220,7 +221,7 @@ void query_loop::refuse_late() {
     if (is_released)
       refuse({id}, admission::shed_failure(admission::request_class::read));
     else if (leads_.is_behind())
-      refuse({id}, {errc::timed_out, "timed out waiting for the state to catch up"});
+      refuse({id}, messages::catch_up_timed_out());
     else
       refuse({id}, no_leader);
   }

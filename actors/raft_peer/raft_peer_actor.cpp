@@ -11,41 +11,19 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/patience.hpp"
 #include "actors/telemetry/log.hpp"
-#include "messages/limit_reached.hpp"
-#include "messages/version.hpp"
 #include "storage/data_dir/remedy.hpp"
 #include "storage/log_command.hpp"
 
 namespace troupe::actors::raft {
 
 using messages::errc;
-using messages::failure;
 
 namespace {
-
-failure no_leader() {
-  return {errc::no_leader, "No cluster leader"};
-}
-
-failure overloaded() {
-  return {errc::unavailable, "too many requests are waiting for the Raft log"};
-}
-
-failure leadership_lost() {
-  return {errc::failed, "leadership lost while committing log"};
-}
-
-template <class Promise>
-void refuse(Promise& promise, const failure& why) {
-  promise.deliver(to_caf(why));
-}
 
 const char* to_text(role_name role) {
   switch (role) {
@@ -164,45 +142,6 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
 
 // -- from this node's actors --------------------------------------------------------
 
-caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& request) {
-  if (proposals_.size() + held_proposals_.size() >=
-      messages::limits::raft_proposals_in_flight_max) {
-    messages::limit_reached<"raft_proposals_in_flight_max">();
-    return to_caf(overloaded());
-  }
-  auto data = storage::to_log(request.command());
-  if (!data)
-    return to_caf(data.error());
-  if (storage::needed_vocabulary(request.command()) > core_->common_vocabulary())
-    return to_caf({messages::errc::unknown_request,
-                   "a server in this datacenter runs a version that does not support this "
-                   "operation: upgrade all servers to " +
-                       std::string(m::troupe_version) + " first"});
-  auto promise = self_->make_response_promise<m::CommandResult>();
-  const auto hold = std::min<std::chrono::nanoseconds>(needs_->hold_timeout,
-                                                       patience_passed_on(patience_of(request)));
-  tell_time();
-  propose({*std::move(data), promise, now() + hold, metrics_->time_of(request.command()), now()});
-  flush_soon();
-  return promise;
-}
-
-caf::result<m::ReadIndexReply> raft_peer_state::on_read_index(const m::ReadIndexQuery& query) {
-  if (reads_.size() + held_reads_.size() + ready_reads_.size() >=
-      messages::limits::raft_reads_waiting_max) {
-    messages::limit_reached<"raft_reads_waiting_max">();
-    return to_caf(overloaded());
-  }
-  auto promise = self_->make_response_promise<m::ReadIndexReply>();
-  read wanted{query.always_confirm(), promise, now() + needs_->hold_timeout, query.forwarded()};
-  if (query.local())
-    answer_locally(std::move(wanted));
-  else
-    ask_read(std::move(wanted));
-  flush_soon();
-  return promise;
-}
-
 m::RaftStatus raft_peer_state::on_status_query() const {
   const auto known = core_->status();
   m::RaftStatus status;
@@ -269,118 +208,6 @@ void raft_peer_state::flush_soon() {
   if (std::exchange(flush_queued_, true))
     return;
   self_->send(self_, m::RaftTick{});
-}
-
-// -- proposals and reads ----------------------------------------------------------------
-
-void raft_peer_state::propose(held_proposal wanted) {
-  const auto status = core_->status();
-  if (core_->is_handing_over() && wanted.deadline > now()) {
-    held_proposals_.push_back(std::move(wanted));
-    return;
-  }
-  if (status.role != role_name::leader) {
-    if (status.leader)
-      refuse(wanted.promise, {errc::not_leader, status.leader->value});
-    else
-      held_proposals_.push_back(std::move(wanted));
-    return;
-  }
-  auto index = core_->propose(std::move(wanted.command));
-  if (!index)
-    return refuse(wanted.promise, index.error());
-  metrics_->applies.add();
-  proposals_.push_back(
-      {{*index, status.term}, std::move(wanted.promise), wanted.measure, wanted.since, now()});
-}
-
-void raft_peer_state::ask_read(read wanted) {
-  const auto status = core_->status();
-  if (status.role != role_name::leader) {
-    if (wanted.forwarded)
-      refuse(wanted.promise, {errc::not_leader, status.leader ? status.leader->value : ""});
-    else if (status.leader && now() >= wanted.not_before)
-      ask_leader(status.leader->value, std::move(wanted));
-    else
-      held_reads_.push_back(std::move(wanted));
-    return;
-  }
-  const read_ticket ticket{++last_ticket_};
-  if (auto asked = core_->read_index(ticket, wanted.always_confirm, now()); !asked)
-    refuse(wanted.promise, asked.error());
-  else
-    reads_.emplace(ticket.value, std::move(wanted));
-}
-
-// A read may be asked again as often as its time allows.
-void raft_peer_state::ask_leader(const std::string& leader, read wanted) {
-  constexpr auto pause = std::chrono::milliseconds(25);
-  const auto again = [this, pause](read refused) {
-    refused.not_before = now() + pause;
-    held_reads_.push_back(std::move(refused));
-    arm_timer();
-  };
-  const auto peer = needs_->find_server ? needs_->find_server(leader) : std::nullopt;
-  if (!peer)
-    return again(std::move(wanted));
-  m::ReadIndexQuery query;
-  query.set_always_confirm(wanted.always_confirm);
-  query.set_forwarded(true);
-  auto asked = std::make_shared<read>(std::move(wanted));
-  // A leader that falls silent is the link's to notice.
-  self_->request(*peer, caf::infinite, std::move(query))
-      .then(
-          [this, asked](const m::ReadIndexReply& reply) {
-            ready_reads_.emplace(messages::log_index{reply.index()}, std::move(*asked));
-            answer_applied_reads();
-            arm_timer();
-          },
-          [again, asked](const caf::error&) { again(std::move(*asked)); });
-}
-
-// A leader was won or heard of: what waited for one goes on, or is told whom to ask.
-void raft_peer_state::serve_held() {
-  if (!core_->status().leader || core_->is_handing_over() ||
-      (held_proposals_.empty() && held_reads_.empty()))
-    return;
-  bool asked = !held_proposals_.empty();
-  for (auto& wanted : std::exchange(held_proposals_, {}))
-    propose(std::move(wanted));
-  for (auto& wanted : std::exchange(held_reads_, {})) {
-    asked = asked || now() >= wanted.not_before;
-    ask_read(std::move(wanted));
-  }
-  if (asked)
-    flush_soon();
-}
-
-void raft_peer_state::expire_held() {
-  const auto at = now();
-  for (; !held_proposals_.empty() && held_proposals_.front().deadline <= at;
-       held_proposals_.pop_front()) {
-    messages::limit_reached<"rpc_hold_timeout">();
-    refuse(held_proposals_.front().promise, no_leader());
-  }
-  std::erase_if(held_reads_, [&](read& wanted) {
-    if (wanted.deadline > at)
-      return false;
-    messages::limit_reached<"rpc_hold_timeout">();
-    refuse(wanted.promise, no_leader());
-    return true;
-  });
-  for (auto each = ready_reads_.begin(); each != ready_reads_.end();) {
-    const auto ready = each++;
-    if (ready->second.deadline > at)
-      continue;
-    refuse(ready->second.promise, {errc::timed_out, "timed out waiting for the state to catch up"});
-    ready_reads_.erase(ready);
-  }
-}
-
-// Another leader may still commit them: nobody knows what becomes of them.
-void raft_peer_state::fail_proposals() {
-  for (auto& lost : std::exchange(proposals_, {}))
-    refuse(lost.promise, leadership_lost());
 }
 
 // -- carrying out -------------------------------------------------------------------------
@@ -479,21 +306,6 @@ void raft_peer_state::apply_next() {
           [](const caf::error&) { fatal("the state machine exited unexpectedly"); });
 }
 
-void raft_peer_state::leave_writers(const m::ApplyEntries& batch) {
-  for (int place = 0; place < batch.entries_size() && !proposals_.empty(); ++place) {
-    const auto& entry = batch.entries(place);
-    if (proposals_.front().position.index.value != entry.index())
-      continue;
-    auto proposal = std::move(proposals_.front());
-    proposals_.pop_front();
-    if (proposal.position.term.value == entry.term())
-      needs_->awaited->push_back({static_cast<std::size_t>(place), std::move(proposal.promise),
-                                  proposal.measure, proposal.since});
-    else  // another leader's entry took its place
-      refuse(proposal.promise, leadership_lost());
-  }
-}
-
 void raft_peer_state::on_applied(const m::Applied& applied) {
   applying_ = false;
   applied_ = {applied.index()};
@@ -505,30 +317,7 @@ void raft_peer_state::on_applied(const m::Applied& applied) {
   install_when_quiet();
 }
 
-// -- answers and news ------------------------------------------------------------------------
-
-void raft_peer_state::answer_reads(raft_output& output) {
-  for (const auto& ready : output.reads_ready) {
-    auto found = reads_.extract(ready.ticket.value);
-    if (!found.empty())
-      ready_reads_.emplace(ready.index, std::move(found.mapped()));
-  }
-  for (const auto& ticket : output.reads_failed) {  // a read may be asked again, unlike a proposal
-    auto found = reads_.extract(ticket.value);
-    if (!found.empty())
-      held_reads_.push_back(std::move(found.mapped()));
-  }
-  answer_applied_reads();
-}
-
-void raft_peer_state::answer_applied_reads() {
-  while (!ready_reads_.empty() && ready_reads_.begin()->first <= applied_) {
-    m::ReadIndexReply reply;
-    reply.set_index(ready_reads_.begin()->first.value);
-    ready_reads_.begin()->second.promise.deliver(reply);
-    ready_reads_.erase(ready_reads_.begin());
-  }
-}
+// -- news ------------------------------------------------------------------------------------
 
 void raft_peer_state::publish_lease() {
   const bool leads = core_->status().role == role_name::leader;

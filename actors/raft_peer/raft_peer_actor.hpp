@@ -101,8 +101,6 @@ struct raft_peer_state {
   };
 
   void on_raft_message(const m::RaftMessage& message);
-  caf::result<m::CommandResult> on_propose(const m::Propose& request);
-  caf::result<m::ReadIndexReply> on_read_index(const m::ReadIndexQuery& query);
   m::RaftStatus on_status_query() const;
   void on_subscribe();
   void on_tick();
@@ -134,22 +132,27 @@ struct raft_peer_state {
   void describe_cluster(m::RaftStatus& status) const;
   void answer_locally(read wanted);
 
-  // -- raft_peer_actor.cpp ----------------------------------------------------
+  // -- raft_peer_actor_requests.cpp: proposals and reads ----------------------
+  caf::result<m::CommandResult> on_propose(const m::Propose& request);
+  caf::result<m::ReadIndexReply> on_read_index(const m::ReadIndexQuery& query);
   void propose(held_proposal wanted);
   void ask_read(read wanted);
   void ask_leader(const std::string& leader, read wanted);
+  void serve_held();
+  void expire_held();
+  void fail_proposals();
+  void leave_writers(const m::ApplyEntries& batch);
+  void answer_reads(raft_output& output);
+  void answer_applied_reads();
+
+  // -- raft_peer_actor.cpp ----------------------------------------------------
   void tell_time();
   void flush_soon();
   void carry_out();
   void write(raft_output&& output);
   void on_written(write_number number, const std::vector<m::RaftMessage>& messages);
   void apply_next();
-  void leave_writers(const m::ApplyEntries& batch);
   void on_applied(const m::Applied& applied);
-  void answer_reads(raft_output& output);
-  void answer_applied_reads();
-  void serve_held();
-  void expire_held();
   void publish_lease();
   void publish();
   void measure_commits(messages::log_index from, messages::log_index upto);
@@ -157,7 +160,6 @@ struct raft_peer_state {
   void measure_role(const raft_status& status);
   void measure_contact(time_point at);
   void tell_subscribers(const raft_status& status);
-  void fail_proposals();
   void arm_timer();
   time_point now() const;
 

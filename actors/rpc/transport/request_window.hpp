@@ -48,12 +48,10 @@ class request_window {
     if (shape.blocking ? blocking_ >= options_.blocking_max : !has_room_to_queue(shape.bytes))
       return std::nullopt;
     const request_ticket ticket{++last_ticket_};
-    if (!shape.blocking && queued_ == 0)
-      backlogged_since_ = shape.arrived;
-    (shape.blocking ? blocking_ : queued_) += 1;
-    if (!shape.blocking)
-      arrivals_.insert(ticket);
-    queued_bytes_ += shape.blocking ? 0 : shape.bytes;
+    if (shape.blocking)
+      ++blocking_;
+    else
+      enter_queue(ticket, shape);
     const auto round = shape.blocking ? 0 : next_round_of(shape.flow);
     turns_.emplace(round, ticket);
     deadlines_.emplace(shape.deadline, ticket);
@@ -132,7 +130,7 @@ class request_window {
     turns_.clear();
     arrivals_.clear();
     flows_.clear();
-    in_flight_ = queued_ = queued_bytes_ = blocking_ = 0;
+    in_flight_ = queued_bytes_ = blocking_ = 0;
     return all;
   }
 
@@ -140,7 +138,7 @@ class request_window {
     return deadlines_.empty() ? time_point::max() : deadlines_.begin()->first;
   }
   std::size_t in_flight() const { return in_flight_; }
-  std::size_t queued() const { return queued_; }
+  std::size_t queued() const { return arrivals_.size(); }
   std::size_t blocking() const { return blocking_; }
 
  private:
@@ -157,7 +155,7 @@ class request_window {
 
   // What the window takes at once needs no place in the queue.
   bool has_room_to_queue(std::size_t bytes) const {
-    const auto all = in_flight_ + queued_;
+    const auto all = in_flight_ + queued();
     return all < options_.in_flight_max || (all < options_.in_flight_max + options_.queued_max &&
                                             queued_bytes_ + bytes <= options_.queued_bytes_max);
   }
@@ -169,9 +167,15 @@ class request_window {
     return own.last_round;
   }
 
+  void enter_queue(request_ticket ticket, const request_shape& shape) {
+    if (arrivals_.empty())
+      backlogged_since_ = shape.arrived;
+    arrivals_.insert(ticket);
+    queued_bytes_ += shape.bytes;
+  }
+
   void leave_queue(request_ticket ticket, const entry& one) {
     arrivals_.erase(ticket);
-    --queued_;
     queued_bytes_ -= one.shape.bytes;
     if (const auto own = flows_.find(one.shape.flow); --own->second.waiting == 0)
       flows_.erase(own);
@@ -197,7 +201,6 @@ class request_window {
   std::unordered_map<std::size_t, waiting_flow> flows_;
   std::uint64_t round_ = 0;    // of the last one sent
   std::size_t in_flight_ = 0;  // without the blocking ones
-  std::size_t queued_ = 0;     // likewise
   std::size_t queued_bytes_ = 0;
   std::size_t blocking_ = 0;  // waiting and in flight
   std::uint64_t last_ticket_ = 0;
