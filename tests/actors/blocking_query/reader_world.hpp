@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
+#include <future>
 #include <memory>
 #include <string>
 
@@ -154,6 +155,17 @@ class reader_world {
     m::CancelQuery gone;
     gone.set_ticket(ticket);
     self_->send(kv_, gone);
+  }
+  // Takes every worker of the readers' thread until `release` is ready.
+  void occupy_workers(const std::shared_future<void>& release) {
+    constexpr int more_than_all = 16;
+    std::promise<void> queued;
+    home_.post([&] {
+      for (int job = 0; job < more_than_all; ++job)
+        home_.run_beside([release] { release.wait(); }, [] {});
+      queued.set_value();
+    });
+    queued.get_future().wait();
   }
   void no_lease() { leads_.grant_lease(leadership::clock::time_point::min()); }
 

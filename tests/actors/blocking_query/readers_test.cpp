@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/config_entry/requests.hpp"
+#include "actors/runtime/admission/admission_queue.hpp"
 #include "tests/actors/blocking_query/reader_world.hpp"
 
 namespace troupe::actors::reads::readers_cases {
@@ -266,6 +267,28 @@ TEST_F(large_lists, are_answered_unchanged_when_the_wait_is_over) {
   ASSERT_TRUE(reply);
   EXPECT_EQ(reply->entries_size(), keys);
   EXPECT_EQ(reply->meta().index(), last_);
+}
+
+TEST_F(large_lists, are_shed_after_a_long_wait_for_a_worker_unless_they_block) {
+  std::promise<void> release;
+  world_.occupy_workers(release.get_future().share());
+  auto plain = world_.ask(many());
+  auto watch = many(1);
+  watch.set_prefix("many");  // the same query would share the first one's job
+  auto blocking = world_.ask(watch);
+  world_.settle();
+  // A blocking query without a change measures the wait.
+  const auto too_long = std::chrono::milliseconds(admission::admission_wait_max).count() + 100;
+  EXPECT_TRUE(read<m::KvEntries>(get_of("many/1", last_, too_long)));
+  release.set_value();
+
+  const auto shed = world_.answer_of<m::KvEntries>(std::move(plain));
+  const auto served = world_.answer_of<m::KvEntries>(std::move(blocking));
+  ASSERT_FALSE(shed);
+  EXPECT_EQ(shed.error().detail, admission::shed_failure(admission::request_class::read).detail);
+  ASSERT_TRUE(served);
+  EXPECT_EQ(served->entries_size(), keys);
+  EXPECT_TRUE(read<m::KvEntries>(many()));
 }
 
 // -- consistency -----------------------------------------------------------------
