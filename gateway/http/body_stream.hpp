@@ -26,6 +26,8 @@ class body_stream {
   // missing.
   enum class state : std::uint8_t { goes_on, ended, broken };
   virtual state now() const { return state::goes_on; }
+  // A download, which a client that has half-closed still gets.
+  virtual bool is_finite() const { return false; }
   // Sent in place of what was taken, and the last of all.
   virtual std::string last_word(std::string_view why) { return std::string(why) + "\n"; }
 };

@@ -12,6 +12,7 @@
 #include "actors/rpc/request_type.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/request_class.hpp"
+#include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
@@ -224,6 +225,8 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request) {
     return refuse(number, request.ticket(), not_ready());
   if (kind->one_way) {
     confirm(number, request);
+    if (content.match_elements<m::CancelQuery>())
+      cancel_unadmitted(from, content.get_as<m::CancelQuery>(0).ticket());
     return to->enqueue(ctrl(), caf::make_message_id(), std::move(content), context());
   }
   const auto id = new_request_id(caf::message_priority::normal);
@@ -242,18 +245,32 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request) {
   entered.content = std::move(content);
   entered.is_read = arriving.kind == admission::request_class::read ||
                     arriving.kind == admission::request_class::watch;
+  if (entered.query != 0)
+    from.unadmitted[entered.query] = key;
   admission_->enter(key, arriving, [this, key](bool may_run) { on_admission(key, may_run); });
 }
 
 void link_porter::on_admission(std::uint64_t id, bool may_run) {
   auto& request = under_way_.at(id);
-  auto content = std::move(request.content);
+  if (request.query != 0)
+    connections_.at(request.by).unadmitted.erase(request.query);
   if (may_run)
     return caf::actor_cast<caf::strong_actor_ptr>(needs_.router)
-        ->enqueue(ctrl(), caf::make_message_id(id), std::move(content), context());
-  const auto shed = std::move(under_way_.extract(id).mapped());
-  connections_.at(shed.by).under_way.erase(id);
-  refuse(shed.by, shed.ticket, admission::shed_failure(classify(*shed.kind, content).kind));
+        ->enqueue(ctrl(), caf::make_message_id(id), std::move(request.content), context());
+  refuse_unadmitted(id, admission::shed_failure(classify(*request.kind, request.content).kind));
+}
+
+void link_porter::cancel_unadmitted(connection& from, std::uint64_t query) {
+  if (const auto waiting = from.unadmitted.extract(query)) {
+    admission_->leave(waiting.mapped(), 0);
+    refuse_unadmitted(waiting.mapped(), cancelled());
+  }
+}
+
+void link_porter::refuse_unadmitted(std::uint64_t id, const failure& why) {
+  const auto request = std::move(under_way_.extract(id).mapped());
+  connections_.at(request.by).under_way.erase(id);
+  refuse(request.by, request.ticket, why);
 }
 
 // -- answers --------------------------------------------------------------------------

@@ -80,7 +80,9 @@ class link_porter : public io_actor<untyped_actor> {
     time_point since{};
     std::optional<time_point> heard{};
     std::unordered_set<std::uint64_t> under_way{};  // its keys in under_way_
-    m::LinkFrame parcel{};                          // not empty: dispatch() is to come
+    // Those keys by query, of requests that wait for admission. A CancelQuery overtakes them.
+    std::unordered_map<std::uint64_t, std::uint64_t> unadmitted{};
+    m::LinkFrame parcel{};  // not empty: dispatch() is to come
     std::size_t parcel_bytes = 0;
     response_backlog backlog{};
     bool dispatch_is_due = false;
@@ -102,6 +104,8 @@ class link_porter : public io_actor<untyped_actor> {
   void on_frame(inbound_number number, const m::LinkFrame& frame);
   void unpack(inbound_number number, const m::LinkRequest& request);
   void on_admission(std::uint64_t id, bool may_run);
+  void cancel_unadmitted(connection& from, std::uint64_t query);
+  void refuse_unadmitted(std::uint64_t id, const messages::failure& why);
   bool on_answer(caf::mailbox_element& message);
   void refuse(inbound_number to, std::uint64_t ticket, const messages::failure& why);
   void pack(inbound_number to, m::LinkAnswer answer, bool is_read = false);

@@ -33,6 +33,7 @@ class archive_stream final : public body_stream {
     return piece;
   }
   state now() const override { return so_far_->now; }
+  bool is_finite() const override { return true; }
 
  private:
   struct progress {

@@ -161,7 +161,8 @@ void connection::on_peer_gone(bool half) {
 
 // Who waits for a change is owed nothing before there is one.
 bool connection::owes_answer() const {
-  return phase_ == phase::writing || (phase_ == phase::answering && !may_block);
+  return phase_ == phase::writing || (phase_ == phase::answering && !may_block) ||
+         (phase_ == phase::streaming && stream_->is_finite());
 }
 
 void connection::close_when_answered() {
@@ -602,6 +603,9 @@ void connection::count_timeout() const {
 void connection::sweep() {
   make_room_if_slow();
   refuse_body_if_slow();
+  // The client closed while its request was queued, before it was known to block or to stream.
+  if (has_all_ && !owes_answer())
+    close();
   if (phase_ != phase::closed && home_->tick() >= due_tick_) {
     count_timeout();
     close();

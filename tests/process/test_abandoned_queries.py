@@ -1,0 +1,104 @@
+"""A client that gives up while its request waits for admission leaves nothing behind."""
+
+import contextlib
+import gzip
+import http.client
+import random
+import re
+import signal
+import socket
+
+import pytest
+
+from support.agent import wait_for
+from support.sites import site
+
+CONFIG = {"limits": {"http_max_conns_per_client": 2000}, "telemetry": {"prometheus_retention_time": "60s", "disable_hostname": True}}
+# Far more than the I/O threads admit in one turn.
+BURST = 600
+# The agents' own actors make blocking queries too.
+OWN_QUERIES_MAX = 20
+WATCH = "/v1/kv/{}?index=999999"
+
+
+def holds_no_abandoned_query(server):
+    metrics = dict(re.findall(r"^consul_(\w+) (\S+)$", server.get("/v1/agent/metrics?format=prometheus").text, re.M))
+    return float(metrics["admission_waiting"]) == 0 and float(metrics["rpc_queries_blocking"]) <= OWN_QUERIES_MAX
+
+
+@contextlib.contextmanager
+def paused(agent):
+    """What is sent meanwhile reaches the agent all at once."""
+    agent.process.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        agent.process.send_signal(signal.SIGCONT)
+
+
+@pytest.fixture
+def send_get():
+    with contextlib.ExitStack() as connections:
+
+        def send(agent, path):
+            connection = connections.enter_context(socket.create_connection(("127.0.0.1", agent.port), 30))
+            connection.sendall(f"GET {path} HTTP/1.1\r\nHost: x\r\n\r\n".encode())
+            return connection
+
+        yield send
+
+
+def half_close(connection):
+    """To the agent this looks like a close, but the test can still read."""
+    connection.shutdown(socket.SHUT_WR)
+    return connection
+
+
+def response_on(connection):
+    response = http.client.HTTPResponse(connection)
+    response.begin()
+    return response
+
+
+def is_closed_by_the_agent(connection):
+    try:
+        while connection.recv(4096):
+            pass
+    except TimeoutError:
+        return False
+    return True
+
+
+@pytest.mark.parametrize("path", [WATCH, "/v1/agent/monitor?loglevel=error"], ids=["blocking query", "stream"])
+def test_the_agent_closes_connections_that_were_abandoned_in_its_queue(agents, send_get, path):
+    server = agents(config=CONFIG)
+    with paused(server):
+        abandoned = [half_close(send_get(server, path.format(number))) for number in range(BURST)]
+    assert all(map(is_closed_by_the_agent, abandoned))
+    wait_for(lambda: holds_no_abandoned_query(server), what="the end of the queries")
+
+
+def test_a_cancellation_reaches_a_query_that_waits_at_the_server(agents, send_get):
+    here = site(agents, "dc1")
+    server, client = here.server(config=CONFIG), here.client(config=CONFIG)
+    wait_for(lambda: client.put("/v1/kv/a", "1").status == 200, what="the client to reach the server")
+    kept = send_get(client, "/v1/kv/a?raw&index=" + client.get("/v1/kv/a").headers["x-consul-index"])
+    with paused(server):
+        abandoned = [send_get(client, WATCH.format(number)) for number in range(BURST)]
+        for connection in abandoned:
+            half_close(connection)
+        assert all(map(is_closed_by_the_agent, abandoned))
+    wait_for(lambda: client.get("/v1/kv/a?index=999999&wait=10ms").status == 200, seconds=30, what="a query behind the others")
+    wait_for(lambda: holds_no_abandoned_query(server), what="the end of the queries")
+    assert client.put("/v1/kv/a", "2").status == 200
+    assert response_on(kept).read() == b"2"
+
+
+def test_a_client_that_half_closed_gets_a_whole_snapshot(agents, send_get):
+    server = agents()
+    for number in range(40):
+        assert server.put(f"/v1/kv/{number}", random.Random(number).randbytes(500_000)).status == 200
+    connection = send_get(server, "/v1/snapshot")
+    response = response_on(connection)
+    half_close(connection)
+    assert len(gzip.decompress(response.read())) > 40 * 500_000
