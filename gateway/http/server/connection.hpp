@@ -66,6 +66,17 @@ class connection final : public exchange {
   void on_request();
   bool store_body();
   void on_body_stored();
+  void on_answered();
+  void make_room_if_slow();
+  void refuse_body_if_slow();
+  void count_timeout() const;
+  void drain(std::size_t bytes);
+  void release_if_over();
+  void due_in(std::chrono::seconds delay);
+  void send_close_notify();
+  static void give_back(std::string& large);
+
+  // -- connection_write.cpp --------------------------------------------------
   void put_head(const api_response& response);
   const std::string& body() const { return shared_body_ ? *shared_body_ : body_; }
   void stream_more();
@@ -75,13 +86,6 @@ class connection final : public exchange {
   void make_chunk(std::string& piece, bool is_last);
   void write_more();
   void on_written(const boost::system::error_code& failed, std::size_t bytes);
-  void on_answered();
-  void make_room_if_slow();
-  void refuse_body_if_slow();
-  void count_timeout() const;
-  void drain(std::size_t bytes);
-  void release_if_over();
-  void due_in(std::chrono::seconds delay);
 
   lane* home_;
   actors::net::async_stream client_;
