@@ -1,12 +1,14 @@
-"""A client that gives up while its request waits for admission leaves nothing behind."""
+"""A client that gives up leaves nothing behind, whether its request is queued or under way."""
 
 import contextlib
 import gzip
 import http.client
+import pathlib
 import random
 import re
 import signal
 import socket
+import struct
 
 import pytest
 
@@ -18,12 +20,18 @@ CONFIG = {"limits": {"http_max_conns_per_client": 2000}, "telemetry": {"promethe
 BURST = 600
 # The agents' own actors make blocking queries too.
 OWN_QUERIES_MAX = 20
+STATE_BYTES = 20_000_000
 WATCH = "/v1/kv/{}?index=999999"
 
 
 def holds_no_abandoned_query(server):
     metrics = dict(re.findall(r"^consul_(\w+) (\S+)$", server.get("/v1/agent/metrics?format=prometheus").text, re.M))
     return float(metrics["admission_waiting"]) == 0 and float(metrics["rpc_queries_blocking"]) <= OWN_QUERIES_MAX
+
+
+def temporary_files(server):
+    """An OSError if a descriptor closes meanwhile."""
+    return [each for each in pathlib.Path(f"/proc/{server.process.pid}/fd").iterdir() if each.readlink().name.endswith("(deleted)")]
 
 
 @contextlib.contextmanager
@@ -94,11 +102,34 @@ def test_a_cancellation_reaches_a_query_that_waits_at_the_server(agents, send_ge
     assert response_on(kept).read() == b"2"
 
 
+def fill(server):
+    """With more than the socket buffers hold."""
+    for number in range(STATE_BYTES // 500_000):
+        assert server.put(f"/v1/kv/{number}", random.Random(number).randbytes(500_000)).status == 200
+
+
 def test_a_client_that_half_closed_gets_a_whole_snapshot(agents, send_get):
     server = agents()
-    for number in range(40):
-        assert server.put(f"/v1/kv/{number}", random.Random(number).randbytes(500_000)).status == 200
+    fill(server)
     connection = send_get(server, "/v1/snapshot")
     response = response_on(connection)
     half_close(connection)
-    assert len(gzip.decompress(response.read())) > 40 * 500_000
+    assert len(gzip.decompress(response.read())) > STATE_BYTES
+
+
+@pytest.mark.parametrize("when", ["before the response", "at once", "after a stall"])
+def test_an_abandoned_snapshot_is_discarded(agents, send_get, when):
+    here = site(agents, "dc1")
+    server, client = here.server(), here.client()
+    fill(server)
+    wait_for(lambda: client.get("/v1/kv/0").status == 200, what="the client to reach the server")
+    for agent in server, client:
+        connection = send_get(agent, "/v1/snapshot")
+        wait_for(lambda: temporary_files(server), every=0.001, what="the save to begin")
+        if when != "before the response":
+            connection.recv(1)
+        if when == "after a stall":
+            assert agent.get("/v1/snapshot").status == 200
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        connection.close()
+        wait_for(lambda: not temporary_files(server), seconds=30, what="the snapshot to be discarded")

@@ -206,6 +206,9 @@ peer_links::spawned_link peer_links::spawn_link(const m::KnownServer& server,
                                                 std::string_view process_suffix) {
   peer_link_needs link;
   link.options = needs_.options;
+  // Nothing repeats a dropped cancellation, and all blocking queries may be canceled at once.
+  if (process_suffix != raft_suffix)
+    link.options.one_way.queued_max = link.options.window.blocking_max;
   link.server = server;
   link.own = needs_.own;
   link.own.mutable_process()->append(process_suffix);

@@ -1,6 +1,7 @@
 // The whole state, to whoever keeps it, and back. Neither is ever whole in memory: what is saved is
 // fetched from a server as the client takes it; what is to be restored is stored first.
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -18,11 +19,27 @@ namespace {
 // For a file that many gigabytes are packed into, or that many of them go through the log.
 constexpr auto whole_state_timeout = std::chrono::hours{1};
 
+// A server keeps few archives, and each until its end has been read. Reading past the end
+// therefore frees one at once, at a server of any version.
+void discard_archive(gateway& from, m::ReadArchive request, const std::string& archive) {
+  constexpr auto past_the_end = std::uint64_t{1} << 62U;
+  request.set_archive(archive);
+  request.set_offset(past_the_end);
+  from.request(from.needs().router, caf::infinite, std::move(request))
+      .then([](const m::ArchivePiece&) {}, [](const caf::error&) {});
+}
+
 class archive_stream final : public body_stream {
  public:
   archive_stream(gateway& from, m::ReadArchive next, m::ArchivePiece& first)
       : so_far_(std::make_shared<progress>(from, std::move(next))) {
     so_far_->add(first);
+  }
+  archive_stream(const archive_stream&) = delete;
+  archive_stream& operator=(const archive_stream&) = delete;
+  ~archive_stream() override {
+    if (so_far_->now == state::goes_on && !so_far_->asks)
+      discard_archive(so_far_->from, so_far_->next, so_far_->next.archive());
   }
 
   void start(std::function<void()> more) override { so_far_->more = std::move(more); }
@@ -59,18 +76,22 @@ class archive_stream final : public body_stream {
     const auto answered = [still = std::weak_ptr(what)](auto take_in) {
       const auto alive = still.lock();
       if (!alive)
-        return;
+        return false;
       alive->asks = false;
       take_in(*alive);
       if (alive->more)
         alive->more();
+      return true;
     };
     what->from.request(what->from.needs().router, caf::infinite, what->next)
-        .then([answered](
-                  m::ArchivePiece& piece) { answered([&](progress& alive) { alive.add(piece); }); },
-              [answered](const caf::error&) {
-                answered([](progress& alive) { alive.now = state::broken; });
-              });
+        .then(
+            [answered, &from = what->from, asked = what->next](m::ArchivePiece& piece) {
+              if (!answered([&](progress& alive) { alive.add(piece); }) && !piece.is_last())
+                discard_archive(from, asked, piece.archive());
+            },
+            [answered](const caf::error&) {
+              answered([](progress& alive) { alive.now = state::broken; });
+            });
   }
 
   std::shared_ptr<progress> so_far_;
@@ -97,6 +118,8 @@ void save_snapshot(gateway& self, exchange& what) {
       .then(
           [&self, ticket, next = std::move(next)](m::ArchivePiece& piece) {
             auto* waiting = self.take(ticket);
+            if (waiting == nullptr && !piece.is_last())
+              discard_archive(self, next, piece.archive());
             if (waiting == nullptr)
               return;
             api_response head;

@@ -223,6 +223,18 @@ TEST_F(peer_links_test, answer_a_blocking_query_that_is_cancelled) {
   EXPECT_TRUE(eventually([&] { return b.traffic().cancelled == 1; }));
 }
 
+TEST_F(peer_links_test, deliver_every_cancellation_of_a_burst) {
+  constexpr std::uint64_t count = 20 * messages::limits::link_one_way_queue_max;
+  const auto router = a.to("b").router;
+  m::CancelQuery cancel;
+  for (std::uint64_t ticket = 1; ticket <= count; ++ticket) {
+    cancel.set_ticket(ticket);
+    caf::anon_send(router, cancel);
+  }
+  EXPECT_TRUE(eventually([&] { return b.traffic().cancelled == count; }));
+  EXPECT_EQ(a.status_to("b").one_way_dropped(), 0U);
+}
+
 TEST_F(peer_links_test, cancel_the_blocking_queries_of_who_has_gone) {
   caf::scoped_actor self(a.system());
   for (std::uint64_t ticket = 1; ticket <= 3; ++ticket)
