@@ -161,7 +161,6 @@ def ends():
 
 def test_peers_agree_after_leader_kills_cuts_and_ca_rotations(start_datacenter, ends):
     settings = {"clients": 1, "ports": {"dns": -1, "grpc": -1, "grpc_tls": 8503}, "addresses": {"grpc_tls": "0.0.0.0"}}
-    settings["performance"] = {"raft_multiplier": 2}
     # Both are named dc1, so only the trust domain tells their services apart.
     east = side(start_datacenter(net="10.77.1", **settings), "east", "west", ends)
     west = side(start_datacenter(net="10.77.2", **settings), "west", "east", ends)

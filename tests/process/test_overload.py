@@ -26,8 +26,7 @@ def metrics(agent):
 def test_writes_that_pile_up_are_shed_unexecuted_while_the_agent_answers(agents):
     """Without a leader no write ends, which is the deterministic form of a slow one."""
     here = site(agents, "dc1")
-    # A busy test machine can stall a server for longer than the shortest election timeout.
-    config = {**TELEMETRY, "limits": {"http_max_conns_per_client": 1000}, "performance": {"raft_multiplier": 5, "rpc_hold_timeout": "60s"}}
+    config = {**TELEMETRY, "limits": {"http_max_conns_per_client": 1000}, "performance": {"rpc_hold_timeout": "60s"}}
     first = here.server(expect=2, wait=False, config=config)
     wait_for(lambda: first.get("/v1/status/leader").status == 200, what="the HTTP listener")
     count = 40 * THREADS

@@ -12,7 +12,6 @@ from support.ui import UI_FLAG
 RUNBOOK = pathlib.Path(__file__).resolve().parents[2] / "deploy/docs/runbook/quorum-loss.md"
 TOKEN = "5ec2e7"
 AS_ROOT = {"X-Consul-Token": TOKEN}
-STABLE = {"performance": {"raft_multiplier": 3}}  # no elections because the browser loads the machine
 
 
 def healthy_voters(agent, query="", **more):
@@ -25,7 +24,7 @@ def healthy_voters(agent, query="", **more):
 def test_without_a_quorum(agents, open_tab):
     acl = {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": TOKEN, "agent": TOKEN}}
     dc1 = site(agents, "dc1")
-    survivor, *lost = (dc1.server(UI_FLAG, expect=3, wait=False, config={"acl": acl, **STABLE}) for _ in range(3))
+    survivor, *lost = (dc1.server(UI_FLAG, expect=3, wait=False, config={"acl": acl}) for _ in range(3))
     wait_for(lambda: len(healthy_voters(survivor, headers=AS_ROOT)) == 3, seconds=60, what="three voters")
     survivor.put("/v1/agent/service/register", {"Name": "web", "Check": {"TTL": "1h", "Status": "passing"}}, headers=AS_ROOT)
     survivor.put(
@@ -89,7 +88,7 @@ def test_without_a_quorum(agents, open_tab):
 def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     local, dc2 = site(agents, "dc1").server(UI_FLAG), site(agents, "dc2")
     keep_failed = {"autopilot": {"cleanup_dead_servers": False, "server_stabilization_time": "1s"}}
-    remote = [dc2.server(expect=3, wait=False, config=keep_failed | STABLE) for _ in range(3)]
+    remote = [dc2.server(expect=3, wait=False, config=keep_failed) for _ in range(3)]
     wait_for(lambda: len(healthy_voters(remote[0])) == 3, seconds=60, what="three voters")
     for each in (local, remote[0]):
         each.put("/v1/kv/app/limit", "1")

@@ -140,7 +140,7 @@ def test_a_survivor_logs_the_outage_and_shows_no_lag(agents, role):
 
 def test_with_acls_a_refused_stale_snapshot_names_the_remedy_too(agents, tmp_path):
     acl = {"enabled": True, "default_policy": "allow", "tokens": {"initial_management": ROOT}}
-    three = three_servers(agents, acl=acl, performance={"raft_multiplier": 1, "rpc_hold_timeout": "1s"})
+    three = three_servers(agents, acl=acl, performance={"rpc_hold_timeout": "1s"})
     for server in three.servers.values():
         server.kill()
     survivor = three.servers["s1"]

@@ -55,8 +55,7 @@ class agent:
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="troupe-test-"))
         self.data_dir = pathlib.Path(data_dir) if data_dir else self.home / "data"
         settings = {"ports": {"http": self.port, "dns": -1, "server": free_port(), "serf_lan": free_port(),
-                              "serf_wan": free_port(), "grpc": -1, "grpc_tls": -1},
-                    "performance": {"raft_multiplier": 1}}
+                              "serf_wan": free_port(), "grpc": -1, "grpc_tls": -1}}
         settings.update(config or {})
         self.ports = settings["ports"]
         folder = sealing(BINARY, self.home / "sealed", settings, flags, server) if IS_WANTED else None

@@ -75,7 +75,7 @@ class sealed_datacenter:
     def start(self, name, address, wait=True, **settings):
         """The agent whose configuration lies in that folder."""
         ports = {"http": free_port(), "dns": -1, "grpc": -1, "grpc_tls": -1, "serf_wan": 8302 if self.wan else -1}
-        settings = {"ports": ports, "performance": {"raft_multiplier": 1}, "retry_interval": "1s", "retry_interval_wan": "1s", **settings}
+        settings = {"ports": ports, "retry_interval": "1s", "retry_interval_wan": "1s", **settings}
         flags = [f"-config-dir={self.folder / name}", f"-bind={address}", f"-node={name}", f"-https-port={free_port()}"]
         agent = self.agents(*flags, port=settings["ports"]["http"], config=settings, server=False, wait=False, environment=self.clock)
         if wait:

@@ -29,9 +29,7 @@ class troubled_datacenter:
         self.fill()
 
     def add(self, name, *flags, wait=True):
-        # Patient, so that nobody else is elected where the machine is busy.
-        patient = {"performance": {"raft_multiplier": 5}}
-        made = self.agents[name] = agent(f"-node={name}", "-retry-interval=1s", *flags, config=patient, server=False, wait=False)
+        made = self.agents[name] = agent(f"-node={name}", "-retry-interval=1s", *flags, server=False, wait=False)
         if wait:
             wait_for(made.has_leader, 60, what=f"a leader for {name}")
         return made
