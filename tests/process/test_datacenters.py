@@ -17,14 +17,19 @@ def datacenters(agent):
     return agent.get("/v1/catalog/datacenters").json()
 
 
+def reaches(agent, datacenter):
+    """A datacenter is listed a moment before the RPC layer knows its servers."""
+    return datacenter in datacenters(agent) and agent.get("/v1/catalog/nodes?dc=" + datacenter).status == 200
+
+
 @pytest.fixture
 def two(agents):
     """dc1 and dc2 with a server each, which know each other."""
     one, other = site(agents, "dc1"), site(agents, "dc2")
     one.server()
     other.server("-retry-join-wan=" + wan_address(one.servers[0]))
-    for each in (one, other):
-        wait_for(lambda each=each: len(datacenters(each.servers[0])) == 2, what="both datacenters")
+    for here, there in (one, other), (other, one):
+        wait_for(lambda here=here, there=there: reaches(here.servers[0], there.name), what="the other datacenter")
     return one, other
 
 

@@ -9,6 +9,7 @@ import pytest
 from support.access import ROOT, ask
 from support.agent import BINARY, wait_for
 from support.agent import agent as start_agent
+from support.recovery import metric
 from support.sites import site, wan_address
 
 HTTP = {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}}
@@ -159,21 +160,20 @@ def test_writing_the_same_entry_succeeds_whatever_cas_says(shared):
 
 
 def test_a_blocking_query_wakes_for_the_entries_of_its_chain_alone(agents):
-    agent = agents()
+    """The gauge also counts the agent's own few queries, so as many of the test's may start too late and return at once."""
+    queries, own_max = 24, 8
+    agent = agents(config={"telemetry": {"prometheus_retention_time": "1m", "disable_hostname": True}})
     wait_for(lambda: agent.get("/v1/connect/ca/roots").json()["TrustDomain"], what="the CA")
     write(agent, entry("resolver", "web", Redirect={"Service": "app"}))
     index = agent.get("/v1/discovery-chain/web").headers["x-consul-index"]
 
-    def waiting():
-        gauges = agent.get("/v1/agent/metrics").json()["Gauges"]
-        return any(gauge["Name"].endswith("queries_blocking") and gauge["Value"] > 0 for gauge in gauges)
-
-    with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        held = pool.submit(agent.get, f"/v1/discovery-chain/web?index={index}&wait=25s")
-        wait_for(waiting, what="the blocking query")
+    with concurrent.futures.ThreadPoolExecutor(queries) as pool:
+        held = [pool.submit(agent.get, f"/v1/discovery-chain/web?index={index}&wait=25s") for _ in range(queries)]
+        wait_for(lambda: metric(agent, "rpc.queries_blocking") >= queries, what="the blocking queries")
         write(agent, *canary("other"))
         write(agent, entry("defaults", "app", MeshGateway={"Mode": "local"}))
-        assert held.result().json()["Chain"]["Targets"]["app.default.default.dc1"]["MeshGateway"] == {"Mode": "local"}
+        modes = [each.result().json()["Chain"]["Targets"]["app.default.default.dc1"]["MeshGateway"] for each in held]
+    assert modes.count({"Mode": "local"}) >= queries - own_max
 
 
 def test_a_cached_chain_follows_its_entries(shared):

@@ -160,7 +160,8 @@ def test_who_ends_the_command_ends_the_child(server, lock, tmp_path, how):
 
 
 def test_other_signals_are_the_childs(server, lock, tmp_path):
-    command = lock("job", "trap 'echo heard' USR1; touch in; until [ -e go ]; do sleep 0.05; done 2>/dev/null")
+    # The signal also kills `sleep`, whose status must not become the job's.
+    command = lock("job", "trap 'echo heard' USR1; touch in; until [ -e go ]; do sleep 0.05; done 2>/dev/null; true")
     wait_for(lambda: (tmp_path / "in").exists(), what="the child")
     command.send_signal(signal.SIGUSR1)
     assert command.stdout.readline() == "heard\n"

@@ -116,7 +116,8 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     tab.click("Start maintenance")
     tab.click("Start")
     tab.shows("End maintenance")
-    assert ["_service_maintenance:web" in each.get("/v1/agent/checks").json() for each in (local, remote[0])] == [False, True]
+    wait_for(lambda: "_service_maintenance:web" in remote[0].get("/v1/agent/checks").json(), what="the agent to follow the catalog")
+    assert "_service_maintenance:web" not in local.get("/v1/agent/checks").json()
 
     tab.click("Members")
     tab.shows("Use the UI of an agent in dc2.")
