@@ -9,6 +9,7 @@ import pytest
 
 from support.agent import BINARY, wait_for
 from support.datacenter import datacenter, peers, voters
+from support.sites import site
 
 CONFIGURATION = "/v1/operator/autopilot/configuration"
 
@@ -191,6 +192,23 @@ def test_a_dead_server_stays_where_too_few_would_be_left(agents):
     assert dead in peers(three.client)
     assert operate(three.client, "autopilot", "set-config", "-min-quorum=0")[0] == 0
     wait_for(lambda: dead not in peers(three.client), seconds=20, what="the removal")
+
+
+def test_a_server_that_is_elected_while_it_leaves_is_still_removed_before_it_exits(agents):
+    here = site(agents, "dc1")
+    config = {"autopilot": {"server_stabilization_time": "100ms"}, "leave_on_terminate": True}
+    # The leaving server has the shortest election timeout.
+    leader, leaving, third = (here.server(expect=expect, config={**config, "performance": {"raft_multiplier": multiplier}})
+                              for expect, multiplier in ((1, 10), (0, 3), (0, 10)))
+    for each in here.servers:
+        wait_for(lambda each=each: sum(row["Voter"] for row in peers(each, "?stale").values()) == 3, seconds=30, what="three voters")
+    leader.process.send_signal(signal.SIGSTOP)
+    leaving.process.terminate()
+    wait_for(lambda: "leader: dc1-s1 -> " in third.log_text(), what="an election")
+    leader.process.send_signal(signal.SIGCONT)
+    assert leaving.process.wait(60) == 0
+    assert "still in the Raft configuration" not in leaving.log_text()
+    assert sorted(peers(third)) == ["dc1-s1", "dc1-s3"]
 
 
 def test_a_server_that_leaves_is_a_peer_no_more(three):

@@ -24,6 +24,8 @@ BANNED = [
      "time enters through actors/runtime"),
     (r"random_device|\brand\(", ("actors/runtime/", "bench/", "tests/"), "randomness enters through actors/runtime"),
     (r"sleep_for|sleep_until", (), "nothing sleeps: wait for a condition"),
+    (r"for \(.* : (\*.*\b(all|load|lock)\(\)\)|.*\b(all|load|lock)\(\)->)", (),
+     "a range-for does not keep a temporary shared_ptr alive: give it a name"),
     # A sink of spdlog takes its lock as a type; readers of the Raft log on other threads share its index.
     (r"std::thread\b(?!::hardware_concurrency)|std::mutex\b",
      ("actors/runtime/", "actors/telemetry/", "bench/", "tests/", "deploy/agent/logging/log_lines", "storage/log/raft_log_reader"),

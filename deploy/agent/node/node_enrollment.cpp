@@ -154,7 +154,7 @@ m::EnrollmentTerms node::parts::enrollment_terms() const {
   terms.set_configuration(
       shared_configuration(config, gossip_key, config.datacenter, lan_addresses(config, files)));
   terms.add_servers(m::host_port(config.addresses.advertise, std::to_string(config.ports.server)));
-  for (const auto& [server, link] : *servers->all()) {
+  for (const auto all = servers->all(); const auto& [server, link] : *all) {
     if (link.server.datacenter() == config.datacenter)
       terms.add_servers(m::host_port(link.server.address(), std::to_string(link.server.port())));
   }

@@ -19,6 +19,7 @@ namespace {
 
 // Of a server that leaves, from the Raft configuration; Consul waits as long.
 constexpr std::chrono::seconds removal_timeout{5};
+constexpr int late_transfers_max = 3;
 
 }  // namespace
 
@@ -60,14 +61,17 @@ void node::parts::wait_until_removed() {
     return;
   caf::scoped_actor waiting{*system};
   const auto deadline = system->clock().now() + removal_timeout;
-  while (system->clock().now() < deadline) {
+  for (int transfers = 0; system->clock().now() < deadline;) {
+    // It may have won an election since it began to leave, and a leader does not remove itself.
+    if (leads.leads() && transfers++ < late_transfers_max)
+      hand_over();
     // Whoever is removed hears of the leader no more.
-    for (const auto& [other, link] : *servers->all()) {
+    for (const auto all = servers->all(); const auto& [other, link] : *all) {
       const auto status = raft_status(link.raft_peer);
       if (!status || !status->is_leader())
         continue;
-      const auto& all = status->configuration().servers();
-      if (std::none_of(all.begin(), all.end(), [this](const auto& one) { return one.id() == id; }))
+      const auto& peers = status->configuration().servers();
+      if (std::ranges::none_of(peers, [this](const auto& one) { return one.id() == id; }))
         return;
     }
     waiting->receive([](const messages::Done&) {},

@@ -226,7 +226,7 @@ actors::router::other_servers node::parts::other_servers() const {
   };
   others.ids = [known = servers, own = config.datacenter] {
     std::vector<std::string> ids;
-    for (const auto& [server, link] : *known->all()) {
+    for (const auto all = known->all(); const auto& [server, link] : *all) {
       if (link.server.datacenter() == own)
         ids.push_back(server.value);
     }
@@ -243,7 +243,7 @@ actors::router::other_servers node::parts::other_servers() const {
   };
   others.datacenters = [known = datacenters, own = config.datacenter] {
     std::vector<std::string> names;
-    for (const auto& one : known->load()->datacenters)
+    for (const auto all = known->load(); const auto& one : all->datacenters)
       names.push_back(one.name);
     return names.empty() ? std::vector{own} : names;
   };
