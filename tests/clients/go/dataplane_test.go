@@ -52,7 +52,7 @@ func startGRPCServer(t *testing.T, name string, settings object) *grpcServer {
 	for _, key := range []string{"http", "grpc", "server", "serf_lan", "serf_wan"} {
 		ports[key] = freePort(t)
 	}
-	settings["ports"], settings["performance"] = ports, object{"raft_multiplier": 1}
+	settings["ports"] = ports
 	text, err := json.Marshal(settings)
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(home, "agent.json"), text, 0o600))

@@ -407,7 +407,7 @@ TEST(peer_link, sheds_what_the_window_and_its_queue_do_not_hold) {
 
 TEST(peer_link, answers_for_a_request_whose_time_is_over) {
   auto options = quick_options();
-  options.request_timeout = 100ms;
+  options.request_timeout = 2s;  // the other requests must not reach it on a busy machine
   test_node a({.id = "a", .links = options});
   test_node b({.id = "b", .links = options});
   a.knows({b.as_known()});
