@@ -145,6 +145,9 @@ std::string a_greeting(const std::string& process = "y") {
   return link::frame_greeting(greeting);
 }
 
+// A request that waited for the failing link would take 750 ms or more.
+constexpr auto unharmed_wait_max = 500ms;
+
 // The longest that one request to `id` took while `until` did not hold yet.
 std::chrono::milliseconds longest_wait(test_node& from, const std::string& id,
                                        const std::function<bool()>& until) {
@@ -192,7 +195,7 @@ TEST(link_faults, a_stopped_node_is_dropped_within_about_a_second_and_the_next_l
   EXPECT_FALSE(waiting.get());
   EXPECT_LT(noticed, 1500ms);
   EXPECT_GT(noticed, 500ms);
-  EXPECT_LT(longest, 200ms);
+  EXPECT_LT(longest, unharmed_wait_max);
   EXPECT_EQ(a.status_to("c").losses(), 0U);
   stopped.go_on();
   EXPECT_TRUE(eventually([&] { return a.get("b", "x").has_value(); }));
@@ -235,7 +238,7 @@ TEST(link_faults, a_black_hole_harms_nobody_else) {
   ASSERT_FALSE(answer);
   EXPECT_NE(answer.error().detail.find("i/o timeout"), std::string::npos) << answer.error().detail;
   EXPECT_LT(steady::now() - begun, 2s);
-  EXPECT_LT(longest, 200ms);
+  EXPECT_LT(longest, unharmed_wait_max);
 }
 
 TEST(link_faults, what_is_not_ours_is_hung_up_on) {

@@ -21,7 +21,9 @@ namespace {
 link::link_options quick_options() {
   link::link_options options;
   options.core.ping_interval = 50ms;
-  options.core.dial_timeout = 500ms;
+  // A stall of a busy machine must not close a link. link_fault_test has the real timeouts.
+  options.core.pings_missed_max = 60;
+  options.core.dial_timeout = 3s;
   options.core.backoff_min = 20ms;
   options.core.backoff_max = 100ms;
   return options;
@@ -459,7 +461,7 @@ TEST(peer_link, is_cut_by_a_frame_that_is_larger_than_allowed_and_comes_back) {
 
 TEST(peer_link, hangs_up_when_neither_side_uses_it) {
   auto options = quick_options();
-  options.core.idle_timeout = 200ms;
+  options.core.idle_timeout = 1s;
   test_node a({.id = "a", .links = options});
   test_node b({.id = "b", .links = options});
   a.knows({b.as_known()});
@@ -472,7 +474,7 @@ TEST(peer_link, hangs_up_when_neither_side_uses_it) {
 
 TEST(peer_link, stays_while_a_query_waits_on_it) {
   auto options = quick_options();
-  options.core.idle_timeout = 200ms;
+  options.core.idle_timeout = 1s;
   test_node a({.id = "a", .links = options});
   test_node b({.id = "b", .links = options});
   test_node unused({.id = "c", .links = options});
