@@ -76,7 +76,7 @@ function(troupe_precompile)
   troupe_precompiled_headers(actors LINK troupe_proto fmt::fmt CAF::core
     HEADERS ${messages_headers} ${actors_headers})
   troupe_precompiled_headers(sanitized LINK troupe_proto fmt::fmt troupe_sanitizers HEADERS ${messages_headers})
-  if(GTest_FOUND)
+  if(TROUPE_TESTS)
     troupe_precompiled_headers(tests_of_messages LINK troupe_proto fmt::fmt GTest::gmock
       OPTIONS -O0 -U_FORTIFY_SOURCE HEADERS ${messages_headers} ${tests_headers})
     troupe_precompiled_headers(tests_of_actors LINK troupe_proto fmt::fmt CAF::core GTest::gmock
