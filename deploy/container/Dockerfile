@@ -2,10 +2,10 @@
 # Not the slim variant, which may drop files under /usr/share/doc: the licence notices come from there.
 FROM debian:12 AS build
 WORKDIR /src
-COPY deploy/build deploy/packages.txt deploy/
+COPY deploy/build deploy/dependencies deploy/packages.txt deploy/
 RUN deploy/build --with image --install-only
 COPY . .
-# The default is one compiler for each core.
+# The default is as many compilers as the CPU and memory limits allow.
 ARG JOBS
 RUN deploy/build troupe
 RUN deploy/container/rootfs build/deploy/agent/troupe /tmp && mkdir /rootfs && tar --numeric-owner -xpf /tmp/rootfs.tar -C /rootfs

@@ -16,10 +16,7 @@ BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or ROOT / "build")
 @pytest.fixture(scope="session")
 def package(tmp_path_factory):
     """As deploy/package makes it."""
-    # The lint section calls the build too, and two ninja processes must not share a folder.
-    BUILD.mkdir(parents=True, exist_ok=True)
-    made = subprocess.run(["flock", BUILD / "ninja.lock", ROOT / "deploy" / "package", tmp_path_factory.mktemp("package")], check=True,
-                          stdout=subprocess.PIPE, text=True)
+    made = subprocess.run([ROOT / "deploy" / "package", tmp_path_factory.mktemp("package")], check=True, stdout=subprocess.PIPE, text=True)
     return pathlib.Path(made.stdout.splitlines()[-1])
 
 
