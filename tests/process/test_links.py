@@ -1,12 +1,10 @@
 """Every relative link in a Markdown file leads to a file, and its anchor to a heading."""
 
 import collections
-import pathlib
 import re
-import subprocess
 import urllib.parse
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from support.source_files import ROOT, source_files
 
 
 def without_fenced_code(page):
@@ -41,9 +39,9 @@ def broken_links(page):
 
 
 def test_no_link_is_broken():
-    listed = subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard", "*.md"], cwd=ROOT, text=True).splitlines()
+    listed = [name for name in source_files() if name.endswith(".md")]
     assert "README.md" in listed
-    broken = [f"{name}: {link}" for name in listed if (ROOT / name).exists() for link in broken_links(ROOT / name)]
+    broken = [f"{name}: {link}" for name in listed for link in broken_links(ROOT / name)]
     assert not broken, "\n".join(broken)
 
 

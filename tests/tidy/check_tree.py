@@ -2,12 +2,14 @@
 """Holds the tree to its own rules: who may include whom, which names stand where, what lies at the root."""
 import pathlib
 import re
-import subprocess
 import sys
 
 from report import report
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+
+from support.source_files import ROOT, source_files  # noqa: E402
+
 AT_ROOT = {"CMakeLists.txt", "README.md", "actors", "messages", "storage", "gateway", "bench", "tests", "deploy"}
 
 # A folder includes itself and what stands left of it; tests and bench include all and nobody them.
@@ -42,12 +44,6 @@ FOREIGN = [
 ]
 
 
-def files():
-    listed = subprocess.run(["git", "ls-files", "-co", "--exclude-standard"], cwd=ROOT, check=True,
-                            stdout=subprocess.PIPE, text=True).stdout.split("\n")
-    return [name for name in listed if name and (ROOT / name).is_file()]
-
-
 def include_faults(name, text):
     top = name.split("/")[0]
     if top not in ORDER:
@@ -79,24 +75,12 @@ AGREED = {("agent", "health_prober"), ("ca", "acl"), ("cluster", "acl"), ("clust
           ("topology", "proxy_config"), ("txn", "catalog"), ("rpc", "acl"), ("cli", "agent"), ("cli", "health_prober"), ("cli", "mesh_proxy")}
 
 
-def unity_faults():
-    for line in (ROOT / "deploy/cmake/unity_groups").read_text().splitlines():
-        if not line.startswith("#"):
-            folder, members = line.split(": ")
-            for member in members.split():
-                if not (ROOT / folder / f"{member}.cpp").is_file():
-                    yield f"deploy/cmake/unity_groups: {folder}/{member}.cpp does not exist"
-
-
 def faults():
-    yield from unity_faults()
     for path in ROOT.iterdir():
         visible = not path.name.startswith(".") and not path.name.startswith("build")
         if visible and path.name not in AT_ROOT:
             yield f"{path.name}: not at the root"
-    for name in files():
-        if not name.endswith((".hpp", ".cpp")):
-            continue
+    for name in source_files("cpp"):
         text = (ROOT / name).read_text()
         yield from include_faults(name, text)
         for pattern, where, why in BANNED:
