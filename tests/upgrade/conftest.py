@@ -6,5 +6,5 @@ from upgrade.old_release import old_agent
 
 
 @pytest.fixture
-def cluster(agents):  # noqa: F811
-    return Cluster(agents, str(old_agent()))
+def cluster(agents, release):  # noqa: F811
+    return Cluster(agents, str(old_agent(release)))

@@ -1,29 +1,44 @@
-"""The agent of release 0.10.0: the binary that OLD_TROUPE names, or a build from git history in the user's cache folder."""
+"""The agent of an earlier release, built from git history into the user's cache folder:  old_release.py VERSION"""
 
 import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 
-COMMIT = "58a4dca"
+# The releases from which a rolling upgrade is supported.
+RELEASES = {"0.10.0": "58a4dca", "0.11.0": "6209b4e"}
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
-def old_agent():
-    if given := os.environ.get("OLD_TROUPE"):
-        return pathlib.Path(given).resolve(strict=True)
+def archive(release):
+    done = subprocess.run(["git", "archive", RELEASES[release]], cwd=ROOT, stdout=subprocess.PIPE, check=False)
+    if done.returncode != 0:
+        sys.exit(
+            f"Release {release} (commit {RELEASES[release]}) is not in this tree's git history.\n"
+            "In a shallow clone, run `git fetch --unshallow`. Or set OLD_TROUPE to that release's binary."
+        )
+    return done.stdout
+
+
+def old_agent(release):
+    """OLD_TROUPE replaces the build of the release that it reports."""
+    given = os.environ.get("OLD_TROUPE")
+    if given and f"troupe-{release}" in subprocess.check_output([given, "version"], text=True):
+        return pathlib.Path(given).resolve()
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "troupe"
-    binary = cache / f"release-{COMMIT}" / "troupe"
+    binary = cache / f"release-{RELEASES[release]}" / "troupe"
     if not binary.exists():
         binary.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=binary.parent) as folder:
-            sources = subprocess.run(["git", "archive", COMMIT], cwd=ROOT, check=True, stdout=subprocess.PIPE).stdout
-            subprocess.run(["tar", "-x", "-C", folder], input=sources, check=True)
-            subprocess.run([f"{folder}/deploy/build", "troupe"], env={**os.environ, "BUILD_DIR": f"{folder}/build"}, check=True)
+            subprocess.run(["tar", "-x", "-C", folder], input=archive(release), check=True)
+            # Without the test packages, 0.11.0 fails to configure on a host that has GoogleTest but not GoogleMock.
+            command = [f"{folder}/deploy/build", "--with", "test", "troupe"]
+            subprocess.run(command, env={**os.environ, "BUILD_DIR": f"{folder}/build"}, check=True)
             shutil.move(f"{folder}/build/deploy/agent/troupe", binary)
     return binary
 
 
 if __name__ == "__main__":
-    print(old_agent())
+    print(old_agent(sys.argv[1]))

@@ -1,4 +1,4 @@
-"""A rolling upgrade from 0.10.0 to this build."""
+"""A rolling upgrade from each supported release to this build."""
 
 import contextlib
 
@@ -8,6 +8,7 @@ from support.access import ROOT, ask
 from support.agent import wait_for
 from upgrade.cluster import SECONDS, eventually, read, write
 from upgrade.load import Load
+from upgrade.old_release import RELEASES
 
 pytestmark = pytest.mark.safety
 
@@ -39,6 +40,7 @@ def check_servers_agree(cluster):
 
 
 @pytest.mark.parametrize("leader", ["first", "last"])
+@pytest.mark.parametrize("release", RELEASES)
 def test_nothing_is_lost_under_load(cluster, leader):
     with contextlib.ExitStack() as cleanup:
         load = Load(cluster)
@@ -78,6 +80,7 @@ def has_new_leader(cluster, old):
     return cluster.leader() not in (old, None)
 
 
+@pytest.mark.parametrize("release", ["0.10.0"])
 def test_a_new_config_entry_kind_waits_for_the_last_server(cluster):
     *early, last = upgrade_order(cluster, "first")
     check_mesh_is_refused(cluster)
@@ -98,6 +101,7 @@ def redirect(name, to):
     return {"Kind": "service-resolver", "Name": name, "Redirect": {"Service": to}}
 
 
+@pytest.mark.parametrize("release", ["0.10.0"])
 def test_chains_are_checked_once_no_old_server_is_left(cluster):
     *early, last = upgrade_order(cluster, "first")
     assert write(cluster.client, "/v1/config", redirect("a", "b")) and write(cluster.client, "/v1/config", redirect("b", "a"))
