@@ -31,7 +31,7 @@ def _prepare():
 def scratch():
     where, why_not = _prepare()
     if why_not:
-        pytest.skip(why_not)
+        pytest.skip(f"{why_not}: run as root, or in a privileged container")
     return where
 
 

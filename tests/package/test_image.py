@@ -182,7 +182,7 @@ def test_other_commands_and_errors(image, net):
         assert ended[0] == code and text in ended[1], (command, ended)
 
 
-@pytest.mark.skipif(not (PROGRAMS / "docker-compose").exists(), reason="docker-compose is not installed: see KUBERNETES_BIN")
+@pytest.mark.skipif(not (PROGRAMS / "docker-compose").exists(), reason="needs docker-compose: put micromamba on PATH")
 def test_the_compose_file_federates_two_datacenters(image, net):
     rendered = run(PROGRAMS / "docker-compose", "-f", DEPLOY / "container/compose.yaml", "config", "--format=json")
     services, running = json.loads(rendered)["services"], {}

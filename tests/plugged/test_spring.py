@@ -16,7 +16,7 @@ from support.ports import free_port
 JAR = pathlib.Path(os.environ["BUILD_DIR"]) / "plugged" / "greeter.jar"
 
 
-@pytest.mark.skipif(not JAR.exists(), reason="it was not built: that needs Maven (tests/plugged/install)")
+@pytest.mark.skipif(not JAR.exists(), reason="the application is not built (tests/run --only plugged builds it)")
 def test_spring_is_configured_registered_and_found(agent, programs, instances):
     port = free_port()
 

@@ -29,7 +29,7 @@ def outbound_port():
         f"table ip mesh {{ chain out {{ type nat hook output priority -100; ip saddr {SOURCE} meta l4proto tcp redirect to :{port}; }}; }}"
     )
     if subprocess.run(["nft", table], check=False).returncode != 0:
-        pytest.skip("nft cannot redirect here")
+        pytest.skip("needs root and a kernel with nftables NAT")
     subprocess.run(["ip", "route", "replace", "240.0.0.0/4", "dev", "lo"], check=True)
     yield port
     subprocess.run(["ip", "route", "delete", "240.0.0.0/4"], check=True)

@@ -129,7 +129,7 @@ def ask_evenly(agent, requests):
     return asker
 
 
-@pytest.mark.skipif(not EVEN_LOAD, reason="by hand: EVEN_LOAD_REQUESTS says how many")
+@pytest.mark.skipif(not EVEN_LOAD, reason="takes hours: set EVEN_LOAD_REQUESTS=21600000 and run it with pytest")
 def test_an_even_load_leaves_memory_where_it_was(agent):
     def go_on(requests):
         with concurrent.futures.ThreadPoolExecutor(ASKERS) as askers:

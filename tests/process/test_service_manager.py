@@ -50,7 +50,7 @@ def test_it_is_told_when_the_agent_answers_reads_again_and_ends(agents, manager,
     assert manager() == "STOPPING=1"
 
 
-@pytest.mark.skipif(IS_WANTED, reason="its client begins before there is a datacenter that could seal it")
+@pytest.mark.skipif(IS_WANTED, reason="runs only without SEALED: its client starts before the datacenter")
 def test_an_agent_is_ready_once_it_has_joined(agents, manager, managed):
     port = free_port()
     client = agents("-node=n2", f"-retry-join=127.0.0.1:{port}", "-retry-interval=100ms", server=False, **managed)

@@ -187,7 +187,7 @@ def has_ipv6():
     return False
 
 
-@pytest.mark.skipif(not has_ipv6(), reason="no IPv6 here")
+@pytest.mark.skipif(not has_ipv6(), reason="needs IPv6 on the loopback interface")
 def test_an_address_is_one_however_it_is_typed(agents):
     """Else the leader and the agent, who both write the node's row, would take turns for ever."""
     agent = agents("-bind=0:0:0:0:0:0:0:1")

@@ -1,4 +1,4 @@
-"""A job is one test command. Each kind knows how to read its result."""
+"""A job is one command: an install, a build or a test suite. Each kind knows how to read its result."""
 
 import dataclasses
 import json
@@ -6,14 +6,15 @@ import os
 import re
 import subprocess
 import sys
-import time
 import xml.etree.ElementTree
 
 from runner.paths import BUILD, PYTHON, ROOT
+from runner.processes import become_idle
 from support.isolation import isolated
 
 # More failures than this are no accident.
 RETRIED_TESTS_MAX = 3
+AGENT_AND_PYTHON = ("build troupe", "prepare python")
 
 
 @dataclasses.dataclass
@@ -21,7 +22,11 @@ class Result:
     passed: bool
     output: str
     seconds: float = 0
-    skipped: int = 0
+    cpu_seconds: float = 0
+    passed_tests: int = 0
+    failed_tests: int = 0
+    skips: list = dataclasses.field(default_factory=list)  # (test, reason)
+    blocked_by: str = ""  # the failed job that kept this one from running
     retry: "Job | None" = None  # decides instead of this result
     flaky: list = dataclasses.field(default_factory=list)  # tests that passed only on a retry
 
@@ -32,8 +37,11 @@ class Job:
     arguments: list
     detail: str = ""
     slots: int = 1  # its share of the machine
-    alone: bool = False
-    needs: tuple = ()  # arguments of runner/prepare
+    alone: bool = False  # runs at the end, while nothing else does
+    idle: bool = False  # gets only spare CPU time
+    live: bool = False  # prints as it runs
+    needs: tuple = ()  # names of jobs that must pass first
+    locks: tuple = ()  # jobs that share one do not overlap
     environment: dict = dataclasses.field(default_factory=dict)
     isolate: bool = True
     as_root: bool = False
@@ -48,16 +56,14 @@ class Job:
     def read(self, result, status, scratch):
         """Completes the result from the output and from files in `scratch`."""
 
-    def run(self, scratch):
-        began = time.monotonic()
+    def start(self, scratch):
         command = [*(isolated(self.as_root) if self.isolate else []), *self.command(scratch)]
         # A file, not a pipe: a process that a test left behind would keep a pipe open.
         with open(scratch / "output", "wb") as output:
+            streams = {} if self.live else {"stdout": output, "stderr": output}
             environment = {**os.environ, **self.environment}
-            status = subprocess.call(command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
-        result = Result(status == 0, (scratch / "output").read_text(errors="replace"), time.monotonic() - began)
-        self.read(result, status, scratch)
-        return result
+            setup = become_idle if self.idle else None
+            return subprocess.Popen(command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, preexec_fn=setup, **streams)
 
 
 @dataclasses.dataclass(kw_only=True)
@@ -67,12 +73,13 @@ class Pytest(Job):
     options: tuple = ()
     workers: int = 0
     timeout: int = 180
-    needs: tuple = ("python",)
+    needs: tuple = AGENT_AND_PYTHON
     python: str = str(PYTHON / "bin/python")
+    may_retry: bool = True
     is_retry: bool = False
 
     def command(self, scratch):
-        command = [self.python, "-m", "pytest", "-q", "-rfEs", "-p", "no:cacheprovider", f"--timeout={self.timeout}"]
+        command = [self.python, "-m", "pytest", "-q", "-rfE", "-p", "no:cacheprovider", f"--timeout={self.timeout}"]
         if self.workers > 1:
             # One test at a time, so that no long file holds up the end.
             command += [f"-n{self.workers}", "--maxschedchunk=1", "--durations=10"]
@@ -84,13 +91,13 @@ class Pytest(Job):
             result.passed = False
             return
         found = json.loads((scratch / "results.json").read_text())
-        result.skipped = found["skipped"]
+        result.passed_tests, result.failed_tests, result.skips = found["passed"], len(found["failed"]), found["skips"]
         if self.is_retry:
-            result.passed = result.passed and not result.skipped
+            result.passed = result.passed and not result.skips
             result.flaky = self.arguments if result.passed else []
         elif found["never_retry"]:
             result.output += "".join(f"never retried: {test}\n" for test in found["never_retry"])
-        elif status == 1 and 0 < len(found["failed"]) <= RETRIED_TESTS_MAX:
+        elif self.may_retry and status == 1 and 0 < len(found["failed"]) <= RETRIED_TESTS_MAX:
             detail = f"{self.detail}, retry" if self.detail else "retry"
             result.retry = dataclasses.replace(self, arguments=found["failed"], detail=detail, workers=0, alone=True, is_retry=True)
 
@@ -110,16 +117,36 @@ class Ctest(Job):
             return
         for case in xml.etree.ElementTree.parse(scratch / "ctest.xml").iter("testcase"):
             # ctest takes a GoogleTest program for one test, whatever it skips.
-            inside = re.findall(r"^\[  SKIPPED \] (\S+).* \(\d+ ms\)$", case.findtext("system-out") or "", re.M)
-            result.output += "".join(f"SKIPPED {test}\n" for test in inside)
-            result.skipped += len(inside) or int(case.get("status") in ("notrun", "disabled"))
+            output, outcome = case.findtext("system-out") or "", case.get("status")
+            skips = list(gtest_skips(output))
+            if not skips and outcome in ("notrun", "disabled"):
+                skips = [(case.get("name"), output.strip() or outcome)]
+            result.skips += skips
+            result.passed_tests += output.count("[       OK ]") or int(outcome == "run" and not skips)
+            result.failed_tests += outcome == "fail"
+
+
+def gtest_skips(output):
+    for text in output.split("[ RUN      ]"):
+        if test := re.search(r"^\[  SKIPPED \] ([^\s,]+).* \(\d+ ms\)$", text, re.M):
+            reason = re.search(r": Skipped\n(.+)", text[: test.start()])
+            yield test[1], reason[1] if reason else "no reason given"
+    for test in re.findall(r"^\[ DISABLED \] (\S+)", output, re.M):
+        yield test, "remove DISABLED_ from its name"
 
 
 class GoTest(Job):
-    """Prints what `go test -v` prints."""
+    """Prints what `go test -v` prints, or only the skipped tests and the totals."""
 
     def read(self, result, status, scratch):
-        result.skipped = len(re.findall(r"^\s*--- SKIP: ", result.output, re.M))
+        for test in re.findall(r"^\s*--- SKIP: (\S+)", result.output, re.M):
+            # The reason is the last line that the test logged.
+            logged = re.findall(rf"^=== \w+ +{re.escape(test)}\n(?: +\S+\.go:\d+: (.*)\n)+", result.output, re.M)
+            result.skips.append((test, logged[-1] if logged else "no reason given"))
+        if totals := re.search(r": (\d+) passed, (\d+) failed$", result.output, re.M):
+            result.passed_tests, result.failed_tests = map(int, totals.groups())
+        else:
+            result.passed_tests, result.failed_tests = result.output.count("--- PASS: "), result.output.count("--- FAIL: ")
         result.flaky = re.findall(r"^passed when tried again: (.*)", result.output, re.M)
 
 

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import subprocess
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 ROOT = TESTS.parent
@@ -9,4 +10,4 @@ BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or ROOT / "build").absolute()
 AGENT = "deploy/agent/troupe"  # in a build folder
 PYTHON = BUILD / "python"
 DEPLOY_BUILD = ROOT / "deploy/build"
-CORES = int(os.environ.get("JOBS") or os.cpu_count())
+CORES = int(subprocess.check_output([ROOT / "deploy/jobs", "--cores"]))

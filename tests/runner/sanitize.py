@@ -1,14 +1,11 @@
 """Process tests against an agent that is built with sanitizers. Any report fails the run, whatever the tests said."""
 
 import dataclasses
-import os
 import pathlib
 import shutil
-import subprocess
-import tempfile
 
 from runner.jobs import Pytest
-from runner.paths import AGENT, BUILD, DEPLOY_BUILD, TESTS
+from runner.paths import AGENT, BUILD, TESTS
 
 SANITIZERS = {"address": "address,undefined", "thread": "thread"}
 PRINTED_REPORTS_MAX = 5
@@ -16,16 +13,6 @@ PRINTED_REPORTS_MAX = 5
 
 def build_folder(kind):
     return BUILD / f"sanitize-{kind}"
-
-
-def build_agents(kinds):
-    # The tests' one helper program need not be sanitized.
-    subprocess.run([DEPLOY_BUILD, "odd_peer"], check=True)
-    for kind in kinds:
-        environment = {**os.environ, "SANITIZE": SANITIZERS[kind], "BUILD_DIR": str(build_folder(kind))}
-        subprocess.run([DEPLOY_BUILD, "troupe"], env=environment, check=True)
-        if kind == "thread":
-            subprocess.run([TESTS / "runner/instrumented_caf", build_folder(kind) / "caf"], check=True)
 
 
 def sanitizer_options(reports):
@@ -42,23 +29,28 @@ def sanitizer_options(reports):
 class SanitizedPytest(Pytest):
     reports: pathlib.Path  # where they are kept
 
-    def run(self, scratch):
+    def start(self, scratch):
         if not self.is_retry:
             shutil.rmtree(self.reports, ignore_errors=True)
-        with tempfile.TemporaryDirectory(prefix="troupe-reports-") as folder:
-            os.chmod(folder, 0o1777)  # an agent may switch to another user
-            self.environment = {**self.environment, **sanitizer_options(folder)}
-            result = super().run(scratch)
-            shutil.copytree(folder, self.reports, dirs_exist_ok=True)
+        (scratch / "reports").mkdir()
+        # An agent may switch to another user.
+        scratch.chmod(0o711)
+        (scratch / "reports").chmod(0o1777)
+        self.environment = {**self.environment, **sanitizer_options(scratch / "reports")}
+        return super().start(scratch)
+
+    def read(self, result, status, scratch):
+        super().read(result, status, scratch)
+        shutil.copytree(scratch / "reports", self.reports, dirs_exist_ok=True)
         if found := sorted(self.reports.iterdir()):
             result.passed, result.retry, result.flaky = False, None, []
             for report in found[:PRINTED_REPORTS_MAX]:
                 result.output += f"-- {report}\n{report.read_text(errors='replace')[:20_000]}\n"
         result.output += f"{len(found)} sanitizer reports in {self.reports}\n"
-        return result
 
 
 def sanitize_jobs(kinds, files, slots):
+    needs = ("prepare python", "prepare seaweedfs", "prepare kubernetes", "build test_programs")
     return [
         SanitizedPytest(
             section=f"sanitize-{kind}",
@@ -67,7 +59,7 @@ def sanitize_jobs(kinds, files, slots):
             reports=build_folder(kind) / "reports",
             workers=slots // 4,
             timeout=900,
-            needs=("python", "seaweedfs"),
+            needs=(*needs, f"build sanitize-{kind}", *(["build instrumented CAF"] if kind == "thread" else [])),
             alone=True,
         )
         for kind in kinds

@@ -1,61 +1,74 @@
-"""Runs jobs side by side, then those that need the machine alone, and sums up."""
+"""Starts each job once its needs have passed and its locks and slots are free. Earlier jobs have priority."""
 
+import os
 import pathlib
-import queue
 import tempfile
-import threading
+import time
 import traceback
 
 from runner.jobs import Result, say
 
 
-class Summary:
-    def __init__(self):
-        self.failed, self.flaky, self.skipped = [], [], 0
+class Schedule:
+    def __init__(self, jobs, slots, summary, folder):
+        self.waiting, self.slots, self.summary, self.folder = list(jobs), slots, summary, folder
+        self.running = {}  # by process ID: (job, process, scratch folder, start time)
+        self.passed = set()
 
-    def add(self, job, result):
-        verdict = "passed" if result.passed else "will be retried" if result.retry else "FAILED"
-        say(f"== {job.name}\n{result.output.rstrip()}\n== {job.name} {verdict}, {result.seconds:.0f} s")
-        self.skipped += result.skipped
-        self.flaky += result.flaky
-        if not result.passed and not result.retry and job.section not in self.failed:
-            self.failed.append(job.section)
+    def run(self):
+        while self.waiting or self.running:
+            if job := self.next_job():
+                self.start(job)
+            elif self.running:
+                self.wait()
+            else:
+                raise ValueError(f"unknown or circular needs: {[job.name for job in self.waiting]}")
 
-    def finish(self):
-        """Prints the last lines and returns the exit status."""
-        if self.flaky:
-            say("\n".join(["passed only when tried again, alone:", *self.flaky]))
-        verdict = f"failed: {' '.join(self.failed)}" if self.failed else "everything passed"
-        say(f"{verdict}; {self.skipped} skipped")
-        return 1 if self.failed else 0
+    def next_job(self):
+        running = [job for job, *_ in self.running.values()]
+        if any(job.alone for job in running):
+            return None
+        held = {lock for job in running for lock in job.locks}
+        free = self.slots - sum(job.slots for job in running)
+        ready = [job for job in self.waiting if self.passed.issuperset(job.needs) and held.isdisjoint(job.locks)]
+        for job in (job for job in ready if not job.alone):
+            if min(job.slots, self.slots) <= max(free, 0):
+                return job
+            free = 0  # or smaller jobs would keep overtaking it
+        return ready[0] if ready and not running else None
 
+    def start(self, job):
+        self.waiting.remove(job)
+        say(f"-- {job.name} started")
+        scratch = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+        try:
+            process = job.start(scratch)
+        except OSError as error:
+            self.finish(job, Result(False, str(error)))
+        else:
+            self.running[process.pid] = job, process, scratch, time.monotonic()
 
-def run_one(job):
-    try:
-        with tempfile.TemporaryDirectory(prefix="troupe-job-") as scratch:
-            return job.run(pathlib.Path(scratch))
-    except Exception:
-        return Result(False, traceback.format_exc())
+    def wait(self):
+        pid, status, usage = os.wait4(-1, 0)
+        if pid not in self.running:  # an adopted orphan
+            return
+        job, process, scratch, began = self.running.pop(pid)
+        process.returncode = os.waitstatus_to_exitcode(status)
+        output = (scratch / "output").read_text(errors="replace")
+        result = Result(status == 0, output, time.monotonic() - began, usage.ru_utime + usage.ru_stime)
+        try:
+            job.read(result, process.returncode, scratch)
+        except Exception:
+            result.passed, result.retry, result.output = False, None, output + traceback.format_exc()
+        self.finish(job, result)
 
-
-def run_side_by_side(jobs, slots):
-    """Starts the jobs in their order, each once its slots are free. Yields (job, result) as they end."""
-    waiting, running, ended = list(jobs), [], queue.Queue()
-    while waiting or running:
-        while waiting and (not running or sum(job.slots for job in [*running, waiting[0]]) <= slots):
-            running.append(waiting.pop(0))
-            threading.Thread(target=lambda job=running[-1]: ended.put((job, run_one(job))), daemon=True).start()
-        job, result = ended.get()
-        running.remove(job)
-        yield job, result
-
-
-def run_jobs(jobs, slots, summary):
-    alone = [job for job in jobs if job.alone]
-    for job, result in run_side_by_side([job for job in jobs if not job.alone], slots):
-        summary.add(job, result)
-        alone += [result.retry] if result.retry else []
-    while alone:
-        job = alone.pop(0)
-        summary.add(job, result := run_one(job))
-        alone += [result.retry] if result.retry else []
+    def finish(self, job, result):
+        self.summary.add(job, result)
+        if result.passed:
+            self.passed.add(job.name)
+        elif result.retry:
+            self.waiting.append(result.retry)
+        else:
+            while dependent := next((other for other in self.waiting if job.name in other.needs), None):
+                self.waiting.remove(dependent)
+                self.finish(dependent, Result(False, "", blocked_by=result.blocked_by or job.name))

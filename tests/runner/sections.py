@@ -1,26 +1,33 @@
-"""The jobs of every section, in the order in which they start."""
+"""The jobs of every section, in order of priority. prerequisites.py has their needs and explains the locks."""
 
 import os
 
-from runner.jobs import Ctest, GoTest, Job, Pytest
+from runner.jobs import AGENT_AND_PYTHON, Ctest, GoTest, Job, Pytest
 from runner.paths import BUILD, CORES, PYTHON, TESTS
+from runner.sanitize import sanitize_jobs
+from upgrade.old_release import RELEASES
 
-DEFAULT = "lint unit process tidy package faults gossip conformance acl python go official plugged runner".split()
-OPTIONAL = ["upgrade"]
+DEFAULT = "unit process faults gossip conformance acl python go official plugged runner".split()
+CI = "lint tidy sanitized package roots".split()
+UPGRADES = [f"upgrade-{release}" for release in RELEASES]
+ROOTS = ["debian12", "debian13"]
+RELEASE = [*UPGRADES, "seeds", "sanitize-address", *ROOTS]
 
 # These run once more, in datacenters that `troupe secure` has made.
 SECURED = "client_agent joining operator health_checks sessions"
+# These wait for the target test_programs; the other process tests need only the agent.
+USE_PROGRAMS = "every_message fleet overload"
 QUICK = "start blocking sessions client_agent health_checks config_entries write_permissions acl_commands dns_queries joining"
-SLOW_UNIT_TESTS = r"clusters_under_faults|gossip_(simulation|member_pool|member_serf)_test|simulation_sanitized"
+SLOW_UNIT_TESTS = r"clusters_under_faults|gossip_(simulation|member_pool|member_serf)_test"
+SEEDED = "read_properties data_integrity every_input every_message"
+LONG_RUNS = {"PROPERTY_STEPS": "800", "INPUT_SECONDS": "300", "DAY_SECONDS": "300"}
+SIMULATED_CLUSTERS = 5000
+
+PROGRAMS = (*AGENT_AND_PYTHON, "build test_programs")
 
 
 def process_files(names):
     return [TESTS / f"process/test_{name}.py" for name in names.split()]
-
-
-def lint(with_tidy):
-    arguments = [TESTS / "runner/lint", *(["--tidy"] if with_tidy else [])]
-    return Job(section="lint", arguments=arguments, needs=("python", "js"), isolate=False)
 
 
 def python_client(library):
@@ -32,43 +39,89 @@ def conformance():
     return Pytest(section="conformance", arguments=[TESTS / "conformance"], options=("-s",))
 
 
-def all_jobs(slots, with_tidy):
+def unit(slots, *options):
+    return Ctest(section="unit", arguments=["-LE", "sanitized", *options], slots=slots, needs=("build unit_tests",), locks=("load",))
+
+
+def default_jobs(slots):
     """The longest start first. The fault tests load the machine, so they come last, beside sections that only wait."""
     half, quarter = max(1, slots // 2), max(1, slots // 4)
-    fault_workers = max(1, slots * 3 // 8)
-    faults = {"section": "faults", "arguments": [TESTS / "faults"], "as_root": True, "needs": ("kubernetes",)}
-    process = {"section": "process", "needs": ("python", "seaweedfs", "kubernetes")}
+    faults = {"section": "faults", "arguments": [TESTS / "faults"], "as_root": True, "needs": (*PROGRAMS, "prepare kubernetes")}
+    process = {"section": "process", "arguments": [TESTS / "process"]}
+    servers = ("prepare seaweedfs", "prepare kubernetes")
+    not_alone, late = ("-m", "not alone"), process_files(USE_PROGRAMS)
+    early = (*not_alone, *(f"--ignore={file}" for file in late))
     official = ["python3", TESTS / "clients/official/run.py", os.environ["TROUPE"], f"--jobs={quarter}"]
-    plugged_path = {"PATH": f"{BUILD / 'plugged'}:{os.environ['PATH']}"}
+    go = ["go", "test", "-C", TESTS / "clients/go", "-v", "-count=1", "./..."]
+    plugged = {"needs": (*AGENT_AND_PYTHON, "prepare plugged"), "environment": {"PATH": f"{BUILD / 'plugged'}:{os.environ['PATH']}"}}
     return [
-        # It takes only the CPU time that the tests leave.
-        Job(section="tidy", arguments=["nice", "-n19", TESTS / "tidy/clang_tidy", BUILD, "--new"], slots=0, isolate=False),
-        Ctest(section="unit", arguments=[], slots=min(CORES, quarter)),
-        Pytest(**process, arguments=[TESTS / "process"], options=("-m", "not alone"), workers=half, slots=half, timeout=300),
-        GoTest(section="official", arguments=official, slots=quarter, needs=("official",)),
-        lint(with_tidy),
-        # mmdebstrap needs the network; the tests create their own namespaces.
-        Pytest(section="package", arguments=[TESTS / "package"], timeout=600, isolate=False, needs=("python", "kubernetes")),
+        Pytest(**process, options=early, workers=half, slots=half, timeout=300, needs=(*AGENT_AND_PYTHON, *servers)),
+        unit(min(CORES, quarter)),
+        GoTest(section="official", arguments=official, slots=quarter, needs=("build troupe", "prepare official")),
         Pytest(section="acl", arguments=[TESTS / "acl_matrix"], timeout=600),
-        Pytest(section="plugged", arguments=[TESTS / "plugged"], timeout=900, needs=("python", "plugged"), environment=plugged_path),
-        Pytest(**process, detail="SEALED=1", arguments=process_files(SECURED), environment={"SEALED": "1"}),
-        Pytest(section="runner", arguments=[TESTS / "runner"]),
+        Pytest(section="plugged", arguments=[TESTS / "plugged"], timeout=900, **plugged),
+        Pytest(section="process", detail="SEALED=1", arguments=process_files(SECURED), environment={"SEALED": "1"}),
+        Pytest(section="process", detail="programs", arguments=late, options=not_alone, timeout=300, needs=PROGRAMS, locks=("load",)),
+        Pytest(section="runner", arguments=[TESTS / "runner"], needs=("prepare python",)),
         conformance(),
-        GoTest(section="go", arguments=["go", "test", "-C", TESTS / "clients/go", "-v", "-count=1", "./..."], needs=("go",)),
-        Pytest(section="gossip", arguments=[TESTS / "gossip"]),
+        GoTest(section="go", arguments=go, needs=("build troupe", "prepare go")),
+        Pytest(section="gossip", arguments=[TESTS / "gossip"], needs=PROGRAMS),
         python_client("python-consul2"),
         python_client("python-consul"),
-        Pytest(**faults, options=("-m", "not alone"), workers=fault_workers, slots=max(1, slots * 5 // 8)),
+        Pytest(**faults, options=not_alone, workers=slots * 3 // 8, slots=max(1, slots * 5 // 8), locks=("load",)),
         Pytest(**faults, detail="alone", options=("-m", "alone", "-s"), alone=True),
-        Pytest(**process, detail="alone", arguments=[TESTS / "process"], options=("-m", "alone"), alone=True),
-        Pytest(section="upgrade", arguments=[TESTS / "upgrade"], options=("-s",), timeout=600, needs=("python", "upgrade"), alone=True),
+        Pytest(**process, detail="alone", options=("-m", "alone"), alone=True, needs=(*PROGRAMS, *servers)),
+    ]
+
+
+def ci_jobs(slots, tidy_all):
+    linters = "install lint packages"
+    # The lock puts these after the builds, which tests are waiting for.
+    after_builds = {"needs": ("build troupe", linters), "locks": ("compiler",), "slots": 0, "isolate": False}
+    # mmdebstrap needs the network; these tests create their own namespaces.
+    online = {"isolate": False, "timeout": 1200}
+    package_needs = (*AGENT_AND_PYTHON, "build all", "prepare kubernetes")
+    cores = min(CORES, max(1, slots // 4))
+    return [
+        Job(section="lint", arguments=[TESTS / "runner/lint"], needs=(linters, "prepare python", "prepare js"), isolate=False),
+        Job(section="lint", detail="unity", arguments=["python3", TESTS / "tidy/check_unity.py", BUILD], **after_builds),
+        Job(section="lint", detail="rebuilds", arguments=["python3", TESTS / "tidy/check_rebuilds.py", BUILD], **after_builds),
+        Job(section="tidy", arguments=[TESTS / "tidy/clang_tidy", BUILD, "--all" if tidy_all else "--new"], idle=True, **after_builds),
+        Pytest(section="roots", arguments=[TESTS / "roots/test_configure.py"], needs=("prepare python",), **online),
+        Pytest(section="package", arguments=[TESTS / "package"], needs=package_needs, locks=("apt",), **online),
+        Ctest(section="sanitized", arguments=["-L", "sanitized"], slots=cores, needs=("build sanitized_tests",), locks=("load",)),
+    ]
+
+
+def seeded_jobs(seed):
+    first = seed * SIMULATED_CLUSTERS
+    simulate = [BUILD / "tests/simulation/simulate", "raft", f"--seeds={first}..{first + SIMULATED_CLUSTERS - 1}"]
+    environment = LONG_RUNS | {f"{name}_SEED": str(seed) for name in ("PROPERTY", "DAMAGE", "INPUT", "DAY")}
+    long = {"section": "seeds", "environment": environment, "needs": PROGRAMS, "timeout": 3600, "alone": True, "may_retry": False}
+    return [
+        Job(section="seeds", detail="raft", arguments=simulate, needs=("build test_programs",)),
+        Pytest(**long, detail="process", arguments=process_files(SEEDED), workers=CORES),
+        Pytest(**long, detail="day", arguments=[TESTS / "faults/test_day.py"], as_root=True),
+    ]
+
+
+def release_jobs(slots, seed):
+    def part(section, path, keyword, **more):
+        options = ("-s", "-k", keyword)
+        return Pytest(section=section, arguments=[TESTS / path], options=options, alone=True, live=True, may_retry=False, **more)
+
+    return [
+        *(part(f"upgrade-{old}", "upgrade", old, timeout=600, needs=(*AGENT_AND_PYTHON, f"build {old}")) for old in RELEASES),
+        *seeded_jobs(seed),
+        *sanitize_jobs(["address"], [], slots),
+        *(part(root, "roots/test_first_run.py", root, timeout=7200, needs=("prepare python",), isolate=False) for root in ROOTS),
     ]
 
 
 def quick_jobs(slots):
     half = max(1, slots // 2)
     return [
-        Ctest(section="unit", detail="quick", arguments=["-E", SLOW_UNIT_TESTS], slots=min(CORES, half)),
+        unit(min(CORES, half), "-E", SLOW_UNIT_TESTS),
         Pytest(section="process", detail="quick", arguments=process_files(QUICK), workers=half, slots=half),
         conformance(),
     ]

@@ -2,15 +2,19 @@
 
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 
 import pytest
 
 from runner.jobs import Ctest, GoTest, Job, Pytest
+from runner.main import chosen_jobs, parse_options
 from runner.paths import TESTS
+from runner.prerequisites import with_prerequisites
 from runner.sanitize import SANITIZERS, SanitizedPytest
-from runner.schedule import Summary, run_jobs
+from runner.schedule import Schedule
+from runner.summary import Summary
 from support.isolation import isolated
 
 FAILS_ONCE = """
@@ -31,21 +35,31 @@ def suite(tmp_path):
     def make(source, kind=Pytest, environment=None, **more):
         (tmp_path / "test_it.py").write_text("import os, pytest, subprocess\n" + source)
         environment = {"PYTHONPATH": str(TESTS), **(environment or {})}
-        return kind(section="it", arguments=[tmp_path / "test_it.py"], python=sys.executable, environment=environment, **more)
+        return kind(section="it", arguments=[tmp_path / "test_it.py"], python=sys.executable, needs=(), environment=environment, **more)
 
     return make
 
 
 @pytest.fixture
-def run(capsys):
+def run(capsys, tmp_path):
     """run(jobs...) returns the exit status and the lines of output."""
 
-    def run(*jobs, slots=4):
-        summary = Summary()
-        run_jobs(jobs, slots, summary)
+    def run(*jobs, slots=4, allowed=None):
+        summary = Summary(strict=allowed is not None)
+        summary.rules = allowed
+        Schedule(jobs, slots, summary, tmp_path).run()
         return summary.finish(), capsys.readouterr().out.splitlines()
 
     return run
+
+
+def shell(name, script="true", **more):
+    return Job(section=name, arguments=["timeout", "30", "sh", "-c", script], **more)
+
+
+def events(lines):
+    """+NAME for each start and -NAME for each end."""
+    return " ".join(("+" if line.endswith(" started") else "-") + line.split()[1] for line in lines if line.endswith((" started", " s")))
 
 
 def runs(folder, name):
@@ -56,13 +70,13 @@ def runs(folder, name):
 def test_an_ordinary_failure_is_retried_and_named(suite, run, tmp_path, workers):
     status, lines = run(suite(FAILS_ONCE.format(marker="", name="a"), workers=workers))
     assert (status, runs(tmp_path, "a")) == (0, 2)
-    assert lines[-2:] == [f"{tmp_path}/test_it.py::test_a", "everything passed; 0 skipped"]
+    assert lines[-2:] == [f"{tmp_path}/test_it.py::test_a", "1 passed, 0 failed, 0 skipped"]
 
 
 @pytest.mark.parametrize("marker, workers", [("@pytest.mark.safety", 0), ("pytestmark = pytest.mark.safety", 2)])
 def test_a_safety_failure_is_never_retried(suite, run, tmp_path, marker, workers):
     status, lines = run(suite(FAILS_ONCE.format(marker="", name="a") + FAILS_ONCE.format(marker=marker, name="b"), workers=workers))
-    assert (status, runs(tmp_path, "b"), lines[-1]) == (1, 1, "failed: it; 0 skipped")
+    assert (status, runs(tmp_path, "b"), lines[-1]) == (1, 1, "0 passed, 2 failed, 0 skipped")
 
 
 def test_many_failures_are_not_retried(suite, run, tmp_path):
@@ -75,26 +89,121 @@ def test_a_lasting_failure_a_crash_and_an_empty_suite_fail(suite, run, source):
     assert run(suite(source))[0] == 1
 
 
-def test_the_last_line_counts_the_skipped_tests_of_every_kind(suite, run, tmp_path):
-    gtest = ["[  SKIPPED ] s.a (0 ms)", "[  SKIPPED ] s.b (1 ms)", "[  SKIPPED ] 2 tests, listed below:", "[  SKIPPED ] s.a"]
-    (tmp_path / "gtest").write_text("\n".join(["padding"] * 1000 + gtest))
+def test_skips_of_every_kind_are_listed_with_their_reasons(suite, run, tmp_path):
+    gtest = ["[ RUN      ] s.a", "a.cpp:1: Skipped", "be root", "[  SKIPPED ] s.a (0 ms)", "[ DISABLED ] s.DISABLED_b", "[  SKIPPED ] s.a"]
+    (tmp_path / "gtest").write_text("\n".join(["[       OK ] s.c (0 ms)"] * 1000 + gtest))
     (tmp_path / "CTestTestfile.cmake").write_text(
         "add_test(program cat gtest)\nadd_test(whole false)\nset_tests_properties(whole PROPERTIES SKIP_RETURN_CODE 1)\n"
     )
     ctest = Ctest(section="unit", arguments=[], build=str(tmp_path))
-    go = GoTest(section="go", arguments=["echo", "    --- SKIP: TestA/b (0.00s)"])
-    status, lines = run(suite("def test_a(): pytest.skip()"), ctest, go)
-    assert (status, lines[-1]) == (0, "everything passed; 5 skipped")
+    go_output = "=== RUN   TestA/b\n    a.go:1: hello\n    a.go:2: use Linux\n--- PASS: TestA (0.00s)\n    --- SKIP: TestA/b (0.00s)"
+    go = GoTest(section="go", arguments=["echo", go_output])
+    status, lines = run(suite("def test_a(): pytest.skip('set X')", workers=2), ctest, go)
+    assert (status, lines[-1]) == (0, "1001 passed, 0 failed, 5 skipped")
+    for reason, test in {"be root": "unit: s.a", "use Linux": "go: TestA/b", "set X": "it: test_it.py::test_a"}.items():
+        assert lines[lines.index(f"skipped: {reason}") + 1] == f"  {test}"
 
 
-def test_jobs_overlap_unless_they_run_alone(run, tmp_path):
-    os.mkfifo(fifo := tmp_path / "fifo")
+@pytest.mark.parametrize(
+    "change, is_allowed",
+    [
+        ({}, True),
+        ({"tests": ["*::test_b"]}, False),
+        ({"reason": "set Y"}, False),
+        ({"job": "other"}, False),
+        ({"unless_installed": "sh"}, False),
+        ({"unless_installed": "no-such-program"}, True),
+    ],
+)
+def test_a_strict_run_accepts_only_listed_skips(suite, run, change, is_allowed):
+    status, lines = run(suite("def test_a(): pytest.skip('set X')"), allowed=[{"tests": ["*::test_a"], "reason": "set X", **change}])
+    assert (status == 0) == is_allowed
+    assert ("  NOT ALLOWED it: test_it.py::test_a" not in lines) == is_allowed
 
-    def shell(script, **more):
-        return Job(section="it", arguments=["timeout", "30", "sh", "-c", script], **more)
 
-    last = shell(f"test -e {tmp_path}/written && test -e {tmp_path}/read", alone=True)
-    assert run(last, shell(f"echo >{fifo}; touch {tmp_path}/written"), shell(f"cat {fifo}; touch {tmp_path}/read"))[0] == 0
+@pytest.mark.parametrize(
+    "first, second, order",
+    [
+        ({}, {}, "+a +b"),
+        ({"needs": ("b",)}, {}, "+b -b +a"),
+        ({"locks": ("apt",)}, {"locks": ("apt",)}, "+a -a +b"),
+        ({"slots": 3}, {"slots": 2}, "+a -a +b"),
+        ({"slots": 9}, {"slots": 0}, "+a +b"),
+        ({"alone": True}, {"slots": 0, "idle": True}, "+b -b +a"),
+        ({"alone": True}, {"alone": True}, "+a -a +b"),
+    ],
+)
+def test_jobs_overlap_unless_a_rule_forbids_it(run, first, second, order):
+    assert events(run(shell("a", **first), shell("b", **second))[1]).startswith(order)
+
+
+def test_a_small_job_does_not_overtake_a_large_one(run):
+    assert events(run(shell("a"), shell("b", slots=4), shell("c"))[1]) == "+a -a +b -b +c -c"
+
+
+def test_a_retry_waits_for_all_other_jobs(suite, run):
+    _, lines = run(suite(FAILS_ONCE.format(marker="", name="a"), slots=4), shell("b"))
+    assert events(lines) == "+it -it +b -b +it -it"
+
+
+@pytest.mark.parametrize("program", ["false", "no-such-program"])
+def test_a_failed_build_fails_only_its_dependents(run, program):
+    build = Job(section="build", arguments=[program], isolate=False)
+    status, lines = run(build, shell("a", needs=("build",)), shell("b", needs=("a",)), shell("c"))
+    assert (status, lines[-2:]) == (1, ["failed: build", "0 passed, 3 failed, 0 skipped"])
+    assert "== b NOT RUN: build failed, 0 s" in lines
+    assert "+c" in events(lines) and "+a" not in events(lines)
+
+
+def test_the_table_has_the_cpu_time_of_a_jobs_children(run):
+    _, lines = run(shell("busy", "python3 -c 'import time\nwhile time.process_time() < 0.6: pass'"))
+    assert [line.split()[3:] for line in lines if line.startswith("busy")] == [["0:01", "passed"]]
+
+
+def test_an_idle_job_has_the_lowest_priority(run):
+    script = "chrt -p $$ | grep SCHED_IDLE && ! grep -sv 'nice 19' /proc/self/autogroup"
+    assert run(shell("a", script, idle=True))[0] == 0
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_an_interrupt_leaves_no_process(number):
+    source = """
+from runner import jobs, main, processes
+processes.CLEANUP_SECONDS = 0
+daemon = 'trap "" INT TERM; echo $$; exec tail -f /dev/null'
+command = ["sh", "-c", 'setsid -f sh -c "$0"; exec tail -f /dev/null', daemon]
+raise SystemExit(main.run([jobs.Job(section="a", arguments=command, live=True)], 1, False))
+"""
+    with subprocess.Popen([sys.executable, "-c", source], cwd=TESTS, stdout=subprocess.PIPE) as runner:
+        daemon = next(int(line) for line in runner.stdout if line.strip().isdigit())
+        runner.send_signal(number)
+        assert runner.wait(30) == 130
+    assert not os.path.exists(f"/proc/{daemon}")
+
+
+@pytest.mark.parametrize(
+    "arguments, builds, strict",
+    [
+        ("", "troupe test_programs unit_tests", False),
+        ("--quick", "troupe unit_tests", False),
+        ("--only acl", "troupe", False),
+        ("--only runner", "", False),
+        ("--only upgrade --skip upgrade-0.10.0", "0.11.0 troupe", False),
+        ("--sanitize thread", "test_programs sanitize-thread instrumented CAF", False),
+        ("--ci", "troupe test_programs unit_tests sanitized_tests all", True),
+        ("--ci --no-build", "", True),
+        ("--release", "0.10.0 0.11.0 troupe test_programs sanitize-address", True),
+        ("--release debian13", "", True),
+    ],
+)
+def test_only_what_is_needed_is_built(monkeypatch, arguments, builds, strict):
+    monkeypatch.setenv("TROUPE", "troupe")
+    _, options = parse_options(arguments.split())
+    jobs = with_prerequisites(chosen_jobs(options), options.no_build)
+    names = [job.name for job in jobs]
+    assert " ".join(name.removeprefix("build ") for name in names if name.startswith("build ")) == builds
+    assert all(need in names for job in jobs for need in job.needs)
+    assert options.strict == strict
 
 
 @pytest.mark.skipif(not isolated(), reason="no network namespaces here")

@@ -11,7 +11,7 @@ from support.sanitizers import IS_SANITIZED
 
 def pytest_addoption(parser):
     parser.addoption("--isolate-workers", action="store_true", help="give each xdist worker a network namespace with only loopback")
-    parser.addoption("--results", metavar="FILE", help="write the failed tests and the number of skipped ones as JSON")
+    parser.addoption("--results", metavar="FILE", help="write the failed and skipped tests as JSON")
 
 
 def pytest_configure(config):
@@ -26,7 +26,7 @@ def pytest_collection_modifyitems(items):
     items.sort(key=lambda item: not item.get_closest_marker("long"))
     for item in items:
         if IS_SANITIZED and (marker := item.get_closest_marker("no_sanitizer")):
-            item.add_marker(pytest.mark.skip(reason=f"not under a sanitizer: {marker.args[0]}"))
+            item.add_marker(pytest.mark.skip(reason=f"runs only without a sanitizer: {marker.args[0]}"))
 
 
 @pytest.hookimpl(wrapper=True)
@@ -39,19 +39,23 @@ def pytest_runtest_makereport(item):
 class Results:
     def __init__(self, file, root):
         self.file, self.root = file, root
-        self.failed, self.never_retry, self.skipped = set(), set(), 0
+        self.failed, self.never_retry, self.skips, self.passed = set(), set(), {}, set()
 
     def pytest_runtest_logreport(self, report):
+        test = f"{self.root}/{report.nodeid}"
         if report.failed:
-            test = f"{self.root}/{report.nodeid}"
             self.failed.add(test)
             # The report of a crashed worker or of a collection error does not say what kind of test it was.
             if not getattr(report, "may_retry", False):
                 self.never_retry.add(test)
-        elif report.skipped and not hasattr(report, "wasxfail"):
-            self.skipped += 1
+        elif report.skipped:
+            reason = f"expected to fail: {report.wasxfail}" if hasattr(report, "wasxfail") else report.longrepr[2]
+            self.skips[report.nodeid] = reason.removeprefix("Skipped: ")
+        elif report.when == "call":
+            self.passed.add(test)
 
     pytest_collectreport = pytest_runtest_logreport
 
     def pytest_sessionfinish(self):
-        self.file.write_text(json.dumps({"failed": sorted(self.failed), "never_retry": sorted(self.never_retry), "skipped": self.skipped}))
+        failures = {"failed": sorted(self.failed), "never_retry": sorted(self.never_retry)}
+        self.file.write_text(json.dumps({**failures, "passed": len(self.passed - self.failed), "skips": sorted(self.skips.items())}))

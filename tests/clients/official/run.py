@@ -120,8 +120,8 @@ class runner:
             for test, (passed, output) in zip(tests, pool.map(self.run, tests)):
                 if not passed:
                     failed[test] = output
-                for skipped in re.findall(r"--- SKIP: .*", output):
-                    print(skipped)
+                if "--- SKIP: " in output:
+                    print(output)
         if len(failed) <= 25:
             for _ in range(TRIES - 1):
                 for test in [test for test in failed if not NEVER_RETRIED.search(test)]:

@@ -6,7 +6,7 @@ import pytest
 from support.access import DENY, ROOT, ask
 from support.agent import agent, wait_for
 
-pytestmark = pytest.mark.skipif(not hasattr(consul.Consul.ACL, "Policy"), reason="this library knows only the tokens of Consul 1.3")
+pytestmark = pytest.mark.skipif(not hasattr(consul.Consul.ACL, "Policy"), reason="only python-consul2 has policies and roles")
 
 
 @pytest.fixture

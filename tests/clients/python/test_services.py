@@ -55,7 +55,7 @@ def test_health_and_catalog_show_what_the_agent_knows(client, http_server):
     wait_for(lambda: "web" not in client.catalog.services()[1], what="web gone from the catalog")
 
 
-@pytest.mark.skipif(not HAS_GRPC_CHECK, reason="this library has no gRPC check")
+@pytest.mark.skipif(not HAS_GRPC_CHECK, reason="only python-consul2 has gRPC checks")
 def test_each_name_of_a_grpc_server_answers_for_itself(client, grpc_server):
     grpc_server.set("", SERVING)
     grpc_server.set("alpha", SERVING)
