@@ -5,6 +5,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 
 import pytest
 
@@ -197,3 +198,11 @@ def test_too_little_memory_gives_one_job_and_a_warning(checkout):
 
 def test_affinity_bounds_the_jobs(checkout):
     assert checkout.run(f"OMP_NUM_THREADS=9 JOBS= taskset -c {min(os.sched_getaffinity(0))} deploy/jobs --cores") == "1\n"
+
+
+def test_the_demo_finds_the_build_folder_and_names_missing_tools(checkout):
+    checkout.write("other/deploy/agent/troupe", "")
+    for options, package in ([], "curl"), (["--mesh"], "util-linux"):
+        environment = {"PATH": str(checkout.path), "BUILD_DIR": str(checkout.path / "other")}
+        done = subprocess.run([sys.executable, DEPLOY / "demo", *options], env=environment, capture_output=True, text=True)
+        assert done.returncode == 1 and "apt-get install" in done.stderr and package in done.stderr
