@@ -1,6 +1,8 @@
 """A Debian that has nothing of ours, with systemd, in namespaces: what an operator's machine is."""
 import os
 import pathlib
+import platform
+import shlex
 import shutil
 import subprocess
 
@@ -12,7 +14,7 @@ DOWNLOAD = 'APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get -qq --yes --install-reco
 
 
 class cannot_boot(Exception):
-    """This machine lets no other Debian be made or start: nothing of ours is in there yet."""
+    """This machine cannot boot systemd in namespaces. The package is not installed yet, so it is not the cause."""
 
 
 def why_not():
@@ -22,22 +24,27 @@ def why_not():
     for program in ("mmdebstrap", "systemd-nspawn", "nsenter"):
         if not shutil.which(program):
             return f"{program} is not installed"
+    if subprocess.run(["unshare", "--mount", "--pid", "--net", "--fork", "--mount-proc", "true"], capture_output=True).returncode != 0:
+        return "namespaces cannot be created here; a container needs --privileged"
     return None
 
 
 def prepare(folder, package):
     """A root directory in `folder` that has all the package needs at hand; made anew when that changes."""
     needs = subprocess.run(["dpkg-deb", "--field", package, "Depends"], check=True, stdout=subprocess.PIPE, text=True).stdout
+    # The package links the host's libraries.
+    release = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    needs = f"{release}: {needs}"
     root, stamp = folder / "root", folder / "needs"
     if stamp.is_file() and stamp.read_text() == needs:
         return root
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
-    made = subprocess.run(["mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd", "--skip=cleanup/apt",
-                    "--dpkgopt=path-exclude=/usr/share/locale/*", f"--customize-hook={DOWNLOAD.format(package=package)}",
-                    "bookworm", str(root)])
-    if made.returncode != 0:
-        raise cannot_boot("mmdebstrap makes no Debian here")
+    download = DOWNLOAD.format(package=shlex.quote(str(package)))
+    # This resolves the package's Depends, so a failure must not become a skip.
+    subprocess.run(["mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd", "--skip=cleanup/apt",
+                    "--dpkgopt=path-exclude=/usr/share/locale/*", f"--customize-hook={download}",
+                    release, str(root)], check=True)
     stamp.write_text(needs)
     return root
 
