@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2034  # the sourcing scripts use the variables
 # Sourced by the scripts that bundle the program with this host's libraries. Sets $work, a temporary directory.
 deploy=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 work=$(mktemp -d)
@@ -13,7 +14,7 @@ command -v dpkg-query >/dev/null ||
 # Takes the arguments `PACKAGE.deb|PROGRAM [DIRECTORY]`. Sets $program (a stripped copy), $version, $architecture and $to.
 take_program() {
   case ${1:-} in -h|--help) usage; exit 0 ;; esac
-  [ $# -ge 1 ] && [ $# -le 2 ] || { usage >&2; exit 2; }
+  (($# == 1 || $# == 2)) || { usage >&2; exit 2; }
   [ -f "$1" ] || fail "$1 is not a file"
   program=$work/troupe
   if [[ $1 == *.deb ]]; then
@@ -25,8 +26,8 @@ take_program() {
     strip -o "$program" "$1"
   fi
   [ -d "$to" ] || fail "$to is not a directory"
-  version=$("$program" version | sed -n 's/^Revision troupe-//p') && [ -n "$version" ] ||
-    fail "$1 is not a troupe that runs on this host"
+  version=$("$program" version | sed -n 's/^Revision troupe-//p') || version=
+  [ -n "$version" ] || fail "$1 is not a troupe that runs on this host"
   architecture=$(dpkg --print-architecture)
 }
 
