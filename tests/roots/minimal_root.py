@@ -1,0 +1,75 @@
+"""A minimal Debian root file system with one user, who may use sudo."""
+
+import contextlib
+import pathlib
+import shlex
+import shutil
+import subprocess
+import tempfile
+
+import pytest
+
+from faults import namespaces
+from package import debian
+from support.isolation import isolated
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+HOME = "/home/user"
+CHECKOUT = f"{HOME}/my src"
+# Mounts and processes end with the command, so a root that is kept is a plain directory.
+NAMESPACES = ["unshare", "--mount", "--uts", "--pid", "--kill-child"]
+# sudo resolves the host name.
+ENTER = 'hostname localhost && mount -t proc proc "$0/proc" && mount -t devpts devpts "$0/dev/pts" && exec chroot "$0" "$@"'
+AS_USER = ["setpriv", "--reuid=user", "--regid=user", "--init-groups", "--reset-env"]
+
+
+class Root:
+    def __init__(self, path):
+        self.path = path
+        # The root cannot see this host's cgroup limits.
+        self.jobs = int(subprocess.check_output([SOURCE / "deploy/jobs"]))
+
+    def file(self, name):
+        return self.path / name.lstrip("/")
+
+    def command(self, script, cwd=CHECKOUT):
+        shell = ["env", f"--chdir={cwd}", f"JOBS={self.jobs}", "bash", "-ec", script]
+        # A change of user cancels --kill-child, so PID 1 is a program that stays root.
+        return [*NAMESPACES, "sh", "-c", ENTER, str(self.path), "timeout", "--foreground", "3h", *AS_USER, *shell]
+
+    def run(self, script, cwd=CHECKOUT, status=0, online=False):
+        """Returns the output. Only apt needs `online`; everything else has only loopback."""
+        command = [*([] if online else isolated()), *self.command(script, cwd)]
+        done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        assert done.returncode == status, f"{script}\n{done.stdout[-5000:]}"
+        return done.stdout
+
+    def install(self, *packages):
+        self.run(f"sudo DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends {shlex.join(packages)}", "/", online=True)
+
+
+@contextlib.contextmanager
+def minimal_root(request, release, *packages, in_memory=False):
+    """For a fixture. A root on disk is kept if a test fails. One in memory is several times faster to fill and delete."""
+    if reason := debian.why_not():
+        pytest.skip(reason)
+    # /tmp may be small, or mounted nosuid.
+    folder = pathlib.Path(tempfile.mkdtemp(prefix=f"troupe-{release}-", dir="/var/tmp"))
+    root = Root(folder / "root")
+    if in_memory:
+        request.addfinalizer(folder.rmdir)
+        namespaces.private_mounts()
+        namespaces.mount_memory(folder, 4096)
+        request.addfinalizer(lambda: namespaces.unmount(folder))
+        folder.chmod(0o700)
+    else:
+        print(f"To enter the root after a failure: {shlex.join(root.command('bash', HOME))}")
+    options = ["--variant=apt", f"--include={','.join(['sudo', 'passwd', *packages])}", "--dpkgopt=force-unsafe-io"]
+    subprocess.run(["unshare", "--mount", "mmdebstrap", *options, release, root.path], stdin=subprocess.DEVNULL, check=True)
+    subprocess.run(["chroot", root.path, "/usr/sbin/useradd", "--create-home", "user"], check=True)
+    root.file("/etc/sudoers.d/user").write_text("user ALL=(ALL) NOPASSWD: ALL\n")
+    root.file("/etc/hosts").write_text("127.0.0.1 localhost\n")
+    failures = request.session.testsfailed
+    yield root
+    if not in_memory and request.session.testsfailed == failures:
+        shutil.rmtree(folder)

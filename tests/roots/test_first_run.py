@@ -1,0 +1,88 @@
+"""A new user's first run of HEAD in a minimal Debian: clone, build, the README's example, and the example again from the package."""
+
+import contextlib
+import os
+import subprocess
+import time
+
+import pytest
+from minimal_root import CHECKOUT, HOME, SOURCE, minimal_root
+
+from faults import namespaces
+from faults.reader import PRELUDE, commands, sections
+from support.agent import wait_for
+from support.isolation import isolated
+
+
+@pytest.fixture(params=["bookworm", "trixie"], ids=["debian12", "debian13"])
+def root(request):
+    if not (SOURCE / ".git").exists():
+        pytest.skip("it clones HEAD, so it needs a git checkout")
+    with minimal_root(request, request.param, "git") as root:
+        subprocess.run(["git", "clone", "--quiet", "--bare", "--depth=1", SOURCE.as_uri(), root.file("/srv/troupe.git")], check=True)
+        root.run(f"sudo chown -R user /srv/troupe.git && git clone --depth=1 file:///srv/troupe.git '{CHECKOUT}'", HOME)
+        yield root
+
+
+def used_mib(path):
+    return int(subprocess.check_output(["du", "-sm", path]).split()[0])
+
+
+def measure(root, script, online=False):
+    disk, start = used_mib(root.path), time.monotonic()
+    print(f"\n$ JOBS={root.jobs} {script}", flush=True)
+    with subprocess.Popen([*([] if online else isolated()), *root.command(script)], stdin=subprocess.DEVNULL) as process:
+        _, status, usage = os.wait4(process.pid, 0)
+    print(
+        f"{script}: {time.monotonic() - start:.0f} s wall, {usage.ru_utime + usage.ru_stime:.0f} s CPU, "
+        f"largest process {usage.ru_maxrss // 1024} MiB, disk +{used_mib(root.path) - disk} MiB",
+        flush=True,
+    )
+    assert status == 0, f"{script} failed"
+
+
+def follow_example(root, example, start, cwd, bin_folder):
+    """Runs `start` and then the example, in one network namespace that has only loopback."""
+
+    def check(command, expected):
+        def attempt():
+            assert agent.poll() is None, f"{start} exited"
+            script = f"{PRELUDE}PATH='{bin_folder}':$PATH\n{command}"
+            done = subprocess.run(network.command(*root.command(script, HOME)), stdout=subprocess.PIPE, text=True, timeout=90)
+            print(f"$ {command}\n{done.stdout[:300]}")
+            # As in the manual's tests, only a command with a stated output is retried.
+            assert done.returncode == 0 or expected, f"{command} failed"
+            return done.returncode == 0 and (expected or "") in done.stdout
+
+        wait_for(attempt, seconds=60, every=0.5, what=f"{expected!r} from {command}")
+
+    with contextlib.closing(namespaces.network()) as network, subprocess.Popen(network.command(*root.command(start, cwd))) as agent:
+        try:
+            check("curl localhost:8500/v1/status/leader", ":8300")
+            check("curl localhost:8500/ui/", "<html")
+            for command, expected in example:
+                check(command, expected)
+        finally:
+            agent.kill()
+
+
+def test_first_run(root, capsys):
+    [block] = [text for language, text in sections(root.file(f"{CHECKOUT}/README.md"))["Example"] if language == "sh"]
+    example = commands(block)
+    assert any(expected for _, expected in example)
+
+    with capsys.disabled():
+        # The first step of deploy/run, timed apart because it depends on the mirror.
+        measure(root, "deploy/build --install-only", online=True)
+        measure(root, "deploy/run --build-only")
+        print(f"build folder: {used_mib(root.file(f'{CHECKOUT}/build'))} MiB")
+    # Before the example's tools are installed, which could hide a missing dependency.
+    package = root.run("deploy/package /tmp").splitlines()[-1]
+
+    root.install("curl", "bind9-dnsutils")
+    follow_example(root, example, "deploy/run", CHECKOUT, f"{CHECKOUT}/build/deploy/agent")
+
+    root.install(package)
+    # Moved out of the root, not deleted: after a failure the build is still there.
+    root.file(CHECKOUT).rename(root.path.parent / "checkout")
+    follow_example(root, example, "troupe agent -dev -ui", HOME, "/usr/bin")
