@@ -126,3 +126,24 @@ def test_a_snapshot_of_0_10_0_brings_its_acls_and_its_tokenless_agents(agents):
     wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
     assert ask(server, "PUT", "/v1/snapshot", ROOT, (RELEASES / "acls_0_10_0.snap").read_bytes()).status == 200
     expect_the_acls_of_0_10_0(server)
+
+
+def expect_the_state_of_0_11_0(server):
+    """state_format_3, continued by 0.11.0: the mesh entry is in its Raft snapshot, and the intention follows in its log."""
+    expect_all_that_was_stored(server)
+    assert server.get("/v1/config/mesh/mesh").json()["Meta"] == {"by": "0.11.0"}
+    assert server.get("/v1/connect/intentions/check?source=web&destination=postgres").json()["Allowed"] is False
+
+
+def test_the_data_of_0_11_0_opens(server_on):
+    server = server_on("release_0_11_0")
+    expect_the_state_of_0_11_0(server)
+    server.kill()
+    server.start()
+    expect_the_state_of_0_11_0(server)
+
+
+def test_a_snapshot_of_0_11_0_is_restored(server_on):
+    server = server_on("state_format_3")
+    assert server.put("/v1/snapshot", (RELEASES / "release_0_11_0.snap").read_bytes()).status == 200
+    expect_the_state_of_0_11_0(server)
