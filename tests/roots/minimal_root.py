@@ -19,7 +19,10 @@ CHECKOUT = f"{HOME}/my src"
 # Mounts and processes end with the command, so a root that is kept is a plain directory.
 NAMESPACES = ["unshare", "--mount", "--uts", "--pid", "--kill-child"]
 # sudo resolves the host name.
-ENTER = 'hostname localhost && mount -t proc proc "$0/proc" && mount -t devpts devpts "$0/dev/pts" && exec chroot "$0" "$@"'
+ENTER = (
+    'hostname localhost && cd "$0" && mount -t proc proc proc && mount -t devpts devpts dev/pts && '
+    'mount -t tmpfs tmpfs dev/shm && exec chroot . "$@"'
+)
 AS_USER = ["setpriv", "--reuid=user", "--regid=user", "--init-groups", "--reset-env"]
 
 
