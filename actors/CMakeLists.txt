@@ -2,23 +2,29 @@
 # sanitized tests need no more. The gateway adds the DNS protocol to it.
 set(raft_core
   "/raft_peer/(raft_(core[a-z_]*|invariants|options)|cached_log|cluster_guard|configuration_history|follower_progress|timeline_lines)\\.cpp$")
-set(gossip_core
-  "/gossip_member/((serf|swim|wire)/[a-z_]+|endpoint|gossip_pool[a-z_]*|packet_messages|pool_directory)\\.cpp$")
+set(gossip_core "/gossip_member/(serf/[a-z_]+|gossip_pool[a-z_]*|pool_directory)\\.cpp$")
 set(dns_io "/(dns_actor|dns_server|recursion|tcp_connection|tcp_door|udp_door)\\.cpp$")
 file(GLOB_RECURSE protocols CONFIGURE_DEPENDS *.cpp ${CMAKE_SOURCE_DIR}/gateway/dns/*.cpp)
 list(FILTER protocols INCLUDE REGEX "${raft_core}|${gossip_core}|/gateway/dns/")
 list(FILTER protocols EXCLUDE REGEX "${dns_io}")
 
+# The failure detector and its wire format: all that the gossip simulator needs of this folder.
+file(GLOB swim CONFIGURE_DEPENDS
+  gossip_member/endpoint.cpp gossip_member/packet_messages.cpp gossip_member/swim/*.cpp gossip_member/wire/*.cpp)
+troupe_library(troupe_swim SOURCES ${swim})
+target_link_libraries(troupe_swim PUBLIC troupe_config_text OpenSSL::Crypto ZLIB::ZLIB)
+troupe_sanitized(troupe_swim)
+
 find_library(LDNS_LIBRARY ldns REQUIRED)
 troupe_library(troupe_protocols SOURCES ${protocols})
-target_link_libraries(troupe_protocols PUBLIC troupe_messages ZLIB::ZLIB ${LDNS_LIBRARY})
+target_link_libraries(troupe_protocols PUBLIC troupe_swim troupe_messages troupe_asio ${LDNS_LIBRARY})
 troupe_sanitized(troupe_protocols)
 
-troupe_library(troupe_actors RECURSE WITHOUT troupe_protocols EXCLUDE "/allocator\\.cpp$")
+troupe_library(troupe_actors RECURSE WITHOUT troupe_config_text troupe_swim troupe_protocols EXCLUDE "/allocator\\.cpp$")
 target_link_libraries(troupe_actors PUBLIC troupe_protocols troupe_storage
   CAF::core CURL::libcurl nghttp2::nghttp2 OpenSSL::SSL pugixml::pugixml spdlog::spdlog Threads::Threads)
 # GCC 12 takes the allocator of Asio's coroutine frames, once it is inlined, for another one's.
-target_compile_options(troupe_actors PRIVATE -Wno-mismatched-new-delete)
+target_compile_options(troupe_actors PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 
 # In place of the C library's: blocks go from thread to thread here, which it is slow at. Sanitizers bring their own.
 add_library(troupe_allocator INTERFACE)

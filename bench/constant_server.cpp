@@ -20,9 +20,9 @@ namespace beast = boost::beast;
 namespace http = beast::http;
 using asio::ip::tcp;
 
-class connection : public std::enable_shared_from_this<connection> {
+class served_connection : public std::enable_shared_from_this<served_connection> {
  public:
-  explicit connection(tcp::socket socket) : stream_(std::move(socket)) {}
+  explicit served_connection(tcp::socket socket) : stream_(std::move(socket)) {}
 
   void read() {
     parser_.emplace();
@@ -68,7 +68,7 @@ class listener {
     acceptor_.async_accept(loop, [this, &loop](beast::error_code failed, tcp::socket socket) {
       if (!failed) {
         socket.set_option(tcp::no_delay(true));
-        auto fresh = std::make_shared<connection>(std::move(socket));
+        auto fresh = std::make_shared<served_connection>(std::move(socket));
         asio::post(loop, [fresh] { fresh->read(); });
       }
       accept();

@@ -12,7 +12,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const std::string loopback = "http://127.0.0.1:";
+const std::string loopback_url = "http://127.0.0.1:";
 
 // What the server says of itself, as JSON; empty before it serves.
 std::string status_of(int port) {
@@ -37,12 +37,13 @@ etcd_servers::etcd_servers(const std::string& program, const fs::path& home, std
   for (std::size_t n = 0; n < servers; ++n) {
     ports_.push_back(free_port());
     peers.push_back(free_port());
-    all += (n == 0 ? "s" : ",s") + std::to_string(n) + "=" + loopback + std::to_string(peers[n]);
+    all +=
+        (n == 0 ? "s" : ",s") + std::to_string(n) + "=" + loopback_url + std::to_string(peers[n]);
   }
   for (std::size_t n = 0; n < servers; ++n) {
     const auto name = "s" + std::to_string(n);
-    const auto client = loopback + std::to_string(ports_[n]);
-    const auto peer = loopback + std::to_string(peers[n]);
+    const auto client = loopback_url + std::to_string(ports_[n]);
+    const auto peer = loopback_url + std::to_string(peers[n]);
     processes_.push_back(
         child::program({program, "--name=" + name, "--data-dir=" + (home / name).string(),
                         "--listen-client-urls=" + client, "--advertise-client-urls=" + client,

@@ -15,6 +15,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "messages/command.pb.h"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "storage/log/raft_log.hpp"

@@ -2,9 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <new>
 #include <string>
+#include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "messages/ensure.hpp"
 
@@ -39,13 +40,23 @@ struct failure {
   std::string detail;  // for people; the body of an HTTP answer
 };
 
+// A plain union: std::variant costs dozens of template instantiations for each T in each unit.
 template <class T>
 class [[nodiscard]] result {
  public:
-  result(T value) : outcome_(std::move(value)) {}
-  result(failure why) : outcome_(std::move(why)) {}
+  result(T value) : value_(std::move(value)), has_value_(true) {}
+  result(failure why) : why_(std::move(why)), has_value_(false) {}
+  result(const result& other) requires std::is_copy_constructible_v<T> { construct(other); }
+  result(result&& other) noexcept { construct(std::move(other)); }
+  // By value, because `other` may be this result or a part of it.
+  result& operator=(result other) noexcept {
+    destroy();
+    construct(std::move(other));
+    return *this;
+  }
+  ~result() { destroy(); }
 
-  bool has_value() const { return outcome_.index() == 0; }
+  bool has_value() const { return has_value_; }
   explicit operator bool() const { return has_value(); }
 
   T& operator*() & { return value(); }
@@ -56,24 +67,43 @@ class [[nodiscard]] result {
 
   const failure& error() const& {
     ensure(!has_value());
-    return *std::get_if<1>(&outcome_);
+    return why_;
   }
   failure&& error() && {
     ensure(!has_value());
-    return std::move(*std::get_if<1>(&outcome_));
+    return std::move(why_);
   }
 
  private:
   T& value() {
     ensure(has_value());
-    return *std::get_if<0>(&outcome_);
+    return value_;
   }
   const T& value() const {
     ensure(has_value());
-    return *std::get_if<0>(&outcome_);
+    return value_;
   }
 
-  std::variant<T, failure> outcome_;
+  template <class Other>
+  void construct(Other&& other) {
+    has_value_ = other.has_value_;
+    if (has_value_)
+      ::new (&value_) T(std::forward<Other>(other).value_);
+    else
+      ::new (&why_) failure(std::forward<Other>(other).why_);
+  }
+  void destroy() {
+    if (has_value_)
+      value_.~T();
+    else
+      why_.~failure();
+  }
+
+  union {
+    T value_;
+    failure why_;
+  };
+  bool has_value_;
 };
 
 template <>

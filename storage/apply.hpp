@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "messages/command.pb.h"
+#include "messages/proposal.pb.h"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/followed_catalog.hpp"
 #include "storage/change_set.hpp"

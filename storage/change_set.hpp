@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "messages/catalog/timeline.pb.h"
-#include "messages/command.pb.h"
+#include "messages/change_set.pb.h"
 #include "storage/lmdb/key.hpp"
 
 namespace troupe::storage {

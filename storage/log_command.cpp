@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "messages/config_entry/config_entry.pb.h"
 #include "messages/readable.hpp"
 #include "messages/unknown_case.hpp"
 #include "messages/version.hpp"

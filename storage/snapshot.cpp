@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "messages/limits.hpp"
 #include "messages/text/hex.hpp"
 #include "storage/assembly/tables.hpp"
 #include "storage/meta.hpp"
@@ -34,7 +35,7 @@ constexpr std::string_view footer_magic = "troupe snapshot 1\n";
 constexpr std::size_t read_bytes = 1 << 20;
 constexpr std::size_t footer_bytes = sizeof(std::uint64_t) + key_digest_bytes + footer_magic.size();
 
-failure damaged(const std::filesystem::path& file, std::string_view why) {
+failure damaged_snapshot(const std::filesystem::path& file, std::string_view why) {
   return {errc::corrupt, "the snapshot " + file.string() + " is damaged: " + std::string(why)};
 }
 
@@ -261,7 +262,7 @@ result<void> verify_snapshot(const std::filesystem::path& file) {
     return file_failure(errno, "reading", file);
   const auto size = size_of(in.value());
   if (!size || *size < footer_bytes)
-    return damaged(file, "the file is truncated");
+    return damaged_snapshot(file, "the file is truncated");
   std::string footer(footer_bytes, '\0');
   const auto content_bytes = *size - footer_bytes;
   if (::pread(in.value(), footer.data(), footer.size(), static_cast<off_t>(content_bytes)) !=
@@ -270,12 +271,12 @@ result<void> verify_snapshot(const std::filesystem::path& file) {
   const std::string_view view(footer);
   if (!view.ends_with(footer_magic) ||
       number_of_key(view.substr(0, sizeof(std::uint64_t))) != content_bytes)
-    return damaged(file, "the trailer is missing or misplaced");
+    return damaged_snapshot(file, "the trailer is missing or misplaced");
   const auto digest = digest_of(in.value(), content_bytes);
   if (!digest)
     return file_failure(errno, "reading", file);
   if (std::memcmp(digest->data(), footer.data() + sizeof(std::uint64_t), digest->size()) != 0)
-    return damaged(file, "checksum mismatch");
+    return damaged_snapshot(file, "checksum mismatch");
   return {};
 }
 

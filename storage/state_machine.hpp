@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "messages/command.pb.h"
 #include "messages/limits.hpp"
+#include "messages/proposal.pb.h"
 #include "storage/change_set.hpp"
 #include "storage/data_dir/data_directory.hpp"
 #include "storage/log/entry_list.hpp"

@@ -6,6 +6,7 @@
 #include "actors/acl/binding_rule_validation.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/stored_rows.hpp"
+#include "messages/command.pb.h"
 #include "storage/acl/read_acl.hpp"
 
 namespace troupe::actors {

@@ -5,6 +5,7 @@
 #include "actors/runtime/query_time.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
+#include "messages/limits/cache.hpp"
 
 namespace troupe::actors::tokens {
 

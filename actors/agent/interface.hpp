@@ -5,6 +5,7 @@
 #include "messages/agent/agent.pb.h"
 #include "messages/agent/metrics.pb.h"
 #include "messages/agent/service_list.pb.h"
+#include "messages/ca/enrollment.pb.h"
 
 namespace troupe::actors {
 

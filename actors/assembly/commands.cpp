@@ -17,6 +17,7 @@
 #include "actors/txn/commands.hpp"
 #include "messages/command_visitor.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits.hpp"
 #include "messages/readable.hpp"
 
 namespace troupe::actors {
@@ -38,6 +39,10 @@ m::result<void> rule<m::Propose>::permit(const m::Propose& request, const asking
   return visit_kind(request.command(), [&]<class Payload>(const Payload& payload) {
     return command_rule<Payload>::permit(payload, request.context(), who);
   });
+}
+
+bool rule<m::Propose>::is_rate_limited(const m::Propose& request) {
+  return !request.command().has_restore() || request.command().restore().has_begin();
 }
 
 bool rule<m::Propose>::is_public(const m::Propose& request) {

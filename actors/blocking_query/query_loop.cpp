@@ -9,6 +9,7 @@
 #include "actors/runtime/query_time.hpp"
 #include "messages/ensure.hpp"
 #include "messages/failure_text.hpp"
+#include "messages/limits/queries.hpp"
 
 namespace troupe::actors::reads {
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "messages/limits/streams.hpp"
 #include "storage/change_set.hpp"
 
 namespace troupe::actors::reads {

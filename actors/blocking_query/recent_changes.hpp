@@ -14,8 +14,7 @@
 #include <vector>
 
 #include "actors/runtime/key_watchers.hpp"
-#include "messages/command.pb.h"
-#include "messages/limits.hpp"
+#include "messages/limits/streams.hpp"
 #include "storage/change_set.hpp"
 
 namespace troupe::actors::reads {

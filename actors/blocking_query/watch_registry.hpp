@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "messages/command.pb.h"
+#include "messages/change_set.pb.h"
 #include "messages/ids.hpp"
 #include "messages/result.hpp"
 

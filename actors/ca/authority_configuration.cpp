@@ -12,6 +12,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/patience.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/command.pb.h"
 
 namespace troupe::actors::router {
 

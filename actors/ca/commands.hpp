@@ -3,6 +3,7 @@
 
 #include "actors/rpc/router/settling.hpp"
 #include "actors/rpc/writes.hpp"
+#include "messages/ca/revocation.pb.h"
 
 namespace troupe::actors {
 

@@ -6,6 +6,7 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "messages/command.pb.h"
 
 namespace troupe::actors::router {
 

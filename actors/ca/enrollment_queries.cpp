@@ -12,7 +12,7 @@
 #include "messages/ca/lifecycle.hpp"
 #include "messages/ca/parts.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/acl.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/uuid.hpp"
 #include "storage/acl/node_trust.hpp"

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/interface.hpp"
+#include "messages/ca/connect.pb.h"
 
 namespace troupe::actors {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/ca.hpp"
 
 namespace troupe::actors::leaves {
 

@@ -9,6 +9,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/signing_limit.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/ca.hpp"
 
 namespace troupe::actors {
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/writes.hpp"
+#include "messages/catalog/coordinate.pb.h"
 
 namespace troupe::actors {
 

@@ -14,7 +14,7 @@
 #include "storage/catalog/tables.hpp"
 #include "storage/change_set.hpp"
 #include "storage/config_entry/gateway_links.hpp"
-#include "storage/config_entry/tables.hpp"
+#include "storage/config_entry/topics.hpp"
 
 namespace troupe::actors::reads {
 

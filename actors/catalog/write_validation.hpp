@@ -7,7 +7,8 @@
 
 #include <string_view>
 
-#include "messages/command.pb.h"
+#include "messages/ca/connect.pb.h"
+#include "messages/catalog/catalog.pb.h"
 #include "messages/result.hpp"
 
 namespace troupe::actors::router {

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "actors/rpc/writes.hpp"
+#include "messages/cluster/autopilot.pb.h"
+#include "messages/cluster/restore.pb.h"
 
 namespace troupe::actors {
 

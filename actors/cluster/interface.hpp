@@ -2,8 +2,11 @@
 #pragma once
 
 #include "actors/rpc/interface.hpp"
+#include "messages/cluster/autopilot.pb.h"
+#include "messages/cluster/restore.pb.h"
 #include "messages/cluster/restore_report.pb.h"
 #include "messages/gossip/gossip.pb.h"
+#include "messages/proposal.pb.h"
 
 namespace troupe::actors {
 

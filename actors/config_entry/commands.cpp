@@ -8,6 +8,7 @@
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "actors/runtime/authorize_writes.hpp"
+#include "messages/command.pb.h"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_rules.hpp"
 #include "messages/config_entry/kinds.hpp"

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/writes.hpp"
+#include "messages/config_entry/config_entry.pb.h"
 
 namespace troupe::actors {
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "messages/command.pb.h"
+#include "messages/config_entry/config_entry.pb.h"
 
 namespace troupe::actors::replication {
 

@@ -7,6 +7,7 @@
 #include "messages/config_entry/discovery_chain.pb.h"
 #include "messages/config_entry/gateway_services.pb.h"
 #include "messages/config_entry/service_config.pb.h"
+#include "messages/config_entry/service_config_query.pb.h"
 
 namespace troupe::actors {
 

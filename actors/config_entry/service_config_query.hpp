@@ -5,6 +5,7 @@
 
 #include "actors/blocking_query/query.hpp"
 #include "messages/config_entry/service_config.pb.h"
+#include "messages/config_entry/service_config_query.pb.h"
 
 namespace troupe::actors::reads {
 

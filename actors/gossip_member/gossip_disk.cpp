@@ -10,7 +10,7 @@
 
 #include "actors/gossip_member/serf/snapshot_file.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::actors::gossip {

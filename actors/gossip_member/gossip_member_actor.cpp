@@ -10,7 +10,7 @@
 #include "actors/gossip_member/serf/snapshot_file.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/telemetry/log.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::actors {

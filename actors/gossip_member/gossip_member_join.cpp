@@ -7,7 +7,7 @@
 
 #include "actors/gossip_member/endpoint.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip {
 

@@ -8,7 +8,7 @@
 #include "actors/gossip_member/packet_messages.hpp"
 #include "actors/gossip_member/swim/encoded_size.hpp"
 #include "messages/ensure.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip {
 

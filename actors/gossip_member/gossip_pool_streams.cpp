@@ -6,7 +6,7 @@
 #include "actors/gossip_member/gossip_pool.hpp"
 #include "actors/gossip_member/packet_messages.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip {
 

@@ -19,7 +19,7 @@
 #include "actors/net/listener.hpp"
 #include "actors/runtime/go_words.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip {
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "actors/health_prober/http_expectations.hpp"
+#include "messages/limits/checks.hpp"
 
 namespace troupe::actors {
 
@@ -27,10 +28,6 @@ bool is_script(const CheckDefinition& d) {
 bool is_docker(const CheckDefinition& d) {
   return is_script(d) && !d.docker_container_id().empty();
 }
-bool is_alias(const CheckDefinition& d) {
-  return !d.alias_node().empty() || !d.alias_service().empty();
-}
-
 bool is_run_every_interval(const CheckDefinition& d) {
   return is_script(d) || !d.http().empty() || !d.tcp().empty() || !d.udp().empty() ||
          !d.grpc().empty() || !d.h2ping().empty() || !d.os_service().empty();

@@ -52,6 +52,14 @@ messages::result<void> validate_check(const messages::CheckDefinition& definitio
 messages::result<check_plan> plan_check(const messages::CheckDefinition& definition,
                                         const check_policy& policy, check_origin origin);
 
+inline bool is_status(std::string_view text) {
+  return text == "passing" || text == "warning" || text == "critical";
+}
+
+inline bool is_alias(const messages::CheckDefinition& definition) {
+  return !definition.alias_node().empty() || !definition.alias_service().empty();
+}
+
 // The Type that the API shows: "http", "ttl", ...; "" for none.
 std::string_view check_type_name(const messages::CheckDefinition& definition);
 

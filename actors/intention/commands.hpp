@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/writes.hpp"
+#include "messages/mesh/intention_commands.pb.h"
 
 namespace troupe::actors {
 

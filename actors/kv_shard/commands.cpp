@@ -4,8 +4,9 @@
 #include <utility>
 
 #include "actors/rpc/router/router_actor.hpp"
+#include "messages/command.pb.h"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/kv.hpp"
 
 namespace troupe::actors {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "messages/limits.hpp"
+#include "messages/limits/kv.hpp"
 
 namespace troupe::actors::expiry {
 

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "actors/rpc/interface.hpp"
+#include "messages/cluster/raft.pb.h"
+#include "messages/kv/kv.pb.h"
 
 namespace troupe::actors {
 

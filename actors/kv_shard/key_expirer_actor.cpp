@@ -15,6 +15,8 @@
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/command.pb.h"
+#include "messages/limits/kv.hpp"
 #include "storage/change_set.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "storage/kv/tables.hpp"

@@ -16,8 +16,10 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/command.pb.h"
 #include "messages/failure_text.hpp"
 #include "messages/mesh/central_config.hpp"
+#include "messages/mesh/intention_commands.pb.h"
 
 namespace troupe::actors::mesh_proxy {
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/writes.hpp"
+#include "messages/peering/peering.pb.h"
 
 namespace troupe::actors {
 

@@ -4,6 +4,7 @@
 #include <caf/atom.hpp>
 
 #include "actors/rpc/interface.hpp"
+#include "messages/cluster/raft.pb.h"
 #include "messages/peering/peering_api.pb.h"
 
 namespace troupe::actors {

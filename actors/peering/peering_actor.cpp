@@ -15,6 +15,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/patience.hpp"
+#include "messages/command.pb.h"
 #include "storage/ca/tables.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/peering/tables.hpp"

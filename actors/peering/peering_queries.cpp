@@ -9,7 +9,7 @@
 #include "messages/peering/names.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/read_config_entry.hpp"
-#include "storage/config_entry/tables.hpp"
+#include "storage/config_entry/topics.hpp"
 #include "storage/peering/read_peering.hpp"
 #include "storage/peering/tables.hpp"
 #include "storage/read_indexes.hpp"

@@ -12,6 +12,7 @@
 #include "actors/peering/requests.hpp"
 #include "actors/rpc/request_types.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/limits/catalog.hpp"
 #include "messages/peering/names.hpp"
 
 namespace troupe::actors {

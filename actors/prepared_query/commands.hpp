@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/writes.hpp"
+#include "messages/prepared_query/query.pb.h"
 
 namespace troupe::actors {
 

@@ -5,7 +5,8 @@
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/catalog.hpp"
+#include "messages/limits/prepared_query.hpp"
 #include "messages/prepared_query/query_template.hpp"
 #include "messages/text/uuid.hpp"
 

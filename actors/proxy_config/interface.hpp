@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/interface.hpp"
+#include "messages/mesh/local_proxy.pb.h"
 #include "messages/mesh/proxy_update.pb.h"
 
 namespace troupe::actors {

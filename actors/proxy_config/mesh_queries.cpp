@@ -147,7 +147,7 @@ void add_bundle(const read_transaction& txn, const m::Peering& peering, m::PeerT
   *bundle.mutable_roots() = peering.peer().roots();
 }
 
-std::string own_datacenter(const read_transaction& txn) {
+std::string local_datacenter(const read_transaction& txn) {
   auto nodes = txn.scan<storage::node_table>();
   return nodes.next() ? nodes.value().datacenter() : std::string();
 }
@@ -158,7 +158,7 @@ void add_bundles_of(const read_transaction& txn, const std::string& service,
   mesh_exports exports(txn);
   if (exports.is_empty())
     return;
-  const auto datacenter = own_datacenter(txn);
+  const auto datacenter = local_datacenter(txn);
   auto peers = exports.peers_of(service);
   for (const auto& source : exports.sources_of(service)) {
     const auto consumers = exports.peers_of(source);

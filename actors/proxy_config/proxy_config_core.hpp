@@ -15,6 +15,7 @@
 
 #include "actors/proxy_config/config_builder.hpp"
 #include "actors/proxy_config/watch_table.hpp"
+#include "messages/mesh/local_proxy.pb.h"
 
 namespace troupe::actors::proxy_config {
 

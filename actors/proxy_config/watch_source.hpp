@@ -12,6 +12,7 @@
 #include "messages/config_entry/discovery_chain.pb.h"
 #include "messages/config_entry/gateway_services.pb.h"
 #include "messages/config_entry/service_config.pb.h"
+#include "messages/config_entry/service_config_query.pb.h"
 #include "messages/mesh/implied_upstreams.pb.h"
 #include "messages/mesh/intention.pb.h"
 #include "messages/mesh/mesh_gateways.pb.h"

@@ -24,7 +24,6 @@
 #include "actors/raft_peer/configuration_history.hpp"
 #include "actors/raft_peer/follower_progress.hpp"
 #include "actors/raft_peer/raft_options.hpp"
-#include "actors/rpc/interface.hpp"
 #include "messages/cluster/raft.pb.h"
 #include "messages/ids.hpp"
 #include "messages/result.hpp"

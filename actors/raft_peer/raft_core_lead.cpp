@@ -9,6 +9,7 @@
 #include "actors/raft_peer/seeded_fault.hpp"
 #include "messages/ensure.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::actors::raft {

@@ -7,7 +7,7 @@
 #include "actors/raft_peer/seeded_fault.hpp"
 #include "messages/ensure.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/raft.hpp"
 
 namespace troupe::actors::raft {
 

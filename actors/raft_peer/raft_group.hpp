@@ -13,6 +13,7 @@
 #include "actors/runtime/handoff_pool.hpp"
 #include "actors/runtime/key_watchers.hpp"
 #include "actors/runtime/leadership.hpp"
+#include "messages/limits.hpp"
 #include "storage/data_dir/cluster_identity.hpp"
 #include "storage/data_dir/data_directory.hpp"
 #include "storage/log/raft_log.hpp"

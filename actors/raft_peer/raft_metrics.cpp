@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "messages/command.pb.h"
+
 namespace troupe::actors::raft {
 
 using kind = messages::Command::KindCase;

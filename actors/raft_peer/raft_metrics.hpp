@@ -4,7 +4,7 @@
 #include <map>
 
 #include "actors/telemetry/metrics.hpp"
-#include "messages/command.pb.h"
+#include "messages/proposal.pb.h"
 
 namespace troupe::actors::raft {
 

@@ -11,7 +11,7 @@
 #include "actors/runtime/elapsed_clock.hpp"
 #include "messages/cluster/raft.pb.h"
 #include "messages/ids.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/raft.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::raft {

@@ -16,6 +16,7 @@
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/limits/raft.hpp"
 #include "storage/data_dir/remedy.hpp"
 #include "storage/log_command.hpp"
 

@@ -24,6 +24,7 @@
 #include "actors/raft_peer/snapshot_mover_actor.hpp"
 #include "actors/raft_peer/state_checks.hpp"
 #include "actors/runtime/leadership.hpp"
+#include "messages/limits.hpp"
 #include "storage/data_dir/cluster_identity.hpp"
 #include "storage/log/raft_log.hpp"
 

@@ -13,6 +13,7 @@
 #include "actors/runtime/patience.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/raft.hpp"
 #include "messages/version.hpp"
 #include "storage/log_command.hpp"
 

@@ -9,6 +9,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/raft.hpp"
 
 namespace troupe::actors::raft {
 

@@ -12,7 +12,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/telemetry/log.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/raft.hpp"
 
 namespace troupe::actors::raft {
 

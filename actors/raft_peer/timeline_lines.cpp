@@ -4,7 +4,7 @@
 
 #include "messages/catalog/timeline.hpp"
 #include "messages/go_compat/go_time.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/timeline.hpp"
 
 namespace troupe::actors::raft {
 

@@ -23,6 +23,7 @@
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/metrics.hpp"
+#include "messages/command.pb.h"
 
 namespace troupe::actors::replication {
 

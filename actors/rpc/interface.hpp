@@ -12,7 +12,7 @@
 
 #include "actors/rpc/request_rule.hpp"
 #include "actors/runtime/protobuf_messages.hpp"
-#include "messages/command.pb.h"
+#include "messages/change_set.pb.h"
 
 namespace troupe::actors {
 

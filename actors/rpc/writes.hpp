@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "actors/rpc/request_rule.hpp"
-#include "messages/command.pb.h"
+#include "messages/proposal.pb.h"
 
 namespace troupe::actors {
 
@@ -21,9 +21,7 @@ struct rule<m::Propose> : answered<m::CommandResult, answerer::log, repeat::only
   static m::result<void> permit(const m::Propose& request, const asking& who);
   static constexpr rate_class rate = rate_class::write;
   // A restore counts once, however many log entries it takes.
-  static bool is_rate_limited(const m::Propose& request) {
-    return !request.command().has_restore() || request.command().restore().has_begin();
-  }
+  static bool is_rate_limited(const m::Propose& request);
   static bool is_public(const m::Propose& request);
   static agent_scope scope(const m::Propose& request, const m::OtherNode& agent);
   static void redirect(m::Propose& request, const router::router_state& router);

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "actors/runtime/authorize.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/acl.hpp"
 
 namespace troupe::actors {
 

@@ -5,6 +5,7 @@
 #include <zlib.h>
 
 #include "actors/runtime/digest.hpp"
+#include "messages/limits/queries.hpp"
 
 namespace troupe::actors {
 

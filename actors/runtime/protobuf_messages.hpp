@@ -19,8 +19,6 @@
 #include <caf/type_erased_value.hpp>
 #include <google/protobuf/message.h>
 
-#include "messages/limits.hpp"
-
 namespace troupe::messages {
 
 template <class T>

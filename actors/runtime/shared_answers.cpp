@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/telemetry/metrics.hpp"
+#include "messages/limits/queries.hpp"
 
 namespace troupe::actors {
 

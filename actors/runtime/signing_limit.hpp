@@ -7,7 +7,7 @@
 #include <optional>
 #include <utility>
 
-#include "messages/limits.hpp"
+#include "messages/limits/ca.hpp"
 
 namespace troupe::actors {
 

@@ -1,7 +1,7 @@
 // What whoever has brought something into the state asks the state machine for.
 #pragma once
 
-#include "messages/command.pb.h"
+#include "messages/change_set.pb.h"
 
 namespace troupe::actors {
 

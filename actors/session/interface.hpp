@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/interface.hpp"
+#include "messages/proposal.pb.h"
 
 namespace troupe::actors {
 

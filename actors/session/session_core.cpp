@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "messages/limits.hpp"
+#include "messages/limits/session.hpp"
 
 namespace troupe::actors::session {
 

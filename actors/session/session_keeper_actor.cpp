@@ -20,6 +20,7 @@
 #include "actors/session/session_core.hpp"
 #include "actors/session/session_validation.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "storage/change_set.hpp"

@@ -17,6 +17,7 @@
 #include "actors/session/interface.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/limits.hpp"
+#include "messages/limits/session.hpp"
 #include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors::session {

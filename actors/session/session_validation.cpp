@@ -2,7 +2,7 @@
 
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/session.hpp"
 
 namespace troupe::actors::session {
 

@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::string_view blanks = " \t";
 
-std::string_view trimmed(std::string_view text) {
+std::string_view trim_field(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
   return text.substr(0, text.find_last_not_of(blanks) + 1);
 }
@@ -45,7 +45,7 @@ double percent(double part, double whole) {
 }
 
 // The whole of a small file of the system's.
-std::optional<std::string> text_of(const char* path) {
+std::optional<std::string> file_text(const char* path) {
   std::ifstream file(path, std::ios::binary);
   if (!file)
     return std::nullopt;
@@ -53,7 +53,7 @@ std::optional<std::string> text_of(const char* path) {
 }
 
 std::string first_line_of(const char* path) {
-  const auto text = text_of(path);
+  const auto text = file_text(path);
   return text ? text->substr(0, text->find('\n')) : std::string();
 }
 
@@ -152,7 +152,7 @@ std::uint64_t count_processes() {
 }
 
 std::uint64_t boot_time() {
-  const auto text = text_of("/proc/stat").value_or("");
+  const auto text = file_text("/proc/stat").value_or("");
   constexpr std::string_view label = "\nbtime ";
   const auto at = text.find(label);
   return at == std::string::npos
@@ -162,7 +162,7 @@ std::uint64_t boot_time() {
 
 std::optional<messages::HostSystem> read_system() {
   utsname names{};
-  const auto uptime = text_of("/proc/uptime");
+  const auto uptime = file_text("/proc/uptime");
   if (::uname(&names) != 0 || !uptime)
     return std::nullopt;
   messages::HostSystem system;
@@ -173,7 +173,7 @@ std::optional<messages::HostSystem> read_system() {
   system.set_uptime(number_of<std::uint64_t>(*uptime));
   system.set_boot_time(boot_time());
   system.set_procs(count_processes());
-  parse_os_release(text_of("/etc/os-release").value_or(""), system);
+  parse_os_release(file_text("/etc/os-release").value_or(""), system);
   auto id = first_line_of("/etc/machine-id");
   system.set_host_id(id.empty() ? first_line_of("/proc/sys/kernel/random/boot_id") : id);
   return system;
@@ -187,7 +187,7 @@ messages::HostMemory parse_meminfo(std::string_view text) {
   while (!text.empty()) {
     auto line = next_part(text, '\n');
     const auto name = next_part(line, ':');
-    const auto number = number_of<std::uint64_t>(trimmed(line));
+    const auto number = number_of<std::uint64_t>(trim_field(line));
     if (const auto size = memory_sizes.find(name); size != memory_sizes.end())
       (memory.*size->second)(number * bytes_in_kb);
     else if (const auto count = memory_counts.find(name); count != memory_counts.end())
@@ -205,8 +205,8 @@ std::vector<messages::HostCpu> parse_cpuinfo(std::string_view text) {
   std::vector<messages::HostCpu> all;
   while (!text.empty()) {
     auto line = next_part(text, '\n');
-    const auto name = trimmed(next_part(line, ':'));
-    const auto value = trimmed(line);
+    const auto name = trim_field(next_part(line, ':'));
+    const auto value = trim_field(line);
     if (name == "processor") {
       all.emplace_back().set_cpu(number_of<std::int32_t>(value));
       all.back().set_cores(1);
@@ -243,7 +243,7 @@ std::string_view root_file_system(std::string_view text) {
 }
 
 std::optional<messages::HostMemory> read_memory() {
-  const auto text = text_of("/proc/meminfo");
+  const auto text = file_text("/proc/meminfo");
   return text ? std::optional(parse_meminfo(*text)) : std::nullopt;
 }
 
@@ -278,12 +278,13 @@ messages::AgentHost read_host_facts(std::int64_t unix_now_ns) {
   else
     host.add_errors();
   if (auto disk = read_disk("/")) {
-    disk->set_file_system(std::string(root_file_system(text_of("/proc/self/mounts").value_or(""))));
+    disk->set_file_system(
+        std::string(root_file_system(file_text("/proc/self/mounts").value_or(""))));
     *host.mutable_disk() = std::move(*disk);
   } else {
     host.add_errors();
   }
-  if (const auto text = text_of("/proc/cpuinfo"))
+  if (const auto text = file_text("/proc/cpuinfo"))
     for (auto& each : parse_cpuinfo(*text))
       *host.add_cpu() = std::move(each);
   else

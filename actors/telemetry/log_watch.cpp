@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/telemetry.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::actors {

@@ -48,7 +48,7 @@ metric_sums difference(const metric_sums& now, const metric_sums& before) {
   return made;
 }
 
-std::string text_of(const metric_name& name) {
+std::string metric_text(const metric_name& name) {
   std::string text = name.path;
   for (const auto& [label, value] : name.labels)
     text.append(";").append(label).append("=").append(value);
@@ -152,7 +152,7 @@ double sample_metric::quantile(double share) const {
 template <class Metric>
 Metric& metrics_registry::make(kind<Metric>& of, metric_name&& name, std::string&& help) {
   const std::lock_guard lock(mutex_);
-  const auto text = text_of(name);
+  const auto text = metric_text(name);
   if (const auto found = of.by_text.find(text); found != of.by_text.end())
     return *found->second;
   if (of.all.size() >= messages::limits::metrics_max) {

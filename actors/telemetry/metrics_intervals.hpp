@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "actors/telemetry/metrics.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/telemetry.hpp"
 
 namespace troupe::actors {
 

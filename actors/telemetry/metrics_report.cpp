@@ -8,7 +8,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/telemetry.hpp"
 
 namespace troupe::actors {
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/topology/declared_links.hpp"
+#include "messages/config_entry/kinds/service_defaults.pb.h"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/read_service_config.hpp"
 #include "storage/peering/tables.hpp"

@@ -11,7 +11,7 @@
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/gateway_links.hpp"
 #include "storage/config_entry/read_service_config.hpp"
-#include "storage/config_entry/tables.hpp"
+#include "storage/config_entry/topics.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::actors::topology {

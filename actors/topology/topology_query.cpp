@@ -13,7 +13,7 @@
 #include "messages/limit_reached.hpp"
 #include "storage/catalog/read_overview.hpp"
 #include "storage/catalog/tables.hpp"
-#include "storage/config_entry/tables.hpp"
+#include "storage/config_entry/topics.hpp"
 #include "storage/intention/tables.hpp"
 #include "storage/peering/tables.hpp"
 #include "storage/read_indexes.hpp"

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/blocking_query/query.hpp"
+#include "messages/txn/txn.pb.h"
 
 namespace troupe::actors::reads {
 

@@ -8,7 +8,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/kv/kv_ttl.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/kv.hpp"
 #include "messages/txn/txn_verbs.hpp"
 
 namespace troupe::actors::router {
@@ -58,7 +58,7 @@ std::string vet_node(m::TxnNodeOp& op, const std::string& own_datacenter) {
   return {};
 }
 
-std::string vet_service(m::TxnServiceOp& op) {
+std::string validate_service_op(m::TxnServiceOp& op) {
   if (auto why = vet_verb("service", op.verb()); !why.empty())
     return why;
   if (op.node().empty())
@@ -93,7 +93,7 @@ std::string vet(m::TxnOp& op, const std::string& own_datacenter) {
     case m::TxnOp::kNode:
       return vet_node(*op.mutable_node(), own_datacenter);
     case m::TxnOp::kService:
-      return vet_service(*op.mutable_service());
+      return validate_service_op(*op.mutable_service());
     case m::TxnOp::kCheck:
       return vet_check(*op.mutable_check());
     case m::TxnOp::KIND_NOT_SET:

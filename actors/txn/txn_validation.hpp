@@ -4,7 +4,6 @@
 
 #include <string>
 
-#include "messages/command.pb.h"
 #include "messages/txn/txn.pb.h"
 
 namespace troupe::actors::router {

@@ -1,3 +1,2 @@
-add_executable(bench_fleet main.cpp server_link.cpp simulated_agent.cpp)
+troupe_program(bench_fleet main.cpp server_link.cpp simulated_agent.cpp LINK troupe_load troupe_actors)
 set_target_properties(bench_fleet PROPERTIES OUTPUT_NAME fleet)
-target_link_libraries(bench_fleet PRIVATE troupe_warnings troupe_load troupe_actors)

@@ -12,6 +12,9 @@
 #include "actors/runtime/patience.hpp"
 #include "messages/acl/acl.pb.h"
 #include "messages/command.pb.h"
+#include "messages/limits.hpp"
+#include "messages/limits/registry.hpp"
+#include "messages/proposal.pb.h"
 
 namespace troupe::bench {
 

@@ -2,10 +2,11 @@
 # pools use it too.
 troupe_library(troupe_gossip_sim EXCLUDE "/main\\.cpp$")
 target_link_libraries(troupe_gossip_sim
-  PUBLIC troupe_protocols Threads::Threads PRIVATE fmt::fmt)
+  PUBLIC troupe_swim Threads::Threads PRIVATE fmt::fmt)
 
 add_subdirectory(live)
 add_subdirectory(tune)
-add_executable(gossip_scale main.cpp)
-target_include_directories(gossip_scale PRIVATE ${CMAKE_SOURCE_DIR})
-target_link_libraries(gossip_scale PRIVATE troupe_warnings troupe_gossip_sim troupe_gossip_live troupe_gossip_tune)
+troupe_program(gossip_scale main.cpp LINK troupe_gossip_tune troupe_gossip_live)
+target_compile_definitions(gossip_scale PRIVATE GOSSIP_SCALE_LIVE)
+# Without `live`, which needs most of the agent.
+troupe_program(gossip_scale_virtual main.cpp LINK troupe_gossip_tune)

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "actors/gossip_member/swim/encoded_size.hpp"
-#include "actors/rpc/interface.hpp"
 #include "bench/gossip_scale/gossip_world.hpp"
 #include "bench/gossip_scale/gossip_world_parts.hpp"
 #include "bench/gossip_scale/wire_scale.hpp"

@@ -30,7 +30,10 @@ const std::map<std::string, command> commands = {
     {"tune", troupe::gossip_scale::tune_command},
     {"simulate", troupe::gossip_scale::simulate_command},
     {"paper", troupe::gossip_scale::paper_command},
-    {"live", troupe::gossip_scale::live_command}};
+#ifdef GOSSIP_SCALE_LIVE
+    {"live", troupe::gossip_scale::live_command},
+#endif
+};
 
 }  // namespace
 

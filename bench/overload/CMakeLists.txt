@@ -1,3 +1,2 @@
-add_executable(bench_overload main.cpp open_load.cpp)
+troupe_program(bench_overload main.cpp open_load.cpp LINK troupe_load)
 set_target_properties(bench_overload PROPERTIES OUTPUT_NAME overload)
-target_link_libraries(bench_overload PRIVATE troupe_warnings troupe_load)

@@ -8,7 +8,7 @@
 #include <span>
 #include <utility>
 
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
 

@@ -14,7 +14,7 @@
 #include "messages/catalog/wan_addresses.hpp"
 #include "messages/ensure.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::dns {

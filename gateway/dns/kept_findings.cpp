@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
 

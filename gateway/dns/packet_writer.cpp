@@ -8,7 +8,7 @@ namespace {
 
 // Labels as views of their text; the number of them. Wire names of ours are well formed.
 template <class Label>
-std::size_t split(const wire_name& name, std::span<Label> out) {
+std::size_t split_labels(const wire_name& name, std::span<Label> out) {
   std::size_t count = 0;
   for (auto rest : {name.prefix, name.suffix}) {
     while (!rest.empty() && count < out.size()) {
@@ -91,7 +91,7 @@ void packet_writer::write_name(const wire_name& value, bool may_point) {
   if (overflowed_)
     return;
   std::array<label_view, labels_max> store;
-  const auto count = split<label_view>(value, store);
+  const auto count = split_labels<label_view>(value, store);
   const std::span<const label_view> labels(store.data(), count);
   std::array<std::uint32_t, labels_max> hashes;
   std::uint32_t hash = 2166136261U;

@@ -16,7 +16,7 @@
 
 #include "gateway/dns/wire_message.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
 

@@ -4,7 +4,7 @@
 
 #include "gateway/dns/packet_writer.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
 

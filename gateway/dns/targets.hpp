@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "gateway/dns/findings.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
 

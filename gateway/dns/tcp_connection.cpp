@@ -8,6 +8,7 @@
 
 #include "gateway/dns/names.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
 

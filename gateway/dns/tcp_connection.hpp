@@ -12,7 +12,7 @@
 
 #include "actors/net/async_stream.hpp"
 #include "gateway/dns/entry.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
 

@@ -10,6 +10,7 @@
 #include "actors/net/listener.hpp"
 #include "gateway/dns/tcp_connection.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
 

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
 

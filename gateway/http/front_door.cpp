@@ -5,6 +5,8 @@
 
 #include "gateway/http/url.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/http.hpp"
+#include "messages/limits/storage.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::gateway {

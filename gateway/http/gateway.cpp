@@ -18,6 +18,8 @@
 #include "gateway/http/request_log.hpp"
 #include "gateway/http/server/gzip.hpp"
 #include "gateway/http/ui_files.hpp"
+#include "messages/limits.hpp"
+#include "messages/limits/http.hpp"
 
 namespace troupe::gateway {
 

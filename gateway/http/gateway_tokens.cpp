@@ -5,6 +5,7 @@
 #include "actors/runtime/admission/heaviest_callers.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/read_options.hpp"
+#include "messages/limits.hpp"
 
 namespace troupe::gateway {
 

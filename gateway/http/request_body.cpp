@@ -10,6 +10,9 @@
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/server/body_budget.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits.hpp"
+#include "messages/limits/http.hpp"
+#include "messages/limits/storage.hpp"
 
 namespace troupe::gateway {
 

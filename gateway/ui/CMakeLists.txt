@@ -22,5 +22,4 @@ add_custom_command(
 add_library(troupe_ui STATIC ${page} ${reference} ${descriptors})
 # Link-time optimization does not see symbols that assembler statements define.
 target_compile_options(troupe_ui PRIVATE -fno-lto)
-target_include_directories(troupe_ui PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(troupe_ui PRIVATE troupe_warnings)

@@ -3,13 +3,12 @@
 #include <openssl/ec.h>
 #include <openssl/err.h>
 
+#include "messages/ca/lifecycle.hpp"
 #include "messages/ca/parts.hpp"
 
 namespace troupe::messages::certificates {
 
 namespace {
-
-constexpr std::int64_t seconds_a_day = 86'400;
 
 bool set_subject(X509* certificate, const std::string& common_name) {
   return X509_NAME_add_entry_by_NID(

@@ -8,7 +8,7 @@
 #include "messages/config_entry/kinds.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/catalog.hpp"
 
 namespace troupe::messages::config_entries {
 

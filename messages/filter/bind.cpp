@@ -13,7 +13,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_options.pb.h"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/filter.hpp"
 
 namespace troupe::messages::filter {
 
@@ -49,7 +49,7 @@ const FieldDescriptor* field_named(const Descriptor& type, std::string_view name
   return nullptr;
 }
 
-std::string joined(const std::vector<std::string>& parts, std::size_t count) {
+std::string joined_path(const std::vector<std::string>& parts, std::size_t count) {
   std::string out;
   for (std::size_t i = 0; i < count; ++i)
     out += (i == 0 ? "" : ".") + parts[i];
@@ -92,7 +92,7 @@ result<target> resolve(const std::vector<std::string>& selector, const Descripto
     const auto* field = type == nullptr ? nullptr : field_named(*type, selector[i]);
     if (field == nullptr)
       return failure{errc::failed,
-                     "Selector " + go_quote(joined(selector, i + 1)) + " is not valid"};
+                     "Selector " + go_quote(joined_path(selector, i + 1)) + " is not valid"};
     auto& added = out.path.emplace_back();
     added.field = field;
     out.leaf = field;
@@ -100,7 +100,7 @@ result<target> resolve(const std::vector<std::string>& selector, const Descripto
       const auto* value = field->message_type()->map_value();
       if (value->message_type() != nullptr && is_opaque(*value->message_type()))
         return failure{errc::failed,
-                       "Selector " + go_quote(joined(selector, i + 2)) + " is not valid"};
+                       "Selector " + go_quote(joined_path(selector, i + 2)) + " is not valid"};
       added.key.emplace().SetStringValue(selector[++i]);
       out.leaf = value;
       // A Protobuf map cannot hold lists directly; selectors skip the wrapper.
@@ -227,7 +227,7 @@ class binder {
     auto found = resolve(tree.selector, root_);
     if (!found)
       return found.error();
-    const auto shown = "selector " + go_quote(joined(tree.selector, tree.selector.size()));
+    const auto shown = "selector " + go_quote(joined_path(tree.selector, tree.selector.size()));
     if (!takes(found->form, tree.op))
       return refused("Invalid match operator \"" + std::string(name_of(tree.op)) + "\" for " +
                      shown);

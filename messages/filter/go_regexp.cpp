@@ -7,7 +7,7 @@
 #include <re2/re2.h>
 
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/filter.hpp"
 
 namespace troupe::messages::filter {
 

@@ -8,7 +8,7 @@
 #include "messages/filter/scanner.hpp"
 #include "messages/filter/syntax.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/filter.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::messages::filter {

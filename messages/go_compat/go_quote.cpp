@@ -7,11 +7,11 @@
 namespace troupe::messages {
 namespace {
 
-constexpr std::string_view hex = "0123456789abcdef";
+constexpr std::string_view quote_hex_digits = "0123456789abcdef";
 
 void append_hex(std::string& out, std::uint32_t value, int digits) {
   for (int shift = (digits - 1) * 4; shift >= 0; shift -= 4)
-    out += hex[value >> shift & 0xf];
+    out += quote_hex_digits[value >> shift & 0xf];
 }
 
 // The invisible ones of the blocks that occur in practice: controls, blanks, formats, surrogates,

@@ -20,7 +20,7 @@ void append_digits(std::string& out, unsigned value, int width) {
 }
 
 // `layout` is the piece of Go's reference time that was expected where `rest` stands.
-failure refusal(std::string_view text, std::string_view rest, std::string_view layout) {
+failure time_parse_error(std::string_view text, std::string_view rest, std::string_view layout) {
   return {errc::bad_request, "parsing time " + go_quote(text) +
                                  " as \"2006-01-02T15:04:05Z07:00\": cannot parse " +
                                  go_quote(rest) + " as " + go_quote(layout)};
@@ -158,10 +158,10 @@ result<std::int64_t> parse_go_time(std::string_view text) {
   for (std::size_t i = 0; i < fields.size(); ++i) {
     const auto& expected = fields[i];
     if (expected.mark != 0 && !reader.mark(expected.mark))
-      return refusal(text, reader.rest(), std::string_view(&expected.mark, 1));
+      return time_parse_error(text, reader.rest(), std::string_view(&expected.mark, 1));
     const auto value = expected.mark == 'T' ? reader.hour() : reader.number(expected.width);
     if (!value)
-      return refusal(text, reader.rest(), expected.layout);
+      return time_parse_error(text, reader.rest(), expected.layout);
     if (*value < expected.min || *value > expected.max)
       return out_of_range(text, expected.name);
     read[i] = *value;
@@ -170,7 +170,7 @@ result<std::int64_t> parse_go_time(std::string_view text) {
   const auto rest = reader.rest();
   const auto offset_s = take_offset(reader);
   if (!offset_s)
-    return refusal(text, rest, "Z07:00");
+    return time_parse_error(text, rest, "Z07:00");
   if (!reader.rest().empty())
     return failure{errc::bad_request,
                    "parsing time " + go_quote(text) + ": extra text: " + go_quote(reader.rest())};

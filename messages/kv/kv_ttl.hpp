@@ -5,7 +5,7 @@
 
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/kv.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::messages {

@@ -6,6 +6,7 @@
 
 #include <google/protobuf/struct.pb.h>
 
+#include "messages/config_entry/service_config.pb.h"
 #include "messages/json/json_codec.hpp"
 #include "messages/text/ascii.hpp"
 

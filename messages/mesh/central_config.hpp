@@ -5,9 +5,11 @@
 #include <string>
 
 #include "messages/catalog/catalog.pb.h"
-#include "messages/config_entry/service_config.pb.h"
+#include "messages/config_entry/service_config_query.pb.h"
 
 namespace troupe::messages {
+
+class ServiceConfigEntries;  // NOLINT(readability-identifier-naming)
 
 // The key of Proxy.Config that asks the agent to run the proxy. Never taken from an entry.
 inline constexpr const char* hosted_key = "hosted";

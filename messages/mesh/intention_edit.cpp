@@ -10,7 +10,7 @@
 #include "messages/config_entry/kinds/service_intentions.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/catalog.hpp"
 #include "messages/mesh/intention_limits.hpp"
 #include "messages/text/error_list.hpp"
 

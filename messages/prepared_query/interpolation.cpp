@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/prepared_query.hpp"
 
 namespace troupe::messages::query {
 

@@ -7,7 +7,7 @@
 
 #include "messages/filter/go_regexp.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/prepared_query.hpp"
 #include "messages/prepared_query/interpolation.hpp"
 
 namespace troupe::messages::query {

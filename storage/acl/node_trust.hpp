@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "messages/acl/acl.pb.h"
-#include "messages/command.pb.h"
+#include "messages/proposal.pb.h"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::storage {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "messages/cluster/restore.pb.h"
 #include "storage/apply.hpp"
 
 namespace troupe::storage {

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/limits.hpp"
 #include "storage/apply.hpp"
 #include "storage/ca/commands.hpp"
 #include "storage/ca/tables.hpp"

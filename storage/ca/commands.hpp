@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "messages/ca/enrollment.pb.h"
+#include "messages/ca/revocation.pb.h"
 #include "storage/apply.hpp"
 
 namespace troupe::storage {

@@ -57,8 +57,8 @@ std::uint64_t changed(std::uint64_t count, std::int64_t by) {
 
 // The count before and after.
 template <class Table>
-std::pair<std::uint64_t, std::uint64_t> change(write_transaction& txn, const std::string& key,
-                                               std::int64_t by) {
+std::pair<std::uint64_t, std::uint64_t> change_count(write_transaction& txn, const std::string& key,
+                                                     std::int64_t by) {
   const auto before = txn.get<Table>(key).value_or(0);
   const auto now = changed(before, by);
   if (now == before)
@@ -108,7 +108,7 @@ void add(Row& row, std::string_view status, int by, void (Row::*set_passing)(std
     (row.*set_passing)(before.passing + by);
 }
 
-void add_all(NodeCounts& row, const std::map<std::string, int>& checks) {
+void add_status_counts(NodeCounts& row, const std::map<std::string, int>& checks) {
   for (const auto& [status, by] : checks)
     add(row, status, by, &NodeCounts::set_passing, &NodeCounts::set_warning,
         &NodeCounts::set_critical, {row.passing(), row.warning(), row.critical()});
@@ -186,7 +186,7 @@ void catalog_counts::write(write_transaction& txn) {
 std::set<std::string> catalog_counts::write_names(write_transaction& txn) {
   std::set<std::string> lists;  // that have got or lost something
   for (const auto& [key, by] : names_) {
-    const auto [before, now] = change<service_name_table>(txn, key, by);
+    const auto [before, now] = change_count<service_name_table>(txn, key, by);
     if ((before > 0) == (now > 0))
       continue;
     const auto name = first_part(key);
@@ -209,7 +209,7 @@ void catalog_counts::write_nodes(write_transaction& txn) {
     const auto before = txn.get<node_count_table>(key).value_or(NodeCounts());
     auto now = before;
     now.set_instances(before.instances() + by.instances);
-    add_all(now, by.checks);
+    add_status_counts(now, by.checks);
     add_own(now, by.own);
     const auto was = own_tally(before).worst();
     const auto is = own_tally(now).worst();
@@ -248,7 +248,7 @@ void catalog_counts::write_checks(write_transaction& txn) const {
 
 void catalog_counts::write_usage(write_transaction& txn) const {
   for (const auto& [name, by] : usage_)
-    change<usage_table>(txn, name, by);
+    change_count<usage_table>(txn, name, by);
 }
 
 // An older version copies what the state says of itself from a newer server, but not these tables.

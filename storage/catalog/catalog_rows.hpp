@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/catalog/coordinate.pb.h"
 #include "storage/apply.hpp"
 #include "storage/catalog/catalog_indexes.hpp"
 

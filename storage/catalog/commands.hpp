@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "messages/catalog/coordinate.pb.h"
 #include "storage/apply.hpp"
 
 namespace troupe::storage {

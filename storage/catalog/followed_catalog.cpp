@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "messages/limits/streams.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
 

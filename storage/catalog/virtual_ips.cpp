@@ -100,7 +100,7 @@ std::string number_at(apply_context& batch, const std::string& key) {
   return number;
 }
 
-std::string number_of(apply_context& batch, std::string_view service) {
+std::string virtual_ip_number(apply_context& batch, std::string_view service) {
   return number_at(batch, virtual_ip_table::of_service(service));
 }
 
@@ -139,7 +139,7 @@ std::vector<std::string> virtual_addresses_of(const transaction& txn, std::strin
 }
 
 void give_virtual_address(apply_context& batch, std::string_view service) {
-  (void)number_of(batch, service);
+  (void)virtual_ip_number(batch, service);
 }
 
 void untag_linked_addresses(messages::NodeService& row) {
@@ -154,7 +154,7 @@ void tag_virtual_address(apply_context& batch, messages::NodeService& row) {
     tag_linked_addresses(batch, row);
   const auto service = connect_target(row);
   if (!service.empty())
-    set_virtual_address_tag(row, number_of(batch, service));
+    set_virtual_address_tag(row, virtual_ip_number(batch, service));
 }
 
 void free_virtual_address_if_unused(apply_context& batch, std::string_view service) {

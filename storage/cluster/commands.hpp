@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "messages/cluster/autopilot.pb.h"
 #include "storage/apply.hpp"
 #include "storage/cluster/replication_sources.hpp"
 

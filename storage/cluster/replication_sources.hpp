@@ -3,7 +3,7 @@
 #pragma once
 
 #include "messages/cluster/replication.pb.h"
-#include "messages/command.pb.h"
+#include "messages/proposal.pb.h"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::storage {

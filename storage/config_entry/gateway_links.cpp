@@ -27,7 +27,7 @@ constexpr std::string_view ingress_gateway_kind = kind_traits<messages::IngressG
 constexpr std::string_view terminating_gateway_kind =
     kind_traits<messages::TerminatingGateway>::name;
 constexpr std::string_view destinations_kind = kind_traits<messages::ServiceDefaults>::name;
-constexpr std::string_view any_service = "*";
+constexpr std::string_view wildcard_service = "*";
 
 // As written, with "*" for a wildcard.
 std::vector<std::string_view> names_linked_by(const messages::ConfigEntry& entry) {
@@ -65,7 +65,7 @@ bool has_plain_instance(const transaction& txn, std::string_view service) {
 
 // An ingress gateway leads to services in the mesh, a terminating one to those outside.
 bool wildcard_covers(const transaction& txn, std::string_view kind, std::string_view service) {
-  if (service == any_service || folded(service) == "consul")
+  if (service == wildcard_service || folded(service) == "consul")
     return false;
   if (kind == ingress_gateway_kind)
     return txn.scan<service_by_connect_table>(service_by_connect_table::of_name(service)).next();
@@ -120,7 +120,7 @@ void expand_links(const read_transaction& txn, std::string_view kind, const Serv
   for (const auto& service : services)
     named.insert(folded(service.name()));
   for (const auto& service : services) {
-    if (service.name() != any_service) {
+    if (service.name() != wildcard_service) {
       add(service, service.name());
       continue;
     }
@@ -136,7 +136,7 @@ void add_links(const read_transaction& txn, const messages::IngressGateway& gate
   for (const auto& listener : gateway.listeners()) {
     expand_links(txn, ingress_gateway_kind, listener.services(),
                  [&](const messages::IngressService& service, const std::string& name) {
-                   const bool from_wildcard = service.name() == any_service;
+                   const bool from_wildcard = service.name() == wildcard_service;
                    if (from_wildcard && read_service_protocol(txn, name) != listener.protocol())
                      return;
                    auto& row = add_link(gateway, name, out);
@@ -157,7 +157,7 @@ void add_links(const read_transaction& txn, const messages::TerminatingGateway& 
                  row.set_cert_file(service.cert_file());
                  row.set_key_file(service.key_file());
                  row.set_sni(service.sni());
-                 row.set_from_wildcard(service.name() == any_service);
+                 row.set_from_wildcard(service.name() == wildcard_service);
                  const bool is_registered =
                      txn.scan<service_by_name_table>(service_by_name_table::of_name(name)).next();
                  if (!is_registered && is_destination(txn, name))
@@ -190,11 +190,11 @@ selected_gateways gateways_of(const transaction& txn, const messages::ServiceSel
        rows.next();) {
     const auto entry = rows.value();
     const auto names = names_linked_by(entry);
-    const bool has_wildcard = has_linked_name(names, any_service);
+    const bool has_wildcard = has_linked_name(names, wildcard_service);
     if (has_wildcard && !is_covered)
       is_covered = wildcard_covers(txn, found.kind, service);
     if ((has_wildcard && *is_covered) ||
-        (service != any_service && has_linked_name(names, service))) {
+        (service != wildcard_service && has_linked_name(names, service))) {
       found.names.push_back(messages::config_entries::name_of(entry));
       raise_index(index_names::service(found.names.back()));
     }
@@ -218,7 +218,8 @@ std::vector<std::string> topics_of(const selected_gateways& gateways, std::strin
 
 bool is_named_by_terminating_gateway(const transaction& txn, std::string_view service) {
   const auto prefix = config_entry_table::of_kind(terminating_gateway_kind);
-  for (auto rows = txn.scan<config_entry_table>(prefix); service != any_service && rows.next();) {
+  for (auto rows = txn.scan<config_entry_table>(prefix);
+       service != wildcard_service && rows.next();) {
     if (has_linked_name(names_linked_by(rows.value()), service))
       return true;
   }
@@ -263,7 +264,7 @@ std::vector<std::string> gateway_services_topics(const read_transaction& txn,
     if (!entry)
       continue;
     for (const auto name : names_linked_by(*entry)) {
-      if (name == any_service) {
+      if (name == wildcard_service) {
         const auto defaults = all_service_config_topics();
         all.insert(defaults.begin(), defaults.end());
         all.insert(topics::services);

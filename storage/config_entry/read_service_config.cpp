@@ -5,6 +5,7 @@
 
 #include "messages/config_entry/kinds/proxy_defaults.hpp"
 #include "messages/config_entry/kinds/service_defaults.hpp"
+#include "messages/config_entry/service_config.pb.h"
 #include "messages/mesh/central_config.hpp"
 #include "storage/config_entry/tables.hpp"
 #include "storage/read_indexes.hpp"

@@ -7,8 +7,14 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/config_entry/service_config.pb.h"
+#include "messages/catalog/catalog.pb.h"
+#include "messages/config_entry/service_config_query.pb.h"
 #include "storage/lmdb/transaction.hpp"
+
+namespace troupe::messages {
+class ServiceConfigEntries;  // NOLINT(readability-identifier-naming)
+class ServiceDefaults;       // NOLINT(readability-identifier-naming)
+}  // namespace troupe::messages
 
 namespace troupe::storage {
 

@@ -1,4 +1,4 @@
-// The tables, indexes and watch topics of config entries.
+// The tables of config entries.
 #pragma once
 
 #include <cstddef>
@@ -8,6 +8,7 @@
 
 #include "messages/config_entry/config_entry.pb.h"
 #include "messages/config_entry/kinds.hpp"
+#include "storage/config_entry/topics.hpp"
 #include "storage/tables.hpp"
 
 namespace troupe::storage {
@@ -44,27 +45,5 @@ struct config_link_table {
 };
 
 using config_entry_tables = table_list<config_entry_table, config_link_table>;
-
-namespace index_names {
-
-inline const std::string config_entries = "config-entries";
-
-}  // namespace index_names
-
-namespace topics {
-
-inline const std::string config_entries = "config_entries";  // any of them
-inline std::string config_entries_of(std::string_view kind) {
-  return "config_entries/" + std::string(kind);
-}
-inline std::string config_entry(std::string_view kind, std::string_view name) {
-  return config_entries_of(kind) + "/" + folded(name);
-}
-// The routes that name an API gateway as their parent.
-inline std::string gateway_routes(std::string_view gateway) {
-  return "gateway_routes/" + folded(gateway);
-}
-
-}  // namespace topics
 
 }  // namespace troupe::storage

@@ -6,7 +6,7 @@
 #include <system_error>
 #include <utility>
 
-#include "messages/limits.hpp"
+#include "messages/limits/raft.hpp"
 #include "storage/log/log_view.hpp"
 
 namespace troupe::storage {

@@ -3,6 +3,7 @@
 
 #include <string_view>
 
+#include "messages/mesh/intention_commands.pb.h"
 #include "storage/apply.hpp"
 
 namespace troupe::storage {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "messages/go_compat/go_quote.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/kv.hpp"
 #include "storage/kv/commands.hpp"
 #include "storage/kv/kv_folders.hpp"
 #include "storage/kv/kv_rows.hpp"
@@ -23,7 +23,7 @@ namespace {
 
 // Unix time in nanoseconds. A leader before 0.5.0 does not say when it wrote an entry: then there
 // is no end.
-std::int64_t end_of(const apply_context& batch, std::int64_t ttl) {
+std::int64_t expiry_time(const apply_context& batch, std::int64_t ttl) {
   constexpr std::int64_t ns_per_ms = 1'000'000;
   constexpr std::chrono::nanoseconds ttl_max = messages::limits::kv_ttl_max;
   constexpr std::int64_t written_at_max = (INT64_MAX - ttl_max.count()) / ns_per_ms;
@@ -36,7 +36,7 @@ std::int64_t end_of(const apply_context& batch, std::int64_t ttl) {
 // The row that a write asks for. Its lock is for the verb to decide.
 KvEntry wanted_row(const apply_context& batch, const KvWrite& write) {
   KvEntry wanted = write.entry();
-  wanted.set_expires_at(end_of(batch, write.ttl()));
+  wanted.set_expires_at(expiry_time(batch, write.ttl()));
   return wanted;
 }
 

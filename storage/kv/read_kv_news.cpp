@@ -41,7 +41,7 @@ void add_news_of(const read_transaction& txn, std::string_view key, std::uint64_
   }
 }
 
-void add_all(const read_transaction& txn, const KvNewsQuery& query, KvNews& out) {
+void add_all_keys(const read_transaction& txn, const KvNewsQuery& query, KvNews& out) {
   out.set_is_whole(true);
   if (!query.is_one_key())
     read_kv_tree(txn, query.prefix(), *out.mutable_entries());
@@ -85,7 +85,7 @@ void read_kv_news(const read_transaction& txn, const KvNewsQuery& query, std::ui
     return add_known(*known, out);
   out.set_reached(applied);
   if (!knows_since(txn, after, applied))
-    return add_all(txn, query, out);
+    return add_all_keys(txn, query, out);
   out.set_is_compacted(true);
   if (query.is_one_key())
     add_news_of(txn, query.prefix(), after, out);

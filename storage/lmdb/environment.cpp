@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "messages/limits.hpp"
+#include "messages/limits/storage.hpp"
 #include "storage/lmdb/address_space.hpp"
 
 namespace troupe::storage {
@@ -40,7 +41,7 @@ unsigned open_flags(const environment_options& options) {
 }
 
 // LMDB reports a write that was cut short, which is how a disk fills up, as EIO.
-bool is_full(const std::filesystem::path& path) {
+bool is_disk_full(const std::filesystem::path& path) {
   constexpr auto full_below_bytes = std::uintmax_t{64} * 1024;
   std::error_code error;
   const auto space = std::filesystem::space(path.parent_path(), error);
@@ -67,7 +68,7 @@ failure lmdb_failure(int code, std::string_view doing, const std::filesystem::pa
   const auto text = [&](std::string_view why) {
     return std::string(doing) + " " + path.string() + ": " + std::string(why);
   };
-  if (code == EIO && is_full(path))
+  if (code == EIO && is_disk_full(path))
     code = ENOSPC;
   if (const auto limit = address_space_limit(); limit && is_due_to_address_space(code, *limit))
     return {errc::io, text(address_space_advice(*limit))};

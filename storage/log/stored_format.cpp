@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "messages/limits/storage.hpp"
 #include "storage/lmdb/environment.hpp"
 #include "storage/log/log_recovery.hpp"
 #include "storage/log/tables.hpp"
@@ -45,7 +46,7 @@ result<std::unique_ptr<environment>> open_format_file(const std::filesystem::pat
                             .unshared = true});
 }
 
-failure damaged(const environment& env, const std::string& why) {
+failure damaged_environment(const environment& env, const std::string& why) {
   return {errc::corrupt, "the Raft log " + env.path().string() + " is damaged: " + why};
 }
 
@@ -56,7 +57,7 @@ result<std::uint64_t> read_format(const environment& env) {
     return txn.error();
   const auto format = number_row(*txn, format_row);
   if (txn->failed())
-    return damaged(env, txn->failed()->detail);
+    return damaged_environment(env, txn->failed()->detail);
   if (format > log_format)
     return failure{errc::corrupt, "the Raft log " + env.path().string() +
                                       " was written by a newer version (format " +
@@ -77,9 +78,10 @@ result<void> copy_entries(const environment& env, const transaction& txn, raft_l
     if (txn.failed())
       break;
     if (entry.index() != expected || rows.key() != log_entry_table::key(expected))
-      return damaged(env, "entry " + std::to_string(expected) + " is missing");
+      return damaged_environment(env, "entry " + std::to_string(expected) + " is missing");
     if (entry.term() < newest_term)
-      return damaged(env, "the term of entry " + std::to_string(expected) + " decreases");
+      return damaged_environment(env,
+                                 "the term of entry " + std::to_string(expected) + " decreases");
     newest_term = entry.term();
     bytes += entry.data().size();
     entries.push_back(std::move(entry));
@@ -91,7 +93,7 @@ result<void> copy_entries(const environment& env, const transaction& txn, raft_l
     bytes = 0;
   }
   if (txn.failed())
-    return damaged(env, txn.failed()->detail);
+    return damaged_environment(env, txn.failed()->detail);
   return log.append(entries);
 }
 
@@ -105,7 +107,7 @@ result<void> copy_log(const environment& env, raft_log& log, std::uint64_t bytes
     txn->fail_damaged(log_meta_table::name, hard_state_row);
   const log_position cut{{number_row(*txn, cut_index_row)}, {number_row(*txn, cut_term_row)}};
   if (txn->failed())
-    return damaged(env, txn->failed()->detail);
+    return damaged_environment(env, txn->failed()->detail);
   if (auto reset = log.reset_to(cut); !reset)
     return reset;
   if (auto appended = log.append({}, hard_state); !appended)
@@ -126,9 +128,9 @@ result<void> remove_segments(log_files& files) {
   return {};
 }
 
-result<std::unique_ptr<raft_log>> take_over(const environment& env,
-                                            const std::shared_ptr<log_files>& files,
-                                            raft_log_options options) {
+result<std::unique_ptr<raft_log>> migrate_log(const environment& env,
+                                              const std::shared_ptr<log_files>& files,
+                                              raft_log_options options) {
   if (auto removed = remove_segments(*files); !removed)  // of an attempt that was ended
     return removed.error();
   auto log = raft_log::open(files, options);
@@ -224,8 +226,8 @@ result<std::unique_ptr<raft_log>> open_stored_log(const std::filesystem::path& d
                               "the Raft log " + directory.string() + " is missing its segments"};
     }
     // Segments beside a file without a format are the log: damage to that file must not erase them.
-    log =
-        *format == 0 && *there ? raft_log::open(files, options) : take_over(**env, files, options);
+    log = *format == 0 && *there ? raft_log::open(files, options)
+                                 : migrate_log(**env, files, options);
   } else {
     log = raft_log::open(files, options);
   }

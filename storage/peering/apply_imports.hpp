@@ -3,6 +3,7 @@
 
 #include <cstddef>
 
+#include "messages/peering/peering.pb.h"
 #include "storage/apply.hpp"
 
 namespace troupe::storage {

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "messages/prepared_query/query.pb.h"
 #include "storage/apply.hpp"
 
 namespace troupe::storage {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "messages/prepared_query/query.pb.h"
 #include "storage/apply.hpp"
 
 namespace troupe::storage {

@@ -1,6 +1,6 @@
 #include "storage/prepared_query/read_query.hpp"
 
-#include "messages/limits.hpp"
+#include "messages/limits/prepared_query.hpp"
 #include "storage/prepared_query/tables.hpp"
 #include "storage/read_indexes.hpp"
 

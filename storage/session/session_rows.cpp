@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "messages/limits.hpp"
+#include "messages/limits/session.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/kv/kv_rows.hpp"
 #include "storage/kv/tables.hpp"

@@ -4,7 +4,7 @@
 
 #include "messages/catalog/check_ids.hpp"
 #include "messages/catalog/timeline.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/timeline.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/meta.hpp"
 #include "storage/timeline/tables.hpp"

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "messages/peering/peering.pb.h"
 #include "storage/apply.hpp"
 
 namespace troupe::storage {

@@ -2,6 +2,7 @@
 
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/txn.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/kv/tables.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <cstddef>
 
-#include "messages/limits.hpp"
+#include "messages/limits/txn.hpp"
 #include "messages/txn/txn.pb.h"
 
 namespace troupe::storage {

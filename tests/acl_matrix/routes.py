@@ -11,7 +11,7 @@ HANDLER = re.compile(r"\{(GET|PUT|POST|DELETE),[^}]*\}|\w+\((GET|PUT|POST|DELETE
 
 def parse_routes(source):
     """{(method, pattern)}. Syntax that is not understood is an error, so that no route is overlooked."""
-    table = re.sub(r"//.*", "", "".join(re.findall(r"route routes\[\] = \{(.*?)\n\};", source, re.S)))
+    table = re.sub(r"//.*", "", "".join(re.findall(r"route \w*routes\[\] = \{(.*?)\n\};", source, re.S)))
     before, *parts = re.split(r'\{\s*"(/[^"]*)"', table)
     assert parts and not before.strip(), f"cannot parse the route table at {before}"
     routes = set()

@@ -10,15 +10,18 @@ function(troupe_fuzz name)
   list(TRANSFORM arg_SOURCES PREPEND ${CMAKE_SOURCE_DIR}/)
   list(TRANSFORM arg_INSTRUMENT PREPEND ${CMAKE_SOURCE_DIR}/)
 
-  add_executable(${name}_fuzz_replay ${CMAKE_SOURCE_DIR}/tests/fuzz/replay.cpp ${arg_SOURCES})
-  target_include_directories(${name}_fuzz_replay PRIVATE ${CMAKE_SOURCE_DIR})
-  target_link_libraries(${name}_fuzz_replay PRIVATE troupe_warnings troupe_sanitizers ${arg_LINK})
+  troupe_program(${name}_fuzz_replay ${CMAKE_SOURCE_DIR}/tests/fuzz/replay.cpp ${arg_SOURCES} LINK troupe_sanitizers ${arg_LINK})
   add_test(NAME ${name}_fuzz_replay
     COMMAND ${name}_fuzz_replay ${CMAKE_SOURCE_DIR}/tests/fuzz/${name}/corpus)
+  set_tests_properties(${name}_fuzz_replay PROPERTIES LABELS sanitized)
+  add_dependencies(sanitized_tests ${name}_fuzz_replay)
 
   if(NOT FUZZ_CXX)
     return()
   endif()
+  set(libraries protocols swim storage messages config_text proto config_proto asio)
+  list(TRANSFORM libraries PREPEND troupe_)
+  list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE archives)
   # A library's unity object may define an instrumented function again; the first definition wins.
   add_custom_target(${name}_fuzzer
     COMMAND ${FUZZ_CXX} -std=c++20 -O1 -g -fsanitize=fuzzer,address,undefined
@@ -26,12 +29,10 @@ function(troupe_fuzz name)
       -I${CMAKE_SOURCE_DIR} -isystem ${CMAKE_BINARY_DIR} -o ${name}_fuzz
       ${CMAKE_SOURCE_DIR}/tests/fuzz/libfuzzer_main.cpp ${arg_SOURCES} ${arg_INSTRUMENT}
       -Wl,--allow-multiple-definition
-      $<TARGET_FILE:troupe_protocols> $<TARGET_FILE:troupe_storage> $<TARGET_FILE:troupe_messages>
-      $<TARGET_FILE:troupe_proto> $<TARGET_FILE:troupe_asio>
+      ${archives}
       -lprotobuf -lre2 -lldns -llmdb -ljose -ljansson -lssl -lcrypto -lz -lfmt
     VERBATIM)
-  add_dependencies(${name}_fuzzer
-    troupe_protocols troupe_storage troupe_messages troupe_proto troupe_asio)
+  add_dependencies(${name}_fuzzer ${libraries})
 endfunction()
 
 troupe_fuzz(archive
@@ -126,7 +127,7 @@ troupe_fuzz(json
     messages/text/utf8.cpp)
 
 troupe_fuzz(rpc_frame
-  LINK troupe_messages_sanitized
+  LINK troupe_messages_sanitized troupe_asio
   SOURCES
     actors/rpc/transport/frame_channel.cpp
     actors/rpc/transport/greeting.cpp

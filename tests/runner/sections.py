@@ -18,7 +18,7 @@ SECURED = "client_agent joining operator health_checks sessions"
 # These wait for the target test_programs; the other process tests need only the agent.
 USE_PROGRAMS = "every_message fleet overload"
 QUICK = "start blocking sessions client_agent health_checks config_entries write_permissions acl_commands dns_queries joining"
-SLOW_UNIT_TESTS = r"clusters_under_faults|gossip_(simulation|member_pool|member_serf)_test"
+SLOW_UNIT_TESTS = r"clusters_under_faults|simulation_gossip_test|gossip_member_(pool|serf)_test"
 SEEDED = "read_properties data_integrity every_input every_message"
 LONG_RUNS = {"PROPERTY_STEPS": "800", "INPUT_SECONDS": "300", "DAY_SECONDS": "300"}
 SIMULATED_CLUSTERS = 5000

@@ -10,11 +10,9 @@ troupe_sanitized(troupe_raft_core_seeded)
 troupe_library(troupe_simulation EXCLUDE "_test\\.cpp$" "/simulate\\.cpp$")
 target_link_libraries(troupe_simulation PUBLIC troupe_proto fmt::fmt)
 
-add_executable(simulate simulate.cpp)
-target_link_libraries(simulate PRIVATE troupe_warnings troupe_simulation troupe_raft_core_seeded)
+troupe_program(simulate simulate.cpp LINK troupe_simulation troupe_raft_core_seeded)
 
-troupe_test(simulation_test EACH LINK troupe_simulation troupe_raft_core_seeded)
 # Under ASan and UBSan only the seeds that once found a fault: all of them would take ten minutes.
-troupe_test(simulation_sanitized_test LINK troupe_simulation troupe_raft_core_seeded_sanitized
-  ARGUMENTS --gtest_filter=*seeds_that_once_found_something*)
+troupe_test(simulation EACH FOLDERS simulation LINK troupe_simulation troupe_raft_core_seeded
+  SANITIZED SANITIZED_ARGUMENTS --gtest_filter=*seeds_that_once_found_something*)
 set_property(DIRECTORY APPEND PROPERTY COMPILE_DEFINITIONS TROUPE_SEEDED_FAULTS)

@@ -12,6 +12,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include "messages/command.pb.h"
 #include "storage/assembly/tables.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/kv/read_kv.hpp"

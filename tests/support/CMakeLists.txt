@@ -6,6 +6,8 @@ file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/tests/paths.hpp CONTENT [[
 #define ENVOY_SUBSET "@CMAKE_BINARY_DIR@/tests/envoy_subset.pb"
 #define LINK_NODE "@CMAKE_BINARY_DIR@/tests/link_node"
 ]] @ONLY)
-troupe_library(troupe_test_support)
-target_include_directories(troupe_test_support SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
+troupe_library(troupe_test_support EXCLUDE "/test_main\.cpp$")
 target_link_libraries(troupe_test_support PUBLIC GTest::gtest)
+
+troupe_library(troupe_test_main SOURCES test_main.cpp)
+target_link_libraries(troupe_test_main PRIVATE troupe_test_options)

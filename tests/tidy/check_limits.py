@@ -9,7 +9,7 @@ from report import report
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGE = "deploy/docs/limits.md"
-SHARED = "messages/limits.hpp"
+SHARED = "messages/limits"  # limits.hpp and the headers in limits/
 UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": 0.001, "s": 1, "min": 60, "h": 3600}
 
 # Labels that are not the name of their constant.
@@ -21,13 +21,13 @@ CONSTANT_OF = {
     "exec_output_bytes_max": ("actors/agent/remote_exec/job_report.hpp", "output_bytes_max"),
     "intentions_bytes_max": ("messages/mesh/intention_limits.hpp", "entry_bytes_max"),
     "identity_response_bytes_max": ("actors/net/http_client/outside_client.cpp", "fetch_bytes_max"),
-    "filter_timeout": ("messages/limits.hpp", "patience_default"),
+    "filter_timeout": (SHARED, "patience_default"),
     "join_token_uses_max": ("actors/ca/enrollment_queries.cpp", "uses_max"),
     "jwks_keys_max": ("messages/jwt/keys.cpp", "set_keys_max"),
     "jwt_bytes_max": ("messages/jwt/jwt.cpp", "token_bytes_max"),
     "observed_sources_max": ("actors/mesh_proxy/audit_core.hpp", "sources_max"),
 }
-# Bounds of limits.hpp that the page leaves out: batch sizes, caches and backoffs, which refuse nothing, and sanity checks of
+# Shared bounds that the page leaves out: batch sizes, caches and backoffs, which refuse nothing, and sanity checks of
 # data that no agent sends.
 INTERNAL = """
 anti_entropy_retry_max apply_batch_entries_max cache_refresh_retry_max cache_unused_max cache_waiters_max dns_rows_age_max
@@ -45,7 +45,9 @@ shared_questions_max snapshot_file_bytes_max snapshot_piece_bytes_max snapshot_u
 
 def sources():
     files = (path for top in ("messages", "storage", "actors", "gateway", "deploy") for path in (ROOT / top).rglob("*.[ch]pp"))
-    return {str(path.relative_to(ROOT)): re.sub(r"//.*", "", path.read_text()) for path in files}
+    texts = {str(path.relative_to(ROOT)): re.sub(r"//.*", "", path.read_text()) for path in files}
+    texts[SHARED] = "".join(texts.pop(path) for path in list(texts) if path.startswith(SHARED))
+    return texts
 
 
 def constants_in(text):

@@ -13,7 +13,7 @@
 #include <cstdint>
 #include <random>
 
-#include "messages/limits.hpp"
+#include "messages/limits/registry.hpp"
 
 namespace troupe::actors {
 

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "messages/config_entry/service_config.pb.h"
+#include "messages/config_entry/service_config_query.pb.h"
 #include "messages/result.hpp"
 
 namespace troupe::actors {

@@ -7,6 +7,7 @@
 
 #include "actors/agent/registry/content_hash.hpp"
 #include "actors/agent/registry/local_registry_actor_state.hpp"
+#include "actors/health_prober/check_validation.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
@@ -18,6 +19,7 @@
 #include "messages/filter/expression.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/queries.hpp"
 
 namespace troupe::actors {
 
@@ -42,10 +44,6 @@ constexpr auto by_api = definition_origin::api;
 // The token that was authorized is the one that syncs.
 const std::string& registering_token(const m::RequestContext& context, const std::string& in_body) {
   return context.token().empty() ? in_body : context.token();
-}
-
-bool is_status(const std::string& text) {
-  return text == "passing" || text == "warning" || text == "critical";
 }
 
 }  // namespace

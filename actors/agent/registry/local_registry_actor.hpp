@@ -23,7 +23,8 @@
 #include "actors/runtime/service_list.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/limits.hpp"
-#include "messages/mesh/proxy_config.pb.h"
+#include "messages/limits/registry.hpp"
+#include "messages/mesh/local_proxy.pb.h"
 
 namespace troupe::actors {
 

@@ -28,6 +28,8 @@
 #include "actors/agent/registry/orders.hpp"
 #include "actors/agent/registry/registry_store.hpp"
 #include "actors/runtime/next_tick.hpp"
+#include "messages/limits.hpp"
+#include "messages/proposal.pb.h"
 
 namespace troupe::actors {
 

@@ -8,7 +8,9 @@
 
 #include "actors/agent/registry/service_update.hpp"
 #include "actors/agent/registry/sidecar.hpp"
+#include "actors/health_prober/check_validation.hpp"
 #include "messages/catalog/check_ids.hpp"
+#include "messages/config_entry/service_config.pb.h"
 #include "messages/mesh/central_config.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -59,10 +61,6 @@ std::vector<std::string> spellings_of(const std::set<std::pair<std::string, std:
 
 sync_credential token_or(const std::string& token, const sync_credential& otherwise) {
   return token.empty() ? otherwise : sync_credential{.token = token};
-}
-
-bool is_alias(const messages::CheckDefinition& definition) {
-  return !definition.alias_service().empty() || !definition.alias_node().empty();
 }
 
 }  // namespace
@@ -125,7 +123,8 @@ messages::NodeService local_state::note_registration(const messages::NodeService
   auto& proxy = proxies_[service.id()];
   proxy.registered = service.proxy();
   changed_proxies_.insert(service.id());
-  return messages::merge_central_config(service, proxy.central);
+  return messages::merge_central_config(
+      service, proxy.central ? *proxy.central : messages::ServiceConfigEntries::default_instance());
 }
 
 void local_state::forget_proxy(const std::string& id) {
@@ -302,8 +301,8 @@ bool local_state::set_central_config(const std::string& id,
   const auto proxy = proxies_.find(id);
   if (proxy == proxies_.end())
     return false;
-  proxy->second.central = std::move(entries);
-  auto merged = messages::merge_central_config(registered_service(id), proxy->second.central);
+  proxy->second.central = std::make_shared<messages::ServiceConfigEntries>(std::move(entries));
+  auto merged = messages::merge_central_config(registered_service(id), *proxy->second.central);
   auto& entry = services_.at(id);
   if (MessageDifferencer::Equals(entry.service, merged))
     return false;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <random>
 #include <set>
@@ -19,7 +20,10 @@
 #include "actors/agent/registry/sync_credential.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/catalog/catalog.pb.h"
-#include "messages/config_entry/service_config.pb.h"
+
+namespace troupe::messages {
+class ServiceConfigEntries;  // NOLINT(readability-identifier-naming)
+}  // namespace troupe::messages
 
 namespace troupe::actors {
 
@@ -55,7 +59,7 @@ class local_state {
   };
   struct proxy_entry {
     messages::ServiceProxy registered;
-    messages::ServiceConfigEntries central;
+    std::shared_ptr<const messages::ServiceConfigEntries> central;  // null until fetched
   };
   struct check_entry {
     messages::HealthCheck shown;

@@ -31,7 +31,7 @@ using storage::owned_descriptor;
 
 constexpr std::string_view unfinished_suffix = ".tmp";
 // More than a log entry: JSON escapes, and the catalog does not get a check's request body.
-constexpr std::size_t file_bytes_max = messages::limits::request_body_bytes_max;
+constexpr std::size_t record_file_bytes_max = messages::limits::request_body_bytes_max;
 
 failure io_failure(const char* what, const fs::path& path) {
   return {errc::io, std::string(what) + " " + path.string() + ": " + std::strerror(errno)};
@@ -94,10 +94,10 @@ class replacement {
     const auto made = google::protobuf::util::MessageToJsonString(message, &text);
     if (!made.ok())
       return failure{errc::failed, "cannot write " + path.string() + " as JSON"};
-    if (text.size() > file_bytes_max)
+    if (text.size() > record_file_bytes_max)
       return failure{errc::too_large,
                      "The definition is too large to persist: " + std::to_string(text.size()) +
-                         " bytes as JSON (limit: " + std::to_string(file_bytes_max) + ")"};
+                         " bytes as JSON (limit: " + std::to_string(record_file_bytes_max) + ")"};
     // What stands there twice is as it was written last.
     if (known_.insert(path).second)
       written_.push_back(path);
@@ -149,7 +149,7 @@ result<std::string> read_whole(const fs::path& path) {
     if (got == 0)
       return text;
     text.append(piece.data(), static_cast<std::size_t>(got));
-    if (text.size() > file_bytes_max)
+    if (text.size() > record_file_bytes_max)
       return failure{errc::corrupt, path.string() + " is too large"};
   }
 }
@@ -216,7 +216,7 @@ std::vector<Message> load_folder(const fs::path& folder, Id id_of,
   return messages;
 }
 
-const std::string& text_of(const google::protobuf::Struct& document, const char* name) {
+const std::string& string_field(const google::protobuf::Struct& document, const char* name) {
   static const std::string none;
   const auto found = document.fields().find(name);
   return found == document.fields().end() ? none : found->second.string_value();
@@ -293,14 +293,14 @@ std::optional<stored_check_state> registry_store::load_state(std::string_view ch
   const auto document = load_message<google::protobuf::Struct>(states_ / file_name(check_id));
   if (!document)
     return std::nullopt;
-  stored_check_state state{text_of(*document, "CheckID"), text_of(*document, "Status"),
-                           text_of(*document, "Output"), 0};
+  stored_check_state state{string_field(*document, "CheckID"), string_field(*document, "Status"),
+                           string_field(*document, "Output"), 0};
   // Consul writes a number of seconds.
   const auto number = document->fields().find("Expires");
   const auto seconds = number == document->fields().end() ? 0 : number->second.number_value();
   const auto expires = seconds > 0 && seconds < 9e9
                            ? std::to_string(static_cast<std::int64_t>(seconds) * 1'000'000'000)
-                           : text_of(*document, "Expires");
+                           : string_field(*document, "Expires");
   const auto end = expires.data() + expires.size();
   const auto read = std::from_chars(expires.data(), end, state.expires_unix_ns);
   if (read.ec != std::errc{} || read.ptr != end || state.check_id != check_id)

@@ -10,13 +10,14 @@
 #include <arpa/inet.h>
 
 #include "actors/agent/registry/sidecar.hpp"
+#include "actors/health_prober/check_validation.hpp"
 #include "messages/catalog/tag_limit.hpp"
 #include "messages/command.pb.h"
 #include "messages/config_entry/kinds/setting_rules.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/catalog.hpp"
 #include "messages/mesh/central_config.hpp"
 #include "messages/readable.hpp"
 #include "messages/text/utf8.hpp"
@@ -46,10 +47,6 @@ bool is_ip(const std::string& text, int family) {
 
 bool is_any_address(const std::string& address) {
   return address == "0.0.0.0" || address == "::" || address == "[::]";
-}
-
-bool is_status(const std::string& text) {
-  return text == "passing" || text == "warning" || text == "critical";
 }
 
 std::string joined(const std::vector<std::string>& errors) {

@@ -29,7 +29,6 @@
 #include "actors/telemetry/state_gauges.hpp"
 #include "messages/cluster/cluster_id.hpp"
 #include "messages/filter/expression.hpp"
-#include "messages/limits.hpp"
 #include "storage/state_size.hpp"
 
 namespace troupe::actors {

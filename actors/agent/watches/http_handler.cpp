@@ -18,7 +18,7 @@
 #include "actors/runtime/http_text.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/target_url.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/checks.hpp"
 
 namespace troupe::actors::watches {
 

@@ -11,6 +11,7 @@
 #include "actors/runtime/http_text.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/limits.hpp"
+#include "messages/limits/checks.hpp"
 
 namespace troupe::actors::watches {
 

@@ -34,6 +34,7 @@
 #include "messages/catalog/check_ids.hpp"
 #include "messages/catalog/node_rows.hpp"
 #include "messages/config_entry/definition.hpp"
+#include "messages/limits.hpp"
 
 namespace troupe::actors {
 
@@ -111,7 +112,10 @@ class leader_duties_state {
     members_ = tombstones_ = {.due = due};
     authority_ = {.due = settings_.connect_enabled ? due : time_point::max()};
     access_ = {.due = settings_.access_control ? due : time_point::max()};
-    bootstrap_ = bootstrap_queue(settings_.bootstrap_entries);
+    std::vector<m::ConfigEntry> entries;
+    for (const auto& entry : settings_.bootstrap_entries)
+      entries.push_back(*entry);
+    bootstrap_ = bootstrap_queue(std::move(entries));
     entries_ = {.due = bootstrap_.empty() ? time_point::max() : due};
     first_access_done_ = 0;
     node_trust_checked_ = authority_configured_ = authority_waits_ = false;

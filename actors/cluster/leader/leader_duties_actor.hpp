@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,8 +19,11 @@
 #include "actors/cluster/leader/heard_members.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
-#include "messages/config_entry/config_entry.pb.h"
-#include "messages/limits.hpp"
+#include "messages/limits/kv.hpp"
+
+namespace troupe::messages {
+class ConfigEntry;  // NOLINT(readability-identifier-naming)
+}  // namespace troupe::messages
 
 namespace troupe::actors {
 
@@ -32,7 +36,8 @@ struct leader_duties_settings {
   bool is_secondary = false;
   bool access_control = false;     // else there are no policies and tokens
   std::string initial_management;  // the first token's secret; empty: somebody asks for one
-  std::vector<m::ConfigEntry> bootstrap_entries;  // created where they do not exist
+  // Created where they do not exist.
+  std::vector<std::shared_ptr<const m::ConfigEntry>> bootstrap_entries;
   std::chrono::nanoseconds expiry_interval = std::chrono::seconds{60};
   std::chrono::nanoseconds roots_interval = std::chrono::seconds{10};  // expiry, retired roots
   std::chrono::nanoseconds reconcile_interval = std::chrono::seconds{60};

@@ -128,7 +128,7 @@ bool is_known(const Member& member, const member_rows& rows) {
   return rows.services.node().node() == member.name();
 }
 
-messages::Command registration(const Node& node) {
+messages::Command node_registration(const Node& node) {
   messages::Command command;
   auto& request = *command.mutable_register_();
   request.set_datacenter(node.datacenter());
@@ -151,7 +151,7 @@ std::optional<messages::Command> reconcile_present(const Member& member, const m
   const bool service_is_there = !service_wanted || has_service(rows, server_service(member));
   if (node_is_there && service_is_there && has_check(rows, check))
     return std::nullopt;
-  auto command = registration(node);
+  auto command = node_registration(node);
   // The agent's own registration may be committed first, and has its metadata and tagged addresses.
   command.mutable_register_()->set_skip_node_update(node_is_there ||
                                                     rows.services.node().node().empty());
@@ -217,7 +217,7 @@ std::optional<messages::Command> free_name(const Member& member, const member_ro
     return std::nullopt;
   Member gone = member;
   gone.set_status(Member::FAILED);
-  auto command = registration(holder);
+  auto command = node_registration(holder);
   command.mutable_register_()->set_skip_node_update(true);
   *command.mutable_register_()->mutable_check() = serf_health(gone);
   return command;

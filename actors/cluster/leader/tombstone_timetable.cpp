@@ -1,5 +1,7 @@
 #include "actors/cluster/leader/tombstone_timetable.hpp"
 
+#include "messages/limits/kv.hpp"
+
 namespace troupe::actors {
 
 namespace limits = messages::limits;

@@ -7,8 +7,6 @@
 #include <deque>
 #include <optional>
 
-#include "messages/limits.hpp"
-
 namespace troupe::actors {
 
 class tombstone_timetable {

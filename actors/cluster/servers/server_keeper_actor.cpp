@@ -14,7 +14,7 @@
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/raft.hpp"
 
 namespace troupe::actors::servers {
 

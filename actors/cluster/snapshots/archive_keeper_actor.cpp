@@ -15,7 +15,7 @@
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/nameless_file.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/storage.hpp"
 #include "storage/archive/archive.hpp"
 
 namespace troupe::actors::snapshots {

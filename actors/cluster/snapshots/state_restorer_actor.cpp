@@ -13,7 +13,8 @@
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/nameless_file.hpp"
 #include "actors/telemetry/log.hpp"
-#include "messages/limits.hpp"
+#include "messages/command.pb.h"
+#include "messages/limits/storage.hpp"
 #include "storage/archive/archive.hpp"
 #include "storage/consul_snapshot/convert.hpp"
 

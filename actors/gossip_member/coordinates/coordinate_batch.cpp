@@ -1,6 +1,7 @@
 #include "actors/gossip_member/coordinates/coordinate_batch.hpp"
 
 #include "messages/limit_reached.hpp"
+#include "messages/limits/coordinates.hpp"
 
 namespace troupe::actors::coordinates {
 

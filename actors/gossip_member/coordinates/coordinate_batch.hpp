@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "messages/catalog/coordinate.pb.h"
-#include "messages/limits.hpp"
 
 namespace troupe::actors::coordinates {
 

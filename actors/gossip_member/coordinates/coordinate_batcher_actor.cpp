@@ -14,6 +14,8 @@
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/command.pb.h"
+#include "messages/limits.hpp"
 
 namespace troupe::actors::coordinates {
 

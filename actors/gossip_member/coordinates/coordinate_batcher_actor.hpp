@@ -9,7 +9,7 @@
 
 #include "actors/gossip_member/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/coordinates.hpp"
 
 namespace troupe::actors::coordinates {
 

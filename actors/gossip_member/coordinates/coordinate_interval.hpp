@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <random>
 
-#include "messages/limits.hpp"
+#include "messages/limits/coordinates.hpp"
 
 namespace troupe::actors::coordinates {
 

@@ -13,6 +13,7 @@
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/limits.hpp"
 
 namespace troupe::actors::coordinates {
 

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "messages/limit_reached.hpp"
+#include "messages/limits/events.hpp"
 
 namespace troupe::actors::events {
 

@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "messages/gossip/event.pb.h"
-#include "messages/limits.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::events {

@@ -13,7 +13,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::pools {
 

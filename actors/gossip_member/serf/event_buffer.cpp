@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "messages/limit_reached.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
 

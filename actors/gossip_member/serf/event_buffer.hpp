@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "actors/gossip_member/serf/serf_types.hpp"
-#include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::serf {
 

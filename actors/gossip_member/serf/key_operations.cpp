@@ -7,7 +7,7 @@
 
 #include "actors/gossip_member/wire/serf_messages.hpp"
 #include "messages/json/json_scanner.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
 

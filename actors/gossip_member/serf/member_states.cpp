@@ -6,7 +6,7 @@
 
 #include "actors/gossip_member/wire/tags.hpp"
 #include "messages/go_compat/go_duration.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
 

@@ -4,7 +4,7 @@
 
 #include "actors/gossip_member/serf/event_buffer.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
 

@@ -6,7 +6,7 @@
 #include <re2/re2.h>
 
 #include "actors/gossip_member/wire/serf_messages.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
 

@@ -1,7 +1,7 @@
 #include "actors/gossip_member/serf/recent_intents.hpp"
 
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
 

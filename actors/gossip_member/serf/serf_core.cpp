@@ -6,7 +6,7 @@
 #include "actors/gossip_member/serf/serf_core_state.hpp"
 #include "actors/gossip_member/wire/coordinate_payload.hpp"
 #include "messages/ensure.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
 

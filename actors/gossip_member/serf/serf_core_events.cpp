@@ -3,7 +3,6 @@
 #include "actors/gossip_member/serf/serf_core.hpp"
 #include "actors/gossip_member/serf/serf_core_state.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
 
 namespace troupe::actors::gossip::serf {
 

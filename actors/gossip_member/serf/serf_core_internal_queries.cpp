@@ -4,7 +4,7 @@
 
 #include "actors/gossip_member/serf/serf_core.hpp"
 #include "actors/gossip_member/serf/serf_core_state.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
 

@@ -7,7 +7,7 @@
 #include "actors/gossip_member/serf/serf_core_state.hpp"
 #include "actors/gossip_member/wire/tags.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
 

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "messages/limits/gossip.hpp"
+
 namespace troupe::actors::gossip::serf {
 
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "actors/gossip_member/serf/serf_types.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::gossip::serf {

@@ -1,6 +1,6 @@
 #include "actors/gossip_member/swim/join_storm.hpp"
 
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::swim {
 

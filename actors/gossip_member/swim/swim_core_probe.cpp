@@ -4,7 +4,7 @@
 #include "actors/gossip_member/swim/encoded_size.hpp"
 #include "actors/gossip_member/swim/swim_core.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::swim {
 

@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "actors/gossip_member/swim/suspicion_timers.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::swim {
 

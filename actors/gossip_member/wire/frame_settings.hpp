@@ -6,7 +6,7 @@
 #include <string>
 
 #include "actors/gossip_member/wire/keyring.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::wire {
 

@@ -8,7 +8,7 @@
 
 #include "actors/gossip_member/wire/aes_gcm.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "messages/text/base64.hpp"
 
 namespace troupe::actors::gossip {

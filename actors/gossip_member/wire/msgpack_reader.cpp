@@ -3,7 +3,7 @@
 #include <bit>
 
 #include "actors/gossip_member/wire/big_endian.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::wire {
 

@@ -8,7 +8,7 @@
 #include "actors/gossip_member/wire/compressed.hpp"
 #include "actors/gossip_member/wire/label.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::wire {
 

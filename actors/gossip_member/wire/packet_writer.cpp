@@ -10,7 +10,7 @@
 #include "actors/gossip_member/wire/compressed.hpp"
 #include "actors/gossip_member/wire/label.hpp"
 #include "messages/ensure.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::wire {
 

@@ -3,7 +3,7 @@
 #include "actors/gossip_member/wire/field_codec.hpp"
 #include "actors/gossip_member/wire/msgpack_writer.hpp"
 #include "messages/ensure.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::wire {
 

@@ -2,6 +2,7 @@
 
 #include "actors/gossip_member/wire/field_codec.hpp"
 #include "actors/gossip_member/wire/msgpack_reader.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::wire {
 

@@ -8,7 +8,7 @@
 #include "actors/gossip_member/wire/lzw.hpp"
 #include "messages/ensure.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::wire {
 
@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t encrypt_head_bytes = 5;  // type and length
 
-message_type type_of(char first) {
+message_type frame_type(char first) {
   return static_cast<message_type>(static_cast<std::uint8_t>(first));
 }
 
@@ -131,7 +131,7 @@ stream_reader::progress stream_reader::advance_label() {
   std::string_view rest = received_;
   if (rest.empty())
     return progress::more;
-  const bool is_whole = type_of(rest.front()) != message_type::has_label || label.empty() ||
+  const bool is_whole = frame_type(rest.front()) != message_type::has_label || label.empty() ||
                         rest.size() >= label_head_bytes + label.size();
   if (!is_whole)
     return progress::more;
@@ -145,7 +145,7 @@ stream_reader::progress stream_reader::advance_label() {
 stream_reader::progress stream_reader::advance_type() {
   if (received_.size() == at_)
     return progress::more;
-  type_ = type_of(received_[at_]);
+  type_ = frame_type(received_[at_]);
   if (type_ == message_type::encrypt) {
     stage_ = stage::encrypted;
     return has_keys() ? progress::more : fail(frame_error::unexpected_encryption);
@@ -199,7 +199,7 @@ stream_reader::progress stream_reader::advance_body() {
 stream_reader::progress stream_reader::finish(std::string_view inner) {
   if (inner.empty())
     return fail(frame_error::truncated);
-  if (type_of(inner.front()) == message_type::compress) {
+  if (frame_type(inner.front()) == message_type::compress) {
     const frame_error why =
         unpack_compressed(inner.substr(1), unpacked_bytes_max(inner.size()), buffers_[1]);
     if (why != frame_error::none)
@@ -210,7 +210,7 @@ stream_reader::progress stream_reader::finish(std::string_view inner) {
     if (inner.empty())
       return fail(frame_error::truncated);
   }
-  type_ = type_of(inner.front());
+  type_ = frame_type(inner.front());
   body_ = inner.substr(1);
   const auto shape = shape_of(type_);
   if (!shape)

@@ -2,7 +2,7 @@
 
 #include "actors/gossip_member/wire/msgpack_reader.hpp"
 #include "actors/gossip_member/wire/msgpack_writer.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::wire {
 

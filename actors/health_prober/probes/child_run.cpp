@@ -6,7 +6,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>
 
-#include "messages/limits.hpp"
+#include "messages/limits/checks.hpp"
 
 namespace troupe::actors {
 

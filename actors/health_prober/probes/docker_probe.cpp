@@ -17,7 +17,7 @@
 #include "messages/agent/docker.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/json/json_codec.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/checks.hpp"
 
 namespace troupe::actors {
 
@@ -44,7 +44,7 @@ struct connection {
   std::string error;
 };
 
-connection no_connection(std::string why) {
+connection failed_connection(std::string why) {
   return {nullptr, "Cannot connect to the Docker daemon: " + std::move(why)};
 }
 
@@ -54,18 +54,18 @@ asio::awaitable<connection> connect(std::shared_ptr<probe_run> run) {
   if (where.starts_with(tcp_scheme)) {
     const auto peer = split_host_port(where.substr(tcp_scheme.size()));
     if (!peer)
-      co_return no_connection(peer.error().detail);
+      co_return failed_connection(peer.error().detail);
     if (auto error = co_await run->dial(*peer); !error.empty())
-      co_return no_connection(std::move(error));
+      co_return failed_connection(std::move(error));
     made.stream = std::make_shared<layered_stream<asio::ip::tcp::socket&>>(run->socket());
     co_return made;
   }
   if (!where.starts_with(socket_scheme))
-    co_return no_connection("DOCKER_HOST must start with unix:// or tcp://");
+    co_return failed_connection("DOCKER_HOST must start with unix:// or tcp://");
   using local = asio::local::stream_protocol;
   const std::string path(where.substr(socket_scheme.size()));
   if (path.size() >= sizeof(sockaddr_un::sun_path))
-    co_return no_connection(path + ": the path is too long");
+    co_return failed_connection(path + ": the path is too long");
   const local::endpoint at(path);
   auto layered = std::make_shared<layered_stream<local::socket>>(run->environment().io());
   run->on_abort([layered] {
@@ -74,12 +74,12 @@ asio::awaitable<connection> connect(std::shared_ptr<probe_run> run) {
   });
   auto [error] = co_await layered->layer().async_connect(at, as_result);
   if (error)
-    co_return no_connection(fmt::format("dial unix {}: {}", path, error.message()));
+    co_return failed_connection(fmt::format("dial unix {}: {}", path, error.message()));
   made.stream = std::move(layered);
   co_return made;
 }
 
-struct answer {
+struct docker_response {
   int code = 0;  // 0: there is none, see error
   std::string body;
   std::string error;
@@ -98,9 +98,9 @@ http_request request_to(std::string method, std::string target, std::string body
 }
 
 // `output`, if given, takes the body of an answer that is good.
-asio::awaitable<answer> ask(std::shared_ptr<probe_run> run, http_request request,
-                            docker_output* output) {
-  answer got;
+asio::awaitable<docker_response> call_docker(std::shared_ptr<probe_run> run, http_request request,
+                                             docker_output* output) {
+  docker_response got;
   auto connected = co_await connect(run);
   if (!connected.stream) {
     got.error = std::move(connected.error);
@@ -134,7 +134,7 @@ check_result timed_out(const CheckDefinition& definition) {
 }
 
 // What the daemon said instead of what was wanted.
-check_result refused(const char* doing, const answer& got) {
+check_result docker_error(const char* doing, const docker_response& got) {
   if (got.code == 0)
     return critical(got.error);
   const auto said = parsed(got.body).message();
@@ -142,7 +142,7 @@ check_result refused(const char* doing, const answer& got) {
                               said.empty() ? "no reason given" : said, got.code));
 }
 
-std::string text_of(bounded_output& output) {
+std::string output_text(bounded_output& output) {
   const auto& kept = output.text();
   if (output.total() <= kept.size())
     return kept;
@@ -157,7 +157,7 @@ std::string creation_of(const CheckDefinition& definition) {
   return messages::to_json(wanted);
 }
 
-check_result judge(std::int64_t exit_code, std::string output) {
+check_result exit_result(std::int64_t exit_code, std::string output) {
   const auto status = exit_code == 0   ? check_status::passing
                       : exit_code == 1 ? check_status::warning
                                        : check_status::critical;
@@ -170,30 +170,30 @@ asio::awaitable<check_result> look_in_container(std::shared_ptr<probe_run> run,
   if (!is_name(container))
     co_return critical("invalid container name: " + container);
   auto wanted = request_to("POST", "/containers/" + container + "/exec", creation_of(*definition));
-  const auto created = co_await ask(run, std::move(wanted), nullptr);
+  const auto created = co_await call_docker(run, std::move(wanted), nullptr);
   const auto id = created.code == 201 ? parsed(created.body).id() : std::string();
   if (!is_name(id))
-    co_return run->timed_out() ? timed_out(*definition) : refused("create exec", created);
+    co_return run->timed_out() ? timed_out(*definition) : docker_error("create exec", created);
 
   docker_output output(static_cast<std::size_t>(definition->output_max_size()));
   wanted = request_to("POST", "/exec/" + id + "/start", R"({"Detach":false,"Tty":false})");
-  const auto ran = co_await ask(run, std::move(wanted), &output);
+  const auto ran = co_await call_docker(run, std::move(wanted), &output);
   if (ran.code != 200)
-    co_return run->timed_out() ? timed_out(*definition) : refused("start exec", ran);
+    co_return run->timed_out() ? timed_out(*definition) : docker_error("start exec", ran);
 
   // Its output may end a moment before it does.
   asio::steady_timer pause(run->environment().io());
   while (!run->timed_out()) {
     wanted = request_to("GET", "/exec/" + id + "/json", "");
-    const auto ended = co_await ask(run, std::move(wanted), nullptr);
+    const auto ended = co_await call_docker(run, std::move(wanted), nullptr);
     if (ended.code != 200 && !run->timed_out())
-      co_return refused("inspect exec", ended);
+      co_return docker_error("inspect exec", ended);
     messages::DockerExec state;
     const auto decoded = messages::from_json(ended.body, state, {.ignore_unknown = true});
     if (!decoded && !run->timed_out())
       co_return critical("inspect exec failed: invalid response: " + decoded.error().detail);
     if (ended.code == 200 && decoded && !state.running())
-      co_return judge(state.exit_code(), text_of(output.text()));
+      co_return exit_result(state.exit_code(), output_text(output.text()));
     pause.expires_after(exit_pause);
     co_await pause.async_wait(as_result);
   }

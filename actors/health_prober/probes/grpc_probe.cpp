@@ -35,23 +35,23 @@ grpc_target split_target(const std::string& text) {
   return {text.substr(0, slash), text.substr(slash + 1)};
 }
 
-check_result failed(int code, const std::string& detail) {
+check_result grpc_failure(int code, const std::string& detail) {
   return {check_status::critical,
           fmt::format("rpc error: code = {} desc = {}", grpc_code_name(code), detail)};
 }
 
 check_result not_connected(const std::string& why) {
-  return failed(static_cast<int>(grpc_code::unavailable),
-                fmt::format("connection error: desc = \"{}\"", why));
+  return grpc_failure(static_cast<int>(grpc_code::unavailable),
+                      fmt::format("connection error: desc = \"{}\"", why));
 }
 
-check_result judge(const std::string& shown, const grpc_outcome& outcome) {
+check_result grpc_result(const std::string& shown, const grpc_outcome& outcome) {
   if (outcome.code != static_cast<int>(grpc_code::ok))
-    return failed(outcome.code, outcome.detail);
+    return grpc_failure(outcome.code, outcome.detail);
   GrpcHealthResponse answer;
   if (!answer.ParseFromString(outcome.message))
-    return failed(static_cast<int>(grpc_code::internal),
-                  "grpc: failed to unmarshal the received message");
+    return grpc_failure(static_cast<int>(grpc_code::internal),
+                        "grpc: failed to unmarshal the received message");
   if (answer.status() == GrpcHealthResponse::SERVING)
     return {check_status::passing, fmt::format("gRPC check {}: success", shown)};
   const auto& name = GrpcHealthResponse::ServingStatus_Name(answer.status());
@@ -66,7 +66,7 @@ asio::awaitable<check_result> look_by_grpc(std::shared_ptr<probe_run> run,
   const auto peer = split_host_port(target.server);
   if (!peer)
     co_return not_connected("transport: Error while dialing: dial tcp: " + peer.error().detail);
-  const auto late = failed(deadline_exceeded, "context deadline exceeded");
+  const auto late = grpc_failure(deadline_exceeded, "context deadline exceeded");
   if (const auto error = co_await run->dial(*peer); !error.empty())
     co_return run->timed_out() ? late : not_connected("transport: Error while dialing: " + error);
 
@@ -103,7 +103,7 @@ asio::awaitable<check_result> look_by_grpc(std::shared_ptr<probe_run> run,
   const auto& response = call.response();
   if (response.code == 0)
     co_return not_connected("error reading from server: " + response.error);
-  co_return judge(definition->grpc(), grpc_answer(response, body));
+  co_return grpc_result(definition->grpc(), grpc_answer(response, body));
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ nghttp2_nv field(std::string_view name, std::string_view value) {
           value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
-std::string_view text_of(const std::uint8_t* data, std::size_t bytes) {
+std::string_view bytes_view(const std::uint8_t* data, std::size_t bytes) {
   return {reinterpret_cast<const char*>(data), bytes};
 }
 
@@ -97,8 +97,8 @@ http2_call::session::session(http_response& to, std::string body)
       callbacks,
       [](nghttp2_session*, const nghttp2_frame*, const std::uint8_t* name, std::size_t name_bytes,
          const std::uint8_t* value, std::size_t value_bytes, std::uint8_t, void* self) {
-        return static_cast<session*>(self)->on_header(text_of(name, name_bytes),
-                                                      text_of(value, value_bytes));
+        return static_cast<session*>(self)->on_header(bytes_view(name, name_bytes),
+                                                      bytes_view(value, value_bytes));
       });
   nghttp2_session_callbacks_set_on_frame_recv_callback(
       callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
@@ -111,7 +111,7 @@ http2_call::session::session(http_response& to, std::string body)
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
       callbacks, [](nghttp2_session*, std::uint8_t, std::int32_t, const std::uint8_t* data,
                     std::size_t bytes, void* self) {
-        static_cast<session*>(self)->response->body.append(text_of(data, bytes));
+        static_cast<session*>(self)->response->body.append(bytes_view(data, bytes));
         return 0;
       });
   nghttp2_session_callbacks_set_on_stream_close_callback(
@@ -183,7 +183,7 @@ std::string http2_call::take_output() {
     const ssize_t bytes = nghttp2_session_mem_send(session_->handle, &data);
     if (bytes <= 0)
       return out;
-    out.append(text_of(data, static_cast<std::size_t>(bytes)));
+    out.append(bytes_view(data, static_cast<std::size_t>(bytes)));
   }
 }
 

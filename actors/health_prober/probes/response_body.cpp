@@ -5,7 +5,7 @@
 #include <zlib.h>
 
 #include "messages/ensure.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/checks.hpp"
 
 namespace troupe::actors {
 

@@ -9,7 +9,7 @@
 
 #include "actors/runtime/spiffe_id.hpp"
 #include "messages/catalog/tag_limit.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/catalog.hpp"
 #include "messages/network/ip_address.hpp"
 #include "messages/peering/limits.hpp"
 #include "messages/peering/names.hpp"

@@ -10,6 +10,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "messages/command.pb.h"
 
 namespace troupe::actors::peering {
 

@@ -5,7 +5,6 @@
 #include <memory>
 
 #include "actors/peering/sync_sessions.hpp"
-#include "messages/command.pb.h"
 #include "messages/result.hpp"
 
 namespace troupe::actors::peering {

@@ -8,7 +8,7 @@
 #include "actors/runtime/outside.hpp"
 #include "storage/ca/tables.hpp"
 #include "storage/catalog/tables.hpp"
-#include "storage/config_entry/tables.hpp"
+#include "storage/config_entry/topics.hpp"
 
 namespace troupe::actors::peering {
 

@@ -2,12 +2,16 @@
 #pragma once
 
 #include "actors/rpc/interface.hpp"
+#include "messages/ca/connect.pb.h"
+#include "messages/catalog/catalog.pb.h"
 
 // Only declared: a change to these does not rebuild all that holds a handle of the cache.
 namespace troupe::messages {
 // NOLINTBEGIN(readability-identifier-naming): Protobuf's names
 class ApiGatewayEntries;
 class ApiGatewayQuery;
+class ConfigEntries;
+class ConfigEntriesQuery;
 class DiscoveryChainQuery;
 class DiscoveryChains;
 class IntentionMatchQuery;

@@ -27,6 +27,7 @@
 
 #include "messages/ids.hpp"
 #include "messages/limits.hpp"
+#include "messages/limits/cache.hpp"
 #include "messages/result.hpp"
 
 namespace google::protobuf {

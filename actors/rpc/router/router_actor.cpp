@@ -10,7 +10,9 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/request_limits.hpp"
+#include "messages/command.pb.h"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/http.hpp"
 
 namespace troupe::actors::router {
 

@@ -23,6 +23,8 @@
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "actors/runtime/rate_limit.hpp"
+#include "messages/cluster/replication.pb.h"
+#include "messages/limits.hpp"
 
 namespace troupe::actors {
 class request_limits;

@@ -7,6 +7,7 @@
 #include "actors/acl/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/limits/acl.hpp"
 
 namespace troupe::actors::router {
 

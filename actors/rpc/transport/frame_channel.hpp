@@ -10,7 +10,7 @@
 
 #include "actors/net/byte_stream.hpp"
 #include "messages/cluster/link.pb.h"
-#include "messages/limits.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace boost::asio {
 class io_context;

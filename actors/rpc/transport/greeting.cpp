@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "messages/ensure.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::link {
 

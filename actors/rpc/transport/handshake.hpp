@@ -13,6 +13,7 @@
 #include "actors/net/byte_stream.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/limits.hpp"
+#include "messages/limits/rpc.hpp"
 #include "messages/result.hpp"
 
 namespace boost::asio {

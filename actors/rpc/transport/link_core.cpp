@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/limits/rpc.hpp"
+
 namespace troupe::actors::link {
 
 link_core_options scaled_for_pool(link_core_options base, std::size_t members) {

@@ -15,7 +15,7 @@
 #include <random>
 #include <string_view>
 
-#include "messages/limits.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::link {
 

@@ -14,8 +14,9 @@
 #include "actors/rpc/transport/request_class.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/ca/enrollment.pb.h"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::link {
 

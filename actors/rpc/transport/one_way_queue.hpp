@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "messages/ensure.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::link {
 

@@ -20,6 +20,7 @@
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::link {
 

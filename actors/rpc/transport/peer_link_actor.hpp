@@ -24,6 +24,8 @@
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/node_certificate.hpp"
 #include "messages/cluster/link.pb.h"
+#include "messages/limits.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::link {
 

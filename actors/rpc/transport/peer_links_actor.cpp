@@ -13,6 +13,8 @@
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/raft.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::link {
 

@@ -16,7 +16,7 @@
 #include "actors/rpc/transport/link_core.hpp"
 #include "actors/runtime/admission/wait_limit.hpp"
 #include "messages/ids.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::link {
 

@@ -1,2 +1,2 @@
 troupe_library(troupe_gossip_tune)
-target_link_libraries(troupe_gossip_tune PUBLIC troupe_gossip_sim PRIVATE troupe_actors fmt::fmt)
+target_link_libraries(troupe_gossip_tune PUBLIC troupe_gossip_sim)

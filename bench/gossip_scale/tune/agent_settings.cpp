@@ -10,7 +10,7 @@
 #include "actors/runtime/text_file.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/hcl/config_text.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/config.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gossip_scale {

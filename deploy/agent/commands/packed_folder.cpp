@@ -25,7 +25,7 @@ using messages::result;
 
 namespace {
 
-bool put(gzFile to, std::string_view bytes) {
+bool write_compressed(gzFile to, std::string_view bytes) {
   return bytes.empty() || gzwrite(to, bytes.data(), static_cast<unsigned>(bytes.size())) > 0;
 }
 
@@ -33,15 +33,15 @@ bool add_file(gzFile to, const std::filesystem::path& file, const std::string& n
   std::error_code failed;
   const auto size = std::filesystem::file_size(file, failed);
   const auto unix_s = actors::unix_now_ns() / 1'000'000'000;
-  if (failed || !put(to, storage::tar_header({name, size}, unix_s)))
+  if (failed || !write_compressed(to, storage::tar_header({name, size}, unix_s)))
     return false;
   std::ifstream in(file, std::ios::binary);
   std::array<char, std::size_t{64} * 1024> piece{};
   while (in.read(piece.data(), piece.size()) || in.gcount() > 0) {
-    if (!put(to, {piece.data(), static_cast<std::size_t>(in.gcount())}))
+    if (!write_compressed(to, {piece.data(), static_cast<std::size_t>(in.gcount())}))
       return false;
   }
-  return put(to, std::string(storage::tar_padding(size), '\0'));
+  return write_compressed(to, std::string(storage::tar_padding(size), '\0'));
 }
 
 bool add_files(gzFile to, const std::filesystem::path& folder) {
@@ -55,7 +55,7 @@ bool add_files(gzFile to, const std::filesystem::path& folder) {
         return add_file(to, each, (folder.filename() / each.filename()).string());
       });
   // Two blocks of zeros end an archive.
-  return are_in && put(to, std::string(2 * storage::tar_block_bytes, '\0'));
+  return are_in && write_compressed(to, std::string(2 * storage::tar_block_bytes, '\0'));
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ using messages::failure;
 using messages::go_quote;
 using messages::result;
 
-failure wrong(std::string_view key, const std::string& why) {
+failure invalid_address(std::string_view key, const std::string& why) {
   return {errc::bad_request, std::string(key) + why};
 }
 
@@ -30,7 +30,8 @@ result<std::string> expand(std::string_view key, std::string_view text,
                            const address_source& from) {
   auto expanded = address_template::expand(text, from.network);
   if (!expanded)
-    return wrong(key, ": error parsing " + go_quote(text) + ": " + expanded.error().detail);
+    return invalid_address(key,
+                           ": error parsing " + go_quote(text) + ": " + expanded.error().detail);
   return expanded;
 }
 
@@ -66,7 +67,7 @@ result<std::vector<std::string>> expand_addresses(std::string_view key, std::str
     if (word == "[::]")
       word = "::";
     if (!is_ip(word))
-      return wrong(key, ": invalid ip address: " + word);
+      return invalid_address(key, ": invalid ip address: " + word);
     // As everybody writes it, so that two texts of one address do not look like two addresses.
     word = address_template::address_text(*address_template::parse_ip_network(word));
   }
@@ -84,11 +85,11 @@ result<std::string> expand_address(std::string_view key, std::string_view text,
   if (!all)
     return all.error();
   if (all->size() > 1)
-    return wrong(key, " cannot contain multiple addresses");
+    return invalid_address(key, " cannot contain multiple addresses");
   if (all->empty())
     return std::string();
   if (all->front().starts_with("unix://"))
-    return wrong(key, " cannot be a unix socket");
+    return invalid_address(key, " cannot be a unix socket");
   return std::move(all->front());
 }
 
@@ -100,7 +101,7 @@ result<std::vector<std::string>> expand_places(std::string_view key,
     auto expanded = expand(key, text, from);
     // The error would quote credentials.
     if (!expanded && cloud_join::is_cloud_entry(text))
-      return wrong(key, ": cloud auto-join: invalid {{ template }}");
+      return invalid_address(key, ": cloud auto-join: invalid {{ template }}");
     if (!expanded)
       return expanded.error();
     const bool is_whole =
@@ -120,7 +121,7 @@ result<void> check_cloud_entries(std::string_view key, const std::vector<std::st
       continue;
     std::vector<std::string> notes;
     if (const auto entry = cloud_join::parse_cloud_entry(place, notes); !entry)
-      return wrong(key, ": " + entry.error().detail);
+      return invalid_address(key, ": " + entry.error().detail);
     for (const auto& note : notes)
       warnings.push_back(std::string(key) + ": " + note);
   }
@@ -134,9 +135,10 @@ result<void> check_joins(std::string_view key, const std::vector<std::string>& p
       continue;
     if (place.starts_with(asks_program)) {
       if (words_of(place.substr(asks_program.size())).empty())
-        return wrong(key, ": exec= requires a program");
+        return invalid_address(key, ": exec= requires a program");
     } else if (const auto sign = place.find('='); sign != std::string::npos) {
-      return wrong(key, ": " + go_quote(place.substr(0, sign + 1)) + " is not known" + way_out);
+      return invalid_address(
+          key, ": " + go_quote(place.substr(0, sign + 1)) + " is not known" + way_out);
     }
   }
   return {};

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,10 +21,13 @@
 #include "messages/agent/agent.pb.h"
 #include "messages/agent/config.pb.h"
 #include "messages/ca/connect.pb.h"
-#include "messages/config_entry/config_entry.pb.h"
 #include "messages/limits.hpp"
 #include "messages/network/allowed_networks.hpp"
 #include "messages/result.hpp"
+
+namespace troupe::messages {
+class ConfigEntry;  // NOLINT(readability-identifier-naming)
+}  // namespace troupe::messages
 
 namespace troupe::agent {
 
@@ -322,7 +326,7 @@ struct agent_config {
   bool connect_enabled = true;
   bool hosted_sidecars = true;
   bool central_service_config = true;
-  std::vector<messages::ConfigEntry> bootstrap_entries;
+  std::vector<std::shared_ptr<const messages::ConfigEntry>> bootstrap_entries;
   std::string connect_cluster_id;  // a UUID; empty: a new one
   messages::CaSettings connect_ca;
 

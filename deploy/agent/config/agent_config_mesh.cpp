@@ -87,7 +87,7 @@ messages::result<void> take_bootstrap_entries(const messages::Config& from, agen
   for (int i = 0; i < all.size(); ++i) {
     auto entry = read_bootstrap_entry(all[i], seen);
     if (entry)
-      to.bootstrap_entries.push_back(*std::move(entry));
+      to.bootstrap_entries.push_back(std::make_shared<messages::ConfigEntry>(*std::move(entry)));
     else if (entry.error().code == messages::errc::unknown_request)
       to.warnings.push_back(bootstrap_label(i, all[i]) + ": has no effect in this version");
     else

@@ -5,6 +5,7 @@
 
 #include "deploy/agent/config/agent_config_take.hpp"
 #include "messages/go_compat/go_duration.hpp"
+#include "messages/limits.hpp"
 
 namespace troupe::agent {
 

@@ -13,6 +13,7 @@
 #include "actors/runtime/text_file.hpp"
 #include "messages/hcl/config_text.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/config.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::agent {

@@ -9,6 +9,7 @@
 #include "deploy/agent/config/agent_listeners.hpp"
 #include "deploy/agent/config/agent_syslog.hpp"
 #include "deploy/agent/config/agent_tls_contexts.hpp"
+#include "messages/limits/catalog.hpp"
 #include "messages/text/uuid.hpp"
 
 namespace troupe::agent {

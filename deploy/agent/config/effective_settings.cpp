@@ -12,6 +12,7 @@
 #include "messages/ca/authority.hpp"
 #include "messages/ca/authority_update.hpp"
 #include "messages/go_compat/go_duration.hpp"
+#include "messages/limits/ca.hpp"
 
 namespace troupe::agent {
 

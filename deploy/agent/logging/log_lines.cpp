@@ -17,7 +17,7 @@
 #include "deploy/agent/config/agent_syslog.hpp"
 #include "deploy/agent/logging/log_file.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/telemetry.hpp"
 
 namespace troupe::agent {
 

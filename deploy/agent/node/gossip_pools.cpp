@@ -14,6 +14,7 @@
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/node/join_actor.hpp"
 #include "deploy/agent/node/node_identity.hpp"
+#include "messages/limits/gossip.hpp"
 #include "messages/text/base64.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
@@ -126,9 +127,9 @@ void take_options(const gossip_options& from, actors::gossip_member_settings& to
   to.pool.serf.retransmit_multiplier = from.retransmit_multiplier;
 }
 
-result<actors::gossip_member_settings> settings_of(const agent_config& config,
-                                                   const pool_plan& plan, const std::string& id,
-                                                   const fs::path& data_dir) {
+result<actors::gossip_member_settings> member_settings(const agent_config& config,
+                                                       const pool_plan& plan, const std::string& id,
+                                                       const fs::path& data_dir) {
   actors::gossip_member_settings made;
   made.log_name = plan.log_name;
   made.network = plan.kind == gossip::serf::pool_kind::wan ? "wan" : "lan";
@@ -182,7 +183,7 @@ result<std::unique_ptr<gossip_pools>> gossip_pools::start(caf::actor_system& sys
   fs::create_directories(data_dir / "serf", ignored);
   std::unique_ptr<gossip_pools> made(new gossip_pools(system, home));
   const auto open = [&](const pool_plan& plan) -> result<actors::gossip_member_actor> {
-    auto settings = settings_of(config, plan, node_id, data_dir);
+    auto settings = member_settings(config, plan, node_id, data_dir);
     if (!settings)
       return settings.error();
     if (plan.kind == gossip::serf::pool_kind::lan)
@@ -210,7 +211,7 @@ result<void> gossip_pools::check(const agent_config& config) {
   if (config.server && config.ports.serf_wan > 0)
     plans.push_back(wan_plan(config, config.node_id));
   for (const auto& plan : plans) {
-    const auto settings = settings_of(without_files, plan, config.node_id, {});
+    const auto settings = member_settings(without_files, plan, config.node_id, {});
     if (!settings)
       return settings.error();
     if (const auto valid = gossip::validate(settings->pool); !valid)

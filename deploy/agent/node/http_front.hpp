@@ -23,6 +23,7 @@
 #include "actors/runtime/shared_answers.hpp"
 #include "actors/runtime/shared_number.hpp"
 #include "deploy/agent/config/agent_config.hpp"
+#include "messages/limits.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::agent {

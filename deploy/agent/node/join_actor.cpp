@@ -20,7 +20,7 @@
 #include "deploy/agent/cloud_join/discovery.hpp"
 #include "deploy/agent/config/address_program.hpp"
 #include "deploy/agent/config/agent_addresses.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::agent {
 

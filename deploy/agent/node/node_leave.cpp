@@ -11,7 +11,7 @@
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "messages/go_compat/go_duration.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::agent {
 

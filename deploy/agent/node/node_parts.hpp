@@ -35,6 +35,7 @@
 #include "deploy/agent/node/mesh_actors.hpp"
 #include "deploy/agent/node/node.hpp"
 #include "deploy/agent/node/prober_factory.hpp"
+#include "messages/limits.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::gateway::grpc {

@@ -23,7 +23,6 @@
 #include "actors/gossip_member/pools/pool_operator_actor.hpp"
 #include "actors/kv_shard/key_expirer_actor.hpp"
 #include "actors/kv_shard/kv_shard_actor.hpp"
-#include "actors/rpc/cache/request_cache_actor.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/rpc/transport/peer_links_actor.hpp"
@@ -386,17 +385,6 @@ void node::parts::start_replicators() {
   if (config.acl.enabled)
     replicators.push_back(replication::spawn_acl_replicator(
         *system, from_primary, {config.acl.token_replication, acl_replication}));
-}
-
-void node::parts::start_cache() {
-  actors::cache::request_cache_needs needs;
-  needs.router = routers.front();
-  needs.datacenter = config.datacenter;
-  needs.random_seed = actors::random_seed();
-  needs.options.default_query_time = config.default_query_time;
-  needs.options.max_query_time = config.max_query_time;
-  needs.access = access;
-  cache = actors::cache::spawn_request_cache(*system, *threads.front(), std::move(needs));
 }
 
 result<void> node::parts::start_registry() {

@@ -18,7 +18,7 @@
 #include "actors/runtime/text_file.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/raft.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/uuid.hpp"
 #include "storage/data_dir/quorum_recovery.hpp"

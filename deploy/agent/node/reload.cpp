@@ -18,7 +18,7 @@
 #include "deploy/agent/logging/log_lines.hpp"
 #include "deploy/agent/node/config_watcher.hpp"
 #include "deploy/agent/node/service_manager.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/telemetry.hpp"
 
 namespace troupe::agent {
 

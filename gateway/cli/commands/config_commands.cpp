@@ -13,7 +13,7 @@
 #include "messages/config_entry/entry_text.hpp"
 #include "messages/config_entry/kinds.hpp"
 #include "messages/json/json_codec.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/config.hpp"
 
 namespace troupe::gateway::cli {
 

@@ -15,7 +15,7 @@
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/kv/kv.pb.h"
-#include "messages/limits.hpp"
+#include "messages/limits/kv.hpp"
 #include "messages/txn/txn.pb.h"
 
 namespace troupe::gateway::cli {
@@ -92,7 +92,8 @@ std::optional<std::chrono::nanoseconds> time_left(const KvEntry& entry) {
 }
 
 // A transaction takes also those keys that a path cannot hold.
-result<void> write(const api_client& client, const KvEntry& entry, std::chrono::nanoseconds ttl) {
+result<void> import_entry(const api_client& client, const KvEntry& entry,
+                          std::chrono::nanoseconds ttl) {
   if (stays_in_a_path(entry.key())) {
     api_client::parameters query = {{"flags", std::to_string(entry.flags())}};
     if (ttl.count() != 0)
@@ -125,7 +126,7 @@ int write_all(const api_client& client, const std::vector<KvEntry>& entries,
       with.out("Skipped expired key: " + entry.key() + "\n");
       continue;
     }
-    const auto done = write(client, entry, *ttl);
+    const auto done = import_entry(client, entry, *ttl);
     if (done) {
       ++written;
       with.out("Imported: " + entry.key() + "\n");

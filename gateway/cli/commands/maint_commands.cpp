@@ -33,7 +33,7 @@ std::string misuse_of_maint(const maintenance_options& options) {
   return {};
 }
 
-std::string text_of(const boost::json::object& checks) {
+std::string maintenance_text(const boost::json::object& checks) {
   std::string out;
   for (const auto& each : checks) {
     const auto check = object_at(checks, each.key());
@@ -73,7 +73,7 @@ int list_maintenance(const api_client& client, const maintenance_options& option
   if (options.format.is_json())
     show_json(found, with);
   else
-    with.out(text_of(found));
+    with.out(maintenance_text(found));
   return 0;
 }
 

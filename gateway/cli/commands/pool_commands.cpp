@@ -9,7 +9,7 @@
 #include "gateway/cli/command.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "messages/text/base64.hpp"
 
 namespace troupe::gateway::cli {

@@ -10,7 +10,7 @@
 #include "gateway/cli/json_text.hpp"
 #include "messages/hcl/config_text.hpp"
 #include "messages/json/json_encoder.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/config.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::cli {

@@ -56,7 +56,7 @@ std::string age_of(const TimelineEntry& entry, nanoseconds now) {
                     : fmt::format("{}d{}h", s / 86'400, s / 3600 % 24);
 }
 
-std::string table_of(const std::vector<TimelineEntry>& entries) {
+std::string timeline_table(const std::vector<TimelineEntry>& entries) {
   const nanoseconds now = std::chrono::system_clock::now().time_since_epoch();
   std::vector<std::vector<std::string>> rows{{"Time", "Ago", "What", "Why"}};
   for (const auto& each : entries)
@@ -169,7 +169,7 @@ int timeline(const command& self, const std::vector<std::string>& args, const te
   if (entries.empty())
     with.err("No events match.\n");
   else
-    with.out(table_of(entries));
+    with.out(timeline_table(entries));
   return 0;
 }
 

@@ -26,7 +26,7 @@ std::int64_t count_in(const json::object& usage, std::string_view name) {
 }
 
 // Without the blanks at its end, as scripts know it.
-std::string text_of(const rows& all) {
+std::string usage_text(const rows& all) {
   const auto text = table(all, column_gap);
   return text.substr(0, text.find_last_not_of(" \n") + 1) + "\n";
 }
@@ -41,14 +41,14 @@ std::string table_of_services(const usage_by_datacenter& all, bool names_datacen
     instances += count_in(usage, "BillableServiceInstances");
   }
   if (!names_datacenters)
-    return text_of(out);
+    return usage_text(out);
   out.front().insert(out.front().begin(), "Datacenter");
   auto row = out.begin();
   for (const auto& [datacenter, usage] : all)
     (++row)->insert(row->begin(), datacenter);
   out.push_back({"", "", ""});
   out.push_back({"Total", std::to_string(services), std::to_string(instances)});
-  return text_of(out);
+  return usage_text(out);
 }
 
 std::string table_of_nodes(const usage_by_datacenter& all) {
@@ -60,7 +60,7 @@ std::string table_of_nodes(const usage_by_datacenter& all) {
   }
   out.push_back({"", ""});
   out.push_back({"Total", std::to_string(nodes)});
-  return text_of(out);
+  return usage_text(out);
 }
 
 std::string table_of_mesh(const usage_by_datacenter& all, bool names_datacenters) {
@@ -84,7 +84,7 @@ std::string table_of_mesh(const usage_by_datacenter& all, bool names_datacenters
     out.push_back({"", "", ""});
     out.push_back({"Total", "", std::to_string(instances)});
   }
-  return text_of(out);
+  return usage_text(out);
 }
 
 std::string billable_totals(const usage_by_datacenter& all) {

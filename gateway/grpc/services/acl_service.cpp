@@ -2,6 +2,7 @@
 #include "actors/acl/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "gateway/grpc/services/services_actor.hpp"
+#include "messages/command.pb.h"
 #include "messages/dataplane/dataplane.pb.h"
 
 namespace troupe::gateway::grpc {

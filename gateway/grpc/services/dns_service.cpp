@@ -5,7 +5,7 @@
 #include "gateway/grpc/services/services_actor.hpp"
 #include "messages/dataplane/dataplane.pb.h"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::grpc {
 

@@ -6,7 +6,6 @@
 #include "gateway/http/endpoint.hpp"
 #include "gateway/http/gateway_options.hpp"
 #include "messages/acl/acl.pb.h"
-#include "messages/command.pb.h"
 
 namespace troupe::gateway {
 

@@ -23,7 +23,7 @@ template <class Endpoint>
 constexpr method_handler del_acl{http_method::delete_, &serve_acl<Endpoint>};
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_acl_routes[] = {
     {"/v1/agent/acl-refusals", {{{GET, &serve_own_refusals}}}},
     {"/v1/agent/token/", {{{PUT, &serve_agent_token}}}},
     {"/v1/acl/bootstrap", {{put_acl<acl_bootstrap>}}},
@@ -70,7 +70,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table acl_routes() {
-  return routes;
+  return all_acl_routes;
 }
 
 }  // namespace troupe::gateway::routing

@@ -192,7 +192,7 @@ bool wants_text(const api_request& http) {
   return http.accept.starts_with("text/plain") || http.value("format") == "text";
 }
 
-unsigned status_of(std::string_view health) {
+unsigned health_status_code(std::string_view health) {
   if (health == "passing")
     return 200;
   return health == "warning" ? 429 : 503;
@@ -247,7 +247,7 @@ api_response agent_health_by_id::render(m::LocalHealth& answer, const api_reques
   }
   const auto& instance = answer.instances(0);
   const auto& health = instance.aggregated_status();
-  return health_response(status_of(health), health, http,
+  return health_response(health_status_code(health), health, http,
                          [&](m::json_writer& out) { out.message(instance); });
 }
 
@@ -277,8 +277,8 @@ api_response agent_health_by_name::render(m::LocalHealth& answer, const api_requ
       answer.instances().begin(), answer.instances().end(), [](const auto& a, const auto& b) {
         return badness(a.aggregated_status()) < badness(b.aggregated_status());
       });
-  return health_response(status_of(worst->aggregated_status()), worst->aggregated_status(), http,
-                         write_all);
+  return health_response(health_status_code(worst->aggregated_status()), worst->aggregated_status(),
+                         http, write_all);
 }
 
 }  // namespace troupe::gateway

@@ -18,7 +18,7 @@ void read_service_below_update(gateway& self, exchange& what) {
 }
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_agent_routes[] = {
     {"/v1/agent/self", {{get<agent_self>}}},
     {"/v1/agent/version", {{get_version}}},
     {"/v1/agent/members", {{get<agent_members>}}},
@@ -53,7 +53,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table agent_routes() {
-  return routes;
+  return all_agent_routes;
 }
 
 }  // namespace troupe::gateway::routing

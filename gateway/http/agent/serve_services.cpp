@@ -2,6 +2,7 @@
 
 #include "gateway/http/agent/agent.hpp"
 #include "gateway/http/gateway.hpp"
+#include "messages/limits/http.hpp"
 
 namespace troupe::gateway {
 

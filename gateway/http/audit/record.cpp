@@ -5,8 +5,8 @@
 
 #include "gateway/http/audit/redaction.hpp"
 #include "messages/acl/acl.pb.h"
-#include "messages/command.pb.h"
 #include "messages/go_compat/go_time.hpp"
+#include "messages/proposal.pb.h"
 #include "messages/txn/txn.pb.h"
 
 namespace troupe::gateway {

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 
 namespace troupe::gateway {

@@ -11,6 +11,7 @@
 #include "gateway/http/gateway.hpp"
 #include "messages/ca/join_token.hpp"
 #include "messages/ca/revocation.pb.h"
+#include "messages/command.pb.h"
 #include "messages/jwt/jwt.hpp"
 
 namespace troupe::gateway {

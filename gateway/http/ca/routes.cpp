@@ -9,7 +9,7 @@ namespace troupe::gateway::routing {
 namespace {
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_ca_routes[] = {
     {"/v1/agent/connect/ca/roots", {{get<agent_ca_roots>}}},
     {"/v1/agent/connect/ca/leaf/", {{get<agent_ca_leaf>}}},
     {"/v1/connect/ca/roots", {{get<connect_ca_roots>}}},
@@ -23,7 +23,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table ca_routes() {
-  return routes;
+  return all_ca_routes;
 }
 
 }  // namespace troupe::gateway::routing

@@ -6,6 +6,7 @@
 
 #include "gateway/http/catalog/peer_reads.hpp"
 #include "gateway/http/streams/list_changes.hpp"
+#include "messages/command.pb.h"
 #include "messages/config_entry/kinds/setting_rules.hpp"
 
 namespace troupe::gateway {

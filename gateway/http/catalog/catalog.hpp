@@ -6,7 +6,6 @@
 #include "actors/wan_federator/requests.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/catalog/catalog.pb.h"
-#include "messages/command.pb.h"
 
 namespace troupe::gateway {
 

@@ -42,7 +42,7 @@ struct imported_services {
 constexpr method_handler get_mesh_page{http_method::get, &refuse_mesh_page};
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_catalog_routes[] = {
     {"/v1/catalog/register", {{put<catalog_register>}}},
     {"/v1/catalog/deregister", {{put<catalog_deregister>}}},
     {"/v1/catalog/datacenters", {{get<catalog_datacenters>}}},
@@ -77,7 +77,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table catalog_routes() {
-  return routes;
+  return all_catalog_routes;
 }
 
 }  // namespace troupe::gateway::routing

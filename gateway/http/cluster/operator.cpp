@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/http/read_options.hpp"
+#include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_time.hpp"
 

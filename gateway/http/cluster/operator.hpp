@@ -6,7 +6,6 @@
 #include "gateway/http/endpoint.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/cluster/autopilot.pb.h"
-#include "messages/command.pb.h"
 
 namespace troupe::gateway {
 

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "messages/cluster/cluster_id.hpp"
+#include "messages/command.pb.h"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway {

@@ -5,7 +5,6 @@
 #include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/cluster/replication.pb.h"
-#include "messages/command.pb.h"
 
 namespace troupe::gateway {
 

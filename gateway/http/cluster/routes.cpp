@@ -11,7 +11,7 @@ namespace {
 constexpr method_handler get_utilization{http_method::get, &refuse_utilization};
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_cluster_routes[] = {
     {"/v1/status/leader", {{get<status_leader>}}},
     {"/v1/status/peers", {{get<status_peers>}}},
     {"/v1/snapshot", {{{GET, &save_snapshot}, {PUT, &restore_snapshot}}}},
@@ -31,7 +31,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table cluster_routes() {
-  return routes;
+  return all_cluster_routes;
 }
 
 }  // namespace troupe::gateway::routing

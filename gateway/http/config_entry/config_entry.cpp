@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "messages/command.pb.h"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/entry_filter.hpp"
 #include "messages/config_entry/entry_text.hpp"

@@ -29,7 +29,7 @@ void read_config_path(gateway& self, exchange& what) {
 }
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_config_entry_routes[] = {
     {"/v1/discovery-chain/", {{get<discovery_chain>, post<discovery_chain>}}},
     {"/v1/exported-services", {{get<exported_services>}}},
     {"/v1/catalog/gateway-services/", {{get<gateway_services>}}},
@@ -42,7 +42,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table config_entry_routes() {
-  return routes;
+  return all_config_entry_routes;
 }
 
 }  // namespace troupe::gateway::routing

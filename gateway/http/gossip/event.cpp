@@ -1,7 +1,7 @@
 #include "gateway/http/gossip/event.hpp"
 
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/events.hpp"
 
 namespace troupe::gateway {
 

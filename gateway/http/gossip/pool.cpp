@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "messages/go_compat/go_quote.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "messages/text/error_list.hpp"
 
 namespace troupe::gateway {

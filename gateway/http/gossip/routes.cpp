@@ -8,7 +8,7 @@ namespace troupe::gateway::routing {
 namespace {
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_gossip_routes[] = {
     {"/v1/agent/join/", {{put<agent_join>}}},
     {"/v1/agent/force-leave/", {{put<agent_force_leave>}}},
     {"/v1/event/fire/", {{put<event_fire>}}},
@@ -21,7 +21,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table gossip_routes() {
-  return routes;
+  return all_gossip_routes;
 }
 
 }  // namespace troupe::gateway::routing

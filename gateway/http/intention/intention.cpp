@@ -10,7 +10,9 @@
 #include <fmt/format.h>
 
 #include "gateway/http/intention/intention_names.hpp"
+#include "messages/command.pb.h"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/mesh/intention_commands.pb.h"
 #include "messages/mesh/intention_rules.hpp"
 #include "messages/text/uuid.hpp"
 

@@ -2,7 +2,9 @@
 
 #include <string>
 
+#include "messages/command.pb.h"
 #include "messages/json/json_scanner.hpp"
+#include "messages/mesh/intention_commands.pb.h"
 
 namespace troupe::gateway {
 

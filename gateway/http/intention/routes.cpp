@@ -9,7 +9,7 @@ namespace troupe::gateway::routing {
 namespace {
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_intention_routes[] = {
     {"/v1/agent/connect/authorize", {{{POST, &serve_authorize}}}},
     {"/v1/connect/intentions", {{get<intention_list>, post<intention_write_by_id>}}},
     {"/v1/connect/intentions/match", {{get<intention_match>}}},
@@ -23,7 +23,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table intention_routes() {
-  return routes;
+  return all_intention_routes;
 }
 
 }  // namespace troupe::gateway::routing

@@ -14,6 +14,7 @@
 #include "gateway/http/streams/list_changes.hpp"
 #include "gateway/http/streams/stream_events.hpp"
 #include "gateway/http/url.hpp"
+#include "messages/command.pb.h"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/kv/kv_ttl.hpp"
 

@@ -4,7 +4,6 @@
 #include "actors/kv_shard/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
-#include "messages/command.pb.h"
 #include "messages/kv/kv.pb.h"
 
 namespace troupe::gateway {

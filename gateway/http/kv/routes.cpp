@@ -20,7 +20,7 @@ void read_kv(gateway& self, exchange& what) {
 }
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_kv_routes[] = {
     {"/v1/kv/", {{{GET, &read_kv}, put<kv_write>, del<kv_delete>}}},
 };
 // clang-format on
@@ -28,7 +28,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table kv_routes() {
-  return routes;
+  return all_kv_routes;
 }
 
 }  // namespace troupe::gateway::routing

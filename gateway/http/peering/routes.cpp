@@ -7,7 +7,7 @@ namespace troupe::gateway::routing {
 namespace {
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_peering_routes[] = {
     {"/v1/peering/token", {{post<peering_token>}}},
     {"/v1/peering/establish", {{post<peering_establish>}}},
     {"/v1/peering/", {{get<peering_read>, del<peering_delete>}}},
@@ -19,7 +19,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table peering_routes() {
-  return routes;
+  return all_peering_routes;
 }
 
 }  // namespace troupe::gateway::routing

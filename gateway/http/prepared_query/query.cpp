@@ -8,6 +8,7 @@
 #include <arpa/inet.h>
 
 #include "messages/catalog/wan_addresses.hpp"
+#include "messages/command.pb.h"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/uuid.hpp"
 
@@ -28,7 +29,7 @@ std::string without_end(const api_request& http, std::string_view end) {
 }
 
 // An answer of Consul's that its handler began as that of a query.
-api_response failed_read(unsigned status, std::string text) {
+api_response query_read_error(unsigned status, std::string text) {
   auto response = text_response(status, std::move(text));
   add_query_meta(response, {}, {.effective_consistency = false});
   return response;
@@ -37,9 +38,9 @@ api_response failed_read(unsigned status, std::string text) {
 // Unset: the query is there.
 std::optional<api_response> refused_read(bool known, const std::string& why) {
   if (!why.empty())
-    return failed_read(500, why);
+    return query_read_error(500, why);
   if (!known)
-    return failed_read(404, "Query not found");
+    return query_read_error(404, "Query not found");
   return std::nullopt;
 }
 
@@ -178,10 +179,10 @@ result<m::PreparedQueryGet> query_get::parse(api_request& http) {
 
 api_response query_get::render(m::PreparedQueries& answer, const api_request& http) {
   if (http.path_tail().size() != m::uuid_characters)
-    return failed_read(500,
-                       "failed prepared query lookup: index error: UUID must be 36 characters");
+    return query_read_error(
+        500, "failed prepared query lookup: index error: UUID must be 36 characters");
   if (answer.queries().empty())
-    return failed_read(404, "Query not found");
+    return query_read_error(404, "Query not found");
   return list_response(answer.meta(), answer.queries(), http);
 }
 

@@ -4,7 +4,6 @@
 #include "actors/prepared_query/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "gateway/http/endpoint.hpp"
-#include "messages/command.pb.h"
 #include "messages/prepared_query/query.pb.h"
 
 namespace troupe::gateway {

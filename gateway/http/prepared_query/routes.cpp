@@ -24,7 +24,7 @@ void write_query_path(gateway& self, exchange& what) {
 }
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_prepared_query_routes[] = {
     {"/v1/query", {{get<query_list>, post<query_create>}}},
     {"/v1/query/", {{{GET, &read_query_path},
        {PUT, &write_query_path<query_update>},
@@ -35,7 +35,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table prepared_query_routes() {
-  return routes;
+  return all_prepared_query_routes;
 }
 
 }  // namespace troupe::gateway::routing

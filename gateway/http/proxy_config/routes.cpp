@@ -92,7 +92,7 @@ using posted_proxy_config = proxy_config_endpoint<true>;
 using local_proxy_config = proxy_config_endpoint<false>;
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_proxy_config_routes[] = {
     {"/v1/agent/connect/proxy", {{post<posted_proxy_config>}}},
     {"/v1/agent/connect/proxy/", {{get<local_proxy_config>}}},
     {"/v1/agent/connect/xds", {{get<xds_status_endpoint>}}},
@@ -102,7 +102,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table proxy_config_routes() {
-  return routes;
+  return all_proxy_config_routes;
 }
 
 }  // namespace troupe::gateway::routing

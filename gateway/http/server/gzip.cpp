@@ -5,6 +5,8 @@
 
 #include <zlib.h>
 
+#include "messages/limits/http.hpp"
+
 namespace troupe::gateway {
 
 std::optional<std::string> gzip(std::string_view text) {

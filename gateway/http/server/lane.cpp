@@ -4,7 +4,7 @@
 #include <ctime>
 #include <utility>
 
-#include "messages/limits.hpp"
+#include "messages/limits/http.hpp"
 
 namespace troupe::gateway {
 

@@ -7,7 +7,7 @@ namespace troupe::gateway::routing {
 namespace {
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_session_routes[] = {
     {"/v1/session/create", {{put<session_create>}}},
     {"/v1/session/destroy/", {{put<session_destroy>}}},
     {"/v1/session/renew/", {{put<session_renew>}}},
@@ -20,7 +20,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table session_routes() {
-  return routes;
+  return all_session_routes;
 }
 
 }  // namespace troupe::gateway::routing

@@ -4,7 +4,8 @@
 #include <chrono>
 
 #include "messages/catalog/check_ids.hpp"
-#include "messages/limits.hpp"
+#include "messages/command.pb.h"
+#include "messages/limits/session.hpp"
 
 namespace troupe::gateway {
 

@@ -4,7 +4,6 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/session/requests.hpp"
 #include "gateway/http/endpoint.hpp"
-#include "messages/command.pb.h"
 #include "messages/session/session.pb.h"
 
 namespace troupe::gateway {

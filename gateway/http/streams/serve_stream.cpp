@@ -18,6 +18,8 @@
 #include "gateway/http/streams/list_changes.hpp"
 #include "gateway/http/streams/stream_events.hpp"
 #include "gateway/http/url.hpp"
+#include "messages/limits.hpp"
+#include "messages/limits/http.hpp"
 
 namespace troupe::gateway {
 

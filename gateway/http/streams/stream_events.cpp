@@ -11,6 +11,7 @@
 #include "gateway/http/streams/row_changes.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/json/json_writer.hpp"
+#include "messages/limits/http.hpp"
 
 namespace troupe::gateway {
 

@@ -19,7 +19,7 @@ void serve_topology(gateway& self, exchange& what) {
 }
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_topology_routes[] = {
     {"/v1/internal/ui/topology", {{{GET, &serve_topology<mesh_topology>}}}},
     {"/v1/internal/ui/service-topology/", {{{GET, &serve_topology<service_topology>}}}},
     {"/v1/internal/ui/datacenter", {{get<datacenter_status>}}},
@@ -29,7 +29,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table topology_routes() {
-  return routes;
+  return all_topology_routes;
 }
 
 }  // namespace troupe::gateway::routing

@@ -26,7 +26,7 @@ void run_txn(gateway& self, exchange& what) {
 }
 
 // clang-format off
-constexpr route routes[] = {
+constexpr route all_txn_routes[] = {
     {"/v1/txn", {{{PUT, &run_txn}}}},
 };
 // clang-format on
@@ -34,7 +34,7 @@ constexpr route routes[] = {
 }  // namespace
 
 route_table txn_routes() {
-  return routes;
+  return all_txn_routes;
 }
 
 }  // namespace troupe::gateway::routing

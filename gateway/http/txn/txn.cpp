@@ -2,10 +2,11 @@
 
 #include <algorithm>
 
+#include "messages/command.pb.h"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_scanner.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/txn.hpp"
 #include "messages/txn/txn_verbs.hpp"
 
 namespace troupe::gateway {
@@ -104,7 +105,7 @@ void write_outcome(m::json_writer& out, const m::TxnOutcome& outcome) {
     write_rows(out, outcome.errors());
 }
 
-api_response outcome_response(const m::TxnOutcome& outcome) {
+api_response txn_outcome_response(const m::TxnOutcome& outcome) {
   api_response response;
   response.content_type = json_type;
   if (!outcome.errors().empty()) {
@@ -136,7 +137,7 @@ result<m::TxnRead> txn_read::parse(api_request& http) {
 }
 
 api_response txn_read::render(m::TxnReadReply& answer, const api_request& http) {
-  auto response = outcome_response(answer.outcome());
+  auto response = txn_outcome_response(answer.outcome());
   const auto& meta = answer.meta();
   m::json_writer out(response.body, http.pretty);
   out.null_lists();
@@ -163,7 +164,7 @@ result<m::Propose> txn_write::parse(api_request& http) {
 api_response txn_write::render(m::CommandResult& answer, const api_request& http) {
   if (!answer.error().empty())
     return render_failure({errc::failed, answer.error()});
-  auto response = outcome_response(answer.txn());
+  auto response = txn_outcome_response(answer.txn());
   m::json_writer out(response.body, http.pretty);
   out.null_lists();
   out.begin_object();

@@ -5,7 +5,6 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/txn/requests.hpp"
 #include "gateway/http/endpoint.hpp"
-#include "messages/command.pb.h"
 #include "messages/txn/txn.pb.h"
 
 namespace troupe::gateway {

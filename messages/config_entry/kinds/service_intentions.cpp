@@ -9,7 +9,7 @@
 #include <re2/re2.h>
 
 #include "messages/go_compat/go_quote.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/catalog.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::messages::config_entries {

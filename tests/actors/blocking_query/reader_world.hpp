@@ -21,6 +21,7 @@
 #include "actors/catalog/requests.hpp"
 #include "actors/kv_shard/kv_shard_actor.hpp"
 #include "actors/kv_shard/requests.hpp"
+#include "messages/command.pb.h"
 #include "storage/log/memory_raft_log.hpp"
 #include "storage/state_machine.hpp"
 #include "tests/support/played_actor.hpp"

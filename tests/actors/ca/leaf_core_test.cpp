@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/runtime/signing_limit.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/ca.hpp"
 #include "tests/support/counted_limits.hpp"
 
 namespace troupe::actors::leaves {

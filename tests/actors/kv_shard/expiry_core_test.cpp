@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/kv.hpp"
 
 namespace troupe::actors::expiry {
 namespace {

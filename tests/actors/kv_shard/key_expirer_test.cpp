@@ -8,6 +8,7 @@
 
 #include "actors/kv_shard/key_expirer_actor.hpp"
 #include "actors/rpc/writes.hpp"
+#include "messages/limits/kv.hpp"
 #include "storage/change_set.hpp"
 #include "tests/storage/replica.hpp"
 #include "tests/support/played_actor.hpp"

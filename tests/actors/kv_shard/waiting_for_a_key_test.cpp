@@ -17,6 +17,7 @@
 #include "actors/raft_peer/raft_group.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/command.pb.h"
 #include "tests/support/temporary_directory.hpp"
 
 namespace troupe::actors::reads::waiting_for_a_key_cases {

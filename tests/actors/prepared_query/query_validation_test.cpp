@@ -3,7 +3,8 @@
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/catalog.hpp"
+#include "messages/limits/prepared_query.hpp"
 
 namespace troupe::actors::router::query_validation_cases {
 namespace {

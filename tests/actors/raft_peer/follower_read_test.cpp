@@ -16,6 +16,7 @@
 
 #include "actors/raft_peer/raft_group.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/temporary_directory.hpp"
 

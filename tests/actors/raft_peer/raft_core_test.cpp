@@ -12,6 +12,8 @@
 #include <gtest/gtest.h>
 
 #include "actors/raft_peer/quorum.hpp"
+#include "messages/limits.hpp"
+#include "messages/limits/raft.hpp"
 #include "messages/version.hpp"
 #include "storage/log/memory_raft_log.hpp"
 #include "tests/actors/raft_peer/raft_script.hpp"

@@ -23,6 +23,7 @@
 #include "actors/cluster/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/command.pb.h"
 #include "tests/support/temporary_directory.hpp"
 
 namespace troupe::actors::raft::raft_group_cases {

@@ -27,6 +27,7 @@
 #include "actors/raft_peer/raft_group.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/command.pb.h"
 #include "storage/kv/read_kv.hpp"
 #include "tests/support/temporary_directory.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/timeline.hpp"
 
 namespace troupe::actors::raft::timeline_lines_cases {
 namespace {

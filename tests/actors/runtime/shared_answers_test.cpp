@@ -6,6 +6,7 @@
 #include "actors/runtime/encoded_answer.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/kv/kv.pb.h"
+#include "messages/limits/queries.hpp"
 
 namespace troupe::actors::shared_answers_cases {
 namespace {

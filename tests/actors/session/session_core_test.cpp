@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/session/session_validation.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/session.hpp"
 
 namespace troupe::actors::session {
 namespace {

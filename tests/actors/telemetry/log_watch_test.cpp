@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/telemetry.hpp"
 
 namespace troupe::actors {
 namespace {

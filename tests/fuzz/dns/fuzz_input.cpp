@@ -4,7 +4,7 @@
 
 #include "gateway/dns/wire_message.hpp"
 #include "messages/ensure.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 #include "tests/gateway/dns/zone.hpp"
 
 namespace troupe::tests::fuzz {

@@ -19,7 +19,7 @@
 #include "actors/rpc/transport/greeting.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/ensure.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::tests::fuzz {
 

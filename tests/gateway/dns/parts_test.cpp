@@ -6,7 +6,7 @@
 #include "gateway/dns/names.hpp"
 #include "gateway/dns/settings.hpp"
 #include "gateway/dns/wire_message.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/dns.hpp"
 #include "tests/gateway/dns/zone.hpp"
 
 namespace troupe::gateway::dns::parts_cases {

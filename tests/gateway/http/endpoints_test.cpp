@@ -7,6 +7,7 @@
 #include "gateway/http/cluster/status.hpp"
 #include "gateway/http/front_door.hpp"
 #include "gateway/http/kv/kv.hpp"
+#include "messages/command.pb.h"
 
 namespace troupe::gateway::endpoints_cases {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "messages/agent/agent.pb.h"
 #include "messages/catalog/catalog.pb.h"
-#include "messages/limits.hpp"
+#include "messages/limits/filter.hpp"
 
 namespace troupe::messages::filter {
 namespace {

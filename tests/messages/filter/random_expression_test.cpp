@@ -12,7 +12,7 @@
 
 #include "messages/catalog/catalog.pb.h"
 #include "messages/filter/expression.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/filter.hpp"
 
 namespace troupe::messages::filter {
 namespace {

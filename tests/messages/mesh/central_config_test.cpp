@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "messages/config_entry/entry_text.hpp"
+#include "messages/config_entry/service_config.pb.h"
 #include "messages/json/json_codec.hpp"
 
 namespace troupe::messages::central_config_cases {

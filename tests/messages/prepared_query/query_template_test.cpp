@@ -4,7 +4,7 @@
 #include <google/protobuf/util/message_differencer.h>
 #include <gtest/gtest.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/prepared_query.hpp"
 
 namespace troupe::messages::query {
 namespace {

@@ -1,6 +1,7 @@
 // Keys that have an end: what the state keeps of it. Nothing here looks at a clock.
 #include <chrono>
 
+#include "messages/limits/kv.hpp"
 #include "tests/storage/replica.hpp"
 
 namespace troupe::storage::tests::kv_end_cases {

@@ -1,7 +1,7 @@
 #include <map>
 #include <random>
 
-#include "messages/limits.hpp"
+#include "messages/limits/prepared_query.hpp"
 #include "storage/prepared_query/read_query.hpp"
 #include "tests/storage/replica.hpp"
 

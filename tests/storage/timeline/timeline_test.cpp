@@ -2,7 +2,7 @@
 
 #include <google/protobuf/text_format.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/timeline.hpp"
 #include "storage/timeline/read_timeline.hpp"
 #include "tests/storage/replica.hpp"
 

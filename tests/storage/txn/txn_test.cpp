@@ -1,3 +1,5 @@
+#include "messages/limits/txn.hpp"
+
 #include <random>
 
 #include "storage/txn/read_txn.hpp"

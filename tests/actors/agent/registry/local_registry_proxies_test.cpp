@@ -9,6 +9,7 @@
 
 #include "actors/agent/registry/local_registry_actor.hpp"
 #include "messages/json/json_codec.hpp"
+#include "messages/mesh/proxy_config.pb.h"
 #include "tests/actors/agent/registry/rules.hpp"
 #include "tests/actors/agent/registry/test_router.hpp"
 

@@ -22,7 +22,7 @@ messages::result<service_plan> plan(const std::string& json, const check_rules& 
                                    .sidecar_port = [](const std::string&) { return 21000; }});
 }
 
-struct refusal {
+struct refusal_case {
   std::string body;
   errc code;
   std::string text;
@@ -36,7 +36,7 @@ std::string meta_of(int pairs) {
 }
 
 // Recorded from Consul 1.22.7.
-const std::vector<refusal> recorded{
+const std::vector<refusal_case> recorded{
     {R"({"ID": "a"})", errc::bad_request, "Missing service name"},
     {R"({"Name": "a", "Address": "0.0.0.0"})", errc::bad_request, "Invalid service address"},
     {R"({"Name": "a", "Address": "::"})", errc::bad_request, "Invalid service address"},

@@ -14,6 +14,7 @@
 #include "actors/rpc/interface.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/virtual_system.hpp"
 

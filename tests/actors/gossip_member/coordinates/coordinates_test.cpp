@@ -8,6 +8,7 @@
 #include "actors/gossip_member/coordinates/coordinate_sender_actor.hpp"
 #include "actors/gossip_member/requests.hpp"
 #include "actors/rpc/writes.hpp"
+#include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/virtual_system.hpp"
 

@@ -11,7 +11,7 @@ struct filters {
   std::string tag;
 };
 
-messages::AgentEvent event(const filters& given) {
+messages::AgentEvent filtered_event(const filters& given) {
   messages::AgentEvent made;
   made.set_name("deploy");
   made.set_version(event_version);
@@ -22,7 +22,7 @@ messages::AgentEvent event(const filters& given) {
 }
 
 std::string refusal(const filters& given) {
-  const auto valid = validate_event(event(given));
+  const auto valid = validate_event(filtered_event(given));
   return valid ? "" : valid.error().detail;
 }
 
@@ -46,7 +46,7 @@ bool is_meant(const filters& given) {
   web.set_service("web");
   web.add_tags("primary");
   (*services.mutable_services())["db-1"].set_service("db");
-  return is_meant_for(event(given), "node-7", services);
+  return is_meant_for(filtered_event(given), "node-7", services);
 }
 
 TEST(is_meant_for, a_node_by_its_name_anywhere_in_it) {
@@ -69,7 +69,7 @@ TEST(is_meant_for, nobody_if_a_filter_cannot_be_read_or_the_version_is_newer) {
   EXPECT_FALSE(is_meant({.node = "(", .service = "", .tag = ""}));
   EXPECT_FALSE(is_meant({.node = "", .service = "(", .tag = ""}));
   EXPECT_FALSE(is_meant({.node = "", .service = "web", .tag = "("}));
-  auto newer = event({});
+  auto newer = filtered_event({});
   newer.set_version(event_version + 1);
   EXPECT_FALSE(is_meant_for(newer, "node-7", {}));
 }

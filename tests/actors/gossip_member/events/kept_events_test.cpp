@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "messages/limits/events.hpp"
 #include "tests/support/counted_limits.hpp"
 
 namespace troupe::actors::events {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 
 namespace troupe::tests {
 

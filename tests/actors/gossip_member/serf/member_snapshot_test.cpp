@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "actors/gossip_member/serf/snapshot_file.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "tests/support/temporary_directory.hpp"
 
 namespace troupe::actors::gossip::serf::member_snapshot_cases {

@@ -9,7 +9,7 @@
 #include "actors/gossip_member/serf/key_operations.hpp"
 #include "actors/gossip_member/serf/open_questions.hpp"
 #include "actors/gossip_member/serf/recent_intents.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "tests/actors/gossip_member/serf/serf_fixture.hpp"
 #include "tests/support/counted_limits.hpp"
 

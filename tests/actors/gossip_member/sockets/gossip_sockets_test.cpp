@@ -12,7 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/gossip_member/wire/swim_messages.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "tests/support/run_until.hpp"
 
 namespace troupe::tests {

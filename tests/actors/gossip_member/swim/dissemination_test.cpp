@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 
 #include "actors/gossip_member/swim/encoded_size.hpp"
-#include "messages/limits.hpp"
 #include "tests/actors/gossip_member/swim/one_core.hpp"
 
 namespace troupe::actors::gossip::swim::dissemination_cases {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "tests/actors/gossip_member/swim/one_core.hpp"
 
 namespace troupe::actors::gossip::swim::join_storm_cases {

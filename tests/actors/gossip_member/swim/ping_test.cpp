@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/gossip_member/swim/encoded_size.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "tests/actors/gossip_member/swim/one_core.hpp"
 #include "tests/support/counted_limits.hpp"
 

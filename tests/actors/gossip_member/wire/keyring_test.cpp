@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "tests/support/counted_limits.hpp"
 
 namespace troupe::actors::gossip::keyring_cases {

@@ -10,7 +10,7 @@
 #include "actors/gossip_member/wire/packet_reader.hpp"
 #include "actors/gossip_member/wire/packet_writer.hpp"
 #include "actors/gossip_member/wire/push_pull.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "tests/actors/gossip_member/wire/vectors.hpp"
 #include "tests/support/counted_limits.hpp"
 

@@ -8,7 +8,7 @@
 #include "actors/gossip_member/wire/consul_event.hpp"
 #include "actors/gossip_member/wire/coordinate_payload.hpp"
 #include "actors/gossip_member/wire/tags.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "tests/actors/gossip_member/wire/vectors.hpp"
 
 namespace troupe::actors::gossip::wire::serf_messages_cases {

@@ -6,7 +6,7 @@
 #include "actors/gossip_member/wire/compressed.hpp"
 #include "actors/gossip_member/wire/push_pull.hpp"
 #include "actors/gossip_member/wire/stream_frame.hpp"
-#include "messages/limits.hpp"
+#include "messages/limits/gossip.hpp"
 #include "tests/actors/gossip_member/wire/vectors.hpp"
 #include "tests/support/counted_limits.hpp"
 

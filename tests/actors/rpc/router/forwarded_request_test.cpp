@@ -13,6 +13,7 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
 
 namespace troupe::actors::router::forwarded_request_cases {

@@ -9,6 +9,7 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/wan_federator/requests.hpp"
+#include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
 
 namespace troupe::actors::router::router_actor_cases {

@@ -3,6 +3,7 @@
 
 #include "actors/rpc/router/settling.hpp"
 #include "actors/rpc/writes.hpp"
+#include "messages/command.pb.h"
 #include "messages/failure_text.hpp"
 
 namespace troupe::actors::router::write_validation_cases {

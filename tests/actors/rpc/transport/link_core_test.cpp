@@ -13,6 +13,8 @@
 #include "actors/rpc/transport/handshake_queue.hpp"
 #include "actors/rpc/transport/one_way_queue.hpp"
 #include "actors/rpc/transport/request_window.hpp"
+#include "messages/limits.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::link {
 

@@ -11,6 +11,7 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/failure_text.hpp"
+#include "messages/limits/rpc.hpp"
 #include "tests/actors/rpc/transport/link_world.hpp"
 #include "tests/support/shaking_stream.hpp"
 

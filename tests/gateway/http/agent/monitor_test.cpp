@@ -13,7 +13,6 @@
 #include "actors/telemetry/log_watch.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/server/server.hpp"
-#include "messages/limits.hpp"
 #include "tests/gateway/http/http_client.hpp"
 
 namespace troupe::gateway::monitor_cases {

@@ -2,6 +2,7 @@
 
 #include "gateway/http/cluster/operator.hpp"
 #include "gateway/http/front_door.hpp"
+#include "messages/command.pb.h"
 
 namespace troupe::gateway::operator_endpoints_cases {
 namespace {

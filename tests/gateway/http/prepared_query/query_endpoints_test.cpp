@@ -4,6 +4,7 @@
 
 #include "gateway/http/front_door.hpp"
 #include "gateway/http/prepared_query/query.hpp"
+#include "messages/command.pb.h"
 
 namespace troupe::gateway::query_endpoints_cases {
 namespace {

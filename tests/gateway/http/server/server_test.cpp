@@ -25,6 +25,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/wan_federator/requests.hpp"
 #include "gateway/http/gateway.hpp"
+#include "messages/command.pb.h"
 #include "tests/gateway/http/http_client.hpp"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/shaking_stream.hpp"

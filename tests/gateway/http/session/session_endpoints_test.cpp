@@ -3,6 +3,7 @@
 #include "gateway/http/front_door.hpp"
 #include "gateway/http/session/session.hpp"
 #include "gateway/http/txn/txn.hpp"
+#include "messages/command.pb.h"
 
 namespace troupe::gateway::session_endpoints_cases {
 namespace {

@@ -1,0 +1,30 @@
+# Which files include a header, directly or through others. It is read when CMake runs, and decides only
+# how files are grouped: an outdated graph costs time, not correctness.
+set(patterns)
+foreach(folder messages storage actors gateway deploy bench tests)
+  list(APPEND patterns ${folder}/*.cpp ${folder}/*.hpp ${folder}/*.proto)
+endforeach()
+file(GLOB_RECURSE files RELATIVE ${CMAKE_SOURCE_DIR} ${patterns})
+foreach(file ${files})
+  # An import that run_protoc.cmake forward-declares ends in a comment, and is left out.
+  file(STRINGS ${file} lines REGEX "^#include (\"|<caf/)|^import .*;$")
+  string(REGEX REPLACE "\\.pb\\.h\"|_visitor\\.hpp\"" ".proto\"" lines "${lines}")
+  string(REPLACE "<caf/" "\"caf\"" lines "${lines}")
+  string(REGEX MATCHALL "\"[^\"]+\"" headers "${lines}")
+  string(REPLACE "\"" "" headers "${headers}")
+  foreach(header ${headers})
+    set_property(GLOBAL APPEND PROPERTY includers_of_${header} ${file})
+  endforeach()
+endforeach()
+
+# Adds TAG to the global property tags_of_FILE of the given headers and of all that include them.
+function(troupe_tag_includers tag)
+  foreach(file ${ARGN})
+    get_property(tags GLOBAL PROPERTY tags_of_${file})
+    if(NOT tag IN_LIST tags)
+      set_property(GLOBAL APPEND PROPERTY tags_of_${file} ${tag})
+      get_property(includers GLOBAL PROPERTY includers_of_${file})
+      troupe_tag_includers(${tag} ${includers})
+    endif()
+  endforeach()
+endfunction()
