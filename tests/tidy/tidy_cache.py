@@ -29,10 +29,10 @@ class Cache:
         return self.digests[version]
 
     def key(self, unit):
-        folders = {folder for file in (unit.file, *unit.checked_headers) for folder in file.parents if folder.is_relative_to(self.root)}
+        folders = {folder for file in unit.checked for folder in file.parents if folder.is_relative_to(self.root)}
         configurations = [file for folder in folders if (file := folder / ".clang-tidy").exists()]
         contents = sorted(f"{self.portable(file)} {self.digest(file)}" for file in (*unit.inputs, *configurations))
-        parts = [self.tool, *map(self.portable, (unit.file, *unit.flags, *unit.checked_headers)), *contents]
+        parts = [self.tool, *map(self.portable, (unit.file, *unit.flags, *unit.checked)), *contents]
         return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
     def has(self, key):

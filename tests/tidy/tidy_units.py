@@ -1,18 +1,22 @@
 """The translation units that clang-tidy checks: their flags and the files that they read."""
 
 import dataclasses
+import itertools
 import json
 import os
 import pathlib
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from build_units import ROOT, compiled_units
+
+JOINED_FILES_MAX = 30
 SCANNER = "clang-scan-deps-22"
 # Only what changes the parsed code is passed on: Clang rejects many of GCC's tuning and hardening flags.
-FLAGS_WITH_A_VALUE = {"-isystem", "-iquote", "-include"}
+FLAGS_WITH_A_VALUE = {"-isystem", "-iquote"}
 FLAG_PREFIXES = ("-D", "-U", "-I", "-std=", "-O", "-pthread")
 
 
@@ -21,11 +25,11 @@ class Unit:
     file: pathlib.Path
     flags: list
     inputs: list = dataclasses.field(default_factory=list)  # the file and all that it includes
-    checked_headers: list = dataclasses.field(default_factory=list)
+    checked: list = dataclasses.field(default_factory=list)  # the inputs whose findings count
 
 
 def parser_flags(command):
-    flags, words = [], iter(shlex.split(command))
+    flags, words = [], iter(command)
     for word in words:
         if word in FLAGS_WITH_A_VALUE:
             flags += [word, next(words)]
@@ -34,21 +38,35 @@ def parser_flags(command):
     return flags
 
 
-def configure(build):
-    """The flags of every source file, from a configuration without unity builds. Generated headers are those of `build`."""
-    folder = build / "tidy"
-    subprocess.run(["cmake", "-S", ROOT, "-B", folder, "-G", "Ninja", "-DPRECOMPILE=OFF"], check=True, stdout=subprocess.DEVNULL)
-    flags = {}
-    for entry in json.loads((folder / "compile_commands.json").read_text()):
-        if not (file := pathlib.Path(entry["file"])).is_relative_to(folder):
-            flags.setdefault(file, parser_flags(entry["command"].replace(str(folder), str(build))))
-    return flags
+def write_unit(folder, members, compiled):
+    """`folder` mirrors the tree with its .clang-tidy files, because the main file's location selects the checks."""
+    name = members[0].relative_to(ROOT)
+    file = folder / f"{name}.group.cpp"
+    file.parent.mkdir(parents=True, exist_ok=True)
+    for parent in name.parents:
+        if (ROOT / parent / ".clang-tidy").exists():
+            shutil.copy(ROOT / parent / ".clang-tidy", folder / parent)
+    file.write_text("".join(f"#include <{each.relative_to(ROOT)}>  // NOLINT(bugprone-suspicious-include)\n" for each in members))
+    return Unit(file, [*parser_flags(compiled.command), "-w"])
 
 
-def unit_of(file, flags):
+def groups_of(files, compiled, folder):
+    """The chosen .cpp files, grouped as the build groups them; small groups of a target are joined."""
+    left, groups = set(files), []
+    for unit in sorted(compiled, key=lambda unit: unit.target.endswith(("_sanitized", "_replay", "_seeded"))):
+        members = [file for file in unit.sources if file in left]
+        left.difference_update(members)
+        if groups and groups[-1][0].target == unit.target and len(groups[-1][1]) + len(members) <= JOINED_FILES_MAX:
+            groups[-1][1].extend(members)
+        elif members:
+            groups.append((unit, members))
+    groups += [(nearest_unit(file, compiled), [file]) for file in sorted(left)]
+    return [write_unit(folder, members, unit) for unit, members in groups]
+
+
+def nearest_unit(file, compiled):
     """A header, or a file that this configuration does not build, gets the flags of its nearest neighbor."""
-    nearest = file if file in flags else max(sorted(flags), key=lambda other: len(os.path.commonprefix([other, file])))
-    return Unit(file, [*flags[nearest], "-w", "-x", "c++-header" if file.suffix == ".hpp" else "c++"])
+    return max(compiled, key=lambda unit: max((len(os.path.commonprefix([each, file])) for each in unit.sources), default=0))
 
 
 def write_database(folder, units):
@@ -75,13 +93,17 @@ def find_inputs(units, jobs):
         unit.inputs = [pathlib.Path(name) for name in inputs[str(unit.file)]]
 
 
-def translation_units(files, flags, jobs):
-    """One for each .cpp file, and one for each header that none of those includes."""
-    headers = {file for file in files if file.suffix == ".hpp"}
-    sources = [unit_of(file, flags) for file in files if file not in headers]
-    find_inputs(sources, jobs)
-    uncovered = [unit_of(file, flags) for file in sorted(headers.difference(*(unit.inputs for unit in sources)))]
-    find_inputs(uncovered, jobs)
-    for unit in sources + uncovered:
-        unit.checked_headers = sorted(headers.intersection(unit.inputs))
-    return sources + uncovered
+def translation_units(files, build, jobs):
+    """One for each group of .cpp files, and one for each layer's headers that none of those includes."""
+    compiled, folder = list(compiled_units(build)), build / "tidy"
+    shutil.rmtree(folder, ignore_errors=True)
+    units = groups_of([file for file in files if file.suffix == ".cpp"], compiled, folder)
+    find_inputs(units, jobs)
+    headers = sorted(set(files).difference(*(unit.inputs for unit in units)))
+    for _, grouped in itertools.groupby(headers, key=lambda file: file.relative_to(ROOT).parts[0]):
+        members = list(grouped)
+        units.append(write_unit(folder, members, nearest_unit(members[0], compiled)))
+    find_inputs([unit for unit in units if not unit.inputs], jobs)
+    for unit in units:
+        unit.checked = sorted(set(files).intersection(unit.inputs))
+    return units
