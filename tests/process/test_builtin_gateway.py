@@ -8,6 +8,7 @@ import re
 import socket
 import ssl
 import struct
+import subprocess
 import uuid
 
 import pytest
@@ -17,6 +18,7 @@ from support.agent import agent as start_agent
 from support.agent import wait_for
 from support.certificates import CA, certificate
 from support.failures import has_failed
+from support.held_response import HeldResponse
 from support.mesh_proxy import HOST, TIMEOUT, is_reset, listens, read_to_end
 from support.mesh_proxy import mesh as new_mesh
 from support.mesh_traffic import wait_for_ca
@@ -156,6 +158,19 @@ def routed_names(mesh, id):
 
 def upstream_in_dc2(mode):
     return {"Datacenter": "dc2", "MeshGateway": {"Mode": mode}}
+
+
+def test_a_signal_during_registration_still_deregisters(datacenters):
+    mesh = datacenters[0]
+    with HeldResponse(mesh.agent, "/service/register") as response:
+        gateway = mesh.proxy(response.flag, "-gateway=mesh", "-register", f"-address={HOST}:{free_port()}")
+        response.wait()
+        gateway.process.terminate()
+        with pytest.raises(subprocess.TimeoutExpired):
+            gateway.process.wait(0.5)
+        response.release()
+        assert gateway.process.wait(TIMEOUT) == 0
+    assert mesh.get("/v1/agent/services") == {}
 
 
 def test_a_bad_start_names_its_cause_and_registers_nothing(datacenters):

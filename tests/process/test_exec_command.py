@@ -10,6 +10,7 @@ import pytest
 
 from support.agent import BINARY, wait_for
 from support.command import command
+from support.held_response import HeldResponse
 
 ALLOWED = {"disable_remote_exec": False}
 ROOT = "11111111-2222-3333-4444-555555555555"
@@ -137,6 +138,16 @@ def test_an_interrupted_command_takes_its_job_back(agents):
         started.send_signal(signal.SIGINT)
         assert started.wait(20) == 1
     assert nothing_is_left(agent)
+
+
+def test_a_signal_during_setup_leaves_no_session(agents):
+    agent = agents(config=ALLOWED)
+    wait_for(lambda: may_have_sessions(agent), what="the node's health")
+    with HeldResponse(agent, "/session/create") as response, subprocess.Popen([BINARY, "exec", response.flag, "true"]) as started:
+        response.wait()
+        started.terminate()
+        response.release()
+    assert nothing_is_left(agent) and started.returncode == 1
 
 
 def test_programs_end_with_the_agent(agents, tmp_path):

@@ -8,6 +8,7 @@ import subprocess
 import pytest
 
 from support.agent import BINARY, wait_for
+from support.held_response import HeldResponse
 
 ALONE = 3304740253564472344
 SLOTS = 16210313421097356768
@@ -177,6 +178,26 @@ def test_who_waits_for_a_lock_can_be_ended(server, lock):
     waiting.terminate()
     assert end_of(waiting) == (1, "", "Shutdown triggered or timeout during lock acquisition\n")
     wait_for(lambda: len(server.get("/v1/session/list").json()) == 1, what="the end of its session")
+
+
+@pytest.mark.parametrize("write, holders", [("/session/create", 1), ("acquire=", 1), ("acquire=", 2), ("cas=", 2)])
+def test_a_signal_during_a_write_leaves_no_session_or_lock_delay(server, lock, write, holders):
+    with HeldResponse(server, write) as response:
+        command = lock(response.flag, f"-n={holders}", "job", "echo started")
+        response.wait()
+        command.terminate()
+        response.release()
+        assert end_of(command) == (1, "", "Shutdown triggered or timeout during lock acquisition\n")
+    assert server.get("/v1/session/list").json() == []
+    assert end_of(lock("-timeout=5s", f"-n={holders}", "job", "true")) == (0, "", "")
+
+
+def test_a_signal_ends_the_wait_for_a_hung_agent(server, lock):
+    with HeldResponse(server, "/session/create") as response:
+        command = lock(response.flag, "job", "true")
+        response.wait()
+        command.terminate()
+        assert end_of(command)[0] == 1
 
 
 def test_exit_codes_input_and_arguments(server, lock):

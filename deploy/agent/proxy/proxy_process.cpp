@@ -71,6 +71,7 @@ class proxy_process {
   std::string registration_error_;
   // A gateway registers on the watch's thread, which sees its deregistration as a 404.
   std::atomic<bool> is_registered_ = false;
+  std::atomic<bool> is_registering_ = false;
   std::atomic<bool> is_leaving_ = false;
   bool has_report_failed_ = false;
 };
@@ -123,7 +124,14 @@ config_events proxy_process::events() {
               data_.stop();
             });
           },
-      .register_gateway = [this] { return register_gateway(); }};
+      .register_gateway =
+          [this] {
+            is_registering_ = true;
+            auto done = register_gateway();
+            is_registering_ = false;
+            is_registering_.notify_all();
+            return done;
+          }};
 }
 
 void proxy_process::apply(const messages::ProxyConfig& config) {
@@ -232,7 +240,10 @@ messages::result<void> proxy_process::register_gateway() {
 }
 
 void proxy_process::deregister() {
-  if (is_leaving_.exchange(true) || !is_registered_)
+  if (is_leaving_.exchange(true))
+    return;
+  is_registering_.wait(true);  // or a registration in flight would be left behind
+  if (!is_registered_)
     return;
   const auto& id = plan_.registers ? plan_.subject.described->id() : plan_.subject.proxy_id;
   if (const auto done = writing_.deregister(id); !done)

@@ -41,6 +41,17 @@ failure could_not(std::string_view what, const failure& why) {
 
 }  // namespace
 
+// From before the session exists until it is gone, so that no signal leaves it behind.
+exec_job::signal_handlers::signal_handlers() {
+  was_interrupted = 0;
+  previous_ = {std::signal(SIGINT, on_signal), std::signal(SIGTERM, on_signal)};
+}
+
+exec_job::signal_handlers::~signal_handlers() {
+  std::signal(SIGINT, previous_[0]);
+  std::signal(SIGTERM, previous_[1]);
+}
+
 exec_job::~exec_job() {
   // First: no agent can write any more once the session is gone.
   end_session();
@@ -69,6 +80,8 @@ result<void> exec_job::begin(const messages::RemoteExecJob& job, const own_agent
     if (const auto listed = next_keys(time); !listed)
       return could_not("read the job", listed.error());
   }
+  if (was_interrupted != 0)
+    return failure{messages::errc::failed, "Interrupted before the job was started"};
   if (const auto fired = fire(); !fired)
     return could_not("fire event", fired.error());
   return {};
@@ -151,9 +164,6 @@ void exec_job::renew_session() {
 // -- what comes of it ----------------------------------------------------------------
 
 int exec_job::follow() {
-  was_interrupted = 0;
-  const auto on_interrupt = std::signal(SIGINT, on_signal);
-  const auto on_end = std::signal(SIGTERM, on_signal);
   const auto began = clock::now();
   auto last = began;
   int code = 1;
@@ -176,8 +186,6 @@ int exec_job::follow() {
     if (!come->empty())
       last = clock::now();
   }
-  std::signal(SIGINT, on_interrupt);
-  std::signal(SIGTERM, on_end);
   return code;
 }
 

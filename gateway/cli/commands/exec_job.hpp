@@ -2,6 +2,7 @@
 // what comes of it into keys that end with the session (see messages/agent/remote_exec.hpp).
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <set>
@@ -44,6 +45,17 @@ class exec_job {
   int follow();
 
  private:
+  class signal_handlers {
+   public:
+    signal_handlers();
+    ~signal_handlers();
+    signal_handlers(const signal_handlers&) = delete;
+    signal_handlers& operator=(const signal_handlers&) = delete;
+
+   private:
+    std::array<void (*)(int), 2> previous_{};
+  };
+
   using clock = std::chrono::steady_clock;
   messages::result<std::string> create_session(const own_agent& asked) const;
   messages::result<void> write_job(const messages::RemoteExecJob& job) const;
@@ -59,6 +71,7 @@ class exec_job {
   void show_lines(std::string_view arrow, const std::string& node, std::string_view text) const;
   int sum_up(clock::time_point began) const;
 
+  signal_handlers handlers_;
   const api_client* client_;
   const exec_options* options_;
   const terminal* with_;

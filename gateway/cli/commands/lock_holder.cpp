@@ -25,6 +25,20 @@ constexpr auto renewal_interval = 6s;
 constexpr auto answer_time = 10s;
 // To the next try after the lock was lost by somebody, which nobody tells, or after an error.
 constexpr auto pause = 1s;
+constexpr auto write_grace = 3s;
+
+// Waits until `write_grace` after the cancellation. Only a write's response says what to undo: the
+// session would be left behind, or be destroyed with the lock and start its lock delay.
+attention with_write_grace(const std::function<bool()>& is_cancelled) {
+  return {
+      .until = clock::now(),
+      .when_due = [is_cancelled, in_grace = false]() mutable -> std::optional<clock::time_point> {
+        if (in_grace)
+          return std::nullopt;
+        in_grace = is_cancelled();
+        return clock::now() + (in_grace ? write_grace : lock_holder::poll_interval);
+      }};
+}
 
 }  // namespace
 
@@ -63,24 +77,31 @@ bool lock_holder::renew() {
 
 result<bool> lock_holder::take(const std::string& session_name, attention& minding) {
   using attempt = lock_claim::attempt;
-  client_->mind(&minding);
   const auto is_over = [&minding] { return minding.is_called() || clock::now() >= minding.until; };
   const auto unless_over = [&](const failure& why) {
     return is_over() ? result<bool>(false) : result<bool>(why);
   };
+  auto writing = with_write_grace(is_over);
+  client_->mind(&writing);
   if (const auto begun = begin_session(session_name); !begun)
     return unless_over(begun.error());
   if (const auto announced = claim_->announce(session_); !announced)
     return unless_over(announced.error());
   for (std::uint64_t index = 0; !is_over();) {
+    client_->mind(&minding);
     if (!renew())
       return failure{messages::errc::failed, "the session was invalidated"};
     const auto seen = claim_->look({{"index", std::to_string(index)}, {"wait", look_wait}});
     if (!seen)
       return unless_over(seen.error());
+    client_->mind(&writing);
     const auto tried = claim_->try_to_take(*seen, session_);
     if (!tried)
       return unless_over(tried.error());
+    if (*tried == attempt::taken && minding.is_called()) {
+      (void)give_back();  // if this fails, destroying the session releases it
+      return false;
+    }
     if (*tried == attempt::taken)
       return true;
     index = *tried == attempt::held_by_others ? seen->index : 0;
