@@ -175,8 +175,8 @@ void proxy_config_core::rebuild(subscriber_id id, time_point now) {
   auto built = record == nullptr ? m::result<m::ProxyConfig>(entry.missing)
                                  : build(*record, agent_, entry.config.get(), source);
   keep_watches(id, source.take_used());
-  if (built && !entry.config && built->has_mesh_gateway() && is_held(id, now))
-    built = m::failure{m::errc::unavailable, "waiting for the gateways of other datacenters"};
+  if (built && !entry.config && is_held(id, now))
+    built = m::failure{m::errc::unavailable, "waiting for other datacenters"};
   if (!built) {
     entry.config = nullptr;
     entry.missing = built.error();

@@ -41,8 +41,8 @@ class proxy_config_core {
   static constexpr std::chrono::seconds linger{30};
   // A client learns after this long why there is no configuration.
   static constexpr std::chrono::seconds incomplete_wait{5};
-  // A mesh gateway's first configuration waits this long for other datacenters. Envoy may be
-  // running from before this agent's restart, and would lose their gateways for a moment.
+  // A proxy's first configuration waits this long for other datacenters. Envoy may be
+  // running from before this agent's restart, and would lose their endpoints for a moment.
   static constexpr std::chrono::seconds datacenters_wait{1};
 
   // `epoch` tells this run's versions from those of an earlier one.

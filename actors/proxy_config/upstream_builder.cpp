@@ -187,13 +187,14 @@ bool build_chain_upstream(const upstream_origin& origin, watch_source& watches,
     return true;
   const auto& chain = *out.mutable_chain() = compiled->chain();
   add_default_splits(chain, out);
-  // A failover target that is slow to answer does not hold up the one that takes the traffic.
+  // Another datacenter may be unreachable, and must not delay the target that takes the traffic.
   bool is_complete = true;
   for (const auto& [id, target] : chain.targets()) {
     const bool is_known = build_target(target, origin, watches, (*out.mutable_targets())[id]);
     const bool is_first = std::ranges::any_of(
         out.splits(), [&id = id](const m::ProxySplit& split) { return split.targets(0) == id; });
-    is_complete = is_complete && (is_known || !is_first);
+    const bool is_remote = target.peer().empty() && target.datacenter() != origin.datacenter;
+    is_complete = is_complete && (is_known || (is_remote && !is_first));
   }
   return is_complete;
 }

@@ -35,6 +35,20 @@ m::DiscoveryChains chain_to(const std::string& service) {
   return compiled;
 }
 
+m::DiscoveryChains chain_with_failover(const std::string& service, const std::string& datacenter) {
+  auto compiled = chain_to(service);
+  auto& chain = *compiled.mutable_chain();
+  chain.mutable_nodes()
+      ->at("resolver")
+      .mutable_resolver()
+      ->mutable_failover()
+      ->add_targets("spare");
+  auto& target = (*chain.mutable_targets())["spare"];
+  target.set_service("spare");
+  target.set_datacenter(datacenter);
+  return compiled;
+}
+
 m::IntentionMatches denying(const std::string& source) {
   m::IntentionMatches found;
   auto& rule = *found.add_matches()->add_intentions();
@@ -97,6 +111,16 @@ class proxy_config_test : public testing::Test {
       core.watches().on_failure(id, why, now);
     }
     settle();
+  }
+
+  void supply_instance_of(const std::string& service) {
+    m::ServiceHealth health;
+    add_instance(health, 1, "passing");
+    for (const auto id : open_of<m::ServiceHealthQuery>()) {
+      if (std::get<m::ServiceHealthQuery>(open.at(id)).selection().service() == service)
+        return respond(id, health);
+    }
+    ADD_FAILURE() << service << " is not watched";
   }
 
   void supply_security() {
@@ -181,6 +205,36 @@ TEST_F(proxy_config_test, a_deny_does_not_wait_for_an_upstream_that_is_being_red
   const auto config = *responses.at(poll);
   EXPECT_EQ(config->intentions_size(), 1);
   EXPECT_EQ(config->upstreams(0).targets().at("db").endpoints_size(), 1);
+}
+
+TEST_F(proxy_config_test, the_first_configuration_has_the_instances_of_a_failover_target) {
+  const auto id = ask(proxy_of("web", "db"));
+  supply_security();
+  respond_to_all<m::DiscoveryChainQuery>(chain_with_failover("db", "dc1"));
+  supply_instance_of("db");
+  now += proxy_config_core::datacenters_wait;
+  settle();
+  supply_instance_of("spare");
+  EXPECT_EQ((*responses.at(id))->upstreams(0).targets().at("spare").endpoints_size(), 1);
+}
+
+TEST_F(proxy_config_test, a_redirect_waits_for_its_failover_target) {
+  const auto poll = ask(proxy_of("web", "db"), complete({})->version());
+  respond_to_all<m::DiscoveryChainQuery>(chain_with_failover("db2", "dc1"));
+  supply_instance_of("db2");
+  supply_instance_of("spare");
+  EXPECT_EQ((*responses.at(poll))->upstreams(0).targets().at("spare").endpoints_size(), 1);
+}
+
+TEST_F(proxy_config_test, the_first_configuration_waits_briefly_for_a_remote_failover_target) {
+  const auto id = ask(proxy_of("web", "db"));
+  supply_security();
+  respond_to_all<m::DiscoveryChainQuery>(chain_with_failover("db", "dc2"));
+  supply_instance_of("db");
+  EXPECT_FALSE(responses.contains(id));
+  now += proxy_config_core::datacenters_wait;
+  settle();
+  EXPECT_EQ((*responses.at(id))->upstreams(0).targets().at("db").endpoints_size(), 1);
 }
 
 TEST_F(proxy_config_test, an_outage_changes_nothing_and_a_denial_ends_the_configuration) {
