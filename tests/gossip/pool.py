@@ -17,6 +17,11 @@ from support.ports import free_port
 GOSSIP_NODE = pathlib.Path(os.environ.get("BUILD_DIR") or pathlib.Path(__file__).resolve().parents[2] / "build"
                            ) / "tests" / "gossip" / "gossip_node"
 
+# Gossip misses one of five members about once in 200 broadcasts, and a push/pull repairs that. A new
+# member's first periodic one comes after a random part of the interval plus a whole interval.
+PUSH_PULL_SECONDS = 30
+TOLD_SECONDS_MAX = 2 * PUSH_PULL_SECONDS + 5
+
 
 def own_network():
     """A function that gives addresses 127.a.b.1, 127.a.b.2, ... of a loopback network of this test's own."""
@@ -34,10 +39,12 @@ def own_network():
 class member:
     """What both kinds have."""
 
+    temporary_root = None
+
     def __init__(self, name, address, port=None, tags=None, key=None, snapshot=False):
         self.name, self.address, self.port = name, address, port or free_port(address)
         self.tags, self.key = tags or {}, key
-        self.home = pathlib.Path(tempfile.mkdtemp(prefix="troupe-pool-"))
+        self.home = pathlib.Path(tempfile.mkdtemp(prefix="troupe-pool-", dir=self.temporary_root))
         self.snapshot = self.home / "snapshot" if snapshot else None
         self.process = None
         self.start()
@@ -159,6 +166,9 @@ class serf_member(member):
 class our_member(member):
     """gossip_node: a line of JSON in, a line of JSON out; what happens comes as lines by itself."""
 
+    # It responds to a key change after two fsyncs, which on a busy disk can outlast the query's 3.2 s.
+    temporary_root = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+
     def start(self, rejoin=False):
         command = [str(GOSSIP_NODE), f"--node={self.name}", f"--bind={self.address}", f"--port={self.port}"]
         command += [f"--tag={name}={value}" for name, value in self.tags.items()]
@@ -270,7 +280,7 @@ class pool:
             else:
                 joiners[0].join(each)
         for each in members:
-            wait_for(lambda each=each: each.sees(**{other.name: "alive" for other in members}), 20,
+            wait_for(lambda each=each: each.sees(**{other.name: "alive" for other in members}), TOLD_SECONDS_MAX,
                      what=f"{each.name} to see all five")
         return {each.name: each for each in members}
 

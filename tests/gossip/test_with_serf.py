@@ -1,6 +1,7 @@
 """One pool of unmodified serf agents and ours: each must take the other for one of its own."""
 import pytest
 
+from gossip.pool import TOLD_SECONDS_MAX
 from support.agent import wait_for
 from support.ports import free_port
 
@@ -10,9 +11,6 @@ OTHER_KEY = "CQkJCQkJCQkJCQkJCQkJCQ=="
 # LAN defaults in a pool of five: a probe each second, four seconds of suspicion that confirmations
 # shorten from 24; and what a dead member's own turn of the round takes.
 DETECTION_SECONDS_MAX = 40
-# Each member tells a piece of news four times, so now and then gossip misses one of five; the next
-# push/pull, each 30 s, tells it then.
-TOLD_SECONDS_MAX = 45
 
 
 def everybody_sees(members, seconds=TOLD_SECONDS_MAX, **expected):
@@ -91,7 +89,7 @@ def test_a_paused_member_refutes(pool, victim):
     others = [each for name, each in five.items() if name != victim]
     everybody_sees(others, DETECTION_SECONDS_MAX, **{victim: "failed"})
     five[victim].go_on()
-    everybody_sees(five.values(), 60, **{name: "alive" for name in five})
+    everybody_sees(five.values(), TOLD_SECONDS_MAX, **{name: "alive" for name in five})
 
 
 @pytest.mark.parametrize("leaver", ["s2", "o2"])
@@ -129,7 +127,7 @@ def test_a_member_comes_back_at_another_address(pool, mover):
     five[mover].join(others[0], others[1])
     for each in others:
         wait_for(lambda each=each: each.members()[mover]["addr"] == five[mover].at
-                 and each.sees(**{mover: "alive"}), 30, what=f"{each.name} to see the new address")
+                 and each.sees(**{mover: "alive"}), TOLD_SECONDS_MAX, what=f"{each.name} to see the new address")
 
 
 @pytest.mark.parametrize("kind", ["serf", "ours"])
