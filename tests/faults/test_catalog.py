@@ -7,9 +7,10 @@ import pytest
 
 from support.agent import wait_for
 
+# The guarantees of deploy/docs/production.md.
 SOON_S = 3
-# An agent waits this much longer for a server that has just responded late, as one does after a pause.
-SLOW_SERVER_S = 3
+HUNG_LEADER_S = 5
+
 REJOIN_S = 20
 
 
@@ -85,18 +86,41 @@ def test_a_change_reaches_the_catalog_once_there_is_a_leader(start_datacenter):
     datacenter = start_datacenter()
     client = datacenter.nodes[-1]
     assert register(client, "web").status == 200
-    for status, seconds in (("fail", SOON_S), ("pass", SOON_S + SLOW_SERVER_S), ("fail", SOON_S + SLOW_SERVER_S)):
+    for status in ("fail", "pass", "fail"):
         leader = datacenter.leader()
         other = datacenter.followers()[0]
         leader.pause()
+        changed = time.monotonic()
         assert client.put(f"/v1/agent/check/{status}/service:web", None).status == 200
         datacenter.leader(asked=other, but_not=leader)
+        seconds = max(SOON_S, changed + HUNG_LEADER_S - time.monotonic())
         wait_for_instances(other, "web", {client.name: status == "pass"}, f"{status} in the catalog", seconds)
         leader.go_on()
         # What the old leader was told then does not come back.
         until = time.monotonic() + 1
         while time.monotonic() < until:
             wait_for_instances(other, "web", {client.name: status == "pass"}, f"{status} still")
+
+
+@pytest.mark.long
+def test_a_change_reaches_the_catalog_after_a_long_time_without_a_leader(start_datacenter):
+    datacenter = start_datacenter(clients=1, performance={"rpc_hold_timeout": "1s"})
+    client = datacenter.nodes[-1]
+    assert register(client, "web").status == 200
+    wait_for(lambda: sum(each["Voter"] for each in client.get("/v1/operator/raft/configuration").json()["Servers"]) == 3, 30,
+             what="three voters")
+    # Only Raft is cut: a change in gossip would wake the agent.
+    servers = ", ".join(each.address for each in datacenter.servers)
+    for each in datacenter.servers:
+        each.network.run("nft", "add table ip raft; add chain ip raft in { type filter hook input priority 0; }; "
+                         f"add rule ip raft in ip saddr {{ {servers} }} tcp dport 8300 drop")
+    wait_for(lambda: all(each.get("/v1/status/leader").json() == "" for each in datacenter.servers), what="no leader")
+    before = client.log_text().count("failed to sync")
+    assert client.put("/v1/agent/check/fail/service:web", None).status == 200
+    wait_for(lambda: client.log_text().count("failed to sync") >= before + 5, 60, every=0.1, what="five failed attempts")
+    for each in datacenter.servers:
+        each.network.run("nft", "delete table ip raft")
+    wait_for_instances(datacenter.leader(), "web", {client.name: False}, "the change in the catalog")
 
 
 def test_who_is_cut_off_takes_registrations_at_once_and_tells_them_later(start_datacenter):

@@ -76,6 +76,10 @@ void anti_entropy_core::on_sent(send_outcome outcome, time_point now) {
   changed_ = true;
 }
 
+void anti_entropy_core::on_no_leader() {
+  failures_ = std::min(failures_, 1);
+}
+
 void anti_entropy_core::on_denied(std::size_t nodes, time_point now) {
   if (denied_due_ != time_point::max())
     return;

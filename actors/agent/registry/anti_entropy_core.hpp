@@ -66,6 +66,9 @@ class anti_entropy_core {
   // The catalog was read and compared, or could not be.
   void on_catalog(bool read, std::size_t nodes, time_point now);
   void on_sent(send_outcome outcome, time_point now);
+  // Before the failure is reported: its cause was that there is no leader. The backoff stays short,
+  // because nothing announces the next leader, and the router has already held the request.
+  void on_no_leader();
   // ACLs denied a service or check. It is retried with backoff, and without a comparison: that
   // would also resend every row that the agent may not read.
   void on_denied(std::size_t nodes, time_point now);

@@ -22,6 +22,10 @@ constexpr std::size_t commands_under_way_max = 32;
 // How long the answer to a registration waits for the catalog to have it.
 constexpr std::chrono::seconds change_answer_max{3};
 
+bool reached_no_leader(errc code) {
+  return code == errc::no_leader || code == errc::not_sent;
+}
+
 void mark_all_unsynced(local_state& state) {
   state.set_node_in_sync(false);
   for (const auto& [id, entry] : state.services())
@@ -154,6 +158,8 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
 void local_registry_state::catalog_unread(const caf::error& why) {
   log::warn("agent: failed to read the catalog for anti-entropy sync, will retry: {}",
             text_of(why));
+  if (reached_no_leader(from_caf(why).code))
+    core_->on_no_leader();
   core_->on_catalog(false, needs_.cluster_nodes(), now());
   // An invalid agent token must not hold up services that have tokens of their own.
   if (from_caf(why).code == errc::forbidden && !name_is_taken_ &&
@@ -284,6 +290,8 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
   for (const auto step : group)
     items += items_of(sending_.steps[step]);
   log::warn("agent: failed to sync an update to the catalog: {}{}", text_of(why), items);
+  if (reached_no_leader(failed.code))
+    core_->on_no_leader();
   // What is refused for itself would only be refused again, and hold up other changes; the next
   // comparison finds the item.
   if (is_for_itself)

@@ -76,6 +76,20 @@ TEST_F(anti_entropy_test, what_was_not_sent_is_sent_again_soon_then_ever_later) 
   EXPECT_TRUE(nothing_to_do());
 }
 
+TEST_F(anti_entropy_test, the_backoff_stays_short_without_a_leader) {
+  read_once();
+  core.on_local_change();
+  ASSERT_TRUE(core.take_output(now).send_changes);
+  for (int i = 0; i < 10; ++i) {
+    core.on_no_leader();
+    core.on_sent(send_outcome::failed, now);
+    EXPECT_FALSE(core.reaches_catalog());
+    EXPECT_GE(core.next_deadline(), now + 500ms);
+    EXPECT_LE(core.next_deadline(), now + 2s);
+    ASSERT_TRUE(next().send_changes);
+  }
+}
+
 TEST_F(anti_entropy_test, a_failure_holds_up_no_change_that_came_meanwhile) {
   read_once();
   core.on_local_change();
