@@ -96,6 +96,19 @@ def test_a_setting_that_would_protect_is_refused_and_never_ignored(tmp_path):
     assert code == 1 and "verify_incoming" in said
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="run as root to mount a file system")
+def test_a_development_agent_starts_without_a_writable_dev_shm(tmp_path):
+    script = 'ip link set lo up && mount -t tmpfs -o ro tmpfs /dev/shm && TMPDIR="$1" exec "$0" agent -dev'
+    start = ["unshare", "--mount", "--net", "sh", "-c", script, BINARY]
+    refused = subprocess.run([*start, tmp_path / "missing"], capture_output=True, text=True, timeout=30)
+    assert f"{tmp_path}/missing: No such file or directory" in refused.stderr
+    with subprocess.Popen([*start, tmp_path]) as agent:
+        try:
+            wait_for(lambda: list(tmp_path.glob("troupe-dev-*/*")), what="data in TMPDIR")
+        finally:
+            agent.kill()
+
+
 def test_a_second_agent_on_one_data_directory_is_refused(agents, tmp_path):
     agents(data_dir=tmp_path / "data")
     assert str(tmp_path / "data") in refusal(*server_flags(tmp_path / "data"))

@@ -1,6 +1,8 @@
 #include "deploy/agent/node/development_directory.hpp"
 
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
 #include <string>
 
 namespace troupe::agent {
@@ -8,14 +10,19 @@ namespace troupe::agent {
 namespace fs = std::filesystem;
 
 messages::result<std::unique_ptr<development_directory>> development_directory::make() {
-  std::error_code ignored;
-  const bool in_memory = fs::is_directory("/dev/shm", ignored);
-  std::string path =
-      ((in_memory ? fs::path("/dev/shm") : fs::temp_directory_path()) / "troupe-dev-XXXXXX")
-          .string();
-  if (mkdtemp(path.data()) == nullptr)
-    return messages::failure{messages::errc::io, "failed to create a temporary directory"};
-  return std::unique_ptr<development_directory>(new development_directory(path));
+  const char* const configured = std::getenv("TMPDIR");
+  const char* const fallback = configured != nullptr && *configured != 0 ? configured : "/tmp";
+  int error = 0;
+  // In a chroot or a container, /dev/shm may exist without being writable.
+  for (const char* parent : {"/dev/shm", fallback}) {
+    std::string path = std::string(parent) + "/troupe-dev-XXXXXX";
+    if (mkdtemp(path.data()) != nullptr)
+      return std::unique_ptr<development_directory>(new development_directory(path));
+    error = errno;
+  }
+  return messages::failure{messages::errc::io,
+                           std::string("failed to create a temporary directory in ") + fallback +
+                               ": " + std::strerror(error) + "; set TMPDIR"};
 }
 
 development_directory::~development_directory() {
