@@ -60,7 +60,7 @@ std::optional<sha256_digest> digest_of(int file, std::uint64_t bytes) {
   return digest;
 }
 
-std::optional<std::uint64_t> size_of(int file) {
+std::optional<std::uint64_t> snapshot_size(int file) {
   struct ::stat now {};
   if (::fstat(file, &now) != 0)
     return std::nullopt;
@@ -68,7 +68,7 @@ std::optional<std::uint64_t> size_of(int file) {
 }
 
 result<void> append_footer(int file, const std::filesystem::path& path) {
-  const auto size = size_of(file);
+  const auto size = snapshot_size(file);
   const auto digest = size ? digest_of(file, *size) : std::nullopt;
   if (!digest)
     return file_failure(errno, "reading", path);
@@ -249,7 +249,7 @@ void snapshot_store::set_aside(const snapshot_file& damaged_file) const {
 
 result<std::string> file_digest(const std::filesystem::path& file) {
   const owned_descriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-  const auto size = in.valid() ? size_of(in.value()) : std::nullopt;
+  const auto size = in.valid() ? snapshot_size(in.value()) : std::nullopt;
   const auto digest = size ? digest_of(in.value(), *size) : std::nullopt;
   if (!digest)
     return file_failure(errno, "reading", file);
@@ -260,7 +260,7 @@ result<void> verify_snapshot(const std::filesystem::path& file) {
   const owned_descriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!in.valid())
     return file_failure(errno, "reading", file);
-  const auto size = size_of(in.value());
+  const auto size = snapshot_size(in.value());
   if (!size || *size < footer_bytes)
     return damaged_snapshot(file, "the file is truncated");
   std::string footer(footer_bytes, '\0');

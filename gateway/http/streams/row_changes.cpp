@@ -68,7 +68,7 @@ std::string_view member_at(std::string_view object, std::string_view path) {
   return object;
 }
 
-std::string name_of(const json_part& row, row_names names) {
+std::string row_key(const json_part& row, row_names names) {
   if (names.empty())
     return std::string(row.value);
   std::string name = "{";
@@ -89,7 +89,7 @@ std::string text_of(std::string_view span, std::string_view whole) {
 }
 
 known_row known_row_of(const json_part& row, row_names names) {
-  return {name_of(row, names), std::hash<std::string_view>()(row.value)};
+  return {row_key(row, names), std::hash<std::string_view>()(row.value)};
 }
 
 // A node, and what is on it, stays the same row of the catalog when it is spelled in another case.
