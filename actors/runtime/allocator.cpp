@@ -15,7 +15,11 @@ namespace {
 // keeps it for as long as the thread is idle. The price is page faults for large requests and
 // responses.
 [[maybe_unused]] const bool gives_back_at_once = [] {
+#if MI_MALLOC_VERSION >= 212
+  mi_option_set(mi_option_purge_delay, 0);
+#else
   mi_option_set(mi_option_decommit_delay, 0);
+#endif
   return true;
 }();
 

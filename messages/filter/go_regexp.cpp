@@ -114,7 +114,7 @@ std::vector<std::string> groups_matched(const re2::RE2& pattern, std::string_vie
     return {};
   std::vector<std::string> texts;
   for (const auto& each : found)
-    texts.emplace_back(each.data() == nullptr ? "" : each.as_string());
+    texts.emplace_back(each.data() == nullptr ? "" : std::string(each.data(), each.size()));
   return texts;
 }
 
