@@ -13,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Virtual time, in which the wall clock equals the steady one.
-class link_core_test : public ::testing::Test {
+class peering_link_core_test : public ::testing::Test {
  protected:
   void begin(m::Peering::State state, bool dials = false) {
     row_.set_id("id");
@@ -54,7 +54,7 @@ class link_core_test : public ::testing::Test {
   std::optional<link_core> core_;
 };
 
-TEST_F(link_core_test, is_active_once_synced_and_a_second_old) {
+TEST_F(peering_link_core_test, is_active_once_synced_and_a_second_old) {
   begin(m::Peering::ESTABLISHING);
   core_->connected(now_);
   EXPECT_EQ(run(60s), 0);
@@ -64,7 +64,7 @@ TEST_F(link_core_test, is_active_once_synced_and_a_second_old) {
   EXPECT_EQ(row_.state(), m::Peering::ACTIVE);
 }
 
-TEST_F(link_core_test, a_suspension_ends_also_if_the_peer_does_not_connect) {
+TEST_F(peering_link_core_test, a_suspension_ends_also_if_the_peer_does_not_connect) {
   row_.set_problem(m::peering::suspended_problem);
   row_.set_synced_until(5);
   begin(m::Peering::FAILING);
@@ -73,7 +73,7 @@ TEST_F(link_core_test, a_suspension_ends_also_if_the_peer_does_not_connect) {
   EXPECT_EQ(row_.synced_until(), 5);
 }
 
-TEST_F(link_core_test, a_quick_reconnect_or_a_new_leader_writes_nothing) {
+TEST_F(peering_link_core_test, a_quick_reconnect_or_a_new_leader_writes_nothing) {
   begin(m::Peering::ACTIVE);
   EXPECT_EQ(run(9s), 0);
   connect_and_sync();
@@ -84,7 +84,7 @@ TEST_F(link_core_test, a_quick_reconnect_or_a_new_leader_writes_nothing) {
   EXPECT_EQ(run(60s), 0);
 }
 
-TEST_F(link_core_test, a_new_leader_without_a_connection_dates_the_imports_to_the_old_one) {
+TEST_F(peering_link_core_test, a_new_leader_without_a_connection_dates_the_imports_to_the_old_one) {
   const auto old_leader_seen = now_ - 2s;
   begin(m::Peering::ACTIVE);
   EXPECT_EQ(run(1h), 1);
@@ -92,7 +92,7 @@ TEST_F(link_core_test, a_new_leader_without_a_connection_dates_the_imports_to_th
   EXPECT_EQ(row_.synced_until(), unix_of(old_leader_seen));
 }
 
-TEST_F(link_core_test, a_new_leader_keeps_the_age_and_problem_of_a_failing_peering) {
+TEST_F(peering_link_core_test, a_new_leader_keeps_the_age_and_problem_of_a_failing_peering) {
   row_.set_synced_until(5);
   row_.set_problem("earlier");
   begin(m::Peering::FAILING, true);
@@ -102,7 +102,7 @@ TEST_F(link_core_test, a_new_leader_keeps_the_age_and_problem_of_a_failing_peeri
   EXPECT_EQ(row_.synced_until(), 5);
 }
 
-TEST_F(link_core_test, silence_fails_at_once_with_the_time_of_the_last_bytes) {
+TEST_F(peering_link_core_test, silence_fails_at_once_with_the_time_of_the_last_bytes) {
   begin(m::Peering::ACTIVE);
   connect_and_sync();
   run(5s);
@@ -117,7 +117,7 @@ TEST_F(link_core_test, silence_fails_at_once_with_the_time_of_the_last_bytes) {
   EXPECT_EQ(row_.synced_until(), unix_of(last_heard));
 }
 
-TEST_F(link_core_test, connections_that_keep_breaking_cause_one_write) {
+TEST_F(peering_link_core_test, connections_that_keep_breaking_cause_one_write) {
   begin(m::Peering::ACTIVE);
   int writes = 0;
   for (int i = 0; i < 100; ++i) {
@@ -130,7 +130,7 @@ TEST_F(link_core_test, connections_that_keep_breaking_cause_one_write) {
   EXPECT_EQ(row_.problem(), "too many instances");
 }
 
-TEST_F(link_core_test, one_write_is_in_flight_and_a_failed_one_is_repeated) {
+TEST_F(peering_link_core_test, one_write_is_in_flight_and_a_failed_one_is_repeated) {
   begin(m::Peering::ESTABLISHING);
   connect_and_sync();
   ASSERT_TRUE(core_->next_write(now_ += 1s, 0));
@@ -140,7 +140,7 @@ TEST_F(link_core_test, one_write_is_in_flight_and_a_failed_one_is_repeated) {
   EXPECT_EQ(run(200ms), 1);
 }
 
-TEST_F(link_core_test, dials_every_address_and_backs_off_after_each_round) {
+TEST_F(peering_link_core_test, dials_every_address_and_backs_off_after_each_round) {
   begin(m::Peering::ESTABLISHING, true);
   std::vector<std::chrono::nanoseconds> pauses;
   for (int round = 0; round < 40; ++round) {
@@ -166,7 +166,7 @@ TEST_F(link_core_test, dials_every_address_and_backs_off_after_each_round) {
   EXPECT_TRUE(core_->next_dial(now_ + 200ms));
 }
 
-TEST_F(link_core_test, manual_addresses_replace_the_peers_own_and_an_acceptor_never_dials) {
+TEST_F(peering_link_core_test, manual_addresses_replace_the_peers_own_and_an_acceptor_never_dials) {
   row_.add_manual_server_addresses("balancer:1");
   begin(m::Peering::ESTABLISHING, true);
   EXPECT_EQ(core_->next_dial(now_), "balancer:1");
