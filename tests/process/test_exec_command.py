@@ -140,12 +140,14 @@ def test_an_interrupted_command_takes_its_job_back(agents):
     assert nothing_is_left(agent)
 
 
-def test_a_signal_during_setup_leaves_no_session(agents):
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
+def test_a_signal_during_setup_leaves_no_session(agents, number):
     agent = agents(config=ALLOWED)
     wait_for(lambda: may_have_sessions(agent), what="the node's health")
-    with HeldResponse(agent, "/session/create") as response, subprocess.Popen([BINARY, "exec", response.flag, "true"]) as started:
+    program = ["env", "--default-signal=HUP", BINARY, "exec"]
+    with HeldResponse(agent, "/session/create") as response, subprocess.Popen([*program, response.flag, "true"]) as started:
         response.wait()
-        started.terminate()
+        started.send_signal(number)
         response.release()
     assert nothing_is_left(agent) and started.returncode == 1
 

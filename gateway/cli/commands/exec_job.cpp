@@ -44,12 +44,16 @@ failure could_not(std::string_view what, const failure& why) {
 // From before the session exists until it is gone, so that no signal leaves it behind.
 exec_job::signal_handlers::signal_handlers() {
   was_interrupted = 0;
-  previous_ = {std::signal(SIGINT, on_signal), std::signal(SIGTERM, on_signal)};
+  previous_ = {std::signal(SIGINT, on_signal), std::signal(SIGTERM, on_signal),
+               std::signal(SIGHUP, on_signal)};
+  if (previous_[2] == SIG_IGN)  // under nohup
+    std::signal(SIGHUP, SIG_IGN);
 }
 
 exec_job::signal_handlers::~signal_handlers() {
   std::signal(SIGINT, previous_[0]);
   std::signal(SIGTERM, previous_[1]);
+  std::signal(SIGHUP, previous_[2]);
 }
 
 exec_job::~exec_job() {

@@ -53,7 +53,7 @@ class exec_job {
     signal_handlers& operator=(const signal_handlers&) = delete;
 
    private:
-    std::array<void (*)(int), 2> previous_{};
+    std::array<void (*)(int), 3> previous_{};
   };
 
   using clock = std::chrono::steady_clock;
