@@ -65,6 +65,7 @@ def full_log(output):
         ("JOBS=0 deploy/build", 2, "JOBS must be"),
         ("JOBS=2x deploy/build", 2, "JOBS must be"),
         ("WERROR=yes deploy/build", 2, "WERROR must be"),
+        ("SANITIZE=adress deploy/build", 2, "SANITIZE must be"),
         ("BUILD_TYPE=fast deploy/build", 2, "BUILD_TYPE must be"),
         ("BUILD_DIR=step/build deploy/build", 1, "Cannot write to step/build"),
     ],

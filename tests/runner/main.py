@@ -1,4 +1,4 @@
-"""Installs what is missing, builds what the chosen tests need, and runs them.
+"""Installs what is missing, builds what the chosen tests need, and runs them. .ci/run adds --ci and -Werror.
 
 Environment:
   BUILD_DIR   the build folder (build)
