@@ -1,0 +1,53 @@
+#include "actors/runtime/shared_row.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/message.h>
+
+#include "actors/runtime/digest.hpp"
+#include "messages/json/json_codec.hpp"
+
+namespace troupe::actors {
+
+// The wire form, and JSON of about three times its size.
+shared_row::shared_row(std::unique_ptr<const google::protobuf::Message> message)
+    : message_(std::move(message)),
+      bytes_(sizeof(shared_row) + message_->SpaceUsedLong() + 4 * message_->ByteSizeLong()) {}
+
+shared_row::~shared_row() = default;
+
+const std::string& shared_row::wire() const {
+  std::call_once(has_wire_, [this] {
+    {
+      google::protobuf::io::StringOutputStream stream(&wire_);
+      google::protobuf::io::CodedOutputStream out(&stream);
+      out.SetSerializationDeterministic(true);
+      message_->SerializeWithCachedSizes(&out);
+    }
+    std::ranges::copy(sha256_digest_of(wire_), digest_.begin());
+  });
+  return wire_;
+}
+
+const row_digest& shared_row::digest() const {
+  wire();
+  return digest_;
+}
+
+const std::string& shared_row::json() const {
+  std::call_once(has_json_, [this] { json_ = messages::to_json(*message_); });
+  return json_;
+}
+
+void row_list::copy_into(google::protobuf::Message& response) const {
+  if (rows.empty())
+    return;
+  const auto* list = response.GetDescriptor()->FindFieldByNumber(field);
+  for (const auto& row : rows)
+    response.GetReflection()->AddMessage(&response, list)->CopyFrom(row->message());
+}
+
+}  // namespace troupe::actors
