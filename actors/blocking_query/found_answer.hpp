@@ -104,8 +104,9 @@ found_answer<answer_to<Request>> read_answer(const reader_needs& needs, const Re
 
 // On any thread: bytes for all in place of the rows, if these are whole.
 template <may_be_shared Request>
-void write_answer(const same_question& same, const storage::read_transaction& txn,
-                  const Request& request, found_answer<answer_to<Request>>& found) {
+void write_answer(const same_question& same, const written_ptr& previous,
+                  const storage::read_transaction& txn, const Request& request,
+                  found_answer<answer_to<Request>>& found) {
   if constexpr (requires { &rule<Request>::is_for_the_router; }) {
     if (rule<Request>::is_for_the_router(found.reply))
       return;
@@ -114,7 +115,7 @@ void write_answer(const same_question& same, const storage::read_transaction& tx
   found.moment = txn.moment();
   if (found.refused || txn.rows_left() == 0 || txn.failed())
     return;
-  found.written = same.question->write(found.reply);
+  found.written = same.question->write(found.reply, {}, previous);
   if (found.written)
     found.reply = {};
 }
@@ -127,7 +128,7 @@ found_answer<answer_to<Request>> find_answer(const reader_needs& needs, const Re
       if (still_stands(same.question->answer, how.txn, request))
         return {same.question->answer};
       auto found = read_answer(needs, request, how);
-      write_answer(same, how.txn, request, found);
+      write_answer(same, same.question->answer.written, how.txn, request, found);
       if (found.written)
         needs.shared->keep(same.question, found);
       return found;

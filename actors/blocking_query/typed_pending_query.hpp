@@ -74,6 +74,8 @@ class typed_pending_query : public pending_query {
     const auto by = current_caller();
     began_as_ = by.who;
     beside_for_ = find_same(needs_, asked_, request_, by);
+    if (beside_for_.question)
+      previous_ = beside_for_.question->answer.written;
     return beside_for_.number();
   }
   void write_beside(const storage::read_transaction& txn) override {
@@ -81,11 +83,12 @@ class typed_pending_query : public pending_query {
       // The permissions may have changed since the question was chosen.
       const bool is_same = !began_as_ || (ran_as_ && ran_as_->rights == began_as_->rights);
       if (beside_for_.question && is_same)
-        write_answer(beside_for_, txn, request_, found_);
+        write_answer(beside_for_, previous_, txn, request_, found_);
     }
   }
   bool end_beside() override {
     const auto same = std::exchange(beside_for_, {});
+    previous_.reset();
     if (found_.written)
       needs_.shared->keep(same.question, found_);
     return found_.written != nullptr;
@@ -116,6 +119,7 @@ class typed_pending_query : public pending_query {
   std::optional<counted_among> counted_;  // if it is to block
   std::shared_ptr<void> recent_;          // of who follows
   same_question beside_for_;              // while it is run beside
+  written_ptr previous_;                  // of that question, which a worker may not read
   caller_ptr began_as_;
   caller_ptr ran_as_;
 };

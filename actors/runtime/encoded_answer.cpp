@@ -42,7 +42,9 @@ bool inflate_into(const messages::EncodedAnswer& encoded, std::string& out) {
 
 }  // namespace
 
-written_ptr encode_answer(const google::protobuf::Message& answer) {
+written_ptr encode_answer(google::protobuf::Message& answer, const row_list& rows,
+                          const written_ptr&) {
+  rows.copy_into(answer);
   if (answer.ByteSizeLong() > messages::limits::encoded_answer_bytes_max)
     return nullptr;
   auto bytes = answer.SerializeAsString();

@@ -10,7 +10,8 @@
 namespace troupe::actors {
 
 // A shared_answers::writer. The answer has no meta.
-written_ptr encode_answer(const google::protobuf::Message& answer);
+written_ptr encode_answer(google::protobuf::Message& answer, const row_list& rows = {},
+                          const written_ptr& previous = {});
 
 // What encode_answer() wrote, as whoever asks is told it.
 void put_encoded(const written_answer& written, const messages::RequestContext& asked,

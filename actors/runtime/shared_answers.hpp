@@ -15,11 +15,8 @@
 #include <unordered_map>
 #include <vector>
 
+#include "actors/runtime/shared_row.hpp"
 #include "messages/limits.hpp"
-
-namespace google::protobuf {
-class Message;
-}
 
 namespace troupe::actors {
 
@@ -36,7 +33,9 @@ class shared_answers {
  public:
   using time_point = std::chrono::steady_clock::time_point;
   // May run on any thread. Null: this answer is not for sharing.
-  using writer = std::function<written_ptr(google::protobuf::Message& answer)>;
+  // `previous`: what was written last for this question, or null.
+  using writer = std::function<written_ptr(google::protobuf::Message& answer, const row_list& rows,
+                                           const written_ptr& previous)>;
 
   struct kept_answer {
     written_ptr written;  // null: there is none

@@ -43,10 +43,11 @@ gateway::question_ptr gateway::question_of(const api_request& request, const ren
   auto words = words_of(request);
   if (auto known = needs_.shared->find(words); known || !add)
     return known;
-  return needs_.shared->add(
-      std::move(words), [common = common_part_of(request), &how](auto& answer) {
-        return std::make_shared<const shared_response>(how.answer(answer, common), common);
-      });
+  return needs_.shared->add(std::move(words), [common = common_part_of(request), &how](
+                                                  auto& answer, const auto& rows, const auto&) {
+    rows.copy_into(answer);
+    return std::make_shared<const shared_response>(how.answer(answer, common), common);
+  });
 }
 
 void gateway::ask_with_others(const exchange& what, target whom, m::RequestContext& asked,

@@ -20,8 +20,9 @@ inline shared_answers::question_ptr question_for(shared_answers& shown, const me
   auto words = std::to_string(reinterpret_cast<std::uintptr_t>(answer.get()));
   if (auto known = shown.find(words))
     return known;
-  return shown.add(std::move(words), [place = message_ptr::weak_type(answer)](auto& rows) {
-    return encode_answer(rows);
+  return shown.add(std::move(words), [place = message_ptr::weak_type(answer)](
+                                         auto& reply, const auto& rows, const auto& previous) {
+    return encode_answer(reply, rows, previous);
   });
 }
 
@@ -67,7 +68,7 @@ m::result<answer_to<Request>> shown_answer(shared_answers& shown, const access_r
       return rows;
     const bool is_filtered = rows->meta().filtered();
     rows->clear_meta();
-    shown.keep(same, {.written = same->write(*rows), .is_filtered = is_filtered});
+    shown.keep(same, {.written = same->write(*rows, {}, nullptr), .is_filtered = is_filtered});
     if (!same->answer.written)
       return visible_copy(access, asked, whole);
   }
