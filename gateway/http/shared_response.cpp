@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "gateway/http/serve.hpp"
 #include "gateway/http/server/gzip.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 #include "gateway/http/streams/stream_memo.hpp"
@@ -73,6 +74,15 @@ api_response shared_response::for_one(const messages::QueryMeta& meta) const {
 
 std::size_t shared_response::bytes() const {
   return common_.shared_body->capacity() + common_.header_lines().capacity();
+}
+
+// NOLINTNEXTLINE(readability-function-size)
+shared_response_ptr render_shared(const renderer& how, google::protobuf::Message& answer,
+                                  const actors::row_list& rows, const api_request& request,
+                                  const actors::written_ptr& /*previous*/, std::string digest) {
+  rows.copy_into(answer);
+  return std::make_shared<const shared_response>(how.answer(answer, request), request,
+                                                 std::move(digest));
 }
 
 }  // namespace troupe::gateway

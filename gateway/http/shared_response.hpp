@@ -7,6 +7,7 @@
 #include <string>
 
 #include "actors/runtime/shared_answers.hpp"
+#include "actors/runtime/shared_row.hpp"
 #include "gateway/http/api_request.hpp"
 #include "gateway/http/api_response.hpp"
 
@@ -32,5 +33,13 @@ class shared_response final : public actors::written_answer {
   std::string digest_;
 };
 using shared_response_ptr = std::shared_ptr<const shared_response>;
+
+struct renderer;
+
+// The response to `answer` with `rows`. What `previous` holds of the same rows is reused: it is
+// null or a response to the same request. May change `answer`, and run on any thread.
+shared_response_ptr render_shared(const renderer& how, google::protobuf::Message& answer,
+                                  const actors::row_list& rows, const api_request& request,
+                                  const actors::written_ptr& previous, std::string digest = {});
 
 }  // namespace troupe::gateway
