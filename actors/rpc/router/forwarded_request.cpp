@@ -80,6 +80,9 @@ void forwarded_request::send() {
     return on_nobody(next.error());
   asked_ = std::move(*next);
   auto& context = request_.context();
+  // A move or a lost connection may cancel the previous attempt after this one has arrived.
+  if (context.ticket() != 0)
+    context.set_ticket(new_query_ticket());
   context.set_to_leader(asked_->to_the_leader);
   context.set_patience_ms(
       std::chrono::ceil<std::chrono::milliseconds>(patience_passed_on(until_ - now)).count());
@@ -121,8 +124,6 @@ void forwarded_request::move() {
     return;
   is_moving_ = true;
   cancel_at_server();
-  // The cancellation may reach the same server after the next attempt.
-  request_.context().set_ticket(new_query_ticket());
 }
 
 void forwarded_request::on_answer(caf::message content) {
@@ -218,9 +219,6 @@ void forwarded_request::on_refused(const std::string& by, messages::failure why)
   if (ended_)
     return;
   probes_ = history_ != 0;
-  // A server cancels the tickets of a lost connection, perhaps after the next attempt has arrived.
-  if (request_.context().ticket() != 0)
-    request_.context().set_ticket(new_query_ticket());
   if (router_.relays_read(request_) && !by.empty() && may_be_repeated(why.code)) {
     tried_.push_back(by);
     return send();

@@ -75,8 +75,7 @@ router_state::router_state(caf::actor_config& config, io_thread& home, router_ne
                 .unix_now_ns = needs_.unix_now_ns,
                 .acl_replication = needs_.acl_replication,
                 .bootstrap_reset = needs_.bootstrap_reset,
-                .enrollment = needs_.enrollment},
-      ticket_mask_(servers_.random()) {}
+                .enrollment = needs_.enrollment} {}
 
 // From the gateway, from other actors of this node, and from other nodes.
 router_actor::behavior_type router_state::make_behavior() {
@@ -324,8 +323,6 @@ void router_state::forward(travelling_request request) {
   if (needs_.agent_token && request.context().this_node() && !request.context().token_only())
     request.context().set_agent_token(needs_.agent_token());
   const auto ticket = request.context().ticket();
-  if (ticket != 0)
-    request.context().set_ticket(ticket ^ ticket_mask_);
   const auto sent = std::make_shared<forwarded_request>(
       *this, caf::strong_actor_ptr(ctrl()), std::move(request), ticket, make_response_promise());
   if (ticket != 0)

@@ -157,7 +157,6 @@ class router_state : public io_actor<router_actor> {
   next_server servers_;
   router_metrics metrics_;
   settling settling_;
-  std::uint64_t ticket_mask_;  // at a server tickets of many agents meet
   // Blocking queries that went to other servers, by the ticket of who asked.
   std::unordered_map<std::uint64_t, std::shared_ptr<forwarded_request>> elsewhere_;
   std::unordered_map<caf::message_id, std::shared_ptr<forwarded_request>> unanswered_;
