@@ -57,11 +57,12 @@ bool line_writer::push(std::string line) {
   return true;
 }
 
-void line_writer::flush(std::chrono::nanoseconds timeout) {
+bool line_writer::flush(std::chrono::nanoseconds timeout) {
   std::unique_lock lock(queue_->mutex);
   if (!queue_->is_overdue)
     queue_->is_overdue =
         !queue_->changed.wait_for(lock, timeout, [this] { return queue_->pending_lines == 0; });
+  return !queue_->is_overdue;
 }
 
 std::size_t line_writer::stop(std::chrono::nanoseconds timeout) {

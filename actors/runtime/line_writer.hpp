@@ -24,8 +24,8 @@ class line_writer {
   // Any thread. False: the queue is full or stopped, and the line is dropped.
   [[nodiscard]] bool push(std::string line);
   // Any thread. Waits until the queue is written. After one timeout it returns at once, until the
-  // writer has caught up.
-  void flush(std::chrono::nanoseconds timeout);
+  // writer has caught up. False: lines are still pending.
+  bool flush(std::chrono::nanoseconds timeout);
   // Waits until the queue is written. Returns the number of lines still pending at the timeout.
   std::size_t stop(std::chrono::nanoseconds timeout);
 

@@ -59,33 +59,24 @@ class acl_settings_writer {
   // False: not stored, or not yet.
   bool store(const server_settings& settings) {
     if (!writer_) {
-      writer_.emplace(queued_bytes_max, [file = file_, state = state_](const auto& versions) {
-        state->has_failed = !store_acl_settings(file, versions.back());
-        state->finished += versions.size();
+      writer_.emplace(queued_bytes_max, [file = file_, failed = has_failed_](const auto& versions) {
+        *failed = !store_acl_settings(file, versions.back());
       });
     }
     if (!writer_->push(settings && settings->enabled() ? messages::to_json(*settings) : ""))
       return false;
-    ++queued_;
-    writer_->flush(flush_timeout);
-    if (state_->finished != queued_)
+    if (!writer_->flush(flush_timeout))
       return false;
     writer_.reset();  // changes are too rare to keep a thread
-    return !state_->has_failed;
+    return !*has_failed_;
   }
 
  private:
   static constexpr std::size_t queued_bytes_max = std::size_t{1} << 20;
   static constexpr std::chrono::milliseconds flush_timeout{250};
 
-  struct progress {
-    std::atomic<std::size_t> finished = 0;
-    std::atomic<bool> has_failed = false;
-  };
-
   std::filesystem::path file_;
-  std::size_t queued_ = 0;
-  std::shared_ptr<progress> state_ = std::make_shared<progress>();
+  std::shared_ptr<std::atomic<bool>> has_failed_ = std::make_shared<std::atomic<bool>>();
   std::optional<actors::line_writer> writer_;
 };
 
