@@ -114,6 +114,9 @@ void forwarded_request::require_current_server() {
 void forwarded_request::resume() {
   if (router_.now() >= until_)
     return end(outdated_failure());
+  // The current server may be one that failed this request. Pause, since it may do so again.
+  if (!tried_.empty() && !search_->found_none())
+    return try_later(last_);
   send();
 }
 
@@ -211,7 +214,6 @@ void forwarded_request::on_nobody(const messages::failure& why) {
   auto told = why;
   if (!tried_.empty())
     told.detail = messages::text_of(last_);
-  tried_.clear();
   return was_taken_ && schedule_.waits() ? try_later(told) : end(told);
 }
 
@@ -252,6 +254,7 @@ void forwarded_request::on_refused(const std::string& by, messages::failure why)
 
 void forwarded_request::try_later(const messages::failure& why) {
   asked_.reset();
+  tried_.clear();
   if (const auto* own = router_.needs().leads; own != nullptr && search_ == nullptr &&
                                                request_.context().needs_current() &&
                                                is_outdated(*own))

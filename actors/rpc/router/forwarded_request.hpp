@@ -89,7 +89,8 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   time_point until_;  // whoever asked waits no longer
   retry_schedule schedule_;
   std::optional<next_stop> asked_;  // none: it pauses
-  // Of another datacenter: those that failed, and how the last one did.
+  // Relays or servers of another datacenter that failed since the last pause, and how the last one
+  // did.
   std::vector<std::string> tried_;
   messages::failure last_;
   std::string datacenter_;
