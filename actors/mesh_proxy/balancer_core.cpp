@@ -22,11 +22,7 @@ void balancer::update(const google::protobuf::Map<std::string, messages::ProxyTa
     if (given.has_peer())
       made.peer_trust_domain = given.peer().trust_domain();
     made.connect_timeout = std::chrono::nanoseconds(given.connect_timeout());
-    for (const auto& each : given.endpoints()) {
-      if (each.healthy() && !each.address().empty() && each.port() > 0 && each.port() <= 65'535)
-        made.endpoints[{each.address(), static_cast<std::uint16_t>(each.port())}].weight +=
-            std::max(1, each.weight());
-    }
+    add_weights(given.endpoints(), 1, made);
     const auto& known = before[id].endpoints;
     for (auto& [key, each] : made.endpoints) {
       if (const auto found = known.find(key); found != known.end()) {
@@ -34,6 +30,29 @@ void balancer::update(const google::protobuf::Map<std::string, messages::ProxyTa
         each.credit = found->second.weight == each.weight ? found->second.credit : 0;
       }
     }
+  }
+}
+
+void balancer::update(const messages::EndpointChange& change,
+                      const messages::endpoint_list& removed) {
+  const auto found = targets_.find(change.target());
+  if (found == targets_.end())
+    return;
+  // In this order, so that an endpoint with a new weight keeps its ejection.
+  add_weights(change.added(), 1, found->second);
+  add_weights(removed, -1, found->second);
+}
+
+void balancer::add_weights(const messages::endpoint_list& given, std::int64_t sign, target& to) {
+  for (const auto& each : given) {
+    if (!each.healthy() || each.address().empty() || each.port() <= 0 || each.port() > 65'535)
+      continue;
+    const auto at =
+        to.endpoints.try_emplace({each.address(), static_cast<std::uint16_t>(each.port())}).first;
+    at->second.weight += sign * std::max(1, each.weight());
+    at->second.credit = 0;
+    if (at->second.weight <= 0)
+      to.endpoints.erase(at);
   }
 }
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "actors/mesh_proxy/socket_address.hpp"
-#include "messages/mesh/proxy_config.pb.h"
+#include "messages/mesh/endpoint_changes.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -45,6 +45,7 @@ class balancer {
   // Endpoints that stay keep their turn and their ejection.
   void update(const messages::ProxyUpstream& upstream);
   void update(const google::protobuf::Map<std::string, messages::ProxyTarget>& targets);
+  void update(const messages::EndpointChange& change, const messages::endpoint_list& removed);
 
   // Chooses a split by weight.
   dial_plan plan() { return plan(splits_); }
@@ -71,6 +72,8 @@ class balancer {
     std::map<endpoint_key, endpoint> endpoints;  // the healthy ones
   };
 
+  // `sign` is 1 to add them, and -1 to remove them.
+  static void add_weights(const messages::endpoint_list& given, std::int64_t sign, target& to);
   std::optional<endpoint_choice> pick(const std::string& id, const dial_plan& plan, time_point now);
   void set_ejection(const endpoint_choice& choice, time_point until);
 

@@ -146,6 +146,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     query.mutable_context()->set_ticket(ticket);
     query.set_proxy_id(id);
     query.set_hash(entry->version);
+    query.set_takes_patch(true);
     request(needs_.configs, caf::infinite, std::move(query))
         .then([this, id, ticket](m::ProxyConfigs& found) { on_config(id, ticket, found); },
               [this, id, ticket](const caf::error& why) { on_failure(id, ticket, from_caf(why)); });
@@ -157,8 +158,12 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       return;
     entry->ticket = 0;
     entry->last_error.clear();
-    if (std::exchange(entry->version, found.config().version()) != found.config().version())
-      entry->proxy->apply(std::move(*found.mutable_config()));
+    if (std::exchange(entry->version, found.config().version()) != found.config().version()) {
+      if (!found.config().has_patch())
+        entry->proxy->apply(std::move(*found.mutable_config()));
+      else if (!entry->proxy->patch(found.config()))
+        entry->version.clear();
+    }
     poll(id);
   }
 

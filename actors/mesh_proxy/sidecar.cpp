@@ -55,6 +55,7 @@ class sidecar::impl {
   impl& operator=(const impl&) = delete;
 
   void apply(messages::ProxyConfig config);
+  bool patch(const messages::ProxyConfig& response);
   void suspend(const std::string& reason);
   void mark_outdated();
   void drain(std::chrono::milliseconds timeout, std::function<void()> done);
@@ -161,6 +162,24 @@ void sidecar::impl::apply(messages::ProxyConfig config) {
   for (const auto& each : connection_list(state_.inbound))
     static_cast<inbound_connection&>(*each).authorize();
   applied_ = std::move(config);
+}
+
+bool sidecar::impl::patch(const messages::ProxyConfig& response) {
+  if (std::exchange(*applied_.mutable_version(), {}) != response.patch().since())
+    return false;
+  for (const auto& change : response.patch().changes()) {
+    const auto removed = messages::apply_change(change, applied_);
+    if (!removed)
+      return false;
+    if (applied_.has_mesh_gateway() && !is_draining_)
+      state_.gateway.endpoints.update(change, *removed);
+    for (const auto& [address, each] : upstreams_) {
+      if (each.state->settings.index == change.upstream())
+        each.state->endpoints.update(change, *removed);
+    }
+  }
+  applied_.set_version(response.version());
+  return true;
 }
 
 void sidecar::impl::fill_in_unknown(messages::ProxyConfig& config) const {
@@ -428,6 +447,10 @@ sidecar::~sidecar() = default;
 
 void sidecar::apply(messages::ProxyConfig config) {
   impl_->apply(std::move(config));
+}
+
+bool sidecar::patch(const messages::ProxyConfig& response) {
+  return impl_->patch(response);
 }
 
 void sidecar::suspend(const std::string& reason) {

@@ -45,6 +45,9 @@ class sidecar {
   // them or the service is no longer exported to their peer. What is unknown stays as it was.
   void apply(messages::ProxyConfig config);
 
+  // For a response that has a patch. False: it does not fit, and apply() must follow.
+  [[nodiscard]] bool patch(const messages::ProxyConfig& response);
+
   // Closes the listeners until the next apply(), so that health checks fail. Open connections are
   // reset unless that comes within 20 s.
   void suspend(const std::string& reason);

@@ -53,13 +53,6 @@ void set_found_endpoints(const m::MeshTargetEndpoints& found, const m::MeshGatew
   drop_loops(gateway, found.is_imported(), target);
 }
 
-bool have_same_endpoints(const m::ProxyTarget& one, const m::ProxyTarget& other) {
-  return std::ranges::equal(one.endpoints(), other.endpoints(), [](const auto& a, const auto& b) {
-    return a.address() == b.address() && a.port() == b.port() && a.weight() == b.weight() &&
-           a.healthy() == b.healthy();
-  });
-}
-
 class gateway_routes {
  public:
   gateway_routes(const m::ProxyConfig* previous, watch_source& watches, m::ProxyConfig& config)
@@ -324,28 +317,15 @@ std::optional<m::failure> add_mesh_gateway_inputs(const agent_facts& agent,
   return previous == nullptr ? routes.why_incomplete() : std::nullopt;
 }
 
-std::optional<int> patch_gateway_endpoints(const m::MeshEndpoints& found, std::uint64_t build,
-                                           m::MeshGatewayConfig& gateway) {
-  int changed = 0;
-  for (const auto& row : found.targets()) {
-    const auto known = gateway.mutable_targets()->find(row.id());
-    if (known == gateway.mutable_targets()->end()) {
-      if (row.is_imported() && row.imported_sni().empty())
-        continue;
-      return std::nullopt;
-    }
-    auto& target = known->second;
-    m::ProxyTarget next;
-    set_found_endpoints(row, gateway, next);
-    if (next.problem() != target.problem() || row.imported_sni() != target.sni())
-      return std::nullopt;
-    if (have_same_endpoints(next, target))
-      continue;
-    target.mutable_endpoints()->Swap(next.mutable_endpoints());
-    target.set_changed_at(build);
-    ++changed;
-  }
-  return changed;
+std::optional<m::endpoint_list> gateway_endpoints(const m::MeshTargetEndpoints& found,
+                                                  const m::MeshGatewayConfig& gateway) {
+  const auto known = gateway.targets().find(found.id());
+  m::ProxyTarget next;
+  set_found_endpoints(found, gateway, next);
+  if (known == gateway.targets().end() || next.problem() != known->second.problem() ||
+      found.imported_sni() != known->second.sni())
+    return std::nullopt;
+  return std::move(*next.mutable_endpoints());
 }
 
 }  // namespace troupe::actors::proxy_config

@@ -7,11 +7,10 @@
 
 #include "actors/proxy_config/mesh_gateway_builder.hpp"
 #include "actors/proxy_config/proxyless_builder.hpp"
+#include "actors/proxy_config/upstream_builder.hpp"
 #include "actors/rpc/cache/request_key.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/mesh/proxy_targets.hpp"
-#include "messages/mesh/proxy_update.pb.h"
 #include "messages/mesh/proxyless.hpp"
 
 namespace troupe::actors::proxy_config {
@@ -22,17 +21,52 @@ std::string sized(const std::string& part) {
   return std::to_string(part.size()) + ":" + part;
 }
 
-}  // namespace
-
-bool have_same_shape(std::string_view version, std::string_view other) {
-  return version.substr(0, version.rfind('-')) == other.substr(0, other.rfind('-'));
-}
-
 std::uint64_t build_of(std::string_view version) {
   version.remove_prefix(version.rfind('-') + 1);
   std::uint64_t build = 0;
   std::from_chars(version.data(), version.data() + version.size(), build);
   return build;
+}
+
+template <class Visit>
+void for_each_target(m::ProxyUpstream& upstream, const Visit& visit, int position = 0) {
+  for (auto& [id, target] : *upstream.mutable_targets())
+    visit(position, id, *target.mutable_endpoints());
+}
+
+template <class Visit>
+void for_each_target(m::ProxyConfig& config, const Visit& visit) {
+  for (int at = 0; at < config.upstreams_size(); ++at)
+    for_each_target(*config.mutable_upstreams(at), visit, at);
+  if (!config.has_mesh_gateway())
+    return;
+  for (auto& [id, target] : *config.mutable_mesh_gateway()->mutable_targets())
+    visit(0, id, *target.mutable_endpoints());
+}
+
+// All of a configuration or an upstream but its endpoints, which are set aside meanwhile.
+template <class Part>
+std::string shape_of(Part& part) {
+  std::vector<std::pair<m::endpoint_list*, m::endpoint_list>> aside;
+  for_each_target(part, [&](int, const std::string&, m::endpoint_list& endpoints) {
+    aside.emplace_back(&endpoints, m::endpoint_list()).second.Swap(&endpoints);
+  });
+  auto shape = cache::request_key(part);
+  for (auto& [place, endpoints] : aside)
+    place->Swap(&endpoints);
+  return shape;
+}
+
+// A response may still refer to it.
+void unshare(std::shared_ptr<m::ProxyConfig>& config) {
+  if (config.use_count() > 1)
+    config = std::make_shared<m::ProxyConfig>(*config);
+}
+
+}  // namespace
+
+bool have_same_shape(std::string_view version, std::string_view other) {
+  return version.substr(0, version.rfind('-')) == other.substr(0, other.rfind('-'));
 }
 
 m::failure unknown_proxy(const std::string& proxy_id) {
@@ -66,7 +100,7 @@ void proxy_config_core::set_default_allow(bool allow) {
   if (std::exchange(agent_.default_allow, allow) == allow)
     return;
   for (const auto& [id, entry] : proxies_)
-    outdated_.insert(id);
+    outdate(id);
 }
 
 void proxy_config_core::set_agent_age(std::chrono::milliseconds age, time_point now) {
@@ -75,25 +109,25 @@ void proxy_config_core::set_agent_age(std::chrono::milliseconds age, time_point 
     return;
   agent_outdated_since_ = is_current ? time_point::max() : now - age;
   for (const auto& [id, entry] : proxies_)
-    outdated_.insert(id);
+    outdate(id);
 }
 
 void proxy_config_core::set_local(const m::LocalProxies& changes) {
-  const auto outdate = [this](const std::string& proxy_id, bool is_removed) {
+  const auto note = [this](const std::string& proxy_id, bool is_removed) {
     const auto prefix = sized(proxy_id);
     for (auto at = by_key_.lower_bound(prefix);
          at != by_key_.end() && at->first.starts_with(prefix); ++at) {
-      outdated_.insert(at->second);
+      outdate(at->second);
       proxies_.at(at->second).missing = is_removed ? unknown_proxy(proxy_id) : proxy().missing;
     }
   };
   for (const auto& proxy_id : changes.removed()) {
     local_.erase(proxy_id);
-    outdate(proxy_id, true);
+    note(proxy_id, true);
   }
   for (const auto& changed : changes.changed()) {
     local_[changed.service().id()] = changed.service();
-    outdate(changed.service().id(), false);
+    note(changed.service().id(), false);
   }
 }
 
@@ -109,10 +143,10 @@ void proxy_config_core::ask(config_query query, time_point now) {
   if (known == by_key_.end()) {
     if (proxies_.size() >= proxies_max) {
       messages::limit_reached<"proxies_max">();
-      responses_.emplace_back(
-          query.id,
-          m::failure{m::errc::too_many_requests,
-                     fmt::format("this agent already configures {} proxies", proxies_max)});
+      responses_.push_back(
+          {query.id,
+           m::failure{m::errc::too_many_requests,
+                      fmt::format("this agent already configures {} proxies", proxies_max)}});
       return;
     }
     known = by_key_.emplace(key, ++last_id_).first;
@@ -121,7 +155,7 @@ void proxy_config_core::ask(config_query query, time_point now) {
     added.token = std::move(query.token);
     added.proxy_id = std::move(query.proxy_id);
     added.record = std::move(query.record);
-    outdated_.insert(last_id_);
+    outdate(last_id_);
   }
   const auto id = known->second;
   auto& entry = proxies_.at(id);
@@ -131,7 +165,8 @@ void proxy_config_core::ask(config_query query, time_point now) {
                             : std::min(query.deadline, now + incomplete_wait);
   entry.waiters.insert(query.id);
   deadlines_.emplace(deadline, query.id);
-  waiters_[query.id] = {id, std::move(query.version), deadline, query.is_running};
+  waiters_[query.id] = {id, std::move(query.version), deadline, query.is_running,
+                        query.takes_patch};
   if (has_news(query.id) && !outdated_.contains(id))
     respond(query.id, now);
 }
@@ -143,18 +178,20 @@ void proxy_config_core::cancel(query_id id, time_point now) {
 
 void proxy_config_core::run(time_point now) {
   watches_.on_time(now);
-  outdated_.merge(watches_.take_outdated());
+  for (const auto id : watches_.take_outdated())
+    outdate(id);
   while (!held_.empty() && held_.begin()->first <= now)
-    outdated_.insert(held_.extract(held_.begin()).value().second);
-  for (const auto& [id, changed] : watches_.take_patches()) {
-    if (proxies_.contains(id) && !outdated_.contains(id) && !patch(id, changed, now))
-      outdated_.insert(id);
+    outdate(held_.extract(held_.begin()).value().second);
+  for (auto& [id, changed] : watches_.take_patches()) {
+    if (const auto [known, is_new] = outdated_.try_emplace(id); is_new || !known->second.empty())
+      known->second.merge(changed);
   }
   // In turn, so that a proxy whose inputs keep changing delays no other.
   for (std::size_t done = 0; done < builds_per_run && !outdated_.empty(); ++done) {
     const auto next = outdated_.upper_bound(last_built_);
-    last_built_ = outdated_.extract(next == outdated_.end() ? outdated_.begin() : next).value();
-    if (proxies_.contains(last_built_))
+    const auto due = outdated_.extract(next == outdated_.end() ? outdated_.begin() : next);
+    last_built_ = due.key();
+    if (proxies_.contains(last_built_) && !patch(last_built_, due.mapped(), now))
       rebuild(last_built_, now);
   }
   while (!deadlines_.empty() && deadlines_.begin()->first <= now)
@@ -184,6 +221,8 @@ void proxy_config_core::rebuild(subscriber_id id, time_point now) {
   auto built = record == nullptr ? m::result<m::ProxyConfig>(entry.missing)
                                  : build(*record, agent_, entry.config.get(), source);
   keep_watches(id, source.take_used());
+  entry.has_unknown_input = std::ranges::any_of(
+      entry.watches, [this](watch_id watch) { return watches_.state_of(watch).is_unknown(); });
   if (!built) {
     entry.config = nullptr;
     entry.missing = built.error();
@@ -207,36 +246,76 @@ void proxy_config_core::rebuild(subscriber_id id, time_point now) {
     drop(id);
 }
 
-// Costs what has changed, however many services the gateway has. False: it must be rebuilt.
+// Costs what has changed, however many services the proxy has. False: it must be rebuilt.
 bool proxy_config_core::patch(subscriber_id id, const std::set<watch_id>& changed, time_point now) {
   auto& entry = proxies_.at(id);
-  if (is_starting(entry.config.get()))
+  if (changed.empty() || is_starting(entry.config.get()))
     return false;
-  if (entry.config.use_count() > 1)
-    entry.config = std::make_shared<m::ProxyConfig>(*entry.config);
-  const auto build = ++versions_;
-  int targets = 0;
-  for (const auto watch : changed) {
+  unshare(entry.config);
+  ++versions_;
+  const bool is_patched = std::ranges::all_of(changed, [&](watch_id watch) {
     if (!entry.watches.contains(watch))
-      continue;
-    std::optional<int> count;
-    watches_.state_of(watch).as<m::MeshEndpoints>().match(
-        [&](const m::MeshEndpoints& found) {
-          count = patch_gateway_endpoints(found, build, *entry.config->mutable_mesh_gateway());
-        },
-        [](absent_value) {}, [](unknown_value) {});
-    if (!count || *count > 0)
-      entry.shape.clear();  // the next build differs, whatever it is
-    if (!count)
-      return false;
-    targets += *count;
+      return true;
+    const auto* health = std::get_if<m::ServiceHealthQuery>(&watches_.request_of(watch));
+    return health != nullptr ? patch_upstreams(id, health->selection().service())
+                             : patch_gateway(entry, watch);
+  });
+  set_version(entry);
+  for (const auto waiting : std::set(entry.waiters)) {
+    if (is_patched && has_news(waiting))
+      respond(waiting, now);
   }
-  if (targets == 0)
-    return true;
-  entry.config->set_version(fmt::format("{}-{}-{}", epoch_, entry.shape_build, build));
-  for (const auto waiting : std::set(entry.waiters))
-    respond(waiting, now);
+  return is_patched;
+}
+
+bool proxy_config_core::patch_gateway(proxy& entry, watch_id changed) {
+  const auto& gateway = entry.config->mesh_gateway();
+  const auto patch_target = [&](const m::MeshTargetEndpoints& row) {
+    if (row.is_imported() && row.imported_sni().empty() && !gateway.targets().contains(row.id()))
+      return true;
+    auto endpoints = gateway_endpoints(row, gateway);
+    if (endpoints)
+      entry.log.replace(*entry.config, 0, row.id(), *std::move(endpoints), versions_);
+    return endpoints.has_value();
+  };
+  bool is_patched = false;
+  watches_.state_of(changed).as<m::MeshEndpoints>().match(
+      [&](const m::MeshEndpoints& found) {
+        is_patched = std::ranges::all_of(found.targets(), patch_target);
+      },
+      [](absent_value) {}, [](unknown_value) {});
+  return is_patched;
+}
+
+// Builds only the upstreams that lead to the service. Other kinds of proxies use instances for more
+// than endpoints, and an upstream with an unknown input may still show its former targets.
+bool proxy_config_core::patch_upstreams(subscriber_id id, const std::string& service) {
+  auto& entry = proxies_.at(id);
+  auto& config = *entry.config;
+  const auto& record = config.service();
+  if (entry.has_unknown_input || record.kind() != "connect-proxy" ||
+      record.proxy().mode() == "transparent" || m::is_proxyless(record))
+    return false;
+  const auto is_changed = [&](const auto& each) { return each.second.service() == service; };
+  for (int at = 0; at < config.upstreams_size(); ++at) {
+    auto& upstream = *config.mutable_upstreams(at);
+    if (std::ranges::none_of(upstream.targets(), is_changed))
+      continue;
+    recording_source source(watches_, entry.token, id);
+    m::ProxyUpstream next;
+    build_upstream(upstream.definition(), origin_of(agent_, config), source, next);
+    const auto watches = entry.watches.size();
+    entry.watches.merge(source.take_used());
+    if (entry.watches.size() != watches || shape_of(next) != shape_of(upstream))
+      return false;
+    for (auto& [name, target] : *next.mutable_targets())
+      entry.log.replace(config, at, name, std::move(*target.mutable_endpoints()), versions_);
+  }
   return true;
+}
+
+void proxy_config_core::set_version(proxy& entry) const {
+  entry.config->set_version(fmt::format("{}-{}-{}", epoch_, entry.shape_build, entry.log.latest()));
 }
 
 bool proxy_config_core::is_held(subscriber_id id, time_point now) {
@@ -251,35 +330,21 @@ bool proxy_config_core::is_held(subscriber_id id, time_point now) {
 }
 
 void proxy_config_core::keep_if_changed(proxy& entry, m::ProxyConfig built) {
-  const auto targets = m::targets_in_order(built);
-  m::ProxyUpdate apart;
-  const auto swap_endpoints = [&] {
-    int at = 0;
-    for (const auto& each : targets) {
-      auto& other = at < apart.targets_size() ? *apart.mutable_targets(at) : *apart.add_targets();
-      ++at;
-      built.mutable_upstreams(each.upstream)
-          ->mutable_targets()
-          ->at(*each.id)
-          .mutable_endpoints()
-          ->Swap(other.mutable_endpoints());
-    }
-  };
-  swap_endpoints();
-  auto shape = cache::request_key(built);
-  auto endpoints = apart.SerializeAsString();
-  swap_endpoints();
-  const auto build = ++versions_;
-  if (!entry.config || shape != entry.shape) {
+  auto shape = shape_of(built);
+  ++versions_;
+  if (entry.config && shape == entry.shape) {
+    unshare(entry.config);
+    for_each_target(built, [&](int upstream, const std::string& id, m::endpoint_list& endpoints) {
+      entry.log.replace(*entry.config, upstream, id, std::move(endpoints), versions_);
+    });
+  } else {
     entry.shape = std::move(shape);
     entry.shape.shrink_to_fit();
-    entry.shape_build = build;
-  } else if (endpoints == entry.endpoints) {
-    return;
+    entry.shape_build = versions_;
+    entry.log.restart(versions_);
+    entry.config = std::make_shared<m::ProxyConfig>(std::move(built));
   }
-  entry.endpoints = std::move(endpoints);
-  built.set_version(fmt::format("{}-{}-{}", epoch_, entry.shape_build, build));
-  entry.config = std::make_shared<m::ProxyConfig>(std::move(built));
+  set_version(entry);
 }
 
 void proxy_config_core::keep_watches(subscriber_id id, std::set<watch_id> wanted) {
@@ -297,15 +362,27 @@ bool proxy_config_core::has_news(query_id id) const {
   return entry.has_config_for(waiting.is_running) && entry.config->version() != waiting.version;
 }
 
+// Changes are recorded once somebody wants them. xDS wants those of a mesh gateway too.
+std::optional<m::ProxyPatch> proxy_config_core::patch_for(const waiter& waiting, proxy& entry) {
+  const bool is_gateway = entry.config->has_mesh_gateway();
+  if (!waiting.takes_patch && !is_gateway)
+    return std::nullopt;
+  entry.log.set_capacity(is_gateway ? gateway_log_capacity : sidecar_log_capacity);
+  if (!have_same_shape(waiting.version, entry.config->version()))
+    return std::nullopt;
+  return entry.log.since(build_of(waiting.version));
+}
+
 void proxy_config_core::respond(query_id id, time_point now) {
-  const auto& entry = proxies_.at(waiters_.at(id).of);
-  if (entry.has_config_for(waiters_.at(id).is_running))
-    responses_.emplace_back(id, config_ptr(entry.config));
+  const auto& waiting = waiters_.at(id);
+  auto& entry = proxies_.at(waiting.of);
+  if (entry.has_config_for(waiting.is_running))
+    responses_.push_back({id, config_ptr(entry.config), patch_for(waiting, entry)});
   else if (entry.config)
-    responses_.emplace_back(
-        id, m::failure{m::errc::unavailable, "waiting for " + entry.config->awaited()});
+    responses_.push_back(
+        {id, m::failure{m::errc::unavailable, "waiting for " + entry.config->awaited()}});
   else
-    responses_.emplace_back(id, entry.missing);
+    responses_.push_back({id, entry.missing});
   end_wait(id, now);
 }
 

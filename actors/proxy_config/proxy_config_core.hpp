@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/proxy_config/config_builder.hpp"
+#include "actors/proxy_config/endpoint_log.hpp"
 #include "actors/proxy_config/watch_table.hpp"
 #include "messages/mesh/local_proxy.pb.h"
 
@@ -31,6 +32,13 @@ struct config_query {
   std::string version;                   // what the client has
   time_point deadline;
   bool is_running = false;  // as in ProxyConfigQuery
+  bool takes_patch = false;
+};
+
+struct config_response {
+  query_id id = 0;
+  m::result<config_ptr> config;
+  std::optional<m::ProxyPatch> patch = {};  // from the query's version to `config`
 };
 
 class proxy_config_core {
@@ -44,6 +52,9 @@ class proxy_config_core {
   static constexpr std::chrono::seconds incomplete_wait{5};
   // A starting proxy waits this long for the other datacenters that it could do without.
   static constexpr std::chrono::seconds datacenters_wait{1};
+  // Of an endpoint_log. A proxy that is further behind gets its whole configuration.
+  static constexpr std::size_t sidecar_log_capacity = 256;
+  static constexpr std::size_t gateway_log_capacity = 4'096;
 
   // `epoch` tells this run's versions from those of an earlier one.
   proxy_config_core(agent_facts agent, std::uint64_t epoch);
@@ -63,9 +74,7 @@ class proxy_config_core {
   void run(time_point now);
   bool has_work() const { return !outdated_.empty() || watches_.has_outdated(); }
   time_point next_deadline() const;
-  std::vector<std::pair<query_id, m::result<config_ptr>>> take_responses() {
-    return std::exchange(responses_, {});
-  }
+  std::vector<config_response> take_responses() { return std::exchange(responses_, {}); }
 
   std::size_t proxies() const { return proxies_.size(); }
   std::uint64_t builds() const { return builds_; }
@@ -78,8 +87,9 @@ class proxy_config_core {
     std::optional<m::NodeService> record;
     std::set<watch_id> watches;
     std::shared_ptr<m::ProxyConfig> config;
-    std::string shape;  // `config` without its version and its upstreams' endpoints
-    std::string endpoints;
+    std::string shape;  // `config` without its version and its targets' endpoints
+    endpoint_log log;
+    bool has_unknown_input = false;
     std::uint64_t shape_build = 0;
     m::failure missing{m::errc::unavailable, "waiting for the proxy's registration"};
     std::set<query_id> waiters;
@@ -95,15 +105,21 @@ class proxy_config_core {
     std::string version;
     time_point deadline;
     bool is_running = false;
+    bool takes_patch = false;
   };
   class recording_source;
 
+  void outdate(subscriber_id id) { outdated_[id].clear(); }
   void rebuild(subscriber_id id, time_point now);
   bool patch(subscriber_id id, const std::set<watch_id>& changed, time_point now);
+  bool patch_gateway(proxy& entry, watch_id changed);
+  bool patch_upstreams(subscriber_id id, const std::string& service);
+  void set_version(proxy& entry) const;
   bool is_held(subscriber_id id, time_point now);
   void keep_if_changed(proxy& entry, m::ProxyConfig built);
   void keep_watches(subscriber_id id, std::set<watch_id> wanted);
   bool has_news(query_id id) const;
+  static std::optional<m::ProxyPatch> patch_for(const waiter& waiting, proxy& entry);
   void respond(query_id id, time_point now);
   void end_wait(query_id id, time_point now);
   void drop(subscriber_id id);
@@ -119,8 +135,9 @@ class proxy_config_core {
   std::set<std::pair<time_point, query_id>> deadlines_;
   std::set<std::pair<time_point, subscriber_id>> unused_;
   std::set<std::pair<time_point, subscriber_id>> held_;
-  std::set<subscriber_id> outdated_;
-  std::vector<std::pair<query_id, m::result<config_ptr>>> responses_;
+  // With the watches of instances that have changed; none: it must be rebuilt.
+  std::map<subscriber_id, std::set<watch_id>> outdated_;
+  std::vector<config_response> responses_;
   subscriber_id last_id_ = 0;
   subscriber_id last_built_ = 0;
   std::uint64_t builds_ = 0;
@@ -129,8 +146,6 @@ class proxy_config_core {
 
 // Whether the configurations of these versions differ in their targets' endpoints at most.
 bool have_same_shape(std::string_view version, std::string_view other);
-// What ProxyTarget.changed_at is compared with.
-std::uint64_t build_of(std::string_view version);
 
 m::failure unknown_proxy(const std::string& proxy_id);
 

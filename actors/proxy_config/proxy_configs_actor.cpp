@@ -81,20 +81,22 @@ watch_response to_watch_response(Response& response) {
   return {std::make_shared<const Response>(std::move(response)), position};
 }
 
-m::ProxyUpdate update_since(const std::string& version, const m::ProxyConfig& config) {
+m::ProxyUpdate update_since(const std::string& version, const m::ProxyConfig& config,
+                            const std::optional<m::ProxyPatch>& patch) {
   m::ProxyUpdate update;
   update.set_version(config.version());
-  if (!have_same_shape(version, config.version())) {
+  if (!have_same_shape(version, config.version()) || (config.has_mesh_gateway() && !patch)) {
     *update.mutable_config() = config;
     return update;
   }
   for (const auto& each : m::targets_in_order(config))
     *update.add_targets()->mutable_endpoints() = each.target->endpoints();
-  const auto known_build = build_of(version);
-  for (const auto& [id, target] : config.mesh_gateway().targets()) {
-    if (target.changed_at() > known_build)
-      *(*update.mutable_gateway_targets())[id].mutable_endpoints() = target.endpoints();
-  }
+  if (!config.has_mesh_gateway())
+    return update;
+  for (const auto& change : patch->changes())
+    update.mutable_gateway_targets()->try_emplace(change.target());
+  for (auto& [id, changed] : *update.mutable_gateway_targets())
+    *changed.mutable_endpoints() = config.mesh_gateway().targets().at(id).endpoints();
   return update;
 }
 
@@ -141,13 +143,19 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     void deliver(const caf::error& why) {
       std::visit([&why](auto& each) { each.deliver(why); }, to);
     }
-    void deliver(const m::ProxyConfig& config, time_point now) {
+    void deliver(const m::ProxyConfig& config, std::optional<m::ProxyPatch> patch, time_point now) {
       if (to.index() == 1) {
-        std::get<1>(to).deliver(update_since(patchable_version, config));
+        std::get<1>(to).deliver(update_since(patchable_version, config, patch));
         return;
       }
       m::ProxyConfigs reply;
-      *reply.mutable_config() = config;
+      if (patch && !patchable_version.empty()) {
+        patch->set_since(patchable_version);
+        *reply.mutable_config()->mutable_patch() = *std::move(patch);
+        reply.mutable_config()->set_version(config.version());
+      } else {
+        *reply.mutable_config() = config;
+      }
       if (config.has_outdated_since())
         reply.mutable_config()->set_age(now.time_since_epoch().count() - config.outdated_since());
       std::get<0>(to).deliver(std::move(reply));
@@ -160,7 +168,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
 
   caf::result<m::ProxyConfigs> on_query(m::ProxyConfigQuery& query) {
     auto response = make_response_promise<m::ProxyConfigs>();
-    find_record(query, {response});
+    find_record(query, {response, query.takes_patch() ? query.hash() : std::string()});
     return response;
   }
 
@@ -234,7 +242,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
                                              : std::nullopt,
                .version = query.hash(),
                .deadline = now() + until_expiry(needs_.access, caller, wait),
-               .is_running = query.running()},
+               .is_running = query.running(),
+               .takes_patch = query.takes_patch()},
               now());
     carry_out();
   }
@@ -272,7 +281,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   }
 
   // Authorized again: the token may have expired, or the proxy may now stand for another service.
-  void deliver(query_id id, const m::result<config_ptr>& config) {
+  void deliver(config_response& found) {
+    auto& [id, config, patch] = found;
     auto [response, caller] = take(id);
     const auto allowed =
         config ? may_act_for(caller, (*config)->service()) : m::result<void>(config.error());
@@ -280,12 +290,12 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
       response.deliver(to_caf(allowed.error()));
       return;
     }
-    response.deliver(**config, now());
+    response.deliver(**config, std::move(patch), now());
   }
 
   void carry_out() {
-    for (const auto& [id, config] : core_.take_responses())
-      deliver(id, config);
+    for (auto& found : core_.take_responses())
+      deliver(found);
     for (auto& fetch : core_.watches().take_fetches())
       std::visit([&](auto& query) { start(fetch.id, query); }, fetch.request);
     for (const auto& ended : core_.watches().take_cancelled())

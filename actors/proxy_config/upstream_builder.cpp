@@ -358,11 +358,16 @@ void add_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>
     if (auto endpoint = endpoint_of(instance, is_remote, only_passing); endpoint.port() > 0)
       *out.add_endpoints() = std::move(endpoint);
   }
-  std::sort(out.mutable_endpoints()->begin(), out.mutable_endpoints()->end(),
-            [](const m::ProxyEndpoint& one, const m::ProxyEndpoint& other) {
-              return std::forward_as_tuple(one.address(), one.port()) <
-                     std::forward_as_tuple(other.address(), other.port());
-            });
+  std::stable_sort(out.mutable_endpoints()->pointer_begin(), out.mutable_endpoints()->pointer_end(),
+                   [](const m::ProxyEndpoint* one, const m::ProxyEndpoint* other) {
+                     return std::forward_as_tuple(one->address(), one->port()) <
+                            std::forward_as_tuple(other->address(), other->port());
+                   });
+}
+
+upstream_origin origin_of(const agent_facts& agent, const m::ProxyConfig& config) {
+  return {agent.datacenter, agent.node, config.trust_domain(),
+          config.service().proxy().mesh_gateway().mode(), m::is_proxyless(config.service())};
 }
 
 upstream_list::upstream_list(const agent_facts& agent, const m::ProxyConfig* previous,
@@ -376,11 +381,7 @@ upstream_list::upstream_list(const agent_facts& agent, const m::ProxyConfig* pre
 
 m::ProxyUpstream& upstream_list::add(const m::Upstream& definition) {
   auto& upstream = *config_.add_upstreams();
-  build_upstream(
-      definition,
-      {agent_.datacenter, agent_.node, config_.trust_domain(),
-       config_.service().proxy().mesh_gateway().mode(), m::is_proxyless(config_.service())},
-      watches_, upstream);
+  build_upstream(definition, origin_of(agent_, config_), watches_, upstream);
   is_complete_ = is_complete_ && !is_awaited(upstream, agent_.datacenter);
   if (const auto kept = before_.find(upstream.name()); kept != before_.end())
     carry_over(*kept->second, agent_.datacenter, upstream);

@@ -44,6 +44,8 @@ m::ProxyEndpoint endpoint_of(const m::CheckServiceNode& instance, bool is_remote
 void add_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
                    bool is_remote, bool only_passing, m::ProxyTarget& out);
 
+upstream_origin origin_of(const agent_facts& agent, const m::ProxyConfig& config);
+
 // Appends upstreams to a configuration. One whose inputs have not arrived stays as it was.
 class upstream_list {
  public:

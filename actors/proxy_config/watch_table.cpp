@@ -75,7 +75,8 @@ void watch_table::on_response(watch_id id, watch_response response, time_point n
   if (!entry.latest.content ||
       cache::request_key(*entry.latest.content) != cache::request_key(*response.content)) {
     for (const auto subscriber : entry.subscribers) {
-      if (std::holds_alternative<m::MeshEndpointsQuery>(entry.request))
+      if (std::holds_alternative<m::MeshEndpointsQuery>(entry.request) ||
+          (entry.latest.content && std::holds_alternative<m::ServiceHealthQuery>(entry.request)))
         patches_[subscriber].insert(id);
       else
         outdated_.insert(subscriber);

@@ -44,6 +44,7 @@ class watch_table {
   // The last subscriber ends the watch.
   void unsubscribe(watch_id id, subscriber_id subscriber);
   watched<google::protobuf::Message> state_of(watch_id id) const;
+  const watch_request& request_of(watch_id id) const { return watches_.at(id).request; }
   // Since when it has failed, once that has lasted limits::outdated_after; else time_point::max().
   time_point outdated_since(watch_id id) const;
 
@@ -54,7 +55,7 @@ class watch_table {
 
   // Those whose inputs differ from what they last saw.
   std::set<subscriber_id> take_outdated() { return std::exchange(outdated_, {}); }
-  // Instead, for a MeshEndpointsQuery: which of each subscriber's watches have a new response.
+  // Instead, for watches of instances: which of each subscriber's watches have a new response.
   std::map<subscriber_id, std::set<watch_id>> take_patches() { return std::exchange(patches_, {}); }
   bool has_outdated() const { return !outdated_.empty() || !patches_.empty(); }
   std::vector<watch_fetch> take_fetches() { return std::exchange(fetches_, {}); }

@@ -22,8 +22,10 @@ messages::result<messages::ProxyConfig> poll_config(agent_requests& agent, proxy
     subject.proxy_id = *std::move(found);
   }
   const std::string path = "/v1/agent/connect/proxy";
-  const gateway::cli::api_client::parameters query{
-      {"version", version}, {"wait", "5m"}, {"running", is_running ? "true" : "false"}};
+  const gateway::cli::api_client::parameters query{{"version", version},
+                                                   {"wait", "5m"},
+                                                   {"patch", "true"},
+                                                   {"running", is_running ? "true" : "false"}};
   const auto body =
       subject.described
           ? agent.send("POST", path, query, messages::to_json(*subject.described), poll_timeout)
@@ -35,6 +37,8 @@ messages::result<messages::ProxyConfig> poll_config(agent_requests& agent, proxy
   // The parser's message could quote the private key.
   if (!messages::from_json(*body, config, {.ignore_unknown = true}) || config.version().empty())
     return messages::failure{messages::errc::io, "the response is not a proxy configuration"};
+  if (config.has_patch())
+    return config;
   if (const auto& kind = config.service().kind(); subject.gateway_name && kind != "mesh-gateway")
     return messages::failure{
         messages::errc::forbidden,
@@ -62,10 +66,14 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
                    "proxy: configuration updates from the agent have resumed");
       has_started = true;
       pause = poll_retry_min;
-      if (std::exchange(version, config->version()) != config->version())
-        events.on_config(*std::move(config));
-      else
+      if (std::exchange(version, config->version()) == config->version()) {
         agent.pause(poll_retry_min);
+      } else if (!config->has_patch()) {
+        events.on_config(*std::move(config));
+      } else if (!events.on_patch(*std::move(config))) {
+        version.clear();
+        agent.pause(poll_retry_min);
+      }
       continue;
     }
     const auto code = config.error().code;

@@ -1,6 +1,7 @@
 #include "deploy/agent/proxy/proxy_process.hpp"
 
 #include <atomic>
+#include <future>
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -25,6 +26,7 @@ namespace mesh = actors::mesh_proxy;
 
 constexpr std::chrono::seconds heartbeat_interval{10};
 constexpr std::chrono::seconds registration_retry_pause{1};
+constexpr std::chrono::milliseconds stop_check_interval{50};
 
 class proxy_process {
  public:
@@ -45,6 +47,7 @@ class proxy_process {
   void to_data_plane(std::function<void()> work) { boost::asio::post(data_, std::move(work)); }
 
   // On the watch's thread.
+  bool patch(messages::ProxyConfig response);
   messages::result<void> register_gateway();
 
   // On the control thread.
@@ -105,6 +108,7 @@ config_events proxy_process::events() {
             to_data_plane(
                 [this, config = std::move(config)]() mutable { apply(std::move(config)); });
           },
+      .on_patch = [this](messages::ProxyConfig response) { return patch(std::move(response)); },
       .on_outage =
           [this] {
             to_data_plane([this] {
@@ -160,6 +164,19 @@ void proxy_process::apply(messages::ProxyConfig config) {
   loop_->log(actors::log_level::info, "proxy: Proxy loaded config and ready to serve");
   if (plan_.registers)
     to_control([this] { keep_registered(); });
+}
+
+bool proxy_process::patch(messages::ProxyConfig response) {
+  const auto task = std::make_shared<std::packaged_task<bool()>>(
+      [this, response = std::move(response)] { return sidecar_ && sidecar_->patch(response); });
+  auto fits = task->get_future();
+  to_data_plane([task] { (*task)(); });
+  // A data plane that has stopped never runs it.
+  while (fits.wait_for(stop_check_interval) != std::future_status::ready) {
+    if (watching_.is_stopped())
+      return false;
+  }
+  return fits.get();
 }
 
 void proxy_process::serve_status(const std::optional<mesh::socket_address>& address) {

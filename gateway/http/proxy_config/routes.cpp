@@ -1,4 +1,4 @@
-// /v1/agent/connect/proxy: a proxy's whole configuration, as a blocking query by ?version.
+// /v1/agent/connect/proxy: a proxy's configuration, as a blocking query by ?version.
 // /v1/agent/connect/xds: the state of the xDS streams.
 #include <string>
 
@@ -47,6 +47,7 @@ struct proxy_config_endpoint {
     *query.mutable_context() = caller_of(http);
     query.set_hash(std::string(http.value("version")));
     query.set_running(http.value("running") == "true");
+    query.set_takes_patch(http.value("patch") == "true");
     query.set_wait_ms(options->wait_ms());
     if constexpr (is_posted) {
       if (auto read = decode_body(http, *query.mutable_service()); !read)

@@ -75,12 +75,14 @@ class proxy_config_test : public testing::Test {
       open[fetch.id] = std::move(fetch.request);
     for (const auto& ended : core.watches().take_cancelled())
       open.erase(ended.id);
-    for (auto& [id, response] : core.take_responses())
-      responses.insert_or_assign(id, std::move(response));
+    for (auto& [id, config, patch] : core.take_responses()) {
+      responses.insert_or_assign(id, std::move(config));
+      patches[id] = std::move(patch);
+    }
   }
 
   query_id ask(const m::NodeService& record, const std::string& version = {}) {
-    core.ask({++last_id, "token", "", record, version, now + 5min}, now);
+    core.ask({++last_id, "token", "", record, version, now + 5min, false, true}, now);
     settle();
     return last_id;
   }
@@ -154,6 +156,7 @@ class proxy_config_test : public testing::Test {
   time_point now{1h};
   std::map<watch_id, watch_request> open;
   std::map<query_id, m::result<config_ptr>> responses;
+  std::map<query_id, std::optional<m::ProxyPatch>> patches;
   query_id last_id = 0;
 };
 
@@ -311,6 +314,24 @@ TEST_F(proxy_config_test, one_intention_rebuilds_one_of_many_proxies) {
   EXPECT_EQ(core.builds(), before + 1);
 }
 
+TEST_F(proxy_config_test, a_health_change_builds_only_its_upstream_unless_more_changes) {
+  m::ServiceHealth health;
+  add_instance(health, 1, "passing");
+  auto poll = ask(proxy_of("web", "db"), complete(health)->version());
+  const auto builds = core.builds();
+  add_instance(health, 2, "passing");
+  respond_to_all<m::ServiceHealthQuery>(health);
+  EXPECT_EQ(core.builds(), builds);
+  EXPECT_EQ(patches.at(poll).value().changes(0).at(), 1);
+
+  poll = ask(proxy_of("web", "db"), (*responses.at(poll))->version());
+  health.clear_instances();
+  health.mutable_meta()->set_filtered(true);
+  respond_to_all<m::ServiceHealthQuery>(health);
+  EXPECT_FALSE(patches.at(poll));
+  EXPECT_NE((*responses.at(poll))->upstreams(0).targets().at("db").problem(), "");
+}
+
 // Each target has one endpoint, which is healthy unless its service is `failing`.
 m::MeshEndpoints endpoints_for(const watch_request& request, const std::string& failing = {}) {
   m::MeshEndpoints found;
@@ -350,9 +371,9 @@ TEST_F(proxy_config_test, a_health_change_patches_one_target_of_a_large_mesh_gat
   const auto after = *responses.at(poll);
   EXPECT_EQ(core.builds(), builds);
   EXPECT_TRUE(have_same_shape(before->version(), after->version()));
-  for (const auto& [id, target] : after->mesh_gateway().targets())
-    EXPECT_EQ(target.changed_at() > build_of(before->version()), target.service() == "s7") << id;
   const std::string s7 = "s7.default.dc1.internal.t.consul";
+  ASSERT_EQ(patches.at(poll).value().changes_size(), 1);
+  EXPECT_EQ(patches.at(poll)->changes(0).target(), s7);
   EXPECT_TRUE(before->mesh_gateway().targets().at(s7).endpoints(0).healthy());
   EXPECT_FALSE(after->mesh_gateway().targets().at(s7).endpoints(0).healthy());
 
