@@ -27,7 +27,7 @@ class plain_stream final : public byte_stream {
     if (pieces.size() == 1)  // the kernel has no list of pieces to fetch then
       return judge(::send(descriptor(), pieces[0].data(), pieces[0].size(), MSG_NOSIGNAL),
                    outcome::wants_write);
-    std::array<iovec, 4> parts;
+    std::array<iovec, 64> parts;
     const auto count = std::min(parts.size(), pieces.size());
     for (std::size_t i = 0; i < count; ++i)
       parts[i] = {const_cast<char*>(pieces[i].data()), pieces[i].size()};

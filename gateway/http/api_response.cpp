@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/runtime/outside.hpp"
+#include "gateway/http/segmented_body.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/failure_text.hpp"
@@ -14,6 +15,30 @@
 namespace troupe::gateway {
 
 using messages::errc;
+
+std::size_t api_response::body_size() const {
+  return segments ? segments->size() : (shared_body ? *shared_body : body).size();
+}
+
+void api_response::append_body_to(std::string& out, std::size_t offset) const {
+  if (segments)
+    segments->append_to(out, offset);
+  else
+    out.append(shared_body ? *shared_body : body, offset);
+}
+
+void api_response::clear_body() {
+  body.clear();
+  shared_body.reset();
+  segments.reset();
+}
+
+void api_response::unshare_body() {
+  if (segments || shared_body)
+    append_body_to(body);
+  shared_body.reset();
+  segments.reset();
+}
 
 api_response& api_response::header(std::string_view name, std::string_view value) {
   header_lines_.append(name).append(": ");

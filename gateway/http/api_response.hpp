@@ -27,6 +27,7 @@ struct meta_style {
   bool effective_consistency = true;
 };
 
+class segmented_body;
 struct stream_memo;
 
 class api_response {
@@ -35,10 +36,18 @@ class api_response {
   std::string_view content_type;  // a literal; empty: no such header
   std::string body;
   std::shared_ptr<const std::string> shared_body;  // in place of `body`, for many
+  std::shared_ptr<const segmented_body> segments;  // in place of both, for a long list
   std::shared_ptr<stream_memo> memo;               // what streams have derived from shared_body
   bool close = false;                              // the connection, after this
   bool of_the_api = false;                         // carries the headers of every /v1 answer
   bool is_packed = false;                          // pack() has seen it
+
+  // Whichever form the body has.
+  std::size_t body_size() const;
+  void append_body_to(std::string& out, std::size_t offset = 0) const;
+  void clear_body();
+  // Makes it a plain `body`, by copying.
+  void unshare_body();
 
   // Control characters of the value become blanks: nobody can add a header of his own.
   api_response& header(std::string_view name, std::string_view value);

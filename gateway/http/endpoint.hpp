@@ -12,6 +12,8 @@
 // `static constexpr auto shared = sharing::...` all who ask the same get one answer: it depends on
 // nothing but path, query and rights, and its query has a version(). With `static constexpr bool
 // has_stream = true` it takes ?stream, and `static constexpr row_names rows` names its rows then.
+// With `static constexpr bool is_row_array = true` shared rows are not rendered again: a reply with
+// rows is their JSON array, unchanged but for WAN addresses, and no header depends on a row.
 // serve<kv_read> in routes.cpp makes it a route; the gateway does the rest. An endpoint that needs
 // nobody's answer is a plain function from request and options to response. One that shows a read
 // as it is need not be written: shown_as_it_is<m::UsageQuery>.

@@ -75,12 +75,14 @@ std::uint64_t admission_key(const api_request& request) {
 
 // A compressed body has cost what its plain form would; gzip ends with that size.
 std::size_t plain_size(const api_response& response) {
-  const std::string_view body = response.shared_body ? *response.shared_body : response.body;
+  const auto sent = response.body_size();
   std::uint32_t size = 0;
-  if (body.size() < 2 * sizeof(size) || !body.starts_with("\x1f\x8b") ||
-      !response.header_value("Content-Encoding"))
-    return body.size();
-  std::memcpy(&size, &body[body.size() - sizeof(size)], sizeof(size));
+  if (!response.is_packed || sent < 2 * sizeof(size) ||
+      response.header_lines().find(gzip_encoding_line) == std::string::npos)
+    return sent;
+  std::string end;
+  response.append_body_to(end, sent - sizeof(size));
+  std::memcpy(&size, end.data(), sizeof(size));
   return le32toh(size);
 }
 

@@ -30,8 +30,8 @@ class own_request final : public exchange {
   void respond(api_response response) override {
     is_waiting_ = false;
     // Streams share what they derive from a body, so they take it as it is.
-    if (response.shared_body && !response.memo)
-      response.body = *std::exchange(response.shared_body, nullptr);
+    if (!response.memo)
+      response.unshare_body();
     done_(std::move(response));
   }
 

@@ -35,6 +35,8 @@ struct renderer {
   std::unique_ptr<google::protobuf::Message> (*take_request)(google::protobuf::Message& request);
   const std::type_info* reply_type;
   m::QueryMeta* (*meta_of)(google::protobuf::Message& reply);  // null: the reply has none
+  bool is_row_array;
+  bool has_addresses;
 };
 
 // What a gateway does for serve<Endpoint>.
@@ -114,6 +116,9 @@ constexpr sharing sharing_of() {
     return sharing::never;
 }
 
+template <class Endpoint>
+concept renders_row_array = Endpoint::is_row_array;
+
 template <class Message>
 std::unique_ptr<google::protobuf::Message> take_as(google::protobuf::Message& request) {
   return std::make_unique<Message>(std::move(static_cast<Message&>(request)));
@@ -142,7 +147,9 @@ inline constexpr renderer renderer_of = {
     sharing_of<Endpoint>(),
     take_as<typename Endpoint::message>,
     &typeid(typename Endpoint::reply),
-    meta_in<typename Endpoint::reply>};
+    meta_in<typename Endpoint::reply>,
+    renders_row_array<Endpoint>,
+    m::has_addresses<typename Endpoint::reply>};
 
 // Whom to ask: the request cache answers some in the router's stead.
 template <class Endpoint>

@@ -54,15 +54,19 @@ api_request common_part_of(const api_request& request) {
 }
 
 shared_response::shared_response(api_response rendered, const api_request& request,
-                                 std::string digest)
+                                 std::string digest, row_array array)
     : common_(std::move(rendered)),
       style_(common_.remove_query_meta()),
-      digest_(std::move(digest)) {
+      digest_(std::move(digest)),
+      array_(std::move(array)) {
   common_.of_the_api = true;
   pack(common_, request);
-  common_.shared_body = std::make_shared<const std::string>(std::exchange(common_.body, {}));
-  if (request.own_asker == stream_asker && common_.status == 200)
+  if (request.own_asker == stream_asker && common_.status == 200) {
+    common_.unshare_body();  // streams parse it
     common_.memo = std::make_shared<stream_memo>();
+  }
+  if (!common_.segments)
+    common_.shared_body = std::make_shared<const std::string>(std::exchange(common_.body, {}));
 }
 
 api_response shared_response::for_one(const messages::QueryMeta& meta) const {
@@ -73,16 +77,41 @@ api_response shared_response::for_one(const messages::QueryMeta& meta) const {
 }
 
 std::size_t shared_response::bytes() const {
-  return common_.shared_body->capacity() + common_.header_lines().capacity();
+  return (common_.shared_body ? common_.shared_body->capacity() : 0) + array_.bytes() +
+         common_.header_lines().capacity();
 }
 
 // NOLINTNEXTLINE(readability-function-size)
 shared_response_ptr render_shared(const renderer& how, google::protobuf::Message& answer,
                                   const actors::row_list& rows, const api_request& request,
-                                  const actors::written_ptr& /*previous*/, std::string digest) {
-  rows.copy_into(answer);
-  return std::make_shared<const shared_response>(how.answer(answer, request), request,
-                                                 std::move(digest));
+                                  const actors::written_ptr& previous, std::string digest) {
+  const auto* meta = how.meta_of(answer);
+  if (!how.is_row_array || rows.rows.empty() || (meta != nullptr && meta->only_changes())) {
+    rows.copy_into(answer);
+    return std::make_shared<const shared_response>(how.answer(answer, request), request,
+                                                   std::move(digest));
+  }
+  // One blank row stands for all, so that the endpoint sets the status and headers of a list.
+  auto& only_row = *answer.GetReflection()->AddMessage(
+      &answer, answer.GetDescriptor()->FindFieldByNumber(rows.field));
+  auto response = how.answer(answer, request);
+  row_format format{.pretty = request.pretty, .gzip = request.takes_gzip};
+  if (how.has_addresses && request.uses_wan_addresses) {
+    format.render_alone = [&](const actors::row_ptr& row) {
+      only_row.CopyFrom(row->message());
+      return how.answer(answer, request).body;
+    };
+  } else if (request.pretty) {
+    format.render_alone = [&](const actors::row_ptr& row) {
+      return array_response(std::array{std::cref(row->message())}, request).body;
+    };
+  }
+  const row_array none;
+  const auto* last = dynamic_cast<const shared_response*>(previous.get());
+  auto array =
+      row_array::render(rows.rows, format, last != nullptr ? last->array() : none, response);
+  return std::make_shared<const shared_response>(std::move(response), request, std::move(digest),
+                                                 std::move(array));
 }
 
 }  // namespace troupe::gateway

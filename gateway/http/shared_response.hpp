@@ -10,6 +10,7 @@
 #include "actors/runtime/shared_row.hpp"
 #include "gateway/http/api_request.hpp"
 #include "gateway/http/api_response.hpp"
+#include "gateway/http/row_array.hpp"
 
 namespace troupe::gateway {
 
@@ -21,16 +22,19 @@ api_request common_part_of(const api_request& request);
 class shared_response final : public actors::written_answer {
  public:
   // `digest`: of the encoded answer that it was made of, if any.
-  shared_response(api_response rendered, const api_request& request, std::string digest = {});
+  shared_response(api_response rendered, const api_request& request, std::string digest = {},
+                  row_array array = {});
 
   api_response for_one(const messages::QueryMeta& meta) const;
   const std::string& digest() const { return digest_; }
+  const row_array& array() const { return array_; }
   std::size_t bytes() const override;
 
  private:
   api_response common_;
   std::optional<meta_style> style_;  // unset: it tells no meta
   std::string digest_;
+  row_array array_;  // empty unless the body was rendered in segments
 };
 using shared_response_ptr = std::shared_ptr<const shared_response>;
 

@@ -64,6 +64,7 @@ struct catalog_nodes {
   using reply = m::Nodes;
   static constexpr auto ask = target::router;
   static constexpr auto shared = sharing::always;
+  static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;
   static constexpr row_names rows = node_row;
   static constexpr bool meta_on_failure = true;
@@ -90,6 +91,7 @@ struct catalog_service_by {
   using reply = m::ServiceNodes;
   static constexpr auto ask = target::router;
   static constexpr auto shared = sharing::always;
+  static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;
   static constexpr row_names rows = instance_row;
   static constexpr auto cached = cache_use::when_asked;

@@ -12,6 +12,7 @@ struct health_node {
   using reply = m::HealthChecks;
   static constexpr auto ask = target::router;
   static constexpr auto shared = sharing::when_worth_it;
+  static constexpr bool is_row_array = true;
   static constexpr bool meta_on_failure = true;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
@@ -22,6 +23,7 @@ struct health_checks {
   using reply = m::HealthChecks;
   static constexpr auto ask = target::router;
   static constexpr auto shared = sharing::always;
+  static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;
   static constexpr row_names rows = check_row;
   static constexpr bool meta_on_failure = true;
@@ -34,6 +36,7 @@ struct health_state {
   using reply = m::HealthChecks;
   static constexpr auto ask = target::router;
   static constexpr auto shared = sharing::always;
+  static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;
   static constexpr row_names rows = check_row;
   static constexpr bool meta_on_failure = true;
@@ -47,6 +50,7 @@ struct health_service_by {
   using reply = m::ServiceHealth;
   static constexpr auto ask = target::router;
   static constexpr auto shared = sharing::always;
+  static constexpr bool is_row_array = true;
   static constexpr bool has_stream = true;
   static constexpr row_names rows = health_row;
   static constexpr auto cached = cache_use::when_asked;

@@ -24,6 +24,7 @@ struct kv_list {
   using reply = m::KvEntries;
   static constexpr auto ask = target::router;
   static constexpr auto shared = sharing::when_worth_it;
+  static constexpr bool is_row_array = true;
   static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };

@@ -67,6 +67,7 @@ class connection final : public server_exchange {
   void begin_chunk(std::size_t bytes);
   void make_chunk(std::string& piece, bool is_last);
   void write_more();
+  void write_segments(const boost::system::error_code& failed);
   void on_written(const boost::system::error_code& failed, std::size_t bytes);
 
   actors::net::async_stream client_;

@@ -47,19 +47,18 @@ void connection::respond(api_response response) {
     actors::prefetch(request.query.front());
   begin_response(response);
   put_head(response);
-  out_.append("Content-Length: ").append(std::to_string(body_size(response))).append("\r\n");
+  out_.append("Content-Length: ").append(std::to_string(response.body_size())).append("\r\n");
   if (close_after_)
     out_.append("Connection: close\r\n");
   else if (parser_->is_http_1_0())
     out_.append("Connection: keep-alive\r\n");
   out_.append("\r\n");
-  if (request.method == http_method::head) {
-    response.body.clear();
-    response.shared_body.reset();
-  }
-  if (body_size(response) <=
-      (response.shared_body && may_block ? joined_shared_bytes_max : joined_body_bytes_max)) {
-    out_.append(response.shared_body ? *response.shared_body : response.body);
+  if (request.method == http_method::head)
+    response.clear_body();
+  const bool is_shared = response.shared_body || response.segments;
+  if (response.body_size() <=
+      (is_shared && may_block ? joined_shared_bytes_max : joined_body_bytes_max)) {
+    response.append_body_to(out_);
   } else {
     hold_body(response);
   }
@@ -130,12 +129,14 @@ void connection::make_chunk(std::string& piece, bool is_last) {
 
 void connection::write_more() {
   extend_write_deadline();
+  writing_ = true;
+  if (segments_)
+    return asio::post(client_.get_executor(), [this] { write_segments({}); });
   const auto head = std::min(written_, out_.size());
   const auto of_body = written_ - head;
   const std::array<asio::const_buffer, 2> rest{
       asio::buffer(out_.data() + head, out_.size() - head),
       asio::buffer(body().data() + of_body, body().size() - of_body)};
-  writing_ = true;
   const auto done = [this](const boost::system::error_code& failed, std::size_t bytes) {
     on_written(failed, bytes);
     release_if_over();
@@ -146,6 +147,23 @@ void connection::write_more() {
     client_.async_write_some(rest, done);
 }
 
+void connection::write_segments(const boost::system::error_code& failed) {
+  using actors::net::byte_stream;
+  byte_stream::step step{.what = byte_stream::outcome::ended, .why = failed};
+  if (!failed && phase_ != phase::closed) {
+    const auto head = std::min(written_, out_.size());
+    std::array<std::string_view, 64> rest{std::string_view(out_).substr(head)};
+    const auto count = 1 + segments_->views_from(written_ - head, std::span(rest).subspan(1));
+    step = client_.write(std::span(rest).first(count));
+  }
+  if (step.what == byte_stream::outcome::wants_read ||
+      step.what == byte_stream::outcome::wants_write)
+    return client_.wait_to_write(
+        [this](const boost::system::error_code& why) { write_segments(why); });
+  on_written(step.why, step.bytes);
+  release_if_over();
+}
+
 void connection::on_written(const boost::system::error_code& failed, std::size_t bytes) {
   writing_ = false;
   if (phase_ == phase::closed)
@@ -153,7 +171,7 @@ void connection::on_written(const boost::system::error_code& failed, std::size_t
   if (failed)
     return close();
   written_ += bytes;
-  if (written_ < out_.size() + body().size())
+  if (written_ < out_.size() + body_size())
     return write_more();
   if (phase_ == phase::streaming)
     return stream_more();

@@ -1,10 +1,12 @@
 #include "gateway/http/server/gzip.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <zlib.h>
 
+#include "messages/ensure.hpp"
 #include "messages/limits/http.hpp"
 
 namespace troupe::gateway {
@@ -30,13 +32,64 @@ std::optional<std::string> gzip(std::string_view text) {
   return out;
 }
 
+void segment_compressor::end_stream::operator()(z_stream* stream) const {
+  deflateEnd(stream);
+  delete stream;
+}
+
+std::string segment_compressor::compress(std::string_view text, std::string_view before) {
+  constexpr int window_bits_of_raw_deflate = -15;
+  if (stream_) {
+    deflateReset(stream_.get());
+  } else {
+    stream_.reset(new z_stream{});
+    messages::ensure(deflateInit2(stream_.get(), Z_BEST_SPEED, Z_DEFLATED,
+                                  window_bits_of_raw_deflate, 8, Z_DEFAULT_STRATEGY) == Z_OK);
+  }
+  if (!before.empty())
+    deflateSetDictionary(stream_.get(), reinterpret_cast<const Bytef*>(before.data()),
+                         static_cast<uInt>(before.size()));
+  stream_->next_in = reinterpret_cast<Bytef*>(const_cast<char*>(text.data()));
+  stream_->avail_in = static_cast<uInt>(text.size());
+  std::string out;
+  std::array<char, std::size_t{16} * 1024> buffer;
+  do {
+    stream_->next_out = reinterpret_cast<Bytef*>(buffer.data());
+    stream_->avail_out = buffer.size();
+    deflate(stream_.get(), Z_SYNC_FLUSH);  // ends at a byte boundary
+    out.append(buffer.data(), buffer.size() - stream_->avail_out);
+  } while (stream_->avail_out == 0);
+  out.shrink_to_fit();
+  return out;
+}
+
+gzip_checksum::gzip_checksum(std::string_view text)
+    : crc_(static_cast<std::uint32_t>(
+          crc32_z(0, reinterpret_cast<const Bytef*>(text.data()), text.size()))),
+      text_bytes_(text.size()) {}
+
+void gzip_checksum::append(const gzip_checksum& next) {
+  crc_ = static_cast<std::uint32_t>(
+      crc32_combine(crc_, next.crc_, static_cast<z_off_t>(next.text_bytes_)));
+  text_bytes_ += next.text_bytes_;
+}
+
+std::string gzip_checksum::trailer() const {
+  std::string out{'\x03', '\0'};
+  for (const auto word : {crc_, static_cast<std::uint32_t>(text_bytes_)}) {
+    for (int shift = 0; shift < 32; shift += 8)
+      out += static_cast<char>(word >> shift);
+  }
+  return out;
+}
+
 void pack(api_response& response, const api_request& request) {
   if (std::exchange(response.is_packed, true) || !request.takes_gzip ||
       response.body.size() < messages::limits::gzip_bytes_min)
     return;
   if (auto smaller = gzip(response.body)) {
     response.body = std::move(*smaller);
-    response.lines("Content-Encoding: gzip\r\n");
+    response.lines(gzip_encoding_line);
     if (!response.of_the_api)
       response.lines("Vary: Accept-Encoding\r\n");
   }

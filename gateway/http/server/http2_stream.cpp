@@ -132,7 +132,7 @@ void http2_stream::respond(api_response response) {
   if (phase_ == phase::closed)
     return;
   begin_response(response);
-  const auto length = std::to_string(body_size(response));
+  const auto length = std::to_string(response.body_size());
   if (request.method != http_method::head)
     hold_body(response);
   phase_ = phase::writing;
@@ -174,7 +174,10 @@ void http2_stream::send_head(const api_response& response, std::string_view leng
 }
 
 void http2_stream::take_unsent(std::size_t bytes, std::string& to) {
-  to.append(body(), written_, bytes);
+  if (segments_)
+    segments_->append_to(to, written_, bytes);
+  else
+    to.append(body(), written_, bytes);
   written_ += bytes;
   extend_write_deadline();
   if (phase_ == phase::streaming && unsent_bytes() == 0)

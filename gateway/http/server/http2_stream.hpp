@@ -30,7 +30,7 @@ class http2_stream final : public server_exchange {
   // -- to the client
   void respond(api_response response) override;
   void respond_with(api_response head, std::unique_ptr<body_stream> body) override;
-  std::size_t unsent_bytes() const { return body().size() - written_; }
+  std::size_t unsent_bytes() const { return body_size() - written_; }
   bool has_whole_response() const { return phase_ == phase::writing || phase_ == phase::draining; }
   void take_unsent(std::size_t bytes, std::string& to);
   // Discards the rest of a refused request for a while: curl drops a response that a reset follows.

@@ -124,7 +124,7 @@ void server_exchange::refuse_body() {
 
 void server_exchange::begin_response(api_response& response) {
   close_after_ = close_after_ || response.close;
-  if (body_size(response) > small_response_bytes && home_->unfetched().are_too_many()) {
+  if (response.body_size() > small_response_bytes && home_->unfetched().are_too_many()) {
     messages::limit_reached<"unfetched_answers_bytes_max">();
     response = text_response(503, std::string(crowded));
     response.header("Retry-After", "1");
@@ -139,18 +139,25 @@ void server_exchange::begin_response(api_response& response) {
 }
 
 void server_exchange::hold_body(api_response& response) {
+  if (response.segments) {
+    segments_ = std::move(response.segments);
+    return charge_shared(segments_.use_count());
+  }
   if (response.shared_body)
     return hold_shared(std::move(response.shared_body));
   body_ = std::move(response.body);
   held_ = {home_->unfetched(), body_.capacity()};
 }
 
-// Each client that has not read it yet bears a part.
 void server_exchange::hold_shared(std::shared_ptr<const std::string> shared) {
   shared_body_ = std::move(shared);
-  if (shared_body_->size() > small_response_bytes)
-    held_ = {home_->unfetched(),
-             shared_body_->size() / static_cast<std::size_t>(shared_body_.use_count())};
+  charge_shared(shared_body_.use_count());
+}
+
+// Each client that has not read it yet bears a part.
+void server_exchange::charge_shared(long holders) {
+  if (body_size() > small_response_bytes)
+    held_ = {home_->unfetched(), body_size() / static_cast<std::size_t>(holders)};
 }
 
 std::optional<body_stream::state> server_exchange::hold_next_piece() {
@@ -179,6 +186,7 @@ std::optional<body_stream::state> server_exchange::hold_next_piece() {
 void server_exchange::release_body() {
   std::string().swap(body_);
   shared_body_.reset();
+  segments_.reset();
   held_ = {};
   written_ = 0;
 }
@@ -196,7 +204,7 @@ void server_exchange::extend_write_deadline() {
 }
 
 bool server_exchange::reads_too_slowly() {
-  if ((phase_ != phase::writing && phase_ != phase::streaming) || body().empty())
+  if ((phase_ != phase::writing && phase_ != phase::streaming) || body_size() == 0)
     return false;
   const bool is_slow = written_ - std::exchange(written_before_, written_) < slow_bytes;
   slow_sweeps_ = is_slow ? slow_sweeps_ + 1 : 0;

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "gateway/http/exchange.hpp"
+#include "gateway/http/segmented_body.hpp"
 #include "gateway/http/server/body_budget.hpp"
 #include "gateway/http/server/unfetched_answers.hpp"
 
@@ -55,15 +56,13 @@ class server_exchange : public exchange {
   // -- the response
   // Audits it, adds the common headers and starts its deadline. A large one may become a 503.
   void begin_response(api_response& response);
-  // Moves its body to body().
+  // Moves its body to body() or `segments_`.
   void hold_body(api_response& response);
   // Moves the next piece of `stream_` to body(); the last may be empty. Nothing: there is none yet.
   std::optional<body_stream::state> hold_next_piece();
   void release_body();
   const std::string& body() const { return shared_body_ ? *shared_body_ : body_; }
-  static std::size_t body_size(const api_response& response) {
-    return response.shared_body ? response.shared_body->size() : response.body.size();
-  }
+  std::size_t body_size() const { return segments_ ? segments_->size() : body().size(); }
 
   // -- deadlines
   void due_in(std::chrono::seconds delay);
@@ -80,6 +79,7 @@ class server_exchange : public exchange {
   std::unique_ptr<body_stream> stream_;
   std::string body_;
   std::shared_ptr<const std::string> shared_body_;  // in place of body_
+  std::shared_ptr<const segmented_body> segments_;  // in place of body()
   body_budget::share buffered_;                     // of the request
   std::size_t written_ = 0;
   phase phase_ = phase::header;
@@ -89,6 +89,7 @@ class server_exchange : public exchange {
 
  private:
   void hold_shared(std::shared_ptr<const std::string> shared);
+  void charge_shared(long holders);
   bool reads_too_slowly();
   bool sends_too_slowly();
 
