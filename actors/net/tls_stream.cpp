@@ -86,6 +86,12 @@ class tls_stream final : public byte_stream {
       SSL_set_mode(ssl_, SSL_MODE_RELEASE_BUFFERS);
   }
 
+  // OpenSSL decodes the client's certificate a second time to make a ticket.
+  void issue_no_ticket() {
+    if (ssl_ != nullptr)
+      SSL_set_num_tickets(ssl_, 0);
+  }
+
   step read(std::span<char> into) override {
     if (const auto begun = begin(); begun.what != outcome::done)
       return begun;
@@ -351,6 +357,7 @@ stream_maker accept_tls_or_plain(current_tls context, std::function<bool()> refu
     auto stream = std::make_unique<tls_stream>(std::move(socket), context->load(),
                                                tls_side::accepts, refuses_plain);
     stream->release_idle_buffers();  // the RPC port has a connection from every agent
+    stream->issue_no_ticket();       // dial_tls resumes no session
     return stream;
   };
 }
