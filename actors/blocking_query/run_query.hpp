@@ -1,9 +1,11 @@
 // One run of a query, and what a change of its caller's permissions does to the response.
 #pragma once
 
+#include <algorithm>
 #include <type_traits>
 
 #include "actors/blocking_query/followed_changes.hpp"
+#include "actors/runtime/checks_digest.hpp"
 #include "messages/peering/peer_of.hpp"
 #include "storage/acl/read_acl.hpp"
 #include "storage/acl/read_permissions_index.hpp"
@@ -34,6 +36,33 @@ bool resumes_after_acl_change(const storage::read_transaction& txn, const Reques
          storage::permissions_index(txn, request.context().token()) > options.min_index();
 }
 
+// Spares the work for a caller that already has the current rows.
+template <class Request>
+found_answer<answer_to<Request>> find_unless_known(const reader_needs& needs,
+                                                   const Request& request, const query_run& how) {
+  [[maybe_unused]] const auto min_index = request.options().min_index();
+  // Other readers' queries may be refused while they run. A worker's result goes to others too.
+  if constexpr (may_be_shared<Request> && rule<Request>::by != answerer::state_reader) {
+    if (request.context().may_omit_rows() && min_index != 0 && how.recent != nullptr &&
+        !is_follower(request) && messages::peering::peer_of(request).empty() &&
+        version_of(how.txn, request) <= min_index) {
+      found_answer<answer_to<Request>> unchanged;
+      unchanged.index = min_index;
+      unchanged.reply.mutable_meta()->set_rows_omitted(true);
+      return unchanged;
+    }
+  }
+  auto found = find_rows(needs, request, how);
+  // Only on arrival: later it wakes for its own node, where a check may have come and gone.
+  if constexpr (requires { request.known_checks(); }) {
+    if (!request.known_checks().empty() && min_index != 0 && found.index > min_index &&
+        how.touched_from == 0 && !request.context().takes_encoded() &&
+        request.known_checks() == digest_of_checks(found.reply))
+      found.index = std::max(min_index, found.restored);
+  }
+  return found;
+}
+
 template <class Request>
 found_answer<answer_to<Request>> run_query(const reader_needs& needs, const Request& request,
                                            const query_run& how) {
@@ -51,7 +80,8 @@ found_answer<answer_to<Request>> run_query(const reader_needs& needs, const Requ
   const bool tracks_acls = min_index != 0 && how.by.who && varies_by_caller(request);
   const bool has_changed =
       how.by.has_changed || (tracks_acls && resumes_after_acl_change(how.txn, request));
-  auto found = has_changed ? find_whole(needs, request, how) : find_rows(needs, request, how);
+  auto found =
+      has_changed ? find_whole(needs, request, how) : find_unless_known(needs, request, how);
   found.is_urgent = has_changed || found.refused.has_value();
   if (const auto& peer = messages::peering::peer_of(request); !peer.empty())
     found.peer_synced_until = peer_synced_until(how.txn, peer, how.by.who.get());

@@ -5,6 +5,7 @@
 #include "actors/agent/registry/local_registry_actor_state.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/rpc/writes.hpp"
+#include "actors/runtime/checks_digest.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
@@ -169,6 +170,7 @@ void local_registry_state::catalog_unread(const caf::error& why) {
 }
 
 void local_registry_state::note_seen(const m::HealthChecks& catalog) {
+  watched_digest_ = digest_of_checks(catalog);
   seen_checks_.clear();
   if (!state_->acls_enabled())
     return;
@@ -181,6 +183,7 @@ void local_registry_state::watch_catalog() {
   auto query = as_this_node<m::NodeChecksQuery>();
   query.set_node(settings_.node.node());
   query.mutable_options()->set_min_index(watched_index_);
+  query.set_known_checks(watched_digest_);
   // The router answers in any case.
   self_->request(needs_.router, caf::infinite, std::move(query))
       .then(
@@ -201,6 +204,7 @@ void local_registry_state::watch_catalog() {
 }
 
 void local_registry_state::send_changes() {
+  watched_digest_.clear();  // the same rows would now mean that the write was undone
   sending_ = {};
   sending_.steps = pending_steps(*state_, settings_.node);
   sending_.left = join_steps(sending_.steps);

@@ -269,6 +269,7 @@ class local_registry_state {
   std::vector<hash_waiter> waiters_;
   std::vector<change_waiter> change_waiters_;  // rounds ascend
   std::uint64_t watched_index_ = 0;
+  std::string watched_digest_;  // of the checks at that index; empty after a write
   std::uint64_t restored_ = 0;  // as the state that was read last says of itself
   sending sending_;
   std::uint64_t rounds_ = 0;  // of commands, begun so far

@@ -11,6 +11,7 @@
 #include "actors/rpc/cache/request_key.hpp"
 #include "actors/rpc/cache/shown_answer.hpp"
 #include "actors/runtime/cancelled.hpp"
+#include "actors/runtime/checks_digest.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/seen_state.hpp"
@@ -365,6 +366,10 @@ void request_cache_state::fetch(const fetch_order& order) {
   query.mutable_context()->set_ticket(ticket_of(order.id));
   if (order.seen.cluster_id != 0)
     set_position(*query.mutable_context()->mutable_seen(), order.seen);
+  if constexpr (std::is_same_v<Request, m::NodeChecksQuery>) {
+    if (order.known)
+      query.set_known_checks(digest_of_checks(static_cast<const m::HealthChecks&>(*order.known)));
+  }
   options.mutable_cache()->set_use(true);  // so the router tells soon that no server is there
   request(needs_.router, caf::infinite, std::move(query))
       .then(

@@ -254,6 +254,7 @@ void request_cache_core::start_fetch(entry& kept, time_point now) {
   if (kept.refreshes && kept.answer && kept.failures == 0) {
     order.min_index = next.min_index = kept.modify_index;
     order.wait = options_.max_query_time;
+    order.known = kept.answer;
   }
   next.deadline = now + with_most_jitter(order.wait) + options_.answer_time_max;
   fetches_[next.id] = kept.id;

@@ -110,6 +110,7 @@ struct fetch_order {
   std::uint64_t min_index = 0;  // 0: answer at once
   duration wait{};
   state_position seen{};  // of the entry: no older state may respond
+  message_ptr known{};    // the response at min_index
 };
 
 struct cache_output {

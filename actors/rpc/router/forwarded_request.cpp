@@ -87,7 +87,8 @@ void forwarded_request::send() {
   context.set_patience_ms(
       std::chrono::ceil<std::chrono::milliseconds>(patience_passed_on(until_ - now)).count());
   if (auto* options = request_.options(); options != nullptr && options->min_index() > 0)
-    options->set_wait_ms(probes_ ? 1 : schedule_.wait_left(now).count());
+    options->set_wait_ms(probes_ || fetches_rows_ ? 1 : schedule_.wait_left(now).count());
+  context.set_may_omit_rows(probes_ || (was_probed_ && !fetches_rows_));
   require_current_server();
   router_.send_away(asked_->router, request_.content(), shared_from_this());
 }
@@ -155,8 +156,11 @@ bool forwarded_request::must_resend(const m::QueryMeta& response) {
   if (history_ == 0)
     return false;
   auto& options = *request_.options();
-  if (history_in(response) == history_)
-    return was_probe && response.index() <= options.min_index();
+  if (history_in(response) == history_) {
+    was_probed_ = was_probed_ || was_probe;
+    fetches_rows_ = !was_probe && response.rows_omitted();
+    return response.rows_omitted() || (was_probe && response.index() <= options.min_index());
+  }
   history_ = 0;
   options.clear_min_index();
   if (options.has_follow())

@@ -98,6 +98,10 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   // first sent without waiting, as a probe, since the servers may have been replaced.
   std::uint64_t history_ = 0;
   bool probes_ = false;
+  // From the probe on, the server need not read unchanged rows. If the wait ends without a change,
+  // one more request fetches them.
+  bool was_probed_ = false;
+  bool fetches_rows_ = false;
   server_search* search_;  // null: the request has no choice of servers
   bool awaits_move_ = false;
   bool is_moving_ = false;
