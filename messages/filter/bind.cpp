@@ -111,6 +111,8 @@ result<target> resolve(const std::vector<std::string>& selector, const Descripto
     }
     type = out.leaf->is_map() ? nullptr : below(*out.leaf);
   }
+  for (auto& each : out.path)
+    each.reader = field_reader(*each.field);
   out.form = shape_of(*out.leaf);
   return out;
 }

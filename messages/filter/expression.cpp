@@ -10,7 +10,6 @@
 #include "messages/filter/bind.hpp"
 #include "messages/filter/go_regexp.hpp"
 #include "messages/filter/interruption.hpp"
-#include "messages/filter/map_lookup.hpp"
 #include "messages/filter/node.hpp"
 #include "messages/filter/syntax.hpp"
 
@@ -39,13 +38,12 @@ bool text_answers(const match& what, const std::string& text) {
 }
 
 // Fields and the values of maps are read alike but for the names of the methods.
-bool field_answers(const match& what, const Message& message, const FieldDescriptor& field) {
-  const auto& reflection = *message.GetReflection();
+bool field_answers(const match& what, const Message& message, const step& leaf) {
+  const auto& field = *leaf.field;
+  const auto& reflection = leaf.reader.reflection();
   switch (field.cpp_type()) {
-    case FieldDescriptor::CPPTYPE_STRING: {
-      std::string scratch;
-      return text_answers(what, reflection.GetStringReference(message, &field, &scratch));
-    }
+    case FieldDescriptor::CPPTYPE_STRING:
+      return text_answers(what, leaf.reader.text(message));
     case FieldDescriptor::CPPTYPE_INT32:
       return reflection.GetInt32(message, &field) == std::get<std::int64_t>(what.value);
     case FieldDescriptor::CPPTYPE_INT64:
@@ -71,8 +69,6 @@ bool field_answers(const match& what, const Message& message, const FieldDescrip
 bool map_value_answers(const match& what, const FieldDescriptor& map,
                        const MapValueConstRef& value) {
   switch (map.message_type()->map_value()->cpp_type()) {
-    case FieldDescriptor::CPPTYPE_STRING:
-      return text_answers(what, value.GetStringValue());
     case FieldDescriptor::CPPTYPE_INT32:
       return value.GetInt32Value() == std::get<std::int64_t>(what.value);
     case FieldDescriptor::CPPTYPE_INT64:
@@ -88,9 +84,9 @@ bool map_value_answers(const match& what, const FieldDescriptor& map,
   }
 }
 
-bool element_answers(const match& what, const Message& message, const FieldDescriptor& field,
-                     int i) {
-  const auto& reflection = *message.GetReflection();
+bool element_answers(const match& what, const Message& message, const step& leaf, int i) {
+  const auto& field = *leaf.field;
+  const auto& reflection = leaf.reader.reflection();
   switch (field.cpp_type()) {
     case FieldDescriptor::CPPTYPE_STRING: {
       std::string scratch;
@@ -115,18 +111,18 @@ bool element_answers(const match& what, const Message& message, const FieldDescr
   }
 }
 
-bool leaf_answers(const match& what, const Message& message, const FieldDescriptor& field) {
-  if (!field.is_repeated())
-    return field_answers(what, message, field);
-  const int size = message.GetReflection()->FieldSize(message, &field);
+bool leaf_answers(const match& what, const Message& message, const step& leaf) {
+  if (!leaf.field->is_repeated())
+    return field_answers(what, message, leaf);
+  const int size = leaf.reader.size(message);
   if (what.asks == question::empty)
     return size == 0;
-  if (field.is_map()) {
+  if (what.key) {
     MapValueConstRef ignored;
-    return find_in_map(message, field, *what.key, ignored);
+    return leaf.reader.find(message, *what.key, ignored);
   }
   for (int i = 0; i < size; ++i) {
-    if (element_answers(what, message, field, i))
+    if (element_answers(what, message, leaf, i))
       return true;
   }
   return false;
@@ -136,16 +132,25 @@ bool leaf_answers(const match& what, const Message& message, const FieldDescript
 
 bool holds(const match& what, std::size_t depth, const Message& message);
 
+// Nothing is not equal to anything, nor in it, and as empty as can be. That it matches every
+// pattern, and fails to match it too, is what Consul 1.22.7 answers.
+bool holds_without_key(const match& what) {
+  if (what.asks == question::matches)
+    return true;
+  return what.asks == question::empty ? !what.negated : what.negated;
+}
+
 bool holds_behind_key(const match& what, std::size_t depth, const Message& message) {
   const auto& part = what.path[depth];
-  MapValueConstRef value;
-  // Nothing is not equal to anything, nor in it, and as empty as can be. That it matches every
-  // pattern, and fails to match it too, is what Consul 1.22.7 answers.
-  if (!find_in_map(message, *part.field, *part.key, value)) {
-    if (what.asks == question::matches)
-      return true;
-    return what.asks == question::empty ? !what.negated : what.negated;
+  if (part.reader.is_text_map()) {
+    const auto& texts = part.reader.texts_by_key(message);
+    const auto found = texts.find(part.key->GetStringValue());
+    return found == texts.end() ? holds_without_key(what)
+                                : text_answers(what, found->second) != what.negated;
   }
+  MapValueConstRef value;
+  if (!part.reader.find(message, *part.key, value))
+    return holds_without_key(what);
   if (depth + 1 == what.path.size())
     return map_value_answers(what, *part.field, value) != what.negated;
   return holds(what, depth + 1, value.GetMessageValue());
@@ -156,10 +161,10 @@ bool holds(const match& what, std::size_t depth, const Message& message) {
   if (part.key)
     return holds_behind_key(what, depth, message);
   if (depth + 1 == what.path.size())
-    return leaf_answers(what, message, *part.field) != what.negated;
-  const auto& reflection = *message.GetReflection();
+    return leaf_answers(what, message, part) != what.negated;
+  const auto& reflection = part.reader.reflection();
   if (!part.field->is_repeated())
-    return holds(what, depth + 1, reflection.GetMessage(message, part.field));
+    return holds(what, depth + 1, part.reader.child(message));
   const int size = reflection.FieldSize(message, part.field);
   for (int i = 0; i < size; ++i) {
     if (holds(what, depth + 1, reflection.GetRepeatedMessage(message, part.field, i)))

@@ -10,6 +10,7 @@
 
 #include <google/protobuf/map_field.h>
 
+#include "messages/field_reader.hpp"
 #include "messages/filter/syntax.hpp"
 
 namespace google::protobuf {
@@ -26,6 +27,7 @@ namespace troupe::messages::filter {
 // (A MapKey without a value must not even be copied, so it is optional.)
 struct step {
   const google::protobuf::FieldDescriptor* field = nullptr;
+  field_reader reader;
   std::optional<google::protobuf::MapKey> key;
 };
 

@@ -124,6 +124,9 @@ class encoder {
   void text_field(const place& at, bool& first);
   void list(const place& at, int size);
   void map(const place& at, int size);
+  void text_members(const place& at, bool& first);
+  void message_members(const place& at, bool& first);
+  void number_members(const place& at, int size, bool& first);
   // Writes the field's name if its value is to follow; else what stands for an empty one.
   bool begin(const field_plan& plan, bool empty, bool& first);
 
@@ -148,13 +151,13 @@ class encoder {
 
 const Message& message_at(const place& at) {
   return at.is_element() ? at.reflection.GetRepeatedMessage(at.message, at.plan.field, at.element)
-                         : at.reflection.GetMessage(at.message, at.plan.field);
+                         : at.plan.reader.child(at.message);
 }
 
 const std::string& text_at(const place& at, std::string& scratch) {
   return at.is_element() ? at.reflection.GetRepeatedStringReference(at.message, at.plan.field,
                                                                     at.element, &scratch)
-                         : at.reflection.GetStringReference(at.message, at.plan.field, &scratch);
+                         : at.plan.reader.text(at.message);
 }
 
 // Whether the field has its zero value, for kinds that are numbers.
@@ -192,9 +195,8 @@ void encoder::root(const Message& message, const message_plan& plan) {
 }
 
 void encoder::fields(const Message& message, const message_plan& plan, bool& first) {
-  const auto& reflection = *message.GetReflection();
   for (const auto& field_of : plan.fields)
-    field({message, reflection, field_of}, first);
+    field({message, field_of.reader.reflection(), field_of}, first);
 }
 
 void encoder::message(const Message& message, const message_plan& plan) {
@@ -218,7 +220,7 @@ bool encoder::begin(const field_plan& plan, bool empty, bool& first) {
 void encoder::field(const place& at, bool& first) {
   const auto& plan = at.plan;
   if (plan.field->is_repeated()) {
-    const int size = at.reflection.FieldSize(at.message, plan.field);
+    const int size = plan.reader.size(at.message);
     if (!begin(plan, size == 0, first))
       return;
     if (plan.map_value)
@@ -274,8 +276,7 @@ void encoder::number_field(const place& at, bool& first) {
 }
 
 void encoder::text_field(const place& at, bool& first) {
-  std::string scratch;
-  const auto& value = text_at(at, scratch);
+  const auto& value = at.plan.reader.text(at.message);
   const bool empty =
       at.plan.has_presence ? !at.reflection.HasField(at.message, at.plan.field) : value.empty();
   if (begin(at.plan, empty, first))
@@ -299,6 +300,40 @@ void encoder::list(const place& at, int size) {
 void encoder::map(const place& at, int size) {
   open('{');
   bool first = true;
+  if (size == 0)
+    return close('}', first);
+  if (at.plan.reader.is_text_map())
+    text_members(at, first);
+  else if (at.plan.map_value->field->message_type() != nullptr)
+    message_members(at, first);
+  else
+    number_members(at, size, first);
+  close('}', first);
+}
+
+void encoder::text_members(const place& at, bool& first) {
+  const auto& all = at.plan.reader.texts_by_key(at.message);
+  sorted_entries<std::string> entries{all.size()};
+  for (const auto& [key, value] : all)
+    entries.add(key, value);
+  for (const auto& [key, value] : entries.sorted()) {
+    member_key(key, first);
+    text(*at.plan.map_value, *value);
+  }
+}
+
+void encoder::message_members(const place& at, bool& first) {
+  auto entries = at.plan.reader.children_by_key(at.message);
+  std::ranges::sort(entries);
+  for (const auto& [key, value] : entries) {
+    member_key(key, first);
+    root(*value, child_plan(*at.plan.map_value));
+  }
+}
+
+// Through the list of entries that Protobuf then keeps in the message. No shared row has such a
+// map.
+void encoder::number_members(const place& at, int size, bool& first) {
   sorted_entries<Message> entries{static_cast<std::size_t>(size)};
   const auto* key_field = at.plan.field->message_type()->map_key();
   std::string scratch;
@@ -308,9 +343,8 @@ void encoder::map(const place& at, int size) {
   }
   for (const auto& [key, entry] : entries.sorted()) {
     member_key(key, first);
-    value({*entry, *entry->GetReflection(), *at.plan.map_value});
+    number({*entry, *entry->GetReflection(), *at.plan.map_value});
   }
-  close('}', first);
 }
 
 void encoder::value(const place& at) {

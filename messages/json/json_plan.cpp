@@ -222,6 +222,8 @@ std::unique_ptr<message_plan> make_plan(const Descriptor& type) {
     if (!type.field(i)->options().GetExtension(internal))
       plan->fields.push_back(plan_field(*type.field(i)));
   }
+  for (auto& each : plan->fields)
+    each.reader = field_reader(*each.field);
   add_names(*plan);
   const auto* empty = google::protobuf::MessageFactory::generated_factory()->GetPrototype(&type);
   ensure(empty != nullptr);  // a type that is compiled in

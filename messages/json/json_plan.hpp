@@ -12,6 +12,7 @@
 
 #include <google/protobuf/descriptor.h>
 
+#include "messages/field_reader.hpp"
 #include "messages/json/json_options.pb.h"
 
 namespace troupe::messages::json {
@@ -36,6 +37,7 @@ struct message_plan;
 
 struct field_plan {
   const google::protobuf::FieldDescriptor* field = nullptr;
+  field_reader reader;           // unset in the plan of a map's values
   kind value_kind = kind::text;  // of an element, where there are several
   WhenEmpty when_empty = WRITTEN;
   Notation notation = PLAIN;

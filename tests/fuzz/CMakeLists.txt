@@ -66,9 +66,9 @@ troupe_fuzz(filter
     messages/filter/expression.cpp
     messages/filter/go_regexp.cpp
     messages/filter/go_text.cpp
-    messages/filter/map_lookup.cpp
     messages/filter/parser.cpp
-    messages/filter/scanner.cpp)
+    messages/filter/scanner.cpp
+    messages/field_reader.cpp)
 
 troupe_fuzz(gossip
   LINK troupe_protocols_sanitized

@@ -1,0 +1,96 @@
+#include "messages/field_reader.hpp"
+
+#include <google/protobuf/arenastring.h>
+
+#include "messages/ensure.hpp"
+
+#ifndef GOOGLE_PROTOBUF_HAS_CEL_MAP_REFLECTION_FRIEND
+#error "this Protobuf version does not support map lookup by reflection"
+#endif
+
+namespace google::protobuf::expr {
+
+// Protobuf declares this friend for Google's CEL, which is not linked here, and never defines it.
+// NOLINTNEXTLINE(readability-identifier-naming)
+class CelMapReflectionFriend {
+ public:
+  static constexpr auto map = &Reflection::GetMapData;
+  static constexpr auto begin = &Reflection::MapBegin;
+  static constexpr auto size = &Reflection::MapSize;
+  static bool find(const Reflection& type, const Message& in, const FieldDescriptor* field,
+                   const MapKey& key, MapValueConstRef& value) {
+    return type.LookupMapValue(in, field, key, &value);
+  }
+  static std::ptrdiff_t offset(const Reflection& type, const FieldDescriptor& field) {
+    constexpr bool is_known_layout = GOOGLE_PROTOBUF_VERSION / 1000 == 3021;
+    return is_known_layout && !type.schema_.IsFieldInlined(&field)
+               ? type.schema_.GetFieldOffset(&field)
+               : 0;
+  }
+};
+
+}  // namespace google::protobuf::expr
+
+namespace troupe::messages {
+
+using private_reflection = google::protobuf::expr::CelMapReflectionFriend;
+
+field_reader::field_reader(const google::protobuf::FieldDescriptor& field) : field_(&field) {
+  const auto* prototype =
+      google::protobuf::MessageFactory::generated_factory()->GetPrototype(field.containing_type());
+  ensure(prototype != nullptr);
+  reflection_ = prototype->GetReflection();
+  if (field.real_containing_oneof() == nullptr && !field.has_default_value())
+    offset_ = private_reflection::offset(*reflection_, field);
+  constexpr auto text_type = google::protobuf::FieldDescriptor::CPPTYPE_STRING;
+  is_text_map_ = field.is_map() && field.message_type()->map_key()->cpp_type() == text_type &&
+                 field.message_type()->map_value()->cpp_type() == text_type;
+}
+
+template <class Stored>
+const Stored& field_reader::stored(const message& in) const {
+  return *reinterpret_cast<const Stored*>(reinterpret_cast<const char*>(&in) + offset_);
+}
+
+const std::string& field_reader::text(const message& in) const {
+  return offset_ != 0 ? stored<google::protobuf::internal::ArenaStringPtr>(in).Get()
+                      : reflection_->GetStringReference(in, field_, nullptr);
+}
+
+const field_reader::message& field_reader::child(const message& in) const {
+  const auto* set = offset_ != 0 ? stored<const message*>(in) : nullptr;
+  return set != nullptr ? *set : reflection_->GetMessage(in, field_);
+}
+
+int field_reader::size(const message& in) const {
+  return is_text_map_ ? static_cast<int>(texts_by_key(in).size())
+                      : reflection_->FieldSize(in, field_);
+}
+
+const field_reader::text_map& field_reader::texts_by_key(const message& in) const {
+  using map_field = google::protobuf::internal::TypeDefinedMapFieldBase<std::string, std::string>;
+  if (offset_ != 0)
+    return stored<map_field>(in).GetMap();
+  return static_cast<const map_field*>((reflection_->*private_reflection::map)(in, field_))
+      ->GetMap();
+}
+
+std::vector<std::pair<std::string, const field_reader::message*>> field_reader::children_by_key(
+    const message& in) const {
+  std::vector<std::pair<std::string, const message*>> all(
+      (reflection_->*private_reflection::size)(in, field_));
+  // The iterator's interface is not const, but these calls only read.
+  auto entry = (reflection_->*private_reflection::begin)(const_cast<message*>(&in), field_);
+  for (auto& each : all) {
+    each = {entry.GetKey().GetStringValue(), &entry.GetValueRef().GetMessageValue()};
+    ++entry;
+  }
+  return all;
+}
+
+bool field_reader::find(const message& in, const google::protobuf::MapKey& key,
+                        google::protobuf::MapValueConstRef& value) const {
+  return private_reflection::find(*reflection_, in, field_, key, value);
+}
+
+}  // namespace troupe::messages
