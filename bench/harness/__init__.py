@@ -1,0 +1,1 @@
+"""The parts of bench/beside_consul. The other scripts share its `agents`."""

@@ -1,0 +1,72 @@
+"""Starts, failures and memory. Every load leaves its cluster running."""
+
+import contextlib
+import signal
+import time
+
+from .agents import memory_bytes, wait_for
+from .measuring import Figures, Round
+from .repeated import KEY, wrk
+
+MEMBER_FAILED = 4
+
+
+def ms_since(began: float) -> float:
+    return (time.monotonic() - began) * 1e3
+
+
+def peak_memory(turn: Round) -> Figures:
+    """Resident memory includes the mapped pages of the binary, and of a state on disk."""
+    return {"megabytes": memory_bytes(turn.target.process, "VmHWM") / 1e6}
+
+
+def bootstrap(turn: Round) -> Figures:
+    with contextlib.ExitStack() as stack:
+        last = turn.cluster.start_servers(stack)[-1]
+        last.wait_for_write()
+        return {"latency_ms": ms_since(last.started), "megabytes": memory_bytes(last.process, "VmRSS") / 1e6}
+
+
+def restart(turn: Round) -> Figures:
+    turn.target.kill()
+    turn.target.start()
+    turn.target.wait_for_write()
+    return {"latency_ms": ms_since(turn.target.started)}
+
+
+def failover(turn: Round) -> Figures:
+    """From SIGKILL of the leader to the next write that the target accepts."""
+    leader = turn.cluster.leader()
+    began = time.monotonic()
+    leader.kill()
+    turn.target.wait_for_write()
+    took = ms_since(began)
+    leader.start()
+    # The first server has no address to join.
+    wait_for(lambda: leader.request(f"/v1/agent/join/{turn.target.address('serf_lan')}", b"") is not None, "the server to rejoin")
+    marker = str(began).encode()
+    turn.cluster.leader().request("/v1/kv/failover", marker)
+    wait_for(lambda: leader.request("/v1/kv/failover?stale&raw") == marker, "the server to catch up")
+    return {"latency_ms": took}
+
+
+def remote_stall(turn: Round) -> Figures:
+    """Local writes, before and while requests wait for a stopped datacenter."""
+    turn.target.wait_for_write("?dc=dc2")
+    before = wrk(turn, "PUT", KEY, 1)
+    with contextlib.ExitStack() as stack:
+        stack.callback(turn.cluster.remote.process.send_signal, signal.SIGCONT)
+        turn.cluster.remote.process.send_signal(signal.SIGSTOP)
+        for n in range(64):
+            stack.enter_context(turn.target.connect()).send(KEY % n + "?dc=dc2")
+        return wrk(turn, "PUT", KEY, 1) | {"before_ms": before["latency_ms"]}
+
+
+def remote_failure(turn: Round) -> Figures:
+    remote, began = turn.cluster.remote, time.monotonic()
+    remote.kill()
+    wait_for(lambda: any(each["Status"] == MEMBER_FAILED for each in turn.target.json("/v1/agent/members?wan=1")), "the failure", 0.1)
+    detected = ms_since(began)
+    remote.start()
+    turn.target.wait_for_write("?dc=dc2")
+    return {"detection_ms": detected, "latency_ms": ms_since(remote.started)}
