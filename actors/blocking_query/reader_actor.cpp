@@ -16,7 +16,9 @@ reader_actor::reader_actor(caf::actor_config& config, io_thread& home, reader_ne
       metrics_(*needs_.metrics),
       loop_(
           *this, home,
-          {needs_.state, needs_.leads, needs_.jitter_seed, needs_.watchers, needs_.access.get()}) {}
+          {needs_.state, needs_.leads, needs_.jitter_seed, needs_.watchers, needs_.access.get()}) {
+  needs_.home = &home;
+}
 
 reader_actor::behavior_type reader_actor::make_behavior() {
   send(needs_.state_machine, m::SubscribeToChanges());

@@ -13,6 +13,10 @@
 #include "actors/telemetry/metrics.hpp"
 #include "storage/lmdb/environment.hpp"
 
+namespace troupe::actors {
+class io_thread;
+}
+
 namespace troupe::actors::reads {
 
 class kept_overviews;
@@ -30,6 +34,7 @@ struct reader_needs {
   metrics_registry* metrics = &process_metrics();
   std::shared_ptr<recent_changes> recent = {};     // each reader's own
   std::shared_ptr<kept_overviews> overviews = {};  // of all catalog actors
+  io_thread* home = nullptr;                       // set by the reader
 };
 
 }  // namespace troupe::actors::reads

@@ -45,7 +45,7 @@ question_ptr question_of(const reader_needs& needs, const Request& request) {
     const auto& asked = request.context();
     if (needs.shared && asked.question() != 0)
       return needs.shared->find(asked.question());
-    if (needs.shared && asked.takes_encoded()) {
+    if (needs.shared && (asked.takes_encoded() || asked.has_delta())) {
       auto words = words_of(request);
       const auto known = needs.shared->find(words);
       return known ? known : needs.shared->add(std::move(words), encode_answer);

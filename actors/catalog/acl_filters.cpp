@@ -25,6 +25,11 @@ bool reads_instance(const caller& who, const m::CheckServiceNode& row) {
          may_read(who, resource::service, row.service().service());
 }
 
+bool reads_instance(const caller& who, const m::ServiceNode& row) {
+  return may_read(who, resource::node, row.node()) &&
+         may_read(who, resource::service, row.service_name());
+}
+
 // Leaders and servers are for those who look after them.
 bool reads_entry(const caller& who, const m::TimelineEntry& entry) {
   namespace kinds = m::timeline_kinds;
@@ -66,10 +71,8 @@ bool leave_visible(const caller& who, m::Services& answer) {
 }
 
 bool leave_visible(const caller& who, m::ServiceNodes& answer) {
-  return reads::keep_if(*answer.mutable_nodes(), [&](const auto& row) {
-    return may_read(who, resource::node, row.node()) &&
-           may_read(who, resource::service, row.service_name());
-  });
+  return reads::keep_if(*answer.mutable_nodes(),
+                        [&](const auto& row) { return reads_instance(who, row); });
 }
 
 bool leave_visible(const caller& who, m::NodeServices& answer) {

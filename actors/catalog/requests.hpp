@@ -98,6 +98,7 @@ using catalog_requests =
 
 // ACL filters: see blocking_query/visible.hpp.
 bool reads_instance(const caller& who, const m::CheckServiceNode& row);
+bool reads_instance(const caller& who, const m::ServiceNode& row);
 bool reads_entry(const caller& who, const m::TimelineEntry& entry);
 bool leave_visible(const caller& who, m::Nodes& answer);
 bool leave_visible(const caller& who, m::Services& answer);

@@ -29,6 +29,8 @@ bool rule<m::ServiceHealthQuery>::route(m::ServiceHealthQuery& request,
   if (request.or_elsewhere() && !request.context().datacenter().empty()) {
     request.mutable_context()->clear_takes_encoded();
     request.mutable_options()->clear_follow();
+    if (request.context().delta().datacenter() != request.context().datacenter())
+      request.mutable_context()->clear_delta();
   }
   // Whoever names a datacenter wants to know of that one.
   if (!request.or_elsewhere() || !request.context().datacenter().empty() ||

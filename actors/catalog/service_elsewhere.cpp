@@ -68,6 +68,11 @@ void service_elsewhere::ask_next() {
     return;
   }
   request_.mutable_context()->set_datacenter(left_[next_++]);
+  // The rows are needed here, whatever form the caller takes.
+  request_.mutable_context()->clear_takes_encoded();
+  request_.mutable_context()->clear_takes_rows();
+  request_.mutable_context()->clear_known_digest();
+  request_.mutable_context()->clear_delta();
   request_.mutable_options()->clear_min_index();
   router_.request(caf::actor_cast<router_actor>(&router_), caf::infinite, request_)
       .then(

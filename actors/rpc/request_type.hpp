@@ -30,6 +30,7 @@ class request_type {
     answerer by;
     repeat again;
     rate_class rate;
+    bool shared;  // identical requests share a response
     bool authorizes_first;
   };
 

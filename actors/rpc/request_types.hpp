@@ -22,7 +22,7 @@ class request_type_of final : public request_type {
 
  public:
   request_type_of()
-      : request_type({&Request::default_instance(), &response_type::default_instance(), traits::by, traits::again, rate(), requires { traits::authorizes_first;
+      : request_type({&Request::default_instance(), &response_type::default_instance(), traits::by, traits::again, rate(), reads::may_be_shared<Request>, requires { traits::authorizes_first;
 }
 }  // namespace troupe::actors
 ) {}

@@ -29,8 +29,9 @@ class message_value final : public caf::type_erased_value {
 
 class untyped_message final : public message_holder<caf::detail::message_data> {
  public:
-  explicit untyped_message(std::unique_ptr<google::protobuf::Message> message)
-      : owned_(std::move(message)) {
+  untyped_message(std::unique_ptr<google::protobuf::Message> message,
+                  std::shared_ptr<const void> attachment)
+      : owned_(std::move(message)), attachment_(std::move(attachment)) {
     hold(*owned_);
   }
 
@@ -38,18 +39,26 @@ class untyped_message final : public message_holder<caf::detail::message_data> {
   untyped_message* copy() const override {
     std::unique_ptr<google::protobuf::Message> copied(owned_->New());
     copied->CopyFrom(*owned_);
-    return new untyped_message(std::move(copied));
+    return new untyped_message(std::move(copied), attachment_);
   }
+  const std::shared_ptr<const void>& attachment() const { return attachment_; }
 
  private:
   std::unique_ptr<google::protobuf::Message> owned_;
+  std::shared_ptr<const void> attachment_;
 };
 
 }  // namespace
 
-caf::message to_actor_message(std::unique_ptr<google::protobuf::Message> message) {
-  return caf::message{
-      caf::detail::message_data::cow_ptr{caf::make_counted<untyped_message>(std::move(message))}};
+caf::message to_actor_message(std::unique_ptr<google::protobuf::Message> message,
+                              std::shared_ptr<const void> attachment) {
+  return caf::message{caf::detail::message_data::cow_ptr{
+      caf::make_counted<untyped_message>(std::move(message), std::move(attachment))}};
+}
+
+std::shared_ptr<const void> attachment_of(const caf::type_erased_tuple& content) {
+  const auto* holder = dynamic_cast<const untyped_message*>(&content);
+  return holder != nullptr ? holder->attachment() : nullptr;
 }
 
 const std::type_info* type_of(const caf::type_erased_tuple& content) {

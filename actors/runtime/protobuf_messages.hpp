@@ -75,7 +75,10 @@ extern template class message_holder<caf::detail::message_data>;
 extern template class message_holder<caf::type_erased_tuple>;
 
 // For code that does not know the types. Handlers match such a message like any other.
-caf::message to_actor_message(std::unique_ptr<google::protobuf::Message> message);
+caf::message to_actor_message(std::unique_ptr<google::protobuf::Message> message,
+                              std::shared_ptr<const void> attachment = {});
+// For a receiver in this process. Null: there is none.
+std::shared_ptr<const void> attachment_of(const caf::type_erased_tuple& content);
 // Null unless the content is one value of a type that is not CAF's own.
 const std::type_info* type_of(const caf::type_erased_tuple& content);
 bool holds(const caf::message& content, const google::protobuf::Message& like);

@@ -31,6 +31,7 @@ shared_answers::question_ptr shared_answers::find(std::uint64_t number) {
 shared_answers::question_ptr shared_answers::add(std::string words, writer write) {
   auto one =
       std::make_shared<question>(question{++last_number_, std::move(words), std::move(write)});
+  one->origin = one;
   const auto at = in_use_.insert(in_use_.end(), {one, sweeps_});
   by_number_.emplace(one->number, at);
   by_words_.emplace(one->words, at);
@@ -44,8 +45,11 @@ shared_answers::question_ptr shared_answers::variant(const question_ptr& of,
   if (in_common.empty())
     return of;
   auto words = (of->words + '/').append(in_common);
-  const auto known = find(words);
-  return known ? known : add(std::move(words), of->write);
+  auto one = find(words);
+  if (!one)
+    one = add(std::move(words), of->write);
+  one->origin = of->origin;
+  return one;
 }
 
 void shared_answers::keep(const question_ptr& one, kept_answer answer) {
@@ -106,9 +110,25 @@ void shared_answers::sweep(time_point now) {
   next_sweep_ = now + messages::limits::shared_answer_unused_min;
   for (auto each = set_aside_.begin(); each != set_aside_.end();)
     forget_unless_held(each++);
-  while (!in_use_.empty() && in_use_.front().sweeps < sweeps_)
-    retire_oldest();
+  while (!in_use_.empty() && in_use_.front().sweeps < sweeps_) {
+    if (!keep_history_of_oldest())
+      retire_oldest();
+  }
   ++sweeps_;
+}
+
+bool shared_answers::keep_history_of_oldest() {
+  auto& one = *in_use_.front().asked;
+  const bool is_watched = one.origin.use_count() > 1;
+  auto history = is_watched && one.answer.written ? one.answer.written->history() : nullptr;
+  if (!history)
+    return false;
+  bytes_ -= bytes_of(one);
+  // No state has this version, so it is never served.
+  one.answer = {.written = std::move(history), .version = UINT64_MAX, .moment = UINT64_MAX};
+  bytes_ += bytes_of(one);
+  use(in_use_.begin());
+  return true;
 }
 
 void shared_answers::retire_oldest() {

@@ -26,6 +26,8 @@ class counter_metric;
 struct written_answer {
   virtual ~written_answer() = default;
   virtual std::size_t bytes() const = 0;
+  // What its writer needs of it as `previous`, however long a query waits. Null: nothing.
+  virtual std::shared_ptr<const written_answer> history() const { return nullptr; }
 };
 using written_ptr = std::shared_ptr<const written_answer>;
 
@@ -50,7 +52,8 @@ class shared_answers {
     std::uint64_t number;
     std::string words;
     writer write;
-    kept_answer answer = {};  // set by keep()
+    kept_answer answer = {};              // set by keep()
+    std::weak_ptr<question> origin = {};  // what its queries hold: itself, unless it is a variant
   };
   using question_ptr = std::shared_ptr<question>;
 
@@ -87,6 +90,7 @@ class shared_answers {
   question_ptr use(place at);
   void make_room();
   void retire_oldest();
+  bool keep_history_of_oldest();
   void forget_unless_held(place set_aside);
   static std::size_t bytes_of(const question& one);
 

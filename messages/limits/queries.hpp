@@ -21,4 +21,14 @@ inline constexpr auto shared_answer_unused_min =
 // Inflated. Rows of the catalog shrink to a sixteenth, and so fit a frame of a link.
 inline constexpr std::size_t encoded_answer_bytes_max = std::size_t{1} << 30;
 
+// -- deltas ----------------------------------------------------------------------
+
+// A smaller list is sent whole: compressed, it is little more than a delta.
+inline constexpr std::size_t delta_list_bytes_min = std::size_t{16} << 10;
+// Earlier versions of one list that a server knows, and their rows, of 8 bytes each.
+inline constexpr std::size_t delta_history_max = 32;
+inline constexpr std::size_t delta_history_rows_max = 400'000;
+inline constexpr std::size_t held_lists_max = 8192;                          // of each router
+inline constexpr std::size_t held_lists_bytes_max = std::size_t{256} << 20;  // of the process
+
 }  // namespace troupe::messages::limits

@@ -15,6 +15,7 @@ void keep_what_is_asked(messages::RequestContext& context, messages::ReadOptions
   context.clear_seen();
   context.clear_takes_encoded();
   context.clear_known_digest();
+  context.clear_takes_rows();
   if (context.datacenter().empty())
     context.set_datacenter(own_datacenter);
   options.clear_min_index();

@@ -47,6 +47,7 @@ std::uint64_t query_ticket(const void* at) {
 // can vouch only for agents of its own datacenter.
 void name_caller(m::RequestContext& context, const link_peer& peer) {
   context.clear_question();
+  context.clear_takes_rows();
   if (context.this_node() || (context.has_other_node() && !peer.node.server())) {
     *context.mutable_other_node() = peer.node;
   } else if (context.has_other_node() && peer.is_remote) {

@@ -1,0 +1,157 @@
+#include "actors/runtime/received_list.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <utility>
+
+#include "actors/runtime/encoded_answer.hpp"
+#include "actors/runtime/list_delta.hpp"
+#include "actors/runtime/protobuf_messages.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+constexpr int few_copies = 5;
+constexpr std::size_t few_rows_bytes = std::size_t{32} * 1024;
+
+std::atomic<std::size_t> received_bytes_total{0};
+
+struct counted_list final : received_list {
+  explicit counted_list(received_list list) : received_list(std::move(list)) {
+    received_bytes_total += bytes;
+  }
+  ~counted_list() { received_bytes_total -= bytes; }
+};
+
+// Puts the base's rows in their places, and leaves one empty for each row that was sent.
+bool place_copies(const messages::EncodedAnswer& encoded, const received_list& base,
+                  std::size_t rows_sent, received_list& list) {
+  const auto& known = base.rows.rows;
+  std::size_t copied = 0;
+  for (const auto& copy : encoded.copies())
+    copied += copy.count();
+  if (copied > known.size())
+    return false;
+  auto& rows = list.rows.rows;
+  rows.resize(copied + rows_sent);
+  list.row_digests.resize(rows.size());
+  std::size_t end = 0;
+  for (const auto& copy : encoded.copies()) {
+    const std::size_t count = copy.count();
+    if (copy.to() < end || copy.to() + count > rows.size() || copy.from() + count > known.size())
+      return false;
+    end = copy.to() + count;
+    std::copy_n(known.begin() + copy.from(), count, rows.begin() + copy.to());
+    std::copy_n(base.row_digests.begin() + copy.from(), count,
+                list.row_digests.begin() + copy.to());
+  }
+  return true;
+}
+
+// A server that does not know the base sends its rows again.
+void reuse_equal_rows(const received_list& base, received_list& list) {
+  for (const auto& [from, to, count] :
+       common_rows(fingerprints_of(base.row_digests), fingerprints_of(list.row_digests))) {
+    for (std::uint32_t at = 0; at < count; ++at) {
+      if (list.row_digests[to + at] == base.row_digests[from + at])
+        list.rows.rows[to + at] = base.rows.rows[from + at];
+    }
+  }
+}
+
+std::unique_ptr<google::protobuf::Message> parsed_like(const google::protobuf::Message& type,
+                                                       std::string_view bytes) {
+  std::unique_ptr<google::protobuf::Message> message(type.New());
+  if (!message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return nullptr;
+  return message;
+}
+
+// Null: the response has no such list.
+const google::protobuf::Message* row_type_in(const google::protobuf::Message& response, int field) {
+  const auto* list = response.GetDescriptor()->FindFieldByNumber(field);
+  if (list == nullptr || !list->is_repeated() || list->message_type() == nullptr || list->is_map())
+    return nullptr;
+  return google::protobuf::MessageFactory::generated_factory()->GetPrototype(list->message_type());
+}
+
+}  // namespace
+
+void received_list::copy_into(google::protobuf::Message& response) const {
+  response.MergeFrom(*head);
+  rows.copy_into(response);
+}
+
+received_list_ptr decode_list(const messages::EncodedAnswer& encoded,
+                              const google::protobuf::Message& response_type,
+                              const received_list* base) {
+  const auto field = static_cast<int>(encoded.list_field());
+  const auto* row_type = row_type_in(response_type, field);
+  const auto data = inflated_data(encoded);
+  const auto sent = row_type != nullptr && data ? split_rows(*data, field) : std::nullopt;
+  const received_list none;
+  const auto& known = base != nullptr && base->rows.field == field ? *base : none;
+  received_list list;
+  if (!sent || !place_copies(encoded, known, sent->rows.size(), list))
+    return nullptr;
+  auto& rows = list.rows.rows;
+  std::vector<std::size_t> places;  // of the rows that were sent
+  for (std::size_t at = 0; at < rows.size(); ++at) {
+    if (!rows[at]) {
+      list.row_digests[at] = digest_of_row(sent->rows[places.size()]);
+      places.push_back(at);
+    }
+  }
+  list.rows.field = field;
+  list.digest = list_digest(field, sent->head, list.row_digests);
+  list.head = parsed_like(response_type, sent->head);
+  if (list.digest != encoded.digest() || !list.head)
+    return nullptr;
+  if (encoded.copies().empty())
+    reuse_equal_rows(known, list);
+  else if (encoded.copies_size() <= few_copies && data->size() <= few_rows_bytes)
+    list.similar_to = known.digest;
+  for (std::size_t at = 0; at < places.size(); ++at) {
+    if (rows[places[at]])
+      continue;
+    auto row = parsed_like(*row_type, sent->rows[at]);
+    if (!row)
+      return nullptr;
+    rows[places[at]] = std::make_shared<const shared_row>(std::move(row));
+  }
+  list.bytes = sent->head.size();
+  for (const auto& row : rows)
+    list.bytes += row->bytes() + sizeof(row_ptr) + sizeof(row_digest);
+  return std::make_shared<counted_list>(std::move(list));
+}
+
+std::size_t received_lists_bytes() {
+  return received_bytes_total;
+}
+
+bool is_slow_to_copy(const received_list& list) {
+  return list.bytes > std::size_t{1} << 20;
+}
+
+messages::QueryMeta& meta_of_list(google::protobuf::Message& response) {
+  const auto* field = response.GetDescriptor()->FindFieldByName("meta");
+  return static_cast<messages::QueryMeta&>(
+      *response.GetReflection()->MutableMessage(&response, field));
+}
+
+caf::message attach_list(received_list_ptr list, messages::QueryMeta meta) {
+  auto& encoded = *meta.mutable_encoded();
+  encoded.Clear();
+  encoded.set_digest(list->digest);
+  encoded.set_size(list->bytes);  // so that it is never read as an empty one
+  std::unique_ptr<google::protobuf::Message> response(list->head->New());
+  meta_of_list(*response) = std::move(meta);
+  return messages::to_actor_message(std::move(response), std::move(list));
+}
+
+received_list_ptr attached_list(const caf::type_erased_tuple& response) {
+  return std::static_pointer_cast<const received_list>(messages::attachment_of(response));
+}
+
+}  // namespace troupe::actors
