@@ -49,6 +49,20 @@ def test_a_waiting_query_outlives_its_server_however_that_ends(server, client):
         assert each.answer.json()[0]["Value"] == "Mg==", each.path
 
 
+def test_a_resent_query_that_times_out_returns_all_rows(server, client):
+    server.put("/v1/kv/k", "1")
+    server.put("/v1/catalog/register", {"Node": "other", "Address": "127.0.0.9", "Service": {"Service": "web"}})
+    paths = ("kv/k?raw", "kv/?recurse", "health/service/web?passing", "catalog/service/web?stale")
+    before = {path: client.get(f"/v1/{path}") for path in paths}
+    waiting = {path: request(client, "GET", f"/v1/{path}&index={before[path].headers['x-consul-index']}&wait=3s") for path in paths}
+    server.kill()
+    server.start()
+    for path, each in waiting.items():
+        each.join(30)
+        assert (each.answer.status, each.answer.text) == (200, before[path].text), path
+        assert each.answer.headers["x-consul-index"] == before[path].headers["x-consul-index"]
+
+
 def test_an_event_comes_once_though_it_was_sent_again(server, client):
     def events():
         return [event["Name"] for event in client.get("/v1/event/list").json()]

@@ -191,6 +191,19 @@ TEST_F(tls_stream_test, ends_where_somebody_is_not_believed_and_says_why) {
   EXPECT_NE(why(accept_tls(context(strict, tls_side::accepts)), dial(nobody, "server")), "");
 }
 
+TEST_F(tls_stream_test, issues_no_session_ticket_on_the_rpc_port) {
+  const auto settings = own_.sign("server");
+  const auto sends_ticket = [&](const stream_maker& accept) {
+    auto both = connect(accept, dial_tls(context(settings, tls_side::dials), "server"));
+    EXPECT_EQ(greet(both).what, outcome::done);
+    char first = 0;
+    return ::recv(both.client->descriptor(), &first, 1, MSG_PEEK) == 1;
+  };
+  const auto server = context(settings, tls_side::accepts);
+  EXPECT_TRUE(sends_ticket(accept_tls(server)));
+  EXPECT_FALSE(sends_ticket(accept_tls_or_plain(server, [] { return true; })));
+}
+
 TEST_F(tls_stream_test, serves_plain_ones_as_long_as_it_may) {
   const auto sealed = context(own_.sign("server"), tls_side::accepts);
   for (const bool refuses : {false, true}) {

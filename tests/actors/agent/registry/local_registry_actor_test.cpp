@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/agent/registry/orders.hpp"
+#include "actors/runtime/checks_digest.hpp"
 #include "messages/json/json_codec.hpp"
 #include "tests/actors/agent/registry/rules.hpp"
 #include "tests/actors/agent/registry/test_router.hpp"
@@ -108,6 +109,21 @@ TEST_F(local_registry_test, a_ttl_report_shows_at_once_and_an_echo_of_it_changes
   EXPECT_EQ(check("service:web").status(), "passing");
   EXPECT_EQ(check("service:web").output(), "said passing");
   EXPECT_EQ(script.proposed.back().register_().checks(0).status(), "passing");
+}
+
+TEST_F(local_registry_test, watches_with_the_digest_of_its_checks_unless_it_has_written_since) {
+  script.checks.add_checks()->set_check_id("serfHealth");
+  start();
+  ASSERT_EQ(script.proposed.size(), 1U);
+  EXPECT_EQ(script.known_checks, "");
+  stop();
+  auto& node = *script.services.mutable_node();
+  node.set_node("n1");
+  node.set_id("id-1");
+  node.set_datacenter("dc1");
+  start();
+  ASSERT_EQ(script.proposed.size(), 1U);
+  EXPECT_EQ(script.known_checks, digest_of_checks(script.checks));
 }
 
 TEST_F(local_registry_test, refuses_with_the_recorded_texts) {

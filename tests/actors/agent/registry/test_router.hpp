@@ -30,6 +30,7 @@ struct open_config_query {
 struct router_script {
   m::NodeServices services;
   m::HealthChecks checks;
+  std::string known_checks;  // of the last NodeChecksQuery
   m::CaRoots roots;
   bool fails = false;
   std::string refused_service;  // for what it is
@@ -58,6 +59,7 @@ inline actors::router_actor spawn_test_router(caf::actor_system& system, router_
     return played<actors::router_actor>(
         [answer](const m::NodeServicesQuery&) { return answer(&router_script::services); },
         [&script, answer](const m::NodeChecksQuery& query) -> caf::result<m::HealthChecks> {
+          script.known_checks = query.known_checks();
           if (query.options().min_index() > 0 && !script.fails)
             return caf::delegated<m::HealthChecks>();  // it waits, and nothing comes
           script.checks.mutable_meta()->set_index(1);

@@ -4,6 +4,7 @@
 
 #include <condition_variable>
 #include <deque>
+#include <future>
 #include <mutex>
 
 #include <caf/actor_system.hpp>
@@ -14,6 +15,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/runtime/checks_digest.hpp"
 #include "actors/runtime/errors.hpp"
 #include "tests/support/played_actor.hpp"
 
@@ -35,6 +37,7 @@ struct played_router {
   std::deque<held_query> queries;
   std::deque<std::uint64_t> cancelled;
   int datacenters_asked = 0;
+  std::promise<std::string> known_checks;
 
   held_query next() {
     std::unique_lock lock(mutex);
@@ -60,6 +63,16 @@ router_actor::behavior_type router_behavior(router_actor::pointer self, played_r
         }
         played->news.notify_all();
         return promise;
+      },
+      [played](const m::NodeChecksQuery& query) -> caf::result<m::HealthChecks> {
+        if (query.options().min_index() != 0) {
+          played->known_checks.set_value(query.known_checks());
+          return caf::delegated<m::HealthChecks>();
+        }
+        m::HealthChecks found;
+        found.mutable_meta()->set_index(5);
+        found.add_checks()->set_check_id("a");
+        return found;
       },
       [played](const m::DatacentersQuery&) {
         const std::lock_guard lock(played->mutex);
@@ -127,6 +140,14 @@ class request_cache_on_a_thread : public testing::Test {
   router_actor router_;
   request_cache_actor cache_;
 };
+
+TEST_F(request_cache_on_a_thread, watches_the_checks_of_a_node_with_their_digest) {
+  auto sent = played_.known_checks.get_future();
+  const auto seen = ask<m::HealthChecks>(m::NodeChecksQuery());
+  ASSERT_TRUE(seen);
+  ASSERT_EQ(sent.wait_for(patience), std::future_status::ready);
+  EXPECT_EQ(sent.get(), digest_of_checks(*seen));
+}
 
 TEST_F(request_cache_on_a_thread, fetches_once_and_then_answers_from_the_entry) {
   auto handle = self_->request(cache_, patience, web());

@@ -132,6 +132,31 @@ TEST_F(waiting_elsewhere, outlives_restarts_of_servers_however_far_apart) {
   EXPECT_TRUE(**told);
 }
 
+TEST_F(waiting_elsewhere, fetches_omitted_rows_when_the_wait_of_a_resent_query_ends) {
+  const auto respond_unchanged = [this] {
+    m::KvEntries response;
+    response.mutable_meta()->set_cluster_id(9);
+    response.mutable_meta()->set_index(5);
+    response.mutable_meta()->set_rows_omitted(held_.back().context.may_omit_rows());
+    held_.back().promise.deliver(response);
+    run();
+  };
+  wait_for_a_change(60s);
+  respond_unchanged();  // the router learns the cluster ID
+  const auto told = wait_for_a_change(60s);
+  EXPECT_FALSE(held_.back().context.may_omit_rows());
+  held_.back().promise.deliver(to_caf(connection_ended));
+  ASSERT_TRUE(comes_true([&] { return held_.size() == 3; }));
+  for (const auto& [wait_ms, may_omit] : {std::pair(1, true), {60'000, true}, {1, false}}) {
+    ASSERT_FALSE(*told);
+    EXPECT_EQ(held_.back().options.wait_ms(), wait_ms);
+    EXPECT_EQ(held_.back().context.may_omit_rows(), may_omit);
+    respond_unchanged();
+  }
+  ASSERT_TRUE(*told && **told);
+  EXPECT_FALSE((**told)->meta().rows_omitted());
+}
+
 TEST_F(waiting_elsewhere, is_refused_at_once_where_no_server_was_ever_known) {
   ids_.clear();
   ever_knew_any_ = false;
