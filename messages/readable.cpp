@@ -146,12 +146,15 @@ std::string described(const bad_text& bad) {
 
 }  // namespace
 
-result<std::string> to_readable_bytes(const Message& message) {
-  auto bytes = message.SerializeAsString();
-  if (is_surely_readable(bytes, *message.GetDescriptor()))
+result<std::string> to_readable_bytes(const Message& message, std::string_view suffix) {
+  const auto size = message.ByteSizeLong();
+  std::string bytes(size + suffix.size(), '\0');
+  message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(bytes.data()));
+  suffix.copy(bytes.data() + size, suffix.size());
+  if (is_surely_readable({bytes.data(), size}, *message.GetDescriptor()))
     return bytes;
   const std::unique_ptr<Message> read(message.New());
-  if (read->ParseFromString(bytes))
+  if (read->ParseFromArray(bytes.data(), static_cast<int>(size)))
     return bytes;
   if (const auto bad = find_bad_text(message))
     return failure{errc::bad_request, described(*bad)};

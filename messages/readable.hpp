@@ -12,7 +12,9 @@
 namespace troupe::messages {
 
 // The message as bytes that can be read back. Fails with errc::bad_request, which names the field.
-result<std::string> to_readable_bytes(const google::protobuf::Message& message);
+// `suffix` is appended, unchecked, without a second allocation.
+result<std::string> to_readable_bytes(const google::protobuf::Message& message,
+                                      std::string_view suffix = {});
 
 // Whether the bytes are a message of this type but for what makes it unreadable: then nothing was
 // lost on the way.

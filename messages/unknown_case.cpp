@@ -9,6 +9,7 @@ namespace troupe::messages {
 namespace {
 
 using google::protobuf::Descriptor;
+using google::protobuf::FieldDescriptor;
 
 bool is_own_type(const Descriptor* type) {
   return type != nullptr && type->file()->package() == "troupe.messages";
@@ -24,12 +25,13 @@ bool reaches_oneof(const Descriptor* type, std::set<const Descriptor*>& seen) {
 }
 
 // Cached, so that the many commands without a nested oneof are not walked.
-bool may_hold_oneof(const Descriptor* type) {
-  thread_local std::unordered_map<const Descriptor*, bool> known;
+const std::vector<const FieldDescriptor*>& fields_with_oneofs(const Descriptor* type) {
+  thread_local std::unordered_map<const Descriptor*, std::vector<const FieldDescriptor*>> known;
   const auto [found, is_new] = known.try_emplace(type);
-  if (is_new) {
+  for (int i = 0; is_new && i < type->field_count(); ++i) {
     std::set<const Descriptor*> seen;
-    found->second = reaches_oneof(type, seen);
+    if (reaches_oneof(type->field(i)->message_type(), seen))
+      found->second.push_back(type->field(i));
   }
   return found->second;
 }
@@ -38,7 +40,7 @@ bool may_hold_oneof(const Descriptor* type) {
 
 bool has_unknown_case(const google::protobuf::Message& message) {
   const auto* type = message.GetDescriptor();
-  if (!may_hold_oneof(type))
+  if (!is_own_type(type))
     return false;
   const auto& reflection = *message.GetReflection();
   for (int i = 0; i < type->real_oneof_decl_count(); ++i) {
@@ -46,12 +48,9 @@ bool has_unknown_case(const google::protobuf::Message& message) {
         !reflection.GetUnknownFields(message).empty())
       return true;
   }
-  std::vector<const google::protobuf::FieldDescriptor*> fields;
-  reflection.ListFields(message, &fields);
-  for (const auto* field : fields) {
-    if (!may_hold_oneof(field->message_type()))
-      continue;
-    if (!field->is_repeated() && has_unknown_case(reflection.GetMessage(message, field)))
+  for (const auto* field : fields_with_oneofs(type)) {
+    if (!field->is_repeated() && reflection.HasField(message, field) &&
+        has_unknown_case(reflection.GetMessage(message, field)))
       return true;
     for (int i = 0; field->is_repeated() && i < reflection.FieldSize(message, field); ++i) {
       if (has_unknown_case(reflection.GetRepeatedMessage(message, field, i)))

@@ -69,10 +69,7 @@ result<std::string> to_log(const Command& command) {
     return failure{errc::bad_request,
                    "the leader does not know " + std::string(unknown) + " that it was sent"};
   const auto moved = hidden_from_0_10_0(command);
-  auto bytes = messages::to_readable_bytes(moved ? *moved : command);
-  if (bytes)
-    *bytes += signature();
-  return bytes;
+  return messages::to_readable_bytes(moved ? *moved : command, signature());
 }
 
 result<std::optional<Command>> from_log(const LogEntry& entry) {

@@ -14,6 +14,7 @@
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/state_changes.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/command.pb.h"
 #include "messages/limits/kv.hpp"
@@ -37,7 +38,7 @@ class key_expirer_state {
 
   key_expirer_actor::behavior_type start(key_expirer_needs needs) {
     needs_ = std::move(needs);
-    self_->send(needs_.state_machine, m::SubscribeToChanges{});
+    self_->send(needs_.state_machine, subscription_to({storage::topics::key_ends}));
     self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
     return {
         // From the raft_peer.

@@ -15,6 +15,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/patience.hpp"
+#include "actors/runtime/state_changes.hpp"
 #include "messages/command.pb.h"
 #include "storage/ca/tables.hpp"
 #include "storage/catalog/tables.hpp"
@@ -82,7 +83,9 @@ class peering_state final : public io_actor<peering_actor> {
     running_ = std::make_unique<running>(*this, home().context());
     if (needs_.claim)
       *needs_.claim = std::bind_front(&peering_state::claim, this);
-    send(needs_.state_machine, m::SubscribeToChanges{});
+    send(needs_.state_machine,
+         subscription_to({storage::topics::peerings, storage::topics::ca_roots,
+                          storage::topics::service("consul")}));
     send(needs_.raft_peer, m::SubscribeToLeadership{});
     keep_ticking();
   }

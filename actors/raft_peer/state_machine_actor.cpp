@@ -50,6 +50,12 @@ bool is_of_keys_alone(const storage::change_set& changes) {
          are_keys(changes.subtrees);
 }
 
+bool is_subscribed_to(const m::SubscribeToChanges& wanted, const storage::change_set& changes) {
+  return !wanted.of_everything() || changes.everything ||
+         std::ranges::any_of(wanted.topic_prefixes(),
+                             [&](const auto& prefix) { return changes.touches_under(prefix); });
+}
+
 snapshot_taker_actor::behavior_type snapshot_taker(snapshot_taker_actor::pointer self,
                                                    std::shared_ptr<storage::state_machine> machine,
                                                    log_writer_actor log_writer) {
@@ -97,8 +103,7 @@ installing_state_machine_actor::behavior_type state_machine_state::start(
     take_snapshot();
   }
   self_->set_down_handler([this](const caf::down_msg& down) {
-    for (auto* all : {&subscribers_, &subscribers_to_everything_})
-      std::erase_if(*all, [&](const caf::actor& one) { return one == down.source; });
+    std::erase_if(subscribers_, [&](const subscriber& one) { return one.actor == down.source; });
   });
   return {
       // From the raft_peer.
@@ -159,11 +164,11 @@ void state_machine_state::answer_writers(std::vector<m::CommandResult>& results)
 
 void state_machine_state::on_subscribe(const m::SubscribeToChanges& request) {
   const auto sender = caf::actor_cast<caf::actor>(self_->current_sender());
-  auto& all = request.of_everything() ? subscribers_to_everything_ : subscribers_;
-  if (!sender || std::find(all.begin(), all.end(), sender) != all.end())
+  if (!sender ||
+      std::ranges::any_of(subscribers_, [&](const subscriber& one) { return one.actor == sender; }))
     return;
   self_->monitor(sender);
-  all.push_back(sender);
+  subscribers_.push_back({sender, request});
 }
 
 caf::result<m::SnapshotTaken> state_machine_state::on_take_snapshot(
@@ -226,17 +231,16 @@ void state_machine_state::log_timeline(const storage::change_set& changes) {
 // One message for all subscribers, made once. Of keys alone only those want to know who wait for
 // one.
 void state_machine_state::publish(const storage::change_set& changes) {
-  if (changes.everything) {
+  if (changes.everything)
     state_replaced_ = true;
-    for (const auto& subscriber : subscribers_to_everything_)
-      caf::anon_send(subscriber, to_message(changes, needs_.machine->shown_index()));
-  }
   if (changes.empty() || subscribers_.empty() ||
       (needs_.watchers != nullptr && is_of_keys_alone(changes) && !needs_.watchers->any()))
     return;
   const auto message = caf::make_message(to_message(changes, needs_.machine->shown_index()));
-  for (const auto& subscriber : subscribers_)
-    caf::anon_send(subscriber, message);
+  for (const auto& [actor, wanted] : subscribers_) {
+    if (is_subscribed_to(wanted, changes))
+      caf::anon_send(actor, message);
+  }
 }
 
 void state_machine_state::on_state_check(const m::StateCheck& check) {

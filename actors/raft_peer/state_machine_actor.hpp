@@ -54,6 +54,11 @@ struct state_machine_state {
   static inline const char* name = "state_machine";
 
  private:
+  struct subscriber {
+    caf::actor actor;
+    m::SubscribeToChanges wanted;
+  };
+
   caf::result<m::Applied> on_apply(m::ApplyEntries& request);
   void on_subscribe(const m::SubscribeToChanges& request);
   caf::result<m::SnapshotTaken> on_take_snapshot(const m::TakeSnapshot& request);
@@ -72,8 +77,7 @@ struct state_machine_state {
   pointer self_;
   state_machine_needs needs_;
   snapshot_taker_actor snapshot_taker_;
-  std::vector<caf::actor> subscribers_;
-  std::vector<caf::actor> subscribers_to_everything_;
+  std::vector<subscriber> subscribers_;
   std::vector<m::LogEntry> entries_;  // of the batch under way
   std::uint64_t snapshot_index_ = 0;  // applied when the last one that was taken was begun
   std::optional<std::chrono::steady_clock::time_point> snapshot_begun_;  // the last one

@@ -16,6 +16,7 @@
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/pooled_actor.hpp"
+#include "actors/runtime/state_changes.hpp"
 #include "actors/session/requests.hpp"
 #include "actors/session/session_core.hpp"
 #include "actors/session/session_validation.hpp"
@@ -57,7 +58,7 @@ class session_keeper_state {
         {"session_ttl.invalidate"}, "Time to invalidate an expired session, in milliseconds.");
     renewals_ =
         &needs_.metrics->sample({"session.renew"}, "Time to renew a session, in milliseconds.");
-    self_->send(needs_.state_machine, m::SubscribeToChanges{});
+    self_->send(needs_.state_machine, subscription_to({storage::topics::session_prefix}));
     self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
     return {
         // From the router.

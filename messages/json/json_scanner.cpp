@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 
 #include "messages/go_compat/go_quote.hpp"
@@ -19,6 +20,20 @@ bool is_digit(char c) {
 
 bool is_hex(char c) {
   return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
+}
+
+// Skips blocks of eight bytes without a quote, a backslash, a control character or non-ASCII.
+std::size_t skip_plain_blocks(std::string_view text, std::size_t at) {
+  constexpr std::uint64_t ones = 0x0101'0101'0101'0101;
+  for (std::uint64_t block = 0; at + sizeof block <= text.size(); at += sizeof block) {
+    std::memcpy(&block, text.data() + at, sizeof block);
+    // A byte's top bit is set where its subtraction wraps around.
+    const auto special = block | (block - ones * ' ') | ((block ^ ones * '"') - ones) |
+                         ((block ^ ones * '\\') - ones);
+    if ((special & ones * 0x80) != 0)
+      break;
+  }
+  return at;
 }
 
 class scanner {
@@ -172,7 +187,7 @@ void scanner::close() {
 }
 
 bool scanner::take_text() {
-  for (++at_; !at_end(); ++at_) {
+  for (at_ = skip_plain_blocks(text_, at_ + 1); !at_end(); ++at_) {
     const char c = next();
     if (c == '"') {
       ++at_;
@@ -248,7 +263,7 @@ bool scanner::take_number() {
 }
 
 std::size_t text_bytes(std::string_view rest) {
-  std::size_t at = 1;
+  auto at = skip_plain_blocks(rest, 1);
   while (rest[at] != '"')
     at += rest[at] == '\\' ? 2 : 1;
   return at + 1;
@@ -341,7 +356,7 @@ void unquote(std::string_view quoted, std::string& out, stray_bytes stray) {
   out.clear();
   auto rest = quoted.substr(1, quoted.size() - 2);
   while (!rest.empty()) {
-    std::size_t simple = 0;
+    auto simple = skip_plain_blocks(rest, 0);
     while (simple < rest.size() && stands_for_itself(rest[simple]))
       ++simple;
     out.append(rest.data(), simple);

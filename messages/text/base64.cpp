@@ -69,6 +69,26 @@ void append_group(std::string& out, std::uint32_t bits, int digits) {
     out += static_cast<char>(bits);
 }
 
+// Up to the first group with padding, a line end or an invalid character. Returns its offset.
+std::size_t decode_whole_groups(std::string_view text, std::string& out) {
+  out.resize(text.size() / 4 * 3);
+  char* to = out.data();
+  std::size_t i = 0;
+  for (; i + 4 <= text.size(); i += 4, to += 3) {
+    const unsigned a = values[byte_at(text, i)];
+    const unsigned b = values[byte_at(text, i + 1)];
+    const unsigned c = values[byte_at(text, i + 2)];
+    const unsigned d = values[byte_at(text, i + 3)];
+    if ((a | b | c | d) == not_in_alphabet)
+      break;
+    to[0] = static_cast<char>(a << 2 | b >> 4);
+    to[1] = static_cast<char>(b << 4 | c >> 2);
+    to[2] = static_cast<char>(c << 6 | d);
+  }
+  out.resize(i / 4 * 3);
+  return i;
+}
+
 }  // namespace
 
 void append_base64(std::string& out, std::string_view bytes) {
@@ -97,10 +117,9 @@ void append_base64(std::string& out, std::string_view bytes) {
 
 result<std::string> decode_base64(std::string_view text) {
   std::string out;
-  out.reserve(text.size() / 4 * 3);
   std::uint32_t bits = 0;
   int digits = 0;
-  for (std::size_t i = 0; i < text.size(); ++i) {
+  for (auto i = decode_whole_groups(text, out); i < text.size(); ++i) {
     const char c = text[i];
     const auto value = values[static_cast<unsigned char>(c)];
     if (value != not_in_alphabet) {

@@ -29,11 +29,35 @@ std::string in_quotes(std::string_view text) {
   return "\"" + std::string(text) + "\"";
 }
 
+template <class Row>
+bool has_other_meta(const Row& a, const Row& b) {
+  return a.meta_size() != b.meta_size() ||
+         std::any_of(a.meta().begin(), a.meta().end(), [&](const auto& pair) {
+           const auto found = b.meta().find(pair.first);
+           return found == b.meta().end() || found->second != pair.second;
+         });
+}
+
+// The fields that usually change, compared without reflection.
+bool plainly_differs(const Node& a, const Node& b) {
+  return a.address() != b.address() || has_other_meta(a, b);
+}
+bool plainly_differs(const NodeService& a, const NodeService& b) {
+  return a.address() != b.address() || a.port() != b.port() ||
+         !std::equal(a.tags().begin(), a.tags().end(), b.tags().begin(), b.tags().end()) ||
+         has_other_meta(a, b);
+}
+bool plainly_differs(const HealthCheck& a, const HealthCheck& b) {
+  return a.status() != b.status() || a.output() != b.output();
+}
+
 // Equal but for the indexes, which `wanted` takes from `stored`.
 template <class Row>
 bool keeps_row(const Row& stored, Row& wanted) {
   wanted.set_create_index(stored.create_index());
   wanted.set_modify_index(stored.modify_index());
+  if (plainly_differs(stored, wanted))
+    return false;
   // The usual case, for less than a comparison by fields. A map has no order: other bytes tell
   // nothing.
   if (stored.SerializeAsString() == wanted.SerializeAsString())
@@ -240,7 +264,7 @@ void fill_defaults(RegisterRequest& request) {
     }
   }
   if (request.has_check()) {
-    *request.add_checks() = request.check();
+    *request.add_checks() = std::move(*request.mutable_check());
     request.clear_check();
   }
   for (auto& check : *request.mutable_checks()) {
@@ -293,8 +317,8 @@ CommandResult apply_register(apply_context& batch, RegisterRequest request) {
     return refused(std::move(why));
   write_node(batch, node);
   const auto service = write_service(batch, request);
-  for (const auto& check : request.checks())
-    write_check(batch, check, service);
+  for (auto& check : *request.mutable_checks())
+    write_check(batch, std::move(check), service);
   return done();
 }
 

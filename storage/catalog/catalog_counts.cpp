@@ -108,6 +108,10 @@ void add(Row& row, std::string_view status, int by, void (Row::*set_passing)(std
     (row.*set_passing)(before.passing + by);
 }
 
+bool are_all_zero(const std::map<std::string, int>& changes) {
+  return std::ranges::all_of(changes, [](const auto& each) { return each.second == 0; });
+}
+
 void add_status_counts(NodeCounts& row, const std::map<std::string, int>& checks) {
   for (const auto& [status, by] : checks)
     add(row, status, by, &NodeCounts::set_passing, &NodeCounts::set_warning,
@@ -186,6 +190,8 @@ void catalog_counts::write(write_transaction& txn) {
 std::set<std::string> catalog_counts::write_names(write_transaction& txn) {
   std::set<std::string> lists;  // that have got or lost something
   for (const auto& [key, by] : names_) {
+    if (by == 0)
+      continue;
     const auto [before, now] = change_count<service_name_table>(txn, key, by);
     if ((before > 0) == (now > 0))
       continue;
@@ -206,6 +212,8 @@ std::set<std::string> catalog_counts::write_names(write_transaction& txn) {
 
 void catalog_counts::write_nodes(write_transaction& txn) {
   for (const auto& [key, by] : nodes_) {
+    if (by.instances == 0 && are_all_zero(by.checks) && are_all_zero(by.own))
+      continue;
     const auto before = txn.get<node_count_table>(key).value_or(NodeCounts());
     auto now = before;
     now.set_instances(before.instances() + by.instances);
@@ -230,7 +238,7 @@ void catalog_counts::write_nodes(write_transaction& txn) {
 
 void catalog_counts::write_checks(write_transaction& txn) const {
   for (const auto& [name, changes_of_it] : checks_) {
-    if (std::ranges::all_of(changes_of_it, [](const auto& each) { return each.second == 0; }))
+    if (are_all_zero(changes_of_it))
       continue;
     const auto key = key_prefix({name});
     auto row = txn.get<check_count_table>(key).value_or(HealthCounts());
@@ -247,8 +255,10 @@ void catalog_counts::write_checks(write_transaction& txn) const {
 }
 
 void catalog_counts::write_usage(write_transaction& txn) const {
-  for (const auto& [name, by] : usage_)
-    change_count<usage_table>(txn, name, by);
+  for (const auto& [name, by] : usage_) {
+    if (by != 0)
+      change_count<usage_table>(txn, name, by);
+  }
 }
 
 // An older version copies what the state says of itself from a newer server, but not these tables.

@@ -38,12 +38,19 @@ void change_keys(write_transaction& txn, index_change how, const NodeService& ro
         txn, how, address_table::of_instances(address) + service_table::key(row.node(), row.id()));
 }
 
-void change_keys(write_transaction& txn, index_change how, const HealthCheck& row) {
-  change_key<check_by_instance_table>(
-      txn, how, check_by_instance_table::key(row.node(), row.service_id(), row.check_id()));
+std::string key_by_instance(const HealthCheck& row) {
+  return check_by_instance_table::key(row.node(), row.service_id(), row.check_id());
+}
+
+void change_status_key(write_transaction& txn, index_change how, const HealthCheck& row) {
   if (check_by_status_table::holds(row.status()))
     change_key<check_by_status_table>(
         txn, how, check_by_status_table::key(row.status(), row.node(), row.check_id()));
+}
+
+void change_keys(write_transaction& txn, index_change how, const HealthCheck& row) {
+  change_key<check_by_instance_table>(txn, how, key_by_instance(row));
+  change_status_key(txn, how, row);
 }
 
 bool bears_former_name(const transaction& txn, const HealthCheck& row,
@@ -97,6 +104,28 @@ void add_to_indexes(write_transaction& txn, const HealthCheck& row, const NodeSe
 void drop_from_indexes(write_transaction& txn, const HealthCheck& row) {
   change_keys(txn, index_change::drop, row);
   txn.erase<check_by_service_table>(key_by_service(row));
+}
+
+void replace_in_indexes(write_transaction& txn, const NodeService& before, const NodeService& row) {
+  if (before.service() == row.service() && before.node() == row.node() && before.id() == row.id() &&
+      before.address() == row.address() && connect_target(before) == connect_target(row))
+    return;
+  drop_from_indexes(txn, before);
+  add_to_indexes(txn, row);
+}
+
+void replace_in_indexes(write_transaction& txn, const HealthCheck& before, const HealthCheck& row,
+                        const NodeService* instance) {
+  if (key_by_instance(before) != key_by_instance(row)) {
+    change_keys(txn, index_change::drop, before);
+    change_keys(txn, index_change::add, row);
+  } else if (before.status() != row.status()) {
+    change_status_key(txn, index_change::drop, before);
+    change_status_key(txn, index_change::add, row);
+  }
+  txn.erase<check_by_service_table>(key_by_service(before));
+  if (!row.service_name().empty() && bears_former_name(txn, row, instance))
+    txn.put<check_by_service_table>(key_by_service(row), {});
 }
 
 }  // namespace troupe::storage

@@ -22,4 +22,11 @@ void drop_from_indexes(write_transaction& txn, const messages::Node& row);
 void drop_from_indexes(write_transaction& txn, const messages::NodeService& row);
 void drop_from_indexes(write_transaction& txn, const messages::HealthCheck& row);
 
+// As dropping `before` and adding `row`, but keys that stay are not written: each would cost the
+// commit a path of pages.
+void replace_in_indexes(write_transaction& txn, const messages::NodeService& before,
+                        const messages::NodeService& row);
+void replace_in_indexes(write_transaction& txn, const messages::HealthCheck& before,
+                        const messages::HealthCheck& row, const messages::NodeService* instance);
+
 }  // namespace troupe::storage

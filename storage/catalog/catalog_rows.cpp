@@ -102,11 +102,12 @@ void store_check_row(apply_context& batch, const HealthCheck& row, const NodeSer
   const auto key = check_table::key(row.node(), row.check_id());
   const auto before = txn.get<check_table>(key);
   if (before) {
-    drop_from_indexes(txn, *before);
+    replace_in_indexes(txn, *before, row, instance);
     touch_name_of(batch, *before);
+  } else {
+    add_to_indexes(txn, row, instance);
   }
   txn.put<check_table>(key, row);
-  add_to_indexes(txn, row, instance);
   touch_name_of(batch, row);
   // A check may have moved from one instance to another: both show it.
   if (before && before->service_id() != row.service_id())
@@ -192,9 +193,10 @@ void put_service(apply_context& batch, const NodeService& row) {
   const auto key = service_table::key(row.node(), row.id());
   const auto before = txn.get<service_table>(key);
   if (before)
-    drop_from_indexes(txn, *before);
+    replace_in_indexes(txn, *before, row);
+  else
+    add_to_indexes(txn, row);
   txn.put<service_table>(key, row);
-  add_to_indexes(txn, row);
   note_elsewhere(txn, row);
   batch.counts().change_service(before ? &*before : nullptr, &row);
   if (before) {

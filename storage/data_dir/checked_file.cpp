@@ -3,8 +3,9 @@
 #include <charconv>
 #include <sstream>
 
-#include "storage/archive/digest.hpp"
+#include "messages/text/hex.hpp"
 #include "storage/data_dir/data_directory.hpp"
+#include "storage/lmdb/key.hpp"
 
 namespace troupe::storage {
 
@@ -17,10 +18,11 @@ constexpr std::string_view checksum_field = "checksum";
 std::string with_checksum_line(const checked_fields& fields) {
   std::string text;
   for (const auto& [name, value] : fields)
-    text += name + " " + value + "\n";
-  running_digest digest;
-  digest.add(text);
-  return text + std::string(checksum_field) + " " + digest.text() + "\n";
+    text.append(name).append(" ").append(value).append("\n");
+  const auto sum = sha256(text);
+  const auto digits = messages::to_hex({reinterpret_cast<const char*>(sum.data()), sum.size()});
+  text.append(checksum_field).append(" ").append(digits).append("\n");
+  return text;
 }
 
 messages::result<void> write_checked_file(const std::filesystem::path& file,

@@ -34,22 +34,22 @@ std::int64_t expiry_time(const apply_context& batch, std::int64_t ttl) {
 }
 
 // The row that a write asks for. Its lock is for the verb to decide.
-KvEntry wanted_row(const apply_context& batch, const KvWrite& write) {
-  KvEntry wanted = write.entry();
+KvEntry& wanted_row(const apply_context& batch, KvWrite& write) {
+  KvEntry& wanted = *write.mutable_entry();
   wanted.set_expires_at(expiry_time(batch, write.ttl()));
   return wanted;
 }
 
 // A plain write keeps the holder of a lock and zeroes its count.
-void set(apply_context& batch, const std::optional<KvEntry>& existing, const KvWrite& write) {
-  KvEntry wanted = wanted_row(batch, write);
+void set(apply_context& batch, const std::optional<KvEntry>& existing, KvWrite& write) {
+  KvEntry& wanted = wanted_row(batch, write);
   wanted.set_lock_index(0);
   wanted.set_session(existing ? existing->session() : std::string());
-  put_kv(batch, existing, std::move(wanted));
+  put_kv(batch, existing, wanted);
 }
 
 CommandResult compare_and_set(apply_context& batch, const std::optional<KvEntry>& existing,
-                              const KvWrite& write) {
+                              KvWrite& write) {
   const std::uint64_t current = existing ? existing->modify_index() : 0;
   if (write.entry().modify_index() != current)
     return done(false);
@@ -67,17 +67,16 @@ CommandResult compare_and_delete(apply_context& batch, const std::optional<KvEnt
   return done();
 }
 
-CommandResult unlock(apply_context& batch, const std::optional<KvEntry>& existing,
-                     const KvWrite& write) {
+CommandResult unlock(apply_context& batch, const std::optional<KvEntry>& existing, KvWrite& write) {
   const auto& session = write.entry().session();
   if (session.empty())
     return refused("missing session");
   if (!existing || existing->session() != session)
     return done(false);
-  KvEntry wanted = wanted_row(batch, write);
+  KvEntry& wanted = wanted_row(batch, write);
   wanted.set_lock_index(existing->lock_index());
   wanted.clear_session();
-  put_kv(batch, existing, std::move(wanted));
+  put_kv(batch, existing, wanted);
   return done();
 }
 
@@ -112,14 +111,13 @@ CommandResult delete_tree(apply_context& batch, std::string_view prefix) {
 }
 
 // Whether a lock delay stands against it was decided before the log, on the leader's clock.
-CommandResult lock(apply_context& batch, const std::optional<KvEntry>& existing,
-                   const KvWrite& write) {
+CommandResult lock(apply_context& batch, const std::optional<KvEntry>& existing, KvWrite& write) {
   const auto& session = write.entry().session();
   if (session.empty())
     return refused("missing session");
   if (!batch.txn().contains<session_table>(session_table::key(session)))
     return refused("invalid session " + messages::go_quote(session));
-  KvEntry wanted = wanted_row(batch, write);
+  KvEntry& wanted = wanted_row(batch, write);
   if (existing && !existing->session().empty()) {
     if (existing->session() != session)
       return done(false);
@@ -127,13 +125,13 @@ CommandResult lock(apply_context& batch, const std::optional<KvEntry>& existing,
   } else {
     wanted.set_lock_index(existing ? existing->lock_index() + 1 : 1);
   }
-  put_kv(batch, existing, std::move(wanted));
+  put_kv(batch, existing, wanted);
   return done();
 }
 
 }  // namespace
 
-CommandResult apply_kv(apply_context& batch, const KvWrite& write) {
+CommandResult apply_kv(apply_context& batch, KvWrite& write) {
   const KvEntry& entry = write.entry();
   if (write.verb() == KvWrite::DELETE_TREE)
     return delete_tree(batch, entry.key());

@@ -8,7 +8,8 @@
 
 namespace troupe::storage {
 
-messages::CommandResult apply_kv(apply_context& batch, const messages::KvWrite& write);
+// If it sets the key, `write.entry()` becomes the stored row.
+messages::CommandResult apply_kv(apply_context& batch, messages::KvWrite& write);
 messages::CommandResult apply_reap(apply_context& batch, const messages::ReapTombstones& reap);
 
 template <>

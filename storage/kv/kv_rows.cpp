@@ -28,12 +28,13 @@ void drop_from_ends(apply_context& batch, const KvEntry& row) {
 
 }  // namespace
 
-void put_kv(apply_context& batch, const std::optional<KvEntry>& existing, KvEntry wanted) {
-  if (existing && same_content(*existing, wanted))
+void put_kv(apply_context& batch, const std::optional<KvEntry>& existing, KvEntry& wanted) {
+  const bool is_equal = existing && same_content(*existing, wanted);
+  wanted.set_create_index(existing ? existing->create_index() : batch.log_index());
+  wanted.set_modify_index(is_equal ? existing->modify_index() : batch.log_index());
+  if (is_equal)
     return;
   auto& txn = batch.txn();
-  wanted.set_create_index(existing ? existing->create_index() : batch.log_index());
-  wanted.set_modify_index(batch.log_index());
   auto stored = wanted.SerializeAsString();
   txn.put_raw(kv_table::slot, kv_table::key(wanted.key()), stored);
   batch.tell_key(wanted.key(), std::move(stored));

@@ -9,9 +9,10 @@
 
 namespace troupe::storage {
 
-// `wanted` has its lock index and session decided. An equal row is left as it is.
+// `wanted` has its lock index and session decided, and gets its indexes. An equal row is left as it
+// is.
 void put_kv(apply_context& batch, const std::optional<messages::KvEntry>& existing,
-            messages::KvEntry wanted);
+            messages::KvEntry& wanted);
 void erase_kv(apply_context& batch, const messages::KvEntry& existing);
 // All of a row but its tombstone, index and topic: for who removes many.
 void drop_kv_row(apply_context& batch, const messages::KvEntry& existing);

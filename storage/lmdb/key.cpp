@@ -79,10 +79,12 @@ std::string stored_long_key(std::string_view key) {
 }
 
 sha256_digest sha256(std::string_view bytes) {
+  // With EVP_sha256(), OpenSSL looks the algorithm up on every call.
+  static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   sha256_digest digest{};
   unsigned int size = 0;
   const bool hashed =
-      EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, EVP_sha256(), nullptr) == 1;
+      EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, algorithm, nullptr) == 1;
   messages::ensure(hashed && size == digest.size());
   return digest;
 }

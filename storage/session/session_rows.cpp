@@ -45,7 +45,7 @@ void give_up_lock(apply_context& batch, const Session& session, const std::strin
   } else {
     KvEntry released = *entry;
     released.clear_session();
-    put_kv(batch, entry, std::move(released));
+    put_kv(batch, entry, released);
   }
   const auto delay = std::min<std::chrono::nanoseconds>(
       std::chrono::nanoseconds(session.lock_delay()), messages::limits::lock_delay_max);

@@ -1,5 +1,6 @@
 // A transaction: its operations one after the other inside a nested LMDB transaction, which is kept
 // if all of them succeed and else leaves no trace. Each operation is one of the other commands.
+#include <algorithm>
 #include <array>
 
 #include "messages/go_compat/go_quote.hpp"
@@ -75,17 +76,17 @@ std::string run_kv(apply_context& batch, const TxnKvOp& op, txn_results& results
   const auto* verb = find_kv_verb(op.verb());
   if (verb == nullptr)
     return "unknown KV verb " + go_quote(op.verb());
-  const auto outcome = apply_kv(batch, kv_write_of(op, verb->verb));
+  auto write = kv_write_of(op, verb->verb);
+  const auto outcome = apply_kv(batch, write);
   if (!outcome.error().empty())
     return outcome.error();
   if (!outcome.done())
     return std::string(verb->before_key) + go_quote(op.key()) + std::string(verb->after_key);
   if (is_delete(verb->verb))
     return {};
-  if (auto stored = batch.txn().get<kv_table>(kv_table::key(op.key()))) {
-    stored->clear_value();
-    results.add(*std::move(stored));
-  }
+  auto& stored = *write.mutable_entry();
+  stored.clear_value();
+  results.add(std::move(stored));
   return {};
 }
 
@@ -239,34 +240,46 @@ std::string run(apply_context& batch, const TxnOp& op, txn_results& results) {
   }
 }
 
-}  // namespace
-
-CommandResult apply_txn(apply_context& batch, const messages::Txn& command) {
-  auto txn = batch.txn().nested();
-  change_set changes;
-  apply_context inside(txn, changes, batch.is_catalog_followed());
-  inside.start(batch.log_index(), batch.is_awaited(), batch.written_at_ms());
+CommandResult run_operations(apply_context& batch, const messages::Txn& command) {
   CommandResult result;
   auto& out = *result.mutable_txn();
   txn_results results(batch.is_awaited() ? out.mutable_results() : nullptr);
   for (int i = 0; i < command.ops_size(); ++i) {
-    if (auto why = run(inside, command.ops(i), results); !why.empty())
+    if (auto why = run(batch, command.ops(i), results); !why.empty())
       add_txn_error(out, i, std::move(why));
   }
   if (!out.errors().empty()) {
     out.clear_results();
     return result;
   }
-  // A failure of the disk is the whole batch's, whose own commit tells of it.
-  if (txn.commit()) {
-    batch.absorb(inside);
-    batch.absorb_changes(std::move(changes));
-    result.set_done(true);
-  }
+  result.set_done(true);
   // Its trees were small enough when it was proposed, and others have written since. What it did
   // must not depend on who waits.
   if (results.are_too_large())
     result.set_error("the transaction was committed, but its results are too large to return");
+  return result;
+}
+
+bool always_succeeds(const TxnOp& op) {
+  return !op.kv().key().empty() && (op.kv().verb() == "set" || op.kv().verb() == "delete");
+}
+
+}  // namespace
+
+CommandResult apply_txn(apply_context& batch, const messages::Txn& command) {
+  // LMDB allocates 3 MB for a nested transaction, which only a rollback needs.
+  if (std::all_of(command.ops().begin(), command.ops().end(), always_succeeds))
+    return run_operations(batch, command);
+  auto txn = batch.txn().nested();
+  change_set changes;
+  apply_context inside(txn, changes, batch.is_catalog_followed());
+  inside.start(batch.log_index(), batch.is_awaited(), batch.written_at_ms());
+  auto result = run_operations(inside, command);
+  // A failure of the disk is the whole batch's, whose own commit tells of it.
+  if (result.done() && txn.commit()) {
+    batch.absorb(inside);
+    batch.absorb_changes(std::move(changes));
+  }
   return result;
 }
 

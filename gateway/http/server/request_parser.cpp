@@ -181,10 +181,15 @@ void request_parser::on_field_impl(http::field name, text name_text, text value,
 
 std::size_t request_parser::on_body_impl(text part, error& failed) {
   body_bytes_ += part.size();
-  if (body_bytes_ > body_bytes_max_)
+  if (body_bytes_ > body_bytes_max_) {
     failed = http::error::body_limit;
-  else if (!discards_)
+  } else if (!discards_) {
+    // Doubling would copy the body once more and overshoot. A header alone reserves nothing.
+    if (const auto whole = content_length();
+        whole && *whole <= 2 * (into_->body.size() + part.size()))
+      into_->body.reserve(*whole);
     into_->body.append(part.data(), part.size());
+  }
   return part.size();
 }
 

@@ -6,23 +6,22 @@ namespace troupe::gateway::routing {
 
 namespace {
 
-// Choosing between the two parses the body, so that belongs on the worker too.
-constexpr body_parser either_txn = {
-    [](api_request& http) {
-      return (is_read_only_txn(http) ? parser_of<txn_read> : parser_of<txn_write>).parse(http);
-    },
-    [](gateway& self, exchange& what, google::protobuf::Message& message) {
-      const bool reads = message.GetDescriptor() == txn_read::message::descriptor();
-      (reads ? parser_of<txn_read> : parser_of<txn_write>).serve(self, what, message);
-    }};
+void serve_txn(gateway& self, exchange& what, google::protobuf::Message& message) {
+  if (message.GetDescriptor() == txn_read::message::descriptor())
+    serve_parsed<txn_read>(self, what, static_cast<txn_read::message&>(message));
+  else
+    serve_parsed<txn_write>(self, what, static_cast<txn_write::message&>(message));
+}
+
+constexpr body_parser either_txn = {parse_txn, serve_txn};
 
 void run_txn(gateway& self, exchange& what) {
   if (what.parse_elsewhere != nullptr)
-    what.parse_elsewhere(self, what, either_txn);
-  else if (is_read_only_txn(what.request))
-    serve<txn_read>(self, what);
-  else
-    serve<txn_write>(self, what);
+    return what.parse_elsewhere(self, what, either_txn);
+  const auto message = parse_txn(what.request);
+  if (!message)
+    return respond(self, what, render_failure(message.error()));
+  serve_txn(self, what, **message);
 }
 
 constexpr audited_fields txn_objects[] = {

@@ -1,6 +1,7 @@
 #include "gateway/http/txn/txn.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "messages/catalog/service_ports.hpp"
 #include "messages/command.pb.h"
@@ -55,16 +56,14 @@ result<m::TxnOps> decode_ops(const api_request& http) {
   return ops;
 }
 
-// Operations that name nothing are counted but not passed on. A preview only chooses the route, so
-// its refusal is not counted in the metric.
-result<m::TxnOps> parse_ops(const api_request& http, bool is_preview = false) {
+// Operations that name nothing are counted but not passed on.
+result<m::TxnOps> parse_ops(const api_request& http) {
   auto ops = decode_ops(http);
   if (!ops)
     return ops;
   if (const auto count = static_cast<std::size_t>(ops->ops_size());
       count > m::limits::txn_operations_max) {
-    if (!is_preview)
-      messages::limit_reached<"txn_operations_max">();
+    messages::limit_reached<"txn_operations_max">();
     return failure{errc::too_large, "Transaction contains too many operations (" +
                                         std::to_string(count) + " > " +
                                         std::to_string(m::limits::txn_operations_max) + ")"};
@@ -76,12 +75,12 @@ result<m::TxnOps> parse_ops(const api_request& http, bool is_preview = false) {
       all.end());
   for (const auto& op : all) {
     const auto value_bytes = op.kv().value().size();
-    if (value_bytes > http.kv_value_bytes_max && !is_preview)
+    if (value_bytes > http.kv_value_bytes_max) {
       messages::limit_reached<"kv_value_bytes_max">();
-    if (value_bytes > http.kv_value_bytes_max)
       return failure{errc::too_large, "Value for key " + m::go_quote(op.kv().key()) +
                                           " is too large (" + std::to_string(value_bytes) + " > " +
                                           std::to_string(http.kv_value_bytes_max) + " bytes)"};
+    }
   }
   return ops;
 }
@@ -120,18 +119,10 @@ api_response txn_outcome_response(const m::TxnOutcome& outcome) {
   return response;
 }
 
-}  // namespace
-
-bool is_read_only_txn(const api_request& http) {
-  const auto ops = parse_ops(http, true);
-  return !ops || std::all_of(ops->ops().begin(), ops->ops().end(), m::only_reads);
-}
-
-result<m::TxnRead> txn_read::parse(api_request& http) {
+result<m::TxnRead> txn_query(api_request& http, result<m::TxnOps>& ops) {
   auto request = read_query<m::TxnRead>(http);
   if (!request)
     return request;
-  auto ops = parse_ops(http);
   if (!ops)
     return ops.error();
   // It never waits for a change.
@@ -139,6 +130,39 @@ result<m::TxnRead> txn_read::parse(api_request& http) {
   request->mutable_options()->clear_filter();
   request->mutable_ops()->Swap(ops->mutable_ops());
   return request;
+}
+
+result<m::Propose> txn_proposal(api_request& http, m::TxnOps& ops) {
+  auto propose = write_request<m::Propose>(http);
+  if (!propose)
+    return propose;
+  for (const auto& op : ops.ops()) {
+    const auto& service = op.service().service();
+    if (auto valid = m::check_ports(service.port(), service.ports()); !valid)
+      return valid.error();
+  }
+  m::Txn txn;
+  txn.mutable_ops()->Swap(ops.mutable_ops());
+  auto& command = *propose->mutable_command();
+  (m::names_session(txn) ? command.mutable_newer_txn() : command.mutable_txn())->Swap(&txn);
+  return propose;
+}
+
+template <class Request>
+result<std::unique_ptr<google::protobuf::Message>> boxed_txn(result<Request> request) {
+  if (!request)
+    return request.error();
+  return std::unique_ptr<google::protobuf::Message>(std::make_unique<Request>(*std::move(request)));
+}
+
+}  // namespace
+
+// An invalid query parameter is reported before an invalid body.
+result<std::unique_ptr<google::protobuf::Message>> parse_txn(api_request& http) {
+  auto ops = parse_ops(http);
+  if (!ops || std::all_of(ops->ops().begin(), ops->ops().end(), m::only_reads))
+    return boxed_txn(txn_query(http, ops));
+  return boxed_txn(txn_proposal(http, *ops));
 }
 
 api_response txn_read::render(m::TxnReadReply& answer, const api_request& http) {
@@ -153,25 +177,6 @@ api_response txn_read::render(m::TxnReadReply& answer, const api_request& http) 
   response.header("X-Consul-Knownleader", meta.known_leader() ? "true" : "false")
       .header("X-Consul-Lastcontact", meta.last_contact_ms());
   return response;
-}
-
-result<m::Propose> txn_write::parse(api_request& http) {
-  auto propose = write_request<m::Propose>(http);
-  if (!propose)
-    return propose;
-  auto ops = parse_ops(http);
-  if (!ops)
-    return ops.error();
-  for (const auto& op : ops->ops()) {
-    const auto& service = op.service().service();
-    if (auto valid = m::check_ports(service.port(), service.ports()); !valid)
-      return valid.error();
-  }
-  m::Txn txn;
-  txn.mutable_ops()->Swap(ops->mutable_ops());
-  auto& command = *propose->mutable_command();
-  (m::names_session(txn) ? command.mutable_newer_txn() : command.mutable_txn())->Swap(&txn);
-  return propose;
 }
 
 api_response txn_write::render(m::CommandResult& answer, const api_request& http) {

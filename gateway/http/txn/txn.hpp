@@ -2,6 +2,8 @@
 // different ways and are answered differently.
 #pragma once
 
+#include <memory>
+
 #include "actors/rpc/writes.hpp"
 #include "actors/txn/requests.hpp"
 #include "gateway/http/endpoint.hpp"
@@ -9,14 +11,13 @@
 
 namespace troupe::gateway {
 
-// Which of the two it is. Of a body that cannot be read either: both say why.
-bool is_read_only_txn(const api_request& http);
+// A TxnRead, or a Propose if an operation writes.
+m::result<std::unique_ptr<google::protobuf::Message>> parse_txn(api_request& http);
 
 struct txn_read {
   using message = m::TxnRead;
   using reply = m::TxnReadReply;
   static constexpr auto ask = target::router;
-  static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 
@@ -24,7 +25,6 @@ struct txn_write {
   using message = m::Propose;
   using reply = m::CommandResult;
   static constexpr auto ask = target::router;
-  static m::result<message> parse(api_request& http);
   static api_response render(reply& answer, const api_request& http);
 };
 

@@ -23,6 +23,7 @@
 #include "actors/cluster/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/state_changes.hpp"
 #include "messages/command.pb.h"
 #include "messages/limits/raft.hpp"
 #include "tests/support/temporary_directory.hpp"
@@ -254,13 +255,15 @@ using listener_actor =
 struct listener_state {
   std::promise<m::LeadershipChanged>* leads = nullptr;
   std::promise<m::ChangeSet>* changed = nullptr;
+  std::string_view only_prefix = {};
 };
 
 listener_actor::behavior_type listener(listener_actor::stateful_pointer<listener_state> self,
                                        const raft_group& group, listener_state told) {
   self->state = told;
+  self->send(group.state_machine, told.only_prefix.empty() ? m::SubscribeToChanges()
+                                                           : subscription_to({told.only_prefix}));
   self->send(group.peer, m::SubscribeToLeadership{});
-  self->send(group.state_machine, m::SubscribeToChanges{});
   return {
       [self](const m::LeadershipChanged& news) {
         if (news.is_leader() && self->state.leads)
@@ -309,6 +312,21 @@ TEST(raft_group, subscribers_hear_of_the_leadership_and_of_what_changed) {
   const auto changes = heard.get();
   EXPECT_EQ(changes.topics(0), "kv/a/b");
   EXPECT_LE(changes.index(), last);
+}
+
+TEST(raft_group, a_subscriber_to_a_prefix_gets_no_other_changes) {
+  server one;
+  one.watchers.add_reader();
+  std::promise<m::LeadershipChanged> leads;
+  std::promise<m::ChangeSet> changed;
+  auto heard = changed.get_future();
+  auto won = leads.get_future();
+  one.system().spawn(listener, one.group(), listener_state{&leads, &changed, "kv/b"});
+  ASSERT_EQ(won.wait_for(10s), std::future_status::ready);
+  for (const auto* key : {"a", "c", "b/1"})
+    ASSERT_TRUE(one.set(key, "1"));
+  ASSERT_EQ(heard.wait_for(10s), std::future_status::ready);
+  EXPECT_EQ(heard.get().topics(0), "kv/b/1");
 }
 
 TEST(raft_group, subscribers_hear_of_a_key_only_if_somebody_waits_for_one) {

@@ -252,6 +252,23 @@ TEST(json_codec_read, times_are_texts) {
             "Time.UnmarshalJSON: input is not a JSON string");
 }
 
+TEST(json_codec_read, special_characters_are_found_at_any_offset) {
+  const std::string tail(16, 'z');
+  for (std::string head; head.size() < 18; head += 'a') {
+    const auto with = [&](const std::string& middle) {
+      return R"({"Session":")" + head + middle + tail + R"(","Flags":1})";
+    };
+    for (const auto& [written, meant] :
+         {std::pair("", ""), std::pair(R"(\")", "\""), std::pair(R"(\n)", "\n"),
+          std::pair("\xa2", "\xef\xbf\xbd")}) {
+      KvEntry entry;
+      ASSERT_TRUE(from_json(with(written), entry));
+      EXPECT_EQ(entry.session(), head + meant + tail);
+    }
+    EXPECT_EQ(refusal<KvEntry>(with("\x1f")), R"(invalid character '\x1f' in string literal)");
+  }
+}
+
 TEST(json_codec_read, bytes_are_base64) {
   EXPECT_EQ(read<KvEntry>(R"({"Value":"aGVsbG8="})").value(), "hello");
   EXPECT_EQ(read<KvEntry>(R"({"Value":[104,105]})").value(), "hi");

@@ -244,6 +244,36 @@ TEST_F(large_txn_test, one_that_became_too_large_in_the_log_is_made_and_says_so)
   EXPECT_EQ(store.value("a"), "1");
 }
 
+// The extra operation could fail, so it needs a nested transaction.
+TEST_F(txn_test, unconditional_writes_do_the_same_with_and_without_nesting) {
+  const temporary_directory other;
+  replica nesting(other.path());
+  std::mt19937 random(8);
+  for (int step = 0; step < 100; ++step) {
+    std::vector<m::TxnOp> ops;
+    for (int i = 0; i < 3; ++i) {
+      const auto key = random() % 20 == 0 ? "" : "k" + std::to_string(random() % 4);
+      const auto value = std::to_string(random() % 2);
+      ops.push_back(kv_op(random() % 4 == 0 ? "delete" : "set", key, value));
+    }
+    const auto plain = store.run(txn(ops));
+    ops.push_back(kv_op("check-not-exists", "absent"));
+    const auto nested = nesting.run(txn(ops));
+    ASSERT_EQ(plain.result.DebugString(), nested.result.DebugString()) << step;
+    ASSERT_EQ(plain.changes.topics, nested.changes.topics) << step;
+    ASSERT_EQ(store.dump(), nesting.dump()) << step;
+  }
+}
+
+TEST_F(txn_test, a_set_returns_the_stored_row_also_if_nothing_changed) {
+  for (const auto* value : {"1", "2", "2"}) {
+    const auto outcome = run({kv_op("set", "a", value, 99)});
+    auto stored = *read_kv_entry(store.read(), "a").entry;
+    stored.clear_value();
+    EXPECT_EQ(outcome.results(0).kv().DebugString(), stored.DebugString());
+  }
+}
+
 // Against a map: a transaction is applied to a copy that is kept only if every operation succeeds.
 TEST_F(txn_test, any_history_of_transactions_matches_a_map) {
   std::map<std::string, std::string> model;

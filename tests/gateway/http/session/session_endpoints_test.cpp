@@ -128,10 +128,17 @@ TEST(txn, refuses_bodies_as_consul_does) {
       {many + "]", 413, "Transaction contains too many operations (129 > 128)"},
   };
   for (const auto& each : cases) {
-    const auto response = failed<txn_read>(put("/v1/txn", each.body));
+    auto http = put("/v1/txn", each.body);
+    const auto message = parse_txn(http);
+    ASSERT_FALSE(message) << each.body;
+    const auto response = render_failure(message.error());
     EXPECT_EQ(response.status, each.status) << each.body;
     EXPECT_EQ(response.body, each.text);
   }
+}
+
+bool is_read_only_txn(api_request http) {
+  return (*parse_txn(http))->GetDescriptor() == m::TxnRead::descriptor();
 }
 
 TEST(txn, one_that_changes_nothing_is_a_read) {
