@@ -1,19 +1,23 @@
 // Part of each program that links troupe_allocator.
 #include <atomic>
 #include <cerrno>
+#include <cstdint>
+#include <new>
 #include <string_view>
 
 #include <mimalloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "actors/runtime/spare_blocks.hpp"
+
 namespace troupe::actors {
 
 namespace {
 
 // Memory that a burst took goes back to the system with the burst. With any delay, mimalloc 2.0
-// keeps it for as long as the thread is idle. The price is page faults for large requests and
-// responses.
+// keeps it for as long as the thread is idle. The price is page faults, of which spare_blocks saves
+// most.
 [[maybe_unused]] const bool gives_back_at_once = [] {
 #if MI_MALLOC_VERSION >= 212
   mi_option_set(mi_option_purge_delay, 0);
@@ -45,3 +49,23 @@ void report_failed_allocation(int error, void* /*unused*/) {
 }  // namespace
 
 }  // namespace troupe::actors
+
+// The other forms remain mimalloc's. All blocks are its own, so the forms can be mixed.
+[[gnu::noinline]] void* operator new(std::size_t bytes) {
+  if (bytes >= troupe::actors::spare_blocks::smallest) [[unlikely]] {
+    if (auto* spare = troupe::actors::process_spare_blocks.take(bytes))
+      return spare;
+  }
+  return mi_new(bytes);
+}
+
+[[gnu::noinline]] void operator delete(void* address) noexcept {
+  // Large blocks start at a page, so few small ones are asked for their size.
+  if (reinterpret_cast<std::uintptr_t>(address) % 4096 == 0) [[unlikely]]
+    return troupe::actors::process_spare_blocks.put(address, mi_usable_size(address));
+  mi_free(address);
+}
+
+void operator delete(void* address, std::size_t /*bytes*/) noexcept {
+  operator delete(address);
+}

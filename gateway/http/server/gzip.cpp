@@ -11,24 +11,12 @@
 
 namespace troupe::gateway {
 
-std::optional<std::string> gzip(std::string_view text) {
-  constexpr int window_bits_of_gzip = 15 + 16;
-  z_stream stream{};
-  if (deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, window_bits_of_gzip, 8, Z_DEFAULT_STRATEGY) !=
-      Z_OK)
-    return std::nullopt;
-  std::string out(deflateBound(&stream, text.size()), '\0');
-  // zlib's interface is not const but only reads.
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(text.data()));
-  stream.avail_in = static_cast<uInt>(text.size());
-  stream.next_out = reinterpret_cast<Bytef*>(out.data());
-  stream.avail_out = static_cast<uInt>(out.size());
-  const int outcome = deflate(&stream, Z_FINISH);
-  out.resize(stream.total_out);
-  out.shrink_to_fit();  // it may be kept
-  deflateEnd(&stream);
-  if (outcome != Z_STREAM_END)
-    return std::nullopt;
+std::string gzip(std::string_view text) {
+  const auto blocks = segment_compressor().compress(text, {});
+  const auto trailer = gzip_checksum(text).trailer();
+  std::string out;
+  out.reserve(gzip_header.size() + blocks.size() + trailer.size());  // it may be kept
+  out.append(gzip_header).append(blocks).append(trailer);
   return out;
 }
 
@@ -43,6 +31,11 @@ std::string segment_compressor::compress(std::string_view text, std::string_view
     deflateReset(stream_.get());
   } else {
     stream_.reset(new z_stream{});
+    // Unlike malloc(), these reuse spare blocks.
+    stream_->zalloc = [](void*, uInt count, uInt size) {
+      return operator new (std::size_t{count} * size);
+    };
+    stream_->zfree = [](void*, void* block) { operator delete(block); };
     messages::ensure(deflateInit2(stream_.get(), Z_BEST_SPEED, Z_DEFLATED,
                                   window_bits_of_raw_deflate, 8, Z_DEFAULT_STRATEGY) == Z_OK);
   }
@@ -87,12 +80,10 @@ void pack(api_response& response, const api_request& request) {
   if (std::exchange(response.is_packed, true) || !request.takes_gzip ||
       response.body.size() < messages::limits::gzip_bytes_min)
     return;
-  if (auto smaller = gzip(response.body)) {
-    response.body = std::move(*smaller);
-    response.lines(gzip_encoding_line);
-    if (!response.of_the_api)
-      response.lines("Vary: Accept-Encoding\r\n");
-  }
+  response.body = gzip(response.body);
+  response.lines(gzip_encoding_line);
+  if (!response.of_the_api)
+    response.lines("Vary: Accept-Encoding\r\n");
 }
 
 bool takes_gzip(std::string_view accept_encoding) {

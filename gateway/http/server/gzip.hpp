@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,9 +16,8 @@ namespace troupe::gateway {
 
 inline constexpr std::string_view gzip_encoding_line = "Content-Encoding: gzip\r\n";
 
-// In gzip's format (RFC 1952), at the fastest level: the link is rarely the bottleneck. Nothing if
-// zlib has no memory.
-std::optional<std::string> gzip(std::string_view text);
+// In gzip's format (RFC 1952), at the fastest level: the link is rarely the bottleneck.
+std::string gzip(std::string_view text);
 
 // One gzip member can also be put together from this header, compressed segments and a trailer.
 inline constexpr std::string_view gzip_header{"\x1f\x8b\x08\0\0\0\0\0\x04\x03", 10};
