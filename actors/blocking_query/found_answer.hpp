@@ -7,15 +7,19 @@
 #include <type_traits>
 #include <utility>
 
+#include <caf/response_promise.hpp>
+
 #include "actors/blocking_query/acl_view.hpp"
+#include "actors/blocking_query/encoded_delivery.hpp"
 #include "actors/blocking_query/same_question.hpp"
 
 namespace troupe::actors::reads {
 
-// With `written`, `reply` is empty.
+// With `written`, `reply` and `rows` are empty.
 template <class Reply>
 struct found_answer : shared_answers::kept_answer {
   Reply reply{};
+  row_list rows = {};  // of `reply`, not yet copied into it
   std::optional<messages::failure> refused = {};
   // For who follows: see FollowedPosition.
   std::uint64_t reached = 0;
@@ -32,24 +36,35 @@ struct found_answer : shared_answers::kept_answer {
     is_filtered = view.is_filtered();
     refused = view.refusal();
   }
-  // The reply with its meta, once it is known how it was served.
-  Reply&& finish(messages::QueryMeta meta, const reader_needs& needs,
-                 const messages::RequestContext& asked) {
+  void copy_rows() {
+    if (rows.field != 0)
+      std::exchange(rows, {}).copy_into(reply);
+  }
+  // Sends the reply with its meta, once it is known how it was served.
+  void deliver(caf::response_promise promise, messages::QueryMeta meta, const reader_needs& needs,
+               const messages::RequestContext& asked) {
+    copy_rows();
     meta.set_index(std::max(meta.index(), index_min));
     meta.set_filtered(is_filtered);
     meta.set_restored(restored);
     meta.set_peer_synced_until(std::max(peer_synced_until, reply.meta().peer_synced_until()));
+    meta.set_rows_omitted(reply.meta().rows_omitted());
     if (reached != 0 || rights != 0) {
       meta.mutable_position()->set_reached(reached);
       meta.mutable_position()->set_rights(rights);
       meta.set_only_changes(only_changes);
     }
+    const bool is_slow = written && asked.question() == 0 && is_slow_to_encode(*written, asked);
     if (written && asked.question() != 0)
       meta.set_question(needs.shared->hand_over(std::move(written)));
-    else if (written)
+    else if (written && !is_slow)
       put_encoded(*written, asked, meta);
     *reply.mutable_meta() = std::move(meta);
-    return std::move(reply);
+    auto response = caf::make_message(std::move(reply));
+    if (is_slow)
+      return deliver_after_encoding(*needs.home, written, asked, std::move(promise),
+                                    std::move(response));
+    promise.deliver(std::move(response));
   }
 };
 
@@ -65,6 +80,13 @@ template <class Request>
 concept filters_by_acl = requires(const storage::read_transaction& txn, const Request& request,
                                   const messages::filter::expression& filter, acl_view& view,
                                   answer_to<Request>& out) {
+  query<Request>::run(txn, request, filter, view, out);
+};
+
+template <class Request>
+concept selects_rows = requires(const storage::read_transaction& txn, const Request& request,
+                                const messages::filter::expression& filter, acl_view& view,
+                                list_output<answer_to<Request>> out) {
   query<Request>::run(txn, request, filter, view, out);
 };
 
@@ -89,6 +111,9 @@ found_answer<answer_to<Request>> read_answer(const reader_needs& needs, const Re
   if constexpr (uses_overviews<Request>) {
     found.index =
         query<Request>::run(txn, request, how.filter, view, *needs.overviews, found.reply);
+  } else if constexpr (selects_rows<Request>) {
+    const list_sharing sharing{needs.lists.get(), &found.rows, request.options().min_index() != 0};
+    found.index = query<Request>::run(txn, request, how.filter, view, {found.reply, sharing});
   } else if constexpr (filters_by_acl<Request>) {
     found.index = query<Request>::run(txn, request, how.filter, view, found.reply);
   } else {
@@ -115,9 +140,14 @@ void write_answer(const same_question& same, const written_ptr& previous,
   found.moment = txn.moment();
   if (found.refused || txn.rows_left() == 0 || txn.failed())
     return;
-  found.written = same.question->write(found.reply, {}, previous);
-  if (found.written)
+  found.written = same.question->write(found.reply, found.rows, previous);
+  if (found.written) {
     found.reply = {};
+    found.rows = {};
+  } else if (found.rows.field != 0) {  // the writer may have copied them
+    found.reply.GetReflection()->ClearField(
+        &found.reply, found.reply.GetDescriptor()->FindFieldByNumber(found.rows.field));
+  }
 }
 
 template <class Request>

@@ -7,6 +7,7 @@
 //
 // The reader filters that result by ACL. A run() that selects, folds, limits or counts rows takes
 // an `acl_view&` after the filter instead, and must apply it itself before anything else.
+// One that uses a row_selection also takes a list_output in place of the answer.
 //
 // and, where many may ask the same:
 //
@@ -29,12 +30,26 @@
 #include <google/protobuf/descriptor.h>
 
 #include "actors/blocking_query/watch_registry.hpp"
+#include "actors/runtime/shared_row.hpp"
 #include "messages/filter/expression.hpp"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::actors::reads {
 
 class acl_view;
+class list_cache;
+
+struct list_sharing {
+  list_cache* cache = nullptr;  // null: all rows go into the response
+  row_list* rows = nullptr;     // takes those that come from the cache
+  bool is_watched = false;      // the list will be read again
+};
+
+template <class Reply>
+struct list_output {
+  Reply& reply;
+  list_sharing sharing = {};
+};
 
 template <class Request>
 struct query;

@@ -55,8 +55,8 @@ void reader_actor::answer(const Request& request) {
   if (failed)
     return fail(*failed);
   if (answered)
-    return make_response_promise().deliver(
-        found.finish(loop_.meta(found.index, decision.consistency), needs_, request.context()));
+    return found.deliver(make_response_promise(), loop_.meta(found.index, decision.consistency),
+                         needs_, request.context());
 
   auto promise = make_response_promise<answer_to<Request>>();
   auto waiting = std::make_unique<typed_pending_query<Request>>(

@@ -20,6 +20,7 @@ class io_thread;
 namespace troupe::actors::reads {
 
 class kept_overviews;
+class list_cache;
 
 struct reader_needs {
   const storage::environment* state;
@@ -34,6 +35,7 @@ struct reader_needs {
   metrics_registry* metrics = &process_metrics();
   std::shared_ptr<recent_changes> recent = {};     // each reader's own
   std::shared_ptr<kept_overviews> overviews = {};  // of all catalog actors
+  std::shared_ptr<list_cache> lists = {};          // of all readers; may be null
   io_thread* home = nullptr;                       // set by the reader
 };
 

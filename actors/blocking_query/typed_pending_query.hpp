@@ -61,7 +61,7 @@ class typed_pending_query : public pending_query {
   void deliver(messages::QueryMeta meta) override {
     if (found_.refused)
       return fail(*found_.refused);
-    promise_.deliver(found_.finish(std::move(meta), needs_, request_.context()));
+    found_.deliver(promise_, std::move(meta), needs_, request_.context());
   }
   void fail(const messages::failure& why) override { promise_.deliver(to_caf(why)); }
   const messages::ReadOptions& options() const override { return request_.options(); }
@@ -85,6 +85,7 @@ class typed_pending_query : public pending_query {
       if (beside_for_.question && is_same)
         write_answer(beside_for_, previous_, txn, request_, found_);
     }
+    found_.copy_rows();
   }
   bool end_beside() override {
     const auto same = std::exchange(beside_for_, {});

@@ -11,21 +11,21 @@
 
 namespace troupe::actors {
 
-namespace {
+bool reads_entry(const caller& who, const m::Node& row) {
+  return may_read(who, resource::node, row.node());
+}
 
-bool reads_check(const caller& who, const m::HealthCheck& check) {
+bool reads_entry(const caller& who, const m::HealthCheck& check) {
   return may_read(who, resource::node, check.node()) &&
          (check.service_name().empty() || may_read(who, resource::service, check.service_name()));
 }
 
-}  // namespace
-
-bool reads_instance(const caller& who, const m::CheckServiceNode& row) {
+bool reads_entry(const caller& who, const m::CheckServiceNode& row) {
   return may_read(who, resource::node, row.node().node()) &&
          may_read(who, resource::service, row.service().service());
 }
 
-bool reads_instance(const caller& who, const m::ServiceNode& row) {
+bool reads_entry(const caller& who, const m::ServiceNode& row) {
   return may_read(who, resource::node, row.node()) &&
          may_read(who, resource::service, row.service_name());
 }
@@ -44,9 +44,8 @@ bool reads_entry(const caller& who, const m::TimelineEntry& entry) {
 }
 
 bool leave_visible(const caller& who, m::Nodes& answer) {
-  return reads::keep_if(*answer.mutable_nodes(), [&](const auto& node) {
-    return may_read(who, resource::node, node.node());
-  });
+  return reads::keep_if(*answer.mutable_nodes(),
+                        [&](const auto& node) { return reads_entry(who, node); });
 }
 
 bool leave_visible(const caller& who, m::Services& answer) {
@@ -72,7 +71,7 @@ bool leave_visible(const caller& who, m::Services& answer) {
 
 bool leave_visible(const caller& who, m::ServiceNodes& answer) {
   return reads::keep_if(*answer.mutable_nodes(),
-                        [&](const auto& row) { return reads_instance(who, row); });
+                        [&](const auto& row) { return reads_entry(who, row); });
 }
 
 bool leave_visible(const caller& who, m::NodeServices& answer) {
@@ -89,12 +88,12 @@ bool leave_visible(const caller& who, m::NodeServices& answer) {
 
 bool leave_visible(const caller& who, m::HealthChecks& answer) {
   return reads::keep_if(*answer.mutable_checks(),
-                        [&](const auto& row) { return reads_check(who, row); });
+                        [&](const auto& row) { return reads_entry(who, row); });
 }
 
 bool leave_visible(const caller& who, m::ServiceHealth& answer) {
   return reads::keep_if(*answer.mutable_instances(),
-                        [&](const auto& row) { return reads_instance(who, row); });
+                        [&](const auto& row) { return reads_entry(who, row); });
 }
 
 bool leave_visible(const caller& who, m::ServicesOverview& answer) {
@@ -118,7 +117,7 @@ bool leave_visible(const caller& who, m::NodesOverview& answer) {
       return may_read(who, resource::service, service.service());
     });
     left_out |= reads::keep_if(*row.mutable_checks(),
-                               [&](const auto& check) { return reads_check(who, check); });
+                               [&](const auto& check) { return reads_entry(who, check); });
   }
   return left_out;
 }

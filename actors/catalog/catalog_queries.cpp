@@ -1,17 +1,21 @@
 #include "actors/catalog/catalog_queries.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/blocking_query/keep_if.hpp"
+#include "actors/blocking_query/row_selection.hpp"
 #include "actors/catalog/imported/queries.hpp"
 #include "actors/catalog/meta_pairs.hpp"
 #include "actors/catalog/nearest_first.hpp"
 #include "actors/catalog/requests.hpp"
 #include "storage/catalog/catalog_counts.hpp"
+#include "storage/catalog/catalog_sources.hpp"
 #include "storage/catalog/connect_spelling.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/catalog/tables.hpp"
@@ -31,9 +35,31 @@ using storage::read_transaction;
 
 namespace {
 
+bool reads_whole_catalog(const acl_view& view) {
+  return view.may_read_all(resource::node) && view.may_read_all(resource::service);
+}
+
+template <class Row>
+void keep_readable(acl_view& view, row_selection<Row>& rows) {
+  if (!reads_whole_catalog(view))
+    rows.keep_if([&](const Row& row) { return view.shows(row); });
+}
+
+template <class Row>
+void sort_by_distance(const read_transaction& txn, const m::ReadOptions& options,
+                      row_selection<Row>& rows) {
+  const auto node_of = [](const Row& row) -> const std::string& {
+    if constexpr (std::is_same_v<Row, m::CheckServiceNode>)
+      return row.node().node();
+    else
+      return row.node();
+  };
+  rows.visit([&](auto& all) { nearest_first(txn, options.near(), all, node_of); });
+}
+
 // Checks by the meta of their nodes.
 void keep_checks(const read_transaction& txn, const m::ReadOptions& options,
-                 const expression& filter, m::HealthChecks& out) {
+                 const expression& filter, row_selection<m::HealthCheck>& rows) {
   std::map<std::string, bool> nodes_wanted;
   const auto node_wanted = [&](const std::string& node) {
     if (options.node_meta().empty())
@@ -45,11 +71,10 @@ void keep_checks(const read_transaction& txn, const m::ReadOptions& options,
     }
     return known->second;
   };
-  keep_if(*out.mutable_checks(), [&](const m::HealthCheck& check) {
+  rows.keep_if([&](const m::HealthCheck& check) {
     return node_wanted(check.node()) && filter.matches(check);
   });
-  nearest_first(txn, options.near(), *out.mutable_checks(),
-                [](const m::HealthCheck& check) { return check.node(); });
+  sort_by_distance(txn, options, rows);
 }
 
 watch_interest in_topics(std::vector<std::string> all) {
@@ -163,30 +188,38 @@ const auto& tags_in(const m::CheckServiceNode& row) {
   return row.service().tags();
 }
 
-// Reads the visible instances of a selection into `out`, whose list is `rows`.
-template <class Answer, class Rows, class Read>
-std::uint64_t read_visible(const m::ServiceSelection& selection, const Read& read, acl_view& view,
-                           Answer& out, Rows& rows) {
-  const bool by_name = selection.by() == m::ServiceSelection::NAME;
-  const bool tags_last =
-      !selection.tags().empty() && view.reports_filtering() &&
-      !(view.may_read_all(resource::node) && view.may_read_all(resource::service));
-  std::uint64_t found_at = 0;
-  if (tags_last) {  // or the filtered header would reveal the tags of hidden instances
-    auto untagged = selection;
-    untagged.clear_tags();
-    found_at = read(untagged);
-  } else {
-    found_at = read(selection);
-  }
+// Selects the visible instances of a selection. `read` puts them into the response.
+template <class Row, class Read>
+std::uint64_t read_visible(const read_transaction& txn, const m::ServiceSelection& selection,
+                           const Read& read, acl_view& view, row_selection<Row>& rows) {
+  std::optional<std::uint64_t> found_at;
+  bool tags_last = !selection.tags().empty();
+  const auto read_rows = [&](bool whole) {
+    // The filtered header must not reveal the tags of hidden instances.
+    tags_last = tags_last && (whole || (view.reports_filtering() && !reads_whole_catalog(view)));
+    if (tags_last) {
+      auto untagged = selection;
+      untagged.clear_tags();
+      found_at = read(untagged);
+    } else {
+      found_at = read(selection);
+    }
+  };
+  if (storage::instance_source::covers(txn, selection))
+    rows.load(storage::instance_source(selection, std::is_same_v<Row, m::CheckServiceNode>),
+              read_rows);
+  else
+    read_rows(false);
   // A proxy has its own name, but reveals where its destination runs.
-  if (!by_name && !view.may_read(resource::service, selection.service()))
-    rows.Clear();
-  view.filter(out);
-  if (tags_last)
-    keep_if(rows,
-            [&](const auto& row) { return storage::has_selected_tags(tags_in(row), selection); });
-  return found_at;
+  if (selection.by() != m::ServiceSelection::NAME &&
+      !view.may_read(resource::service, selection.service()))
+    rows.keep_if([](const Row&) { return false; });
+  keep_readable(view, rows);
+  if (tags_last) {
+    const auto tags = storage::tags_of(selection);
+    rows.keep_if([&](const Row& row) { return storage::has_tags(tags_in(row), tags); });
+  }
+  return found_at ? *found_at : storage::selection_index(txn, selection);
 }
 
 }  // namespace
@@ -194,19 +227,23 @@ std::uint64_t read_visible(const m::ServiceSelection& selection, const Read& rea
 // -- nodes ----------------------------------------------------------------------
 
 std::uint64_t query<m::NodesQuery>::run(const read_transaction& txn, const m::NodesQuery& request,
-                                        const expression& filter, acl_view& view, m::Nodes& out) {
+                                        const expression& filter, acl_view& view,
+                                        const list_output<m::Nodes>& to) {
+  auto& out = to.reply;
   if (imported::is_asked(request))
     return imported::run(txn, request, filter, view, out);
-  const auto found_at = request.at_address().empty()
-                            ? storage::read_nodes(txn, out)
-                            : storage::read_nodes_at(txn, request.at_address(), out);
-  view.filter(out);
-  keep_if(*out.mutable_nodes(), [&](const m::Node& node) {
+  row_selection rows(txn, to.sharing, *out.mutable_nodes());
+  if (request.at_address().empty())
+    rows.load(storage::node_source(), [&](bool) { storage::read_nodes(txn, out); });
+  else
+    storage::read_nodes_at(txn, request.at_address(), out);
+  keep_readable(view, rows);
+  rows.keep_if([&](const m::Node& node) {
     return has_pairs(node.meta(), request.options().node_meta()) && filter.matches(node);
   });
-  nearest_first(txn, request.options().near(), *out.mutable_nodes(),
-                [](const m::Node& node) { return node.node(); });
-  return found_at;
+  sort_by_distance(txn, request.options(), rows);
+  rows.finish(m::Nodes::kNodesFieldNumber);
+  return version(txn, request);
 }
 
 watch_interest query<m::NodesQuery>::interest(const read_transaction&,
@@ -284,19 +321,22 @@ watch_interest query<m::ServicesQuery>::interest(const read_transaction&,
 std::uint64_t query<m::ServiceNodesQuery>::run(const read_transaction& txn,
                                                const m::ServiceNodesQuery& request,
                                                const expression& filter, acl_view& view,
-                                               m::ServiceNodes& out) {
+                                               const list_output<m::ServiceNodes>& to) {
+  auto& out = to.reply;
   if (imported::is_asked(request))
     return imported::run(txn, request, filter, view, out);
   const auto read = [&](const auto& selection) {
     return storage::read_service_nodes(txn, selection, out);
   };
-  const auto found_at = read_visible(request.selection(), read, view, out, *out.mutable_nodes());
-  merge_config(txn, request.options(), *out.mutable_nodes());
-  keep_if(*out.mutable_nodes(), [&](const m::ServiceNode& row) {
+  row_selection rows(txn, to.sharing, *out.mutable_nodes());
+  const auto found_at = read_visible(txn, request.selection(), read, view, rows);
+  if (request.options().merge_central_config())
+    merge_config(txn, request.options(), rows.unshare());
+  rows.keep_if([&](const m::ServiceNode& row) {
     return has_pairs(row.node_meta(), request.options().node_meta()) && filter.matches(row);
   });
-  nearest_first(txn, request.options().near(), *out.mutable_nodes(),
-                [](const m::ServiceNode& row) { return row.node(); });
+  sort_by_distance(txn, request.options(), rows);
+  rows.finish(m::ServiceNodes::kNodesFieldNumber);
   return with_config(txn, request.options(), found_at);
 }
 
@@ -312,7 +352,8 @@ watch_interest query<m::ServiceNodesQuery>::interest(const read_transaction& txn
 std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
                                                 const m::ServiceHealthQuery& request,
                                                 const expression& filter, acl_view& view,
-                                                m::ServiceHealth& out) {
+                                                const list_output<m::ServiceHealth>& to) {
+  auto& out = to.reply;
   if (imported::is_asked(request))
     return imported::run(txn, request, filter, view, out);
   if (request.only_virtual_ip()) {
@@ -327,16 +368,17 @@ std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
   const auto read = [&](const auto& selection) {
     return storage::read_service_health(txn, selection, out);
   };
-  const auto found_at =
-      read_visible(request.selection(), read, view, out, *out.mutable_instances());
-  merge_config(txn, request.options(), *out.mutable_instances());
-  keep_if(*out.mutable_instances(), [&](const m::CheckServiceNode& instance) {
-    return is_wanted(instance, request, filter);
-  });
-  nearest_first(txn, request.options().near(), *out.mutable_instances(),
-                [](const m::CheckServiceNode& instance) { return instance.node().node(); });
+  row_selection rows(txn, to.sharing, *out.mutable_instances());
+  const auto found_at = read_visible(txn, request.selection(), read, view, rows);
+  if (request.options().merge_central_config())
+    merge_config(txn, request.options(), rows.unshare());
+  rows.keep_if([&](const m::CheckServiceNode& row) { return is_wanted(row, request, filter); });
+  sort_by_distance(txn, request.options(), rows);
   if (request.or_elsewhere())
     out.set_elsewhere(storage::read_elsewhere(txn, request.selection().service()));
+  if (!out.elsewhere().empty())
+    rows.unshare();  // is_for_the_router() looks at them
+  rows.finish(m::ServiceHealth::kInstancesFieldNumber);
   return with_config(txn, request.options(), found_at);
 }
 
@@ -372,13 +414,17 @@ watch_interest query<m::NodeChecksQuery>::interest(const read_transaction&,
 std::uint64_t query<m::ServiceChecksQuery>::run(const read_transaction& txn,
                                                 const m::ServiceChecksQuery& request,
                                                 const expression& filter, acl_view& view,
-                                                m::HealthChecks& out) {
+                                                const list_output<m::HealthChecks>& to) {
+  auto& out = to.reply;
   if (imported::is_asked(request))
     return imported::run(txn, request, filter, view, out);
-  const auto found_at = storage::read_service_checks(txn, request.service(), out);
-  view.filter(out);
-  keep_checks(txn, request.options(), filter, out);
-  return with_node_meta(txn, request.options(), found_at);
+  row_selection rows(txn, to.sharing, *out.mutable_checks());
+  rows.load(storage::check_source(storage::check_source::by::service, request.service()),
+            [&](bool) { storage::read_service_checks(txn, request.service(), out); });
+  keep_readable(view, rows);
+  keep_checks(txn, request.options(), filter, rows);
+  rows.finish(m::HealthChecks::kChecksFieldNumber);
+  return with_node_meta(txn, request.options(), version(txn, request));
 }
 
 watch_interest query<m::ServiceChecksQuery>::interest(const read_transaction& txn,
@@ -392,15 +438,20 @@ watch_interest query<m::ServiceChecksQuery>::interest(const read_transaction& tx
 std::uint64_t query<m::ChecksInStateQuery>::run(const read_transaction& txn,
                                                 const m::ChecksInStateQuery& request,
                                                 const expression& filter, acl_view& view,
-                                                m::HealthChecks& out) {
+                                                const list_output<m::HealthChecks>& to) {
+  auto& out = to.reply;
   if (imported::is_asked(request))
     return imported::run(txn, request, filter, view, out);
-  const auto found_at = request.check_id().empty()
-                            ? storage::read_checks_in_state(txn, request.state(), out)
-                            : storage::read_checks_with_id(txn, request.check_id(), out);
-  view.filter(out);
-  keep_checks(txn, request.options(), filter, out);
-  return with_node_meta(txn, request.options(), found_at);
+  row_selection rows(txn, to.sharing, *out.mutable_checks());
+  if (request.check_id().empty())
+    rows.load(storage::check_source(storage::check_source::by::state, request.state()),
+              [&](bool) { storage::read_checks_in_state(txn, request.state(), out); });
+  else
+    storage::read_checks_with_id(txn, request.check_id(), out);
+  keep_readable(view, rows);
+  keep_checks(txn, request.options(), filter, rows);
+  rows.finish(m::HealthChecks::kChecksFieldNumber);
+  return with_node_meta(txn, request.options(), version(txn, request));
 }
 
 watch_interest query<m::ChecksInStateQuery>::interest(const read_transaction&,

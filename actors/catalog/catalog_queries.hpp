@@ -18,7 +18,7 @@ struct query<messages::NodesQuery> : catalog_query<messages::Node> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::NodesQuery& request,
                            const messages::filter::expression& filter, acl_view& view,
-                           messages::Nodes& out);
+                           const list_output<messages::Nodes>& to);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodesQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -47,7 +47,7 @@ struct query<messages::ServiceNodesQuery> : catalog_query<messages::ServiceNode>
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ServiceNodesQuery& request,
                            const messages::filter::expression& filter, acl_view& view,
-                           messages::ServiceNodes& out);
+                           const list_output<messages::ServiceNodes>& to);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServiceNodesQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -83,7 +83,7 @@ struct query<messages::ServiceChecksQuery> : catalog_query<messages::HealthCheck
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ServiceChecksQuery& request,
                            const messages::filter::expression& filter, acl_view& view,
-                           messages::HealthChecks& out);
+                           const list_output<messages::HealthChecks>& to);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServiceChecksQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -95,7 +95,7 @@ struct query<messages::ChecksInStateQuery> : catalog_query<messages::HealthCheck
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ChecksInStateQuery& request,
                            const messages::filter::expression& filter, acl_view& view,
-                           messages::HealthChecks& out);
+                           const list_output<messages::HealthChecks>& to);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ChecksInStateQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,
@@ -107,7 +107,7 @@ struct query<messages::ServiceHealthQuery> : catalog_query<messages::CheckServic
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ServiceHealthQuery& request,
                            const messages::filter::expression& filter, acl_view& view,
-                           messages::ServiceHealth& out);
+                           const list_output<messages::ServiceHealth>& to);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::ServiceHealthQuery& request);
   static std::uint64_t version(const storage::read_transaction& txn,

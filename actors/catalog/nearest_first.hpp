@@ -8,8 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include <google/protobuf/repeated_field.h>
-
 #include "messages/catalog/coordinate_distance.hpp"
 #include "storage/catalog/read_coordinate.hpp"
 
@@ -18,9 +16,9 @@ namespace troupe::actors::reads {
 // Sorts the rows by the distance of the node that node_of(row) names. Rows of one distance keep
 // their order, and those of nodes that have no coordinate stand last. Without a name to be near to,
 // or if that node has none itself, nothing is moved.
-template <class Row, class NodeOf>
-void nearest_first(const storage::read_transaction& txn, const std::string& near,
-                   google::protobuf::RepeatedPtrField<Row>& rows, NodeOf node_of) {
+template <class Rows, class NodeOf>
+void nearest_first(const storage::read_transaction& txn, const std::string& near, Rows& rows,
+                   NodeOf node_of) {
   if (near.empty() || rows.size() < 2)
     return;
   const auto from = storage::find_coordinate(txn, near);
@@ -36,16 +34,16 @@ void nearest_first(const storage::read_transaction& txn, const std::string& near
     }
     return found->second;
   };
-  std::vector<std::pair<distance, int>> order;
+  std::vector<std::pair<distance, decltype(rows.size())>> order;
   order.reserve(static_cast<std::size_t>(rows.size()));
-  for (int i = 0; i < rows.size(); ++i)
+  for (decltype(rows.size()) i = 0; i < rows.size(); ++i)
     order.emplace_back(distance_to(node_of(rows[i])), i);
   std::sort(order.begin(), order.end());  // of one distance: by place, so they keep their order
-  google::protobuf::RepeatedPtrField<Row> sorted;
-  sorted.Reserve(rows.size());
+  std::vector<typename Rows::value_type> sorted;
+  sorted.reserve(order.size());
   for (const auto& [away, place] : order)
-    sorted.Add(std::move(rows[place]));
-  rows.Swap(&sorted);
+    sorted.push_back(std::move(rows[place]));
+  std::move(sorted.begin(), sorted.end(), rows.begin());
 }
 
 }  // namespace troupe::actors::reads

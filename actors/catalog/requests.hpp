@@ -97,8 +97,10 @@ using catalog_requests =
                  m::CoordinatesQuery, m::NodeCoordinatesQuery, m::TimelineQuery>;
 
 // ACL filters: see blocking_query/visible.hpp.
-bool reads_instance(const caller& who, const m::CheckServiceNode& row);
-bool reads_instance(const caller& who, const m::ServiceNode& row);
+bool reads_entry(const caller& who, const m::Node& row);
+bool reads_entry(const caller& who, const m::ServiceNode& row);
+bool reads_entry(const caller& who, const m::CheckServiceNode& row);
+bool reads_entry(const caller& who, const m::HealthCheck& row);
 bool reads_entry(const caller& who, const m::TimelineEntry& entry);
 bool leave_visible(const caller& who, m::Nodes& answer);
 bool leave_visible(const caller& who, m::Services& answer);

@@ -6,8 +6,10 @@
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/blocking_query/keep_if.hpp"
+#include "actors/blocking_query/row_selection.hpp"
 #include "actors/kv_shard/requests.hpp"
 #include "storage/change_set.hpp"
+#include "storage/kv/kv_source.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "storage/kv/read_kv_news.hpp"
 #include "storage/meta.hpp"
@@ -80,11 +82,26 @@ std::uint64_t query<KvGet>::version(const read_transaction& txn, const KvGet& ge
 }
 
 std::uint64_t query<KvList>::run(const read_transaction& txn, const KvList& list, const expression&,
-                                 acl_view& view, KvEntries& out) {
+                                 acl_view& view, const list_output<KvEntries>& to) {
+  auto& out = to.reply;
   const auto readable = readable_keys(view, list.prefix());
   if (list.has_page())
     return storage::read_kv_tree(txn, list.prefix(), list.page(), out, readable);
-  return storage::read_kv_tree(txn, list.prefix(), *out.mutable_entries(), readable);
+  row_selection rows(txn, to.sharing, *out.mutable_entries());
+  std::optional<std::uint64_t> found_at;
+  const bool is_whole = rows.load(storage::kv_source(list.prefix()), [&](bool whole) {
+    found_at = storage::read_kv_tree(txn, list.prefix(), *out.mutable_entries(),
+                                     whole ? storage::key_filter() : readable);
+  });
+  std::uint64_t largest = 0;
+  if (is_whole) {
+    rows.keep_if([&](const messages::KvEntry& entry) {
+      largest = std::max(largest, entry.modify_index());
+      return !readable.hides(entry.key());
+    });
+  }
+  rows.finish(KvEntries::kEntriesFieldNumber);
+  return found_at ? *found_at : storage::prefix_index(txn, list.prefix(), largest);
 }
 
 watch_interest query<KvList>::interest(const read_transaction& txn, const KvList& list) {

@@ -23,7 +23,7 @@ template <>
 struct query<messages::KvList> : kv_query {
   static std::uint64_t run(const storage::read_transaction& txn, const messages::KvList& list,
                            const messages::filter::expression&, acl_view& view,
-                           messages::KvEntries& out);
+                           const list_output<messages::KvEntries>& to);
   static watch_interest interest(const storage::read_transaction&, const messages::KvList& list);
   static std::uint64_t version(const storage::read_transaction& txn, const messages::KvList& list);
 };

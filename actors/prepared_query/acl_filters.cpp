@@ -37,7 +37,7 @@ bool leave_visible(const caller& who, m::PreparedQueries& answer) {
 
 bool leave_visible(const caller& who, m::PreparedQueryResult& answer) {
   return reads::keep_if(*answer.mutable_instances(),
-                        [&](const auto& row) { return reads_instance(who, row); });
+                        [&](const auto& row) { return reads_entry(who, row); });
 }
 
 bool leave_visible(const caller& who, m::PreparedQueryExplained& answer) {

@@ -38,7 +38,11 @@ const row_digest& shared_row::digest() const {
 }
 
 const std::string& shared_row::json() const {
-  std::call_once(has_json_, [this] { json_ = messages::to_json(*message_); });
+  std::call_once(has_json_, [this] {
+    json_.reserve(bytes_ / 2);
+    messages::append_json(json_, *message_, false);
+    json_.shrink_to_fit();
+  });
   return json_;
 }
 

@@ -26,61 +26,18 @@ using messages::ServiceSelection;
 
 namespace {
 
-// An instance with its node; nodes are read once for neighbours.
-struct instance {
-  const Node* node;
-  NodeService service;
-};
-
-class node_reader {
- public:
-  explicit node_reader(const read_transaction& txn) : txn_(txn) {}
-
-  const Node* find(const std::string& name) {
-    const auto key = node_table::key(name);
-    auto known = nodes_.find(key);
-    if (known == nodes_.end())
-      known = nodes_.emplace(key, txn_.get<node_table>(key)).first;
-    return known->second ? &*known->second : nullptr;
-  }
-
- private:
-  const read_transaction& txn_;
-  std::map<std::string, std::optional<Node>> nodes_;
-};
-
-std::set<std::string> tags_of(const ServiceSelection& selection) {
-  std::set<std::string> tags;
-  for (const auto& tag : selection.tags())
-    tags.insert(folded(tag));
-  return tags;
-}
-
-bool has_tags(const google::protobuf::RepeatedPtrField<std::string>& tags,
-              const std::set<std::string>& folded_tags) {
-  if (folded_tags.empty())
-    return true;
-  std::set<std::string> own;
-  for (const auto& tag : tags)
-    own.insert(folded(tag));
-  return std::includes(own.begin(), own.end(), folded_tags.begin(), folded_tags.end());
-}
-
-template <class Table>
-std::vector<instance> instances_under(const read_transaction& txn, node_reader& nodes,
-                                      const std::string& prefix,
-                                      const std::set<std::string>& tags) {
-  std::vector<instance> found;
+// Calls take(node, service) for each instance with these tags. It may move from both.
+template <class Table, class Take>
+void instances_under(const read_transaction& txn, const std::string& prefix,
+                     const std::set<std::string>& tags, const Take& take) {
   for (auto rows = txn.scan<Table>(prefix); rows.next();) {
     auto service = txn.get<service_table>(rows.key().substr(prefix.size()));
     if (!service || !has_tags(service->tags(), tags))
       continue;
     messages::fill_default_port(*service);
-    const Node* node = nodes.find(service->node());
-    if (node != nullptr)
-      found.push_back({node, std::move(*service)});
+    if (auto node = txn.get<node_table>(node_table::key(service->node())))
+      take(*node, *service);
   }
-  return found;
 }
 
 std::string instances_at(std::string_view address) {
@@ -88,44 +45,43 @@ std::string instances_at(std::string_view address) {
 }
 
 // Proxies and native instances, then gateways. What only has a gateway's name is no gateway.
-std::vector<instance> mesh_instances(const read_transaction& txn, node_reader& nodes,
-                                     const ServiceSelection& selection) {
+template <class Take>
+void mesh_instances(const read_transaction& txn, const ServiceSelection& selection,
+                    const Take& take) {
   const auto tags = tags_of(selection);
   const auto name = folded(selection.service());
   const bool with_proxies = selection.by() == ServiceSelection::CONNECT;
-  std::vector<instance> found;
   if (with_proxies)
-    found = instances_under<service_by_connect_table>(
-        txn, nodes, service_by_connect_table::of_name(name), tags);
+    instances_under<service_by_connect_table>(txn, service_by_connect_table::of_name(name), tags,
+                                              take);
   const auto gateways = gateways_of(txn, selection);
-  for (const auto& gateway : gateways.names) {
-    for (auto& one : instances_under<service_by_name_table>(
-             txn, nodes, service_by_name_table::of_name(gateway), tags)) {
-      const bool is_listed = with_proxies && folded(connect_target(one.service)) == name;
-      if (one.service.kind() == gateways.kind && !is_listed)
-        found.push_back(std::move(one));
-    }
-  }
-  return found;
+  const auto take_gateway = [&](Node& node, NodeService& service) {
+    const bool is_listed = with_proxies && folded(connect_target(service)) == name;
+    if (service.kind() == gateways.kind && !is_listed)
+      take(node, service);
+  };
+  for (const auto& gateway : gateways.names)
+    instances_under<service_by_name_table>(txn, service_by_name_table::of_name(gateway), tags,
+                                           take_gateway);
 }
 
 // Ordered by node, then by id of the instance. Those of a peer are in imported_catalog.
-std::vector<instance> selected(const read_transaction& txn, node_reader& nodes,
-                               const ServiceSelection& selection) {
+template <class Take>
+void selected(const read_transaction& txn, const ServiceSelection& selection, const Take& take) {
   if (!selection.peer().empty())
-    return {};
+    return;
   if (selection.by() != ServiceSelection::NAME)
-    return mesh_instances(txn, nodes, selection);
+    return mesh_instances(txn, selection, take);
   const auto tags = tags_of(selection);
   const auto& name = selection.service();
   if (selection.at_address().empty())
-    return instances_under<service_by_name_table>(txn, nodes, service_by_name_table::of_name(name),
-                                                  tags);
-  auto found =
-      instances_under<address_table>(txn, nodes, instances_at(selection.at_address()), tags);
-  std::erase_if(found,
-                [&](const instance& one) { return folded(one.service.service()) != folded(name); });
-  return found;
+    return instances_under<service_by_name_table>(txn, service_by_name_table::of_name(name), tags,
+                                                  take);
+  const auto take_named = [&](Node& node, NodeService& service) {
+    if (folded(service.service()) == folded(name))
+      take(node, service);
+  };
+  instances_under<address_table>(txn, instances_at(selection.at_address()), tags, take_named);
 }
 
 std::uint64_t catalog_index(const read_transaction& txn) {
@@ -216,14 +172,47 @@ std::optional<Node> node_by_name_or_id(const read_transaction& txn, std::string_
 
 }  // namespace
 
-messages::ServiceNode flat_row(const Node& node, NodeService&& service) {
+std::set<std::string> tags_of(const ServiceSelection& selection) {
+  std::set<std::string> tags;
+  for (const auto& tag : selection.tags())
+    tags.insert(folded(tag));
+  return tags;
+}
+
+bool has_tags(const google::protobuf::RepeatedPtrField<std::string>& tags,
+              const std::set<std::string>& folded_tags) {
+  constexpr std::size_t linear_search_max = 4;
+  if (folded_tags.size() <= linear_search_max) {
+    return std::ranges::all_of(folded_tags, [&](const std::string& wanted) {
+      return std::ranges::any_of(tags, [&](const std::string& tag) {
+        return tag.size() == wanted.size() && folded(tag) == wanted;
+      });
+    });
+  }
+  std::set<std::string> own;
+  for (const auto& tag : tags)
+    own.insert(folded(tag));
+  return std::includes(own.begin(), own.end(), folded_tags.begin(), folded_tags.end());
+}
+
+messages::CheckServiceNode health_row(const read_transaction& txn, Node&& node,
+                                      NodeService&& service) {
+  messages::CheckServiceNode row;
+  *row.mutable_node() = std::move(node);
+  add_all(checks_of_instance(txn, service.node(), ""), row);
+  add_all(checks_of_instance(txn, service.node(), service.id()), row);
+  *row.mutable_service() = std::move(service);
+  return row;
+}
+
+messages::ServiceNode flat_row(Node node, NodeService&& service) {
   messages::ServiceNode row;
   row.set_id(node.id());
   row.set_node(node.node());
   row.set_address(node.address());
   row.set_datacenter(node.datacenter());
-  *row.mutable_tagged_addresses() = node.tagged_addresses();
-  *row.mutable_node_meta() = node.meta();
+  row.mutable_tagged_addresses()->swap(*node.mutable_tagged_addresses());
+  row.mutable_node_meta()->swap(*node.mutable_meta());
   row.set_service_kind(std::move(*service.mutable_kind()));
   row.set_service_id(std::move(*service.mutable_id()));
   row.set_service_name(std::move(*service.mutable_service()));
@@ -280,9 +269,10 @@ std::uint64_t read_nodes_at(const read_transaction& txn, std::string_view addres
 
 std::uint64_t read_services_at(const read_transaction& txn, std::string_view address,
                                messages::Services& out) {
-  node_reader nodes(txn);
-  for (const auto& one : instances_under<address_table>(txn, nodes, instances_at(address), {}))
-    out.mutable_services()->try_emplace(one.service.service());
+  const auto take = [&](const Node&, const NodeService& service) {
+    out.mutable_services()->try_emplace(service.service());
+  };
+  instances_under<address_table>(txn, instances_at(address), {}, take);
   return largest_index(txn, {index_names::services});
 }
 
@@ -312,9 +302,9 @@ std::uint64_t read_services(const read_transaction& txn,
 
 std::uint64_t read_service_nodes(const read_transaction& txn, const ServiceSelection& selection,
                                  messages::ServiceNodes& out) {
-  node_reader nodes(txn);
-  for (auto& found : selected(txn, nodes, selection))
-    *out.add_nodes() = flat_row(*found.node, std::move(found.service));
+  selected(txn, selection, [&](Node& node, NodeService& service) {
+    *out.add_nodes() = flat_row(std::move(node), std::move(service));
+  });
   return selection_index(txn, selection);
 }
 
@@ -373,14 +363,9 @@ std::uint64_t read_checks_with_id(const read_transaction& txn, std::string_view 
 
 std::uint64_t read_service_health(const read_transaction& txn, const ServiceSelection& selection,
                                   messages::ServiceHealth& out) {
-  node_reader nodes(txn);
-  for (auto& found : selected(txn, nodes, selection)) {
-    auto& row = *out.add_instances();
-    *row.mutable_node() = *found.node;
-    add_all(checks_of_instance(txn, found.service.node(), ""), row);
-    add_all(checks_of_instance(txn, found.service.node(), found.service.id()), row);
-    *row.mutable_service() = std::move(found.service);
-  }
+  selected(txn, selection, [&](Node& node, NodeService& service) {
+    *out.add_instances() = health_row(txn, std::move(node), std::move(service));
+  });
   return selection_index(txn, selection);
 }
 

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "messages/ca/connect.pb.h"
@@ -49,7 +51,13 @@ std::uint64_t read_service_health(const read_transaction& txn,
                                   const messages::ServiceSelection& selection,
                                   messages::ServiceHealth& out);
 
-messages::ServiceNode flat_row(const messages::Node& node, messages::NodeService&& service);
+messages::ServiceNode flat_row(messages::Node node, messages::NodeService&& service);
+messages::CheckServiceNode health_row(const read_transaction& txn, messages::Node&& node,
+                                      messages::NodeService&& service);
+// has_selected_tags() in two steps, for many rows.
+std::set<std::string> tags_of(const messages::ServiceSelection& selection);
+bool has_tags(const google::protobuf::RepeatedPtrField<std::string>& tags,
+              const std::set<std::string>& folded_tags);
 bool has_selected_tags(const google::protobuf::RepeatedPtrField<std::string>& tags,
                        const messages::ServiceSelection& selection);
 // Whether there is any, whatever its tags.

@@ -21,17 +21,6 @@ std::uint64_t tombstone_index(const read_transaction& txn, std::string_view pref
   return largest;
 }
 
-// `largest`: of the rows under the prefix; 0: none. A prefix without rows may have been emptied
-// from above, by a removal whose tombstone does not stand under it: the table's index tells of
-// every one.
-std::uint64_t prefix_index(const read_transaction& txn, std::string_view prefix,
-                           std::uint64_t largest) {
-  if (prefix.empty() || largest == 0)
-    return keys_index(txn);
-  const auto kept = folder_index(txn, prefix);
-  return kept ? *kept : std::max(largest, tombstone_index(txn, prefix));
-}
-
 // A key up to the first separator behind the prefix; empty: there is none.
 std::string_view folder_of(std::string_view key, std::string_view prefix,
                            std::string_view separator) {
@@ -52,6 +41,17 @@ std::string behind_all(std::string start) {
 
 std::uint64_t keys_index(const read_transaction& txn) {
   return largest_index(txn, {index_names::kv, index_names::tombstones});
+}
+
+// A prefix without rows may have been emptied
+// from above, by a removal whose tombstone does not stand under it: the table's index tells of
+// every one.
+std::uint64_t prefix_index(const read_transaction& txn, std::string_view prefix,
+                           std::uint64_t largest) {
+  if (prefix.empty() || largest == 0)
+    return keys_index(txn);
+  const auto kept = folder_index(txn, prefix);
+  return kept ? *kept : std::max(largest, tombstone_index(txn, prefix));
 }
 
 std::uint64_t key_version(const read_transaction& txn, std::string_view key) {

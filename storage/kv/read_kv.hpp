@@ -25,6 +25,9 @@ bool has_kv_under(const read_transaction& txn, std::string_view prefix);
 
 // Of the last change to any key.
 std::uint64_t keys_index(const read_transaction& txn);
+// Of a list. `largest`: the largest modify index under the prefix; 0: there is no key.
+std::uint64_t prefix_index(const read_transaction& txn, std::string_view prefix,
+                           std::uint64_t largest);
 // Cheap to find, and another one once a key, or one under a prefix, has changed.
 std::uint64_t key_version(const read_transaction& txn, std::string_view key);
 std::uint64_t prefix_version(const read_transaction& txn, std::string_view prefix);

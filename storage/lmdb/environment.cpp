@@ -14,6 +14,7 @@
 #include "messages/limits/storage.hpp"
 #include "storage/lmdb/address_space.hpp"
 #include "storage/lmdb/lock_folder.hpp"
+#include "storage/lmdb/write_journal.hpp"
 
 namespace troupe::storage {
 
@@ -111,7 +112,7 @@ result<std::unique_ptr<environment>> environment::open(const environment_options
   MDB_env* env = nullptr;
   if (const int code = mdb_env_create(&env))
     return lmdb_failure(code, "opening", file);
-  std::unique_ptr<environment> made(new environment(env, file));
+  std::unique_ptr<environment> made(new environment(env, file, options.tables.size()));
   if (const int code = made->open_file(options))
     return lmdb_failure(code, "opening", file);
   if (!options.read_only_file) {
@@ -181,6 +182,7 @@ const table_set& environment::seen_by(std::size_t transaction) const {
 }
 
 void environment::use(unsigned set, std::size_t from_transaction) const {
+  journal_->invalidate_all(from_transaction);
   in_use_.store(std::uint64_t{from_transaction} << 1U | set);
 }
 
@@ -200,6 +202,9 @@ result<void> environment::fill_to_last_page() const {
     return lmdb_failure(errno, "opening", path_);
   return {};
 }
+
+environment::environment(MDB_env* env, std::filesystem::path path, std::size_t tables)
+    : env_(env), path_(std::move(path)), journal_(std::make_unique<write_journal>(tables)) {}
 
 environment::~environment() {
   mdb_env_close(env_);

@@ -42,6 +42,7 @@ struct environment_options {
 };
 
 class environment;
+class write_journal;
 
 // The tables of an environment by their slots. Where they are paired there are two sets, which
 // share the first table. One is in use; the other is for what will take its place, at one commit.
@@ -80,6 +81,7 @@ class environment {
 
   MDB_env* handle() const { return env_; }
   const std::filesystem::path& path() const { return path_; }
+  write_journal& journal() const { return *journal_; }
 
   // The set in use at the moment that a transaction sees, which LMDB numbers.
   const table_set& seen_by(std::size_t transaction) const;
@@ -88,7 +90,7 @@ class environment {
   void use(unsigned set, std::size_t from_transaction) const;
 
  private:
-  environment(MDB_env* env, std::filesystem::path path) : env_(env), path_(std::move(path)) {}
+  environment(MDB_env* env, std::filesystem::path path, std::size_t tables);
 
   int open_file(const environment_options& options);
   int open_tables(const environment_options& options);
@@ -96,6 +98,7 @@ class environment {
 
   MDB_env* env_;
   std::filesystem::path path_;
+  std::unique_ptr<write_journal> journal_;
   std::array<table_set, 2> sets_;
   // The last change of sets: its transaction's number, and in the lowest bit the set since then.
   mutable std::atomic<std::uint64_t> in_use_{0};

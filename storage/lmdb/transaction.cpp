@@ -4,6 +4,8 @@
 
 #include <lmdb.h>
 
+#include "storage/lmdb/write_journal.hpp"
+
 namespace troupe::storage {
 
 using messages::errc;
@@ -367,6 +369,7 @@ char* write_transaction::reserve(std::size_t slot, std::string_view key, std::si
   messages::ensure(!key.empty());
   if (failure_)
     return nullptr;
+  journal().record(slot, key, mdb_txn_id(txn_));
   const bool is_long = is_long_key(key);
   const std::string long_key = is_long ? stored_long_key(key) : std::string();
   MDB_val stored_key = val(is_long ? std::string_view(long_key) : key);
@@ -394,6 +397,7 @@ void write_transaction::append_stored(std::size_t slot, std::string_view stored_
                                       std::string_view stored_value) {
   if (failure_)
     return;
+  journal().invalidate(slot, mdb_txn_id(txn_));
   MDB_val key = val(stored_key);
   MDB_val data = val(stored_value);
   if (const int code = mdb_put(txn_, *env_->table(slot), &key, &data, MDB_APPEND))
@@ -408,12 +412,15 @@ bool write_transaction::remove(std::size_t slot, std::string_view key) {
   const int code = mdb_del(txn_, *env_->table(slot), &stored_key, nullptr);
   if (code != 0 && code != MDB_NOTFOUND)
     fail(code, "writing");
+  if (code == 0)
+    journal().record(slot, key, mdb_txn_id(txn_));
   return code == 0;
 }
 
 void write_transaction::clear(std::size_t slot) {
   if (failure_)
     return;
+  journal().invalidate(slot, mdb_txn_id(txn_));
   if (const int code = mdb_drop(txn_, *env_->table(slot), 0))
     fail(code, "writing");
 }

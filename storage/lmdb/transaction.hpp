@@ -174,6 +174,7 @@ class transaction {
     env_ = &env_->other();
   }
   unsigned tables() const { return env_->number(); }
+  write_journal& journal() const { return env_->home().journal(); }
 
   // The first thing that went wrong in this transaction.
   const std::optional<messages::failure>& failed() const { return failure_; }

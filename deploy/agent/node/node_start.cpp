@@ -8,6 +8,7 @@
 
 #include "actors/agent/registry/local_registry_actor.hpp"
 #include "actors/agent/self/agent_self_actor.hpp"
+#include "actors/blocking_query/list_cache.hpp"
 #include "actors/ca/leaf_keeper_actor.hpp"
 #include "actors/catalog/catalog_actor.hpp"
 #include "actors/catalog/kept_overviews.hpp"
@@ -164,6 +165,8 @@ result<void> node::parts::start_gossip() {
 void node::parts::start_readers() {
   coordinates = actors::coordinates::spawn_coordinate_batcher(*system, {.raft_peer = raft.peer});
   const auto overviews = std::make_shared<actors::reads::kept_overviews>();
+  const auto lists = std::make_shared<actors::reads::list_cache>();
+  actors::reads::sweep_periodically(*threads.front(), lists, storage.machine->state());
   for (auto& thread : threads) {
     shared.push_back(std::make_shared<actors::shared_answers>());
     const actors::reads::reader_needs needs{.state = &storage.machine->state(),
@@ -175,7 +178,8 @@ void node::parts::start_readers() {
                                             .catalog_followers = &catalog_followers,
                                             .access = access,
                                             .shared = shared.back(),
-                                            .overviews = overviews};
+                                            .overviews = overviews,
+                                            .lists = lists};
     readers.push_back({actors::reads::spawn_kv_shard(*system, *thread, needs),
                        actors::reads::spawn_catalog(*system, *thread, needs),
                        actors::reads::spawn_state_reader(*system, *thread, needs)});

@@ -1,0 +1,100 @@
+// Large lists as decoded rows, before any filtering, for all readers and workers of a server.
+// Thread-safe. Its work counts against the transaction's row budget, so large jobs move to a
+// worker.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "actors/runtime/shared_row.hpp"
+#include "messages/limits/list_cache.hpp"
+#include "storage/list_source.hpp"
+
+namespace troupe::actors {
+class io_thread;
+}
+
+namespace troupe::actors::reads {
+
+struct keyed_row : shared_row {
+  keyed_row(std::string list_key, std::unique_ptr<const google::protobuf::Message> row)
+      : shared_row(std::move(row)), key(std::move(list_key)) {}
+  std::string key;
+};
+
+struct cached_list {
+  using row = std::shared_ptr<const keyed_row>;
+  // What one row of a transaction's budget takes in memory, roughly.
+  static constexpr std::size_t bytes_per_cost = 1024;
+
+  std::vector<row> rows;  // by key
+  std::size_t bytes = 0;
+
+  void add(row one);
+};
+using cached_list_ptr = std::shared_ptr<const cached_list>;
+
+class list_cache {
+ public:
+  explicit list_cache(std::size_t bytes_max = messages::limits::list_cache_bytes_max,
+                      std::size_t cost_min = messages::limits::cached_list_cost_min)
+      : bytes_max_(bytes_max), cost_min_(cost_min) {}
+
+  enum class history { unknown, repeated, too_large };
+  struct lookup {
+    cached_list_ptr list;  // exactly as `txn` shows it; null: the caller has to read it
+    history seen = history::unknown;
+  };
+  lookup find(const storage::read_transaction& txn, const storage::list_source& source);
+  // After a miss: reading the list took `cost` of the budget. Whether it is worth keeping.
+  bool note_read(const storage::read_transaction& txn, const storage::list_source& source,
+                 history seen, std::size_t cost);
+  // The whole list, as `txn` shows it.
+  void keep(const storage::read_transaction& txn, const storage::list_source& source,
+            cached_list_ptr list);
+
+  // Drops the lists that were not used since the last sweep.
+  void sweep();
+  std::size_t bytes() const;
+
+ private:
+  struct version {
+    cached_list_ptr list;  // null: only its cost is known
+    std::uint64_t moment = 0;
+    std::size_t cost = 0;
+  };
+  struct entry {
+    std::string name;
+    version latest;
+    bool is_used = true;
+
+    std::size_t bytes() const;
+  };
+  using entry_list = std::list<entry>;
+
+  bool fits(std::size_t cost) const { return cost < bytes_max_ / cached_list::bytes_per_cost; }
+  void store(const storage::read_transaction& txn, entry added);
+  // Into `removed`, which the caller frees outside the lock.
+  void remove(entry_list::iterator at, entry_list& removed);
+
+  std::size_t bytes_max_;
+  std::size_t cost_min_;
+  mutable std::mutex mutex_;
+  entry_list entries_;  // the most recently used last
+  std::unordered_map<std::string_view, entry_list::iterator> by_name_;
+  std::size_t bytes_ = 0;
+};
+
+// Sweeps the cache and the state's journal on a worker of `home`, as long as the cache exists.
+void sweep_periodically(io_thread& home, const std::weak_ptr<list_cache>& cache,
+                        const storage::environment& state);
+
+}  // namespace troupe::actors::reads

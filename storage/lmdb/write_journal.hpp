@@ -1,0 +1,59 @@
+// The keys that recent transactions wrote or erased, by table. Thread-safe.
+//
+// A key is recorded before its transaction commits, so no snapshot shows a write that the journal
+// has not seen. Keys of aborted transactions stay in it, which only costs readers a lookup.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::storage {
+
+// Two values of read_transaction::moment(), in either order.
+struct journal_range {
+  std::uint64_t from = 0;
+  std::uint64_t to = 0;
+  std::size_t keys_max = SIZE_MAX;
+};
+
+class write_journal {
+ public:
+  explicit write_journal(std::size_t tables) : tables_(tables) {}
+
+  void record(std::size_t slot, std::string_view key, std::uint64_t moment);
+  // Any key of the table, or of all tables, may change at that moment.
+  void invalidate(std::size_t slot, std::uint64_t moment);
+  void invalidate_all(std::uint64_t moment);
+
+  // Every key under the prefix whose row may differ between the two snapshots, with repeats.
+  // Unset: unknown, or too many. A table is recorded only from the first call for it.
+  std::optional<std::vector<std::string>> keys(std::size_t slot, std::string_view prefix,
+                                               const journal_range& range);
+  // Stops recording the tables for which keys() was not called since the last sweep.
+  void sweep();
+
+ private:
+  struct written_key {
+    std::uint64_t moment;
+    std::string key;
+  };
+  struct table {
+    std::optional<std::deque<written_key>> writes;  // unset: not recorded
+    std::uint64_t complete_after = 0;
+    std::size_t bytes = 0;
+    bool is_used = false;
+
+    void trim(std::size_t bytes_max);
+  };
+
+  std::mutex mutex_;
+  std::vector<table> tables_;
+};
+
+}  // namespace troupe::storage
