@@ -14,11 +14,11 @@
 #include <unistd.h>
 
 #include "actors/net/tls_stream.hpp"
-#include "bench/datacenter_agents.hpp"
 #include "bench/fleet/simulated_agent.hpp"
-#include "bench/load_client.hpp"
-#include "bench/usage.hpp"
-#include "bench/yardsticks.hpp"
+#include "bench/support/datacenter_agents.hpp"
+#include "bench/support/load_client.hpp"
+#include "bench/support/usage.hpp"
+#include "bench/support/yardsticks.hpp"
 #include "messages/ca/issue.hpp"
 
 namespace troupe::bench {

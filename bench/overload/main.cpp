@@ -6,10 +6,10 @@
 
 #include <sys/resource.h>
 
-#include "bench/datacenter_agents.hpp"
 #include "bench/overload/open_load.hpp"
-#include "bench/usage.hpp"
-#include "bench/yardsticks.hpp"
+#include "bench/support/datacenter_agents.hpp"
+#include "bench/support/usage.hpp"
+#include "bench/support/yardsticks.hpp"
 
 namespace troupe::bench {
 namespace {

@@ -15,7 +15,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "bench/yardsticks.hpp"
+#include "bench/support/yardsticks.hpp"
 
 namespace troupe::bench {
 

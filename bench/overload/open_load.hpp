@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "bench/load_client.hpp"
+#include "bench/support/load_client.hpp"
 
 namespace troupe::bench {
 

@@ -30,6 +30,6 @@ def test_help(program, tmp_path):
 
 
 def test_a_wrong_argument_is_named():
-    done = subprocess.run([BUILD / "bench/one_server", "/bin/true", "five"], capture_output=True, text=True, timeout=30, check=False)
+    done = subprocess.run([BUILD / "bench/growth", "/bin/true", "five"], capture_output=True, text=True, timeout=30, check=False)
     assert done.returncode == 2
     assert "five is not a positive number" in done.stderr

@@ -1,4 +1,4 @@
-#include "bench/dns_load.hpp"
+#include "bench/support/dns_load.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "bench/yardsticks.hpp"
+#include "bench/support/yardsticks.hpp"
 
 namespace troupe::bench {
 

@@ -15,12 +15,12 @@
 
 #include <unistd.h>
 
-#include "bench/datacenter_agents.hpp"
-#include "bench/etcd_servers.hpp"
-#include "bench/grpc_load.hpp"
-#include "bench/load_client.hpp"
-#include "bench/usage.hpp"
-#include "bench/yardsticks.hpp"
+#include "bench/etcd/etcd_servers.hpp"
+#include "bench/etcd/grpc_load.hpp"
+#include "bench/support/datacenter_agents.hpp"
+#include "bench/support/load_client.hpp"
+#include "bench/support/usage.hpp"
+#include "bench/support/yardsticks.hpp"
 
 namespace troupe::bench {
 

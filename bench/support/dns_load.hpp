@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "bench/load_client.hpp"
+#include "bench/support/load_client.hpp"
 
 namespace troupe::bench {
 

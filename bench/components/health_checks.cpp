@@ -26,7 +26,7 @@
 #include "actors/health_prober/check_core.hpp"
 #include "actors/health_prober/probes/probe.hpp"
 #include "actors/health_prober/probes/probe_environment.hpp"
-#include "bench/usage.hpp"
+#include "bench/support/usage.hpp"
 
 namespace troupe::bench {
 namespace {

@@ -14,12 +14,12 @@
 
 #include <unistd.h>
 
-#include "bench/child_process.hpp"
-#include "bench/datacenter_agents.hpp"
-#include "bench/dns_load.hpp"
-#include "bench/load_client.hpp"
-#include "bench/usage.hpp"
-#include "bench/yardsticks.hpp"
+#include "bench/support/child_process.hpp"
+#include "bench/support/datacenter_agents.hpp"
+#include "bench/support/dns_load.hpp"
+#include "bench/support/load_client.hpp"
+#include "bench/support/usage.hpp"
+#include "bench/support/yardsticks.hpp"
 
 namespace troupe::bench {
 

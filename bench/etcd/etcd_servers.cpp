@@ -1,4 +1,4 @@
-#include "bench/etcd_servers.hpp"
+#include "bench/etcd/etcd_servers.hpp"
 
 #include <chrono>
 #include <cstdio>

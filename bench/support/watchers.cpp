@@ -1,4 +1,4 @@
-#include "bench/watchers.hpp"
+#include "bench/support/watchers.hpp"
 
 #include <array>
 #include <chrono>
@@ -13,9 +13,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "bench/kept_connection.hpp"
-#include "bench/load_client.hpp"
-#include "bench/yardsticks.hpp"
+#include "bench/support/kept_connection.hpp"
+#include "bench/support/load_client.hpp"
+#include "bench/support/yardsticks.hpp"
 
 namespace troupe::bench {
 

@@ -1,12 +1,12 @@
-#include "bench/kept_connection.hpp"
+#include "bench/support/kept_connection.hpp"
 
 #include <array>
 #include <cstdlib>
 
 #include <unistd.h>
 
-#include "bench/load_client.hpp"
-#include "bench/yardsticks.hpp"
+#include "bench/support/load_client.hpp"
+#include "bench/support/yardsticks.hpp"
 
 namespace troupe::bench {
 

@@ -1,5 +1,4 @@
-// What the benchmarks of real agents share: a place for data, a figure with what it costs, and the
-// disk's own rate.
+// What the benchmarks of real agents share: a place for data, and a figure with what it costs.
 #pragma once
 
 #include <chrono>
@@ -9,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "bench/child_process.hpp"
-#include "bench/load_client.hpp"
+#include "bench/support/child_process.hpp"
+#include "bench/support/load_client.hpp"
 
 namespace troupe::bench {
 
@@ -45,9 +44,6 @@ measured measure(const std::vector<const child*>& servers, const load_options& o
 
 // One line of the table.
 void print(const char* what, const measured& m);
-
-// Writes of 4 KiB that reach the disk one by one.
-load_report synced_writes(const std::filesystem::path& directory, double seconds);
 
 // What main() does of `PROGRAM AGENT [BEFORE [NUMBER]]`: runs the other build first, each with a
 // place for its data.

@@ -1,4 +1,4 @@
-#include "bench/load_client.hpp"
+#include "bench/support/load_client.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -9,7 +9,6 @@
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
-#include <openssl/ssl.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -22,7 +21,6 @@ using clock = std::chrono::steady_clock;
 
 struct connection {
   int descriptor = -1;
-  SSL* tls = nullptr;  // null: plain
   std::string received;
   std::size_t answer_bytes = 0;  // of the whole answer; 0: its head is not complete yet
   clock::time_point asked_at;
@@ -52,8 +50,6 @@ class load {
       : request_(request), poll_(epoll_create1(0)), connections_(options.connections) {
     for (auto& each : connections_) {
       each.descriptor = connect_to(options.port);
-      if (options.tls != nullptr)
-        each.tls = seal(options.tls, each.descriptor);
       epoll_event event{.events = EPOLLIN, .data = {.ptr = &each}};
       epoll_ctl(poll_, EPOLL_CTL_ADD, each.descriptor, &event);
     }
@@ -72,10 +68,8 @@ class load {
         receive(*static_cast<connection*>(events[i].data.ptr));
     }
     report_.seconds = std::chrono::duration<double>(clock::now() - began).count();
-    for (auto& each : connections_) {
-      SSL_free(each.tls);
+    for (auto& each : connections_)
       close(each.descriptor);
-    }
     close(poll_);
     std::sort(report_.latencies_us.begin(), report_.latencies_us.end());
     return std::move(report_);
@@ -88,28 +82,21 @@ class load {
     to.answer_bytes = 0;
     to.asked_at = clock::now();
     const auto size = static_cast<int>(text.size());
-    const auto sent = to.tls == nullptr
-                          ? send(to.descriptor, text.data(), text.size(), MSG_NOSIGNAL)
-                          : SSL_write(to.tls, text.data(), size);
+    const auto sent = send(to.descriptor, text.data(), text.size(), MSG_NOSIGNAL);
     if (sent != size)
       ++report_.errors;
   }
 
   void receive(connection& from) {
     char buffer[16384];
-    // A record is whole soon after it has begun.
-    const ssize_t count = from.tls == nullptr ? read(from.descriptor, buffer, sizeof buffer)
-                                              : SSL_read(from.tls, buffer, sizeof buffer);
+    const ssize_t count = read(from.descriptor, buffer, sizeof buffer);
     if (count <= 0) {
       std::fprintf(stderr, "the server closed a connection\n");
       std::exit(1);
     }
     from.received.append(buffer, static_cast<std::size_t>(count));
-    if (!answer_is_whole(from)) {
-      if (from.tls != nullptr && SSL_pending(from.tls) > 0)
-        receive(from);  // no event will tell of it
+    if (!answer_is_whole(from))
       return;
-    }
     ++report_.answers;
     if (from.received.compare(9, 3, "200") != 0)
       ++report_.errors;
@@ -126,33 +113,12 @@ class load {
   load_report report_;
 };
 
-}  // namespace
-
-SSL* seal(ssl_ctx_st* by, int descriptor) {
-  SSL* made = SSL_new(by);
-  SSL_set_fd(made, descriptor);
-  if (SSL_connect(made) != 1) {
-    std::fprintf(stderr, "TLS handshake failed\n");
-    std::exit(1);
-  }
-  return made;
-}
-
-namespace {
-
 bool connects(int descriptor, int port) {
   auto address = loopback(port);
   return connect(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
 }
 
 }  // namespace
-
-bool is_listened_on(int port) {
-  const int descriptor = socket(AF_INET, SOCK_STREAM, 0);
-  const bool connected = connects(descriptor, port);
-  close(descriptor);
-  return connected;
-}
 
 int connect_to(int port) {
   const int descriptor = socket(AF_INET, SOCK_STREAM, 0);

@@ -22,12 +22,12 @@
 #include "actors/agent/registry/joined_steps.hpp"
 #include "actors/catalog/requests.hpp"
 #include "actors/rpc/writes.hpp"
-#include "bench/child_process.hpp"
-#include "bench/datacenter_agents.hpp"
-#include "bench/link_node.hpp"
-#include "bench/load_client.hpp"
-#include "bench/usage.hpp"
-#include "bench/yardsticks.hpp"
+#include "bench/support/child_process.hpp"
+#include "bench/support/datacenter_agents.hpp"
+#include "bench/support/link_node.hpp"
+#include "bench/support/load_client.hpp"
+#include "bench/support/usage.hpp"
+#include "bench/support/yardsticks.hpp"
 
 namespace troupe::bench {
 

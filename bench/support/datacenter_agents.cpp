@@ -1,4 +1,4 @@
-#include "bench/datacenter_agents.hpp"
+#include "bench/support/datacenter_agents.hpp"
 
 #include <cstdio>
 #include <cstdlib>
@@ -7,7 +7,7 @@
 
 #include <unistd.h>
 
-#include "bench/load_client.hpp"
+#include "bench/support/load_client.hpp"
 
 namespace troupe::bench {
 

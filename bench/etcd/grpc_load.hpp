@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "bench/load_client.hpp"
+#include "bench/support/load_client.hpp"
 
 namespace troupe::bench {
 

@@ -1,7 +1,6 @@
-#include "bench/child_process.hpp"
+#include "bench/support/child_process.hpp"
 
 #include <atomic>
-#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -16,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "bench/load_client.hpp"
+#include "bench/support/load_client.hpp"
 
 namespace troupe::bench {
 
@@ -98,10 +97,6 @@ double child::allocated_megabytes() const {
   return (resident - of_files) * static_cast<double>(sysconf(_SC_PAGESIZE)) / 1e6;
 }
 
-bool child::running() const {
-  return waitpid(process_, nullptr, WNOHANG) == 0;
-}
-
 // Never the same one twice, and below the range from which outgoing connections get theirs.
 int free_port() {
   constexpr int first = 10'000;
@@ -157,17 +152,6 @@ std::string member_of(const std::string& json, const std::string& name) {
     return {};
   const auto from = at + name.size() + 4;
   return json.substr(from, json.find('"', from) - from);
-}
-
-void wait_until_ready(int port, const std::string& target) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-  while (ask_once(port, http_request("GET", target)) != 200) {
-    if (std::chrono::steady_clock::now() > deadline) {
-      std::fprintf(stderr, "no response on port %d\n", port);
-      std::exit(1);
-    }
-    usleep(500);
-  }
 }
 
 }  // namespace troupe::bench

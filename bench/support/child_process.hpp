@@ -25,7 +25,6 @@ class child {
   double cpu_seconds() const;  // user and system, so far
   double resident_megabytes() const;
   double allocated_megabytes() const;  // of these: what is no page of a file
-  bool running() const;
   // As a line that is cut does to whoever is behind it: it is there, and says nothing.
   void pause() const;
 
@@ -35,9 +34,6 @@ class child {
 };
 
 int free_port();
-
-// Waits until the server answers GET `target` with 200 and something that `good` accepts.
-void wait_until_ready(int port, const std::string& target);
 
 // One request on a connection of its own; the status, 0 without an answer.
 int ask_once(int port, const std::string& request);

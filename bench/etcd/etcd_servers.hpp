@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "bench/child_process.hpp"
+#include "bench/support/child_process.hpp"
 
 namespace troupe::bench {
 

@@ -14,14 +14,14 @@
 
 #include <sys/resource.h>
 
-#include "bench/child_process.hpp"
-#include "bench/datacenter_agents.hpp"
-#include "bench/dns_load.hpp"
-#include "bench/kept_connection.hpp"
-#include "bench/load_client.hpp"
-#include "bench/usage.hpp"
-#include "bench/watchers.hpp"
-#include "bench/yardsticks.hpp"
+#include "bench/support/child_process.hpp"
+#include "bench/support/datacenter_agents.hpp"
+#include "bench/support/dns_load.hpp"
+#include "bench/support/kept_connection.hpp"
+#include "bench/support/load_client.hpp"
+#include "bench/support/usage.hpp"
+#include "bench/support/watchers.hpp"
+#include "bench/support/yardsticks.hpp"
 
 namespace troupe::bench {
 

@@ -9,16 +9,12 @@
 
 #include <netinet/in.h>
 
-struct ssl_ctx_st;
-struct ssl_st;
-
 namespace troupe::bench {
 
 struct load_options {
   int port = 0;
   int connections = 64;
   double seconds = 5;
-  ssl_ctx_st* tls = nullptr;  // by which the connections are sealed; null: they are not
 };
 
 struct load_report {
@@ -37,10 +33,8 @@ load_report run_load(const load_options& options,
 
 sockaddr_in loopback(int port);
 
-// Each ends the program if nobody listens there, or shakes hands.
+// Ends the program if nobody listens there.
 int connect_to(int port);
-bool is_listened_on(int port);
-ssl_st* seal(ssl_ctx_st* by, int descriptor);
 
 // A GET or PUT with the headers that a client library sends.
 std::string http_request(const std::string& method, const std::string& target,

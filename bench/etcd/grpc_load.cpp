@@ -1,4 +1,4 @@
-#include "bench/grpc_load.hpp"
+#include "bench/etcd/grpc_load.hpp"
 
 #include <algorithm>
 #include <array>

@@ -19,9 +19,9 @@
 #include <unistd.h>
 
 #include "actors/kv_shard/requests.hpp"
-#include "bench/child_process.hpp"
-#include "bench/link_node.hpp"
-#include "bench/usage.hpp"
+#include "bench/support/child_process.hpp"
+#include "bench/support/link_node.hpp"
+#include "bench/support/usage.hpp"
 
 namespace troupe::bench {
 namespace {

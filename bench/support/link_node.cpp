@@ -1,4 +1,4 @@
-#include "bench/link_node.hpp"
+#include "bench/support/link_node.hpp"
 
 #include <utility>
 

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "bench/child_process.hpp"
+#include "bench/support/child_process.hpp"
 
 namespace troupe::bench {
 

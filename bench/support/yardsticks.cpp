@@ -1,4 +1,4 @@
-#include "bench/yardsticks.hpp"
+#include "bench/support/yardsticks.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -6,7 +6,6 @@
 #include <cstdlib>
 #include <utility>
 
-#include <fcntl.h>
 #include <unistd.h>
 
 namespace troupe::bench {
@@ -71,25 +70,6 @@ void print(const char* what, const measured& m) {
               m.load.rate(), m.cpu_us, m.load.percentile_us(0.5), m.load.percentile_us(0.99),
               static_cast<unsigned long long>(m.load.errors));
   std::fflush(stdout);
-}
-
-load_report synced_writes(const fs::path& directory, double seconds) {
-  const int file = open((directory / "yardstick").c_str(), O_CREAT | O_WRONLY | O_TRUNC, 0600);
-  const std::string block(4096, 'y');
-  load_report report;
-  const auto began = clock::now();
-  for (auto now = began; report.seconds < seconds;) {
-    const auto place = static_cast<off_t>(report.answers++ % 1024) * 4096;
-    if (pwrite(file, block.data(), block.size(), place) < 0 || fdatasync(file) != 0)
-      std::exit(1);
-    const auto before = std::exchange(now, clock::now());
-    report.latencies_us.push_back(static_cast<std::uint32_t>(
-        std::chrono::duration_cast<std::chrono::microseconds>(now - before).count()));
-    report.seconds = std::chrono::duration<double>(now - began).count();
-  }
-  close(file);
-  std::sort(report.latencies_us.begin(), report.latencies_us.end());
-  return report;
 }
 
 int compare_builds(int argc, char** argv, int number,
