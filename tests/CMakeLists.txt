@@ -36,7 +36,7 @@ endforeach()
 troupe_test(actors FOLDERS actors LINK troupe_test_helpers troupe_link_world)
 add_dependencies(actors_test link_node)
 
-troupe_test(gateway FOLDERS gateway LINK troupe_gateway)
+troupe_test(gateway FOLDERS gateway LINK troupe_test_helpers troupe_gateway)
 # envoy_subset_test reads the subset from a file, because the linker drops unused generated code.
 file(GLOB envoy_protos CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/messages/envoy/*.proto)
 add_custom_command(

@@ -161,9 +161,8 @@ TEST(gzip, is_taken_only_from_those_who_say_so) {
   EXPECT_FALSE(takes_gzip("gzip;q=0"));
   EXPECT_FALSE(takes_gzip("deflate"));
   const auto small = gzip(std::string(10'000, 'x'));
-  ASSERT_TRUE(small);
-  EXPECT_LT(small->size(), 200U);
-  EXPECT_EQ(small->substr(0, 2), "\x1f\x8b");
+  EXPECT_LT(small.size(), 200U);
+  EXPECT_EQ(small.substr(0, 2), "\x1f\x8b");
 }
 
 TEST(api_response, lets_nobody_add_a_header) {

@@ -68,6 +68,20 @@ TEST(json_codec, reads_back_whatever_it_wrote) {
   }
 }
 
+// Shared rows are charged to their cache once.
+TEST(json_codec, does_not_grow_the_rows_that_it_writes) {
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    std::mt19937_64 random{seed};
+    CheckServiceNode filled;
+    tests::fill_at_random(filled, random, 4);
+    CheckServiceNode row;
+    ASSERT_TRUE(row.ParseFromString(filled.SerializeAsString()));
+    const auto before = row.SpaceUsedLong();
+    ASSERT_EQ(to_json(row), to_json(filled)) << "seed " << seed;
+    ASSERT_EQ(row.SpaceUsedLong(), before) << "seed " << seed;
+  }
+}
+
 // Small damage to a text, of the kinds that parsers stumble over.
 std::string damaged(std::string text, std::mt19937_64& random) {
   static constexpr std::array<std::string_view, 22> pieces{
