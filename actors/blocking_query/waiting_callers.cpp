@@ -26,6 +26,8 @@ messages::RequestContext credentials_in(messages::RequestContext context) {
   context.clear_question();
   context.clear_takes_encoded();
   context.clear_known_digest();
+  context.clear_delta();
+  context.clear_takes_rows();
   context.clear_may_omit_rows();
   return context;
 }

@@ -221,8 +221,9 @@ struct list_form_metrics {
   explicit list_form_metrics(const char* form)
       : sent(process_metrics().counter({"rpc.lists.sent", {{"form", form}}},
                                        "Large lists sent as a delta or in full.")),
-        bytes(process_metrics().counter({"rpc.lists.sent_bytes", {{"form", form}}},
-                                        "Their size after compression.")) {}
+        bytes(process_metrics().counter(
+            {"rpc.lists.sent_bytes", {{"form", form}}},
+            "The size of large lists and their deltas, after compression.")) {}
 
   counter_metric& sent;
   counter_metric& bytes;

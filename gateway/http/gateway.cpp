@@ -9,6 +9,7 @@
 
 #include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/spare_blocks.hpp"
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/catalog/overview.hpp"
 #include "gateway/http/front_door.hpp"
@@ -333,7 +334,7 @@ caf::invoke_message_result gateway::consume(caf::mailbox_element& message) {
   if (meta != nullptr && meta->question() != 0)
     on_shared_answer(ticket, *meta);
   else if (meta != nullptr && meta->has_encoded())
-    on_encoded_answer(ticket, reply, *meta, how);
+    on_encoded_answer(ticket, reply, *meta, how, content);
   else
     on_answer(ticket, reply, meta != nullptr && meta->is_large(), how);
   return caf::invoke_message_result::consumed;
@@ -424,8 +425,10 @@ void gateway::tick_later() {
 void gateway::on_tick() {
   ++tick_;
   resolve_open_requests();
-  if (lane_ == 0)
+  if (lane_ == 0) {
     measure_callers();
+    actors::process_spare_blocks.release();
+  }
   needs_.shared->sweep(system().clock().now());
   // By place: an answer may let a connection's next request in, which grows the list.
   // NOLINTNEXTLINE(modernize-loop-convert)

@@ -109,7 +109,8 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   // Replies that have no more than their meta: from a reader of this thread, and from anybody else.
   void on_shared_answer(std::uint64_t ticket, const messages::QueryMeta& meta);
   void on_encoded_answer(std::uint64_t ticket, const google::protobuf::Message& reply,
-                         messages::QueryMeta& meta, const renderer& how);
+                         messages::QueryMeta& meta, const renderer& how,
+                         const caf::message& content);
   void on_failure(std::uint64_t ticket, const messages::failure& why, const renderer& how);
   void respond(exchange& what, api_response response);
   void respond_with(exchange& what, api_response head, std::unique_ptr<body_stream> body);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/runtime/encoded_answer.hpp"
+#include "actors/runtime/received_list.hpp"
 #include "gateway/http/gateway.hpp"
 
 namespace troupe::gateway {
@@ -25,15 +26,27 @@ struct gateway::decoding {
   std::unique_ptr<google::protobuf::Message> reply;
   api_request request;
   const renderer& how;
+  actors::received_list_ptr list;  // null: the rows are in `encoded`
+  shared_response_ptr previous;
   m::result<shared_response_ptr> made = shared_response_ptr();
   std::vector<std::pair<std::uint64_t, m::QueryMeta>> askers = {};  // by ticket; not for run()
 
+  bool is_slow() const {
+    if (!list)
+      return encoded.size() > decoded_here_bytes_max;
+    const bool is_mostly_rendered = how.is_row_array && previous && !list->similar_to.empty() &&
+                                    previous->digest() == list->similar_to;
+    return !is_mostly_rendered && actors::is_slow_to_copy(*list);
+  }
   void run() {
-    if (const auto read = actors::decode_answer(encoded, *reply); !read)
+    if (list) {
+      reply->CopyFrom(*list->head);
+      made = render_shared(how, *reply, list->rows, request, previous, list->digest);
+    } else if (const auto read = actors::decode_answer(encoded, *reply); !read) {
       made = read.error();
-    else
-      made = std::make_shared<const shared_response>(how.answer(*reply, request), request,
-                                                     encoded.digest());
+    } else {
+      made = render_shared(how, *reply, {}, request, nullptr, encoded.digest());
+    }
     reply.reset();
   }
 };
@@ -43,11 +56,11 @@ gateway::question_ptr gateway::question_of(const api_request& request, const ren
   auto words = words_of(request);
   if (auto known = needs_.shared->find(words); known || !add)
     return known;
-  return needs_.shared->add(std::move(words), [common = common_part_of(request), &how](
-                                                  auto& answer, const auto& rows, const auto&) {
-    rows.copy_into(answer);
-    return std::make_shared<const shared_response>(how.answer(answer, common), common);
-  });
+  return needs_.shared->add(std::move(words),
+                            [common = common_part_of(request), &how](auto& answer, const auto& rows,
+                                                                     const auto& previous) {
+                              return render_shared(how, answer, rows, common, previous);
+                            });
 }
 
 void gateway::ask_with_others(const exchange& what, target whom, m::RequestContext& asked,
@@ -57,6 +70,7 @@ void gateway::ask_with_others(const exchange& what, target whom, m::RequestConte
   if (!question)
     return;
   asked.set_takes_encoded(true);
+  asked.set_takes_rows(true);
   if (whom == target::router)  // the request cache lives on another thread
     asked.set_question(question->number);
   // Who waits for a change would hold on to the old response for minutes, and seldom need it.
@@ -76,7 +90,8 @@ void gateway::on_shared_answer(std::uint64_t ticket, const m::QueryMeta& meta) {
 }
 
 void gateway::on_encoded_answer(std::uint64_t ticket, const google::protobuf::Message& reply,
-                                m::QueryMeta& meta, const renderer& how) {
+                                m::QueryMeta& meta, const renderer& how,
+                                const caf::message& content) {
   const auto* waits = find(ticket);
   if (waits == nullptr)
     return;
@@ -91,12 +106,13 @@ void gateway::on_encoded_answer(std::uint64_t ticket, const google::protobuf::Me
   if (is_first)
     place->second = std::make_shared<decoding>(decoding{
         question, std::move(encoded), std::unique_ptr<google::protobuf::Message>(reply.New()),
-        common_part_of(request), how});
+        common_part_of(request), how, actors::attached_list(*content.cvals()),
+        as_response(question->answer.written)});
   const auto work = place->second;
   work->askers.emplace_back(ticket, meta);
   if (!is_first)
     return;
-  if (work->encoded.size() > decoded_here_bytes_max)
+  if (work->is_slow())
     return thread().run_beside(
         [work] { work->run(); },
         [this, alive = caf::strong_actor_ptr(ctrl()), work] { on_decoded(*work); });

@@ -137,13 +137,25 @@ class request_cache_state::typed_waiting_request : public waiting_request {
     const auto& datacenter = asked_.context().datacenter();
     const bool is_local = datacenter.empty() || datacenter == cache_.needs_.datacenter;
     const bool filters = is_local && cache_.has_acls() && is_authorized_here(asked_);
-    auto reply = shown_answer(cache_.shown_, filters ? cache_.needs_.access : nullptr, asked_,
-                              found.answer, std::move(who));
+    const auto access = filters ? cache_.needs_.access : nullptr;
+    const auto complete = [&](m::QueryMeta& meta) {
+      mark(meta, found, asked_for_);
+      if (is_local && refreshes<Request>)
+        add_node_age(meta);
+    };
+    if constexpr (instance_list<answer_to<Request>>) {
+      if (found.list && asked_.context().takes_rows() &&
+          sees_every_row(cache_.shown_, access, asked_, found)) {
+        auto meta = static_cast<const answer_to<Request>&>(*found.answer).meta();
+        complete(meta);
+        return static_cast<caf::response_promise&>(promise_).deliver(
+            attach_list(found.list, std::move(meta)));
+      }
+    }
+    auto reply = shown_answer(cache_.shown_, access, asked_, found, std::move(who));
     if (!reply)
       return refuse(reply.error());
-    mark(*reply->mutable_meta(), found, asked_for_);
-    if (is_local && refreshes<Request>)
-      add_node_age(*reply->mutable_meta());
+    complete(*reply->mutable_meta());
     promise_.deliver(std::move(*reply));
   }
   void refuse(const messages::failure& why) override { promise_.deliver(to_caf(why)); }
@@ -285,6 +297,7 @@ void request_cache_state::answer(Request& query, promise_for<Request> promise) {
 template <class Request>
 void request_cache_state::ask_uncached(Request& query, promise_for<Request> promise) {
   query.mutable_options()->clear_cache();
+  query.mutable_context()->clear_takes_rows();  // an attachment would not be passed on
   request(needs_.router, caf::infinite, std::move(query))
       .then(
           [promise](answer_to<Request>& reply) mutable {
@@ -370,6 +383,7 @@ void request_cache_state::fetch(const fetch_order& order) {
     if (order.known)
       query.set_known_checks(digest_of_checks(static_cast<const m::HealthChecks&>(*order.known)));
   }
+  query.mutable_context()->set_takes_rows(instance_list<answer_to<Request>>);
   options.mutable_cache()->set_use(true);  // so the router tells soon that no server is there
   request(needs_.router, caf::infinite, std::move(query))
       .then(
@@ -378,8 +392,12 @@ void request_cache_state::fetch(const fetch_order& order) {
             found.modify_index = reply.meta().index();
             found.cluster_id = reply.meta().cluster_id();
             found.generation = reply.meta().generation();
+            found.list = attached_list(current_mailbox_element()->content());
+            reply.mutable_meta()->clear_encoded();
             if (has_acls())
-              found.content_hash = content_hash_of(reply, *reply.mutable_meta());
+              found.content_hash = found.list ? std::hash<std::string>()(found.list->digest)
+                                              : content_hash_of(reply, *reply.mutable_meta());
+            // A list counts against held_lists_bytes_max instead.
             found.bytes = reply.ByteSizeLong() * memory_factor;
             found.answer = std::make_shared<const answer_to<Request>>(std::move(reply));
             core_.fetched(id, std::move(found), now());

@@ -26,7 +26,7 @@ admission request_cache_core::ask(const cache_request& request, time_point now) 
       min_index = 0;
     if (is_good(kept, request, now)) {
       use(kept, now);
-      return cached_answer{kept.answer, true, age_of(kept, now)};
+      return cached_answer{kept.answer, true, age_of(kept, now), kept.list};
     }
   }
   if (waiters_.size() >= options_.waiters_max)
@@ -80,6 +80,7 @@ void request_cache_core::fetched(fetch_id id, fetched_answer found, time_point n
   kept->bytes = kept->key.size() + found.bytes;
   bytes_ += kept->bytes;
   kept->answer = std::move(found.answer);
+  kept->list = std::move(found.list);
   // 0 would mean not to block.
   kept->modify_index = std::max<std::uint64_t>(found.modify_index, 1);
   kept->fetched_at = now;
@@ -97,8 +98,10 @@ void request_cache_core::fetch_failed(fetch_id id, const failure& why, time_poin
   if (kept == nullptr)
     return;
   kept->in_flight.reset();
-  if (why.code == errc::forbidden)
+  if (why.code == errc::forbidden) {
     kept->answer.reset();
+    kept->list.reset();
+  }
   refuse_waiters(*kept, why, now);
   if (!kept->answer)
     return drop(*kept);
@@ -144,6 +147,7 @@ void request_cache_core::reauthorize(const rights_lookup& rights_of, time_point 
       refetch_if_changed(kept, *rights, now);
     } else {
       kept.answer.reset();
+      kept.list.reset();
       refuse_waiters(kept, rights.error(), now);
       drop(kept);
     }
@@ -287,6 +291,7 @@ void request_cache_core::forget_cluster(std::uint64_t cluster_id, time_point now
 
 void request_cache_core::refetch(entry& kept, time_point now) {
   kept.answer.reset();
+  kept.list.reset();
   if (kept.in_flight) {
     output_.cancelled.push_back(kept.in_flight->id);
     fetches_.erase(kept.in_flight->id);
@@ -363,7 +368,7 @@ void request_cache_core::serve_waiters(entry& kept, bool is_changed) {
   for (const auto id : all) {
     if (kept.refreshes && !is_changed && waiters_.at(id).min_index >= kept.modify_index)
       continue;
-    output_.answers.emplace_back(id, cached_answer{kept.answer});
+    output_.answers.emplace_back(id, cached_answer{.answer = kept.answer, .list = kept.list});
     remove_waiter(id);
   }
 }
@@ -374,7 +379,8 @@ void request_cache_core::refuse_waiters(entry& kept, const failure& why, time_po
     const bool old_will_do =
         kept.answer && !kept.refreshes && now - kept.fetched_at <= waiters_.at(id).older_max;
     if (old_will_do)
-      output_.answers.emplace_back(id, cached_answer{kept.answer, true, age_of(kept, now)});
+      output_.answers.emplace_back(id,
+                                   cached_answer{kept.answer, true, age_of(kept, now), kept.list});
     else
       output_.refusals.emplace_back(id, why);
     remove_waiter(id);
@@ -390,7 +396,7 @@ void request_cache_core::end_waits(time_point now) {
       continue;
     }
     if (kept.answer)
-      output_.answers.emplace_back(id, cached_answer{kept.answer});
+      output_.answers.emplace_back(id, cached_answer{.answer = kept.answer, .list = kept.list});
     else
       output_.refusals.emplace_back(id, failure{errc::timed_out, "rpc error: request timed out"});
     remove_waiter(id);

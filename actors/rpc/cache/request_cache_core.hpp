@@ -35,11 +35,17 @@ namespace google::protobuf {
 class Message;
 }
 
+namespace troupe::actors {
+struct received_list;
+}
+
 namespace troupe::actors::cache {
 
 using time_point = std::chrono::steady_clock::time_point;
 using duration = std::chrono::nanoseconds;
 using message_ptr = std::shared_ptr<const google::protobuf::Message>;
+// Unless it is null, the answer beside it has only its meta.
+using list_ptr = std::shared_ptr<const received_list>;
 using entry_id = messages::named<struct cache_entry_tag, std::uint64_t>;
 using waiter_id = messages::named<struct cache_waiter_tag, std::uint64_t>;
 using fetch_id = messages::named<struct cache_fetch_tag, std::uint64_t>;
@@ -88,6 +94,7 @@ struct cached_answer {
   message_ptr answer;
   bool hit = false;  // it was there when it was asked for
   duration age{};    // of a hit: how long the entry has been out of touch with the server
+  list_ptr list = {};
 };
 
 // Neither an entry nor a place to wait is free: ask the server instead.
@@ -102,6 +109,7 @@ struct fetched_answer {
   std::size_t content_hash = 0;  // permissions change content without changing the index
   std::uint64_t cluster_id = 0;  // of the servers that answered; 0: they have none
   std::uint64_t generation = 0;
+  list_ptr list = {};
 };
 
 struct fetch_order {
@@ -162,6 +170,7 @@ class request_cache_core {
     message_ptr asked;
     bool refreshes = true;
     message_ptr answer;  // none: the first fetch is under way
+    list_ptr list;
     std::uint64_t modify_index = 0;
     std::size_t content_hash = 0;
     std::uint64_t cluster_id = 0;  // the last one that answered; 0: unknown

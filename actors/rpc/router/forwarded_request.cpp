@@ -65,7 +65,8 @@ forwarded_request::forwarded_request(router_state& router, caf::strong_actor_ptr
       until_(router.now() + request_.patience()),
       schedule_(schedule_of(request_, router.now(), router.hold_timeout())),
       datacenter_(request_.context().datacenter()),
-      search_(router.search_for(request_)) {
+      search_(router.search_for(request_)),
+      list_(router.lists().prepare(request_.type(), request_.message())) {
   if (const auto* options = request_.options(); options != nullptr && options->min_index() > 0)
     history_ = router.history_of(datacenter_);
 }
@@ -88,7 +89,9 @@ void forwarded_request::send() {
       std::chrono::ceil<std::chrono::milliseconds>(patience_passed_on(until_ - now)).count());
   if (auto* options = request_.options(); options != nullptr && options->min_index() > 0)
     options->set_wait_ms(probes_ || fetches_rows_ ? 1 : schedule_.wait_left(now).count());
-  context.set_may_omit_rows(probes_ || (was_probed_ && !fetches_rows_));
+  // A server must have read the base to send a delta from it.
+  const bool has_base = !context.delta().base().empty();
+  context.set_may_omit_rows(probes_ || (was_probed_ && !fetches_rows_ && !has_base));
   require_current_server();
   router_.send_away(asked_->router, request_.content(), shared_from_this());
 }
@@ -139,7 +142,10 @@ void forwarded_request::on_answer(caf::message content) {
     const auto* meta = request_.meta_of(content);
     if (meta != nullptr)
       router_.note_history(datacenter_, history_in(*meta));
-    return meta != nullptr && must_resend(*meta) ? send() : end(std::move(content));
+    if (meta != nullptr && must_resend(*meta))
+      return send();
+    return meta != nullptr && list_.takes_delta && !ended_ ? on_list(std::move(content))
+                                                           : end(std::move(content));
   }
   const auto by = asked_ ? asked_->id : std::string();
   const auto& why = content.get_as<caf::error>(0);
@@ -148,6 +154,22 @@ void forwarded_request::on_answer(caf::message content) {
       (why == caf::sec::unexpected_message || why == caf::sec::request_receiver_down))
     return on_refused(by, {errc::not_sent, "the server has left"});
   on_refused(by, from_caf(why));
+}
+
+void forwarded_request::on_list(caf::message response) {
+  asked_.reset();
+  router_.lists().receive(request_.type(), m::protobuf_in(request_.content()),
+                          std::exchange(list_, {}), std::move(response),
+                          [this, alive = shared_from_this()](std::optional<caf::message> complete) {
+                            if (complete)
+                              return end(*std::move(complete));
+                            if (router_.has_exited())
+                              return;
+                            router_.metrics().refetched.add();
+                            request_.context().clear_delta();
+                            fetches_rows_ = true;
+                            send();
+                          });
 }
 
 // In another history the query's index means nothing: it gets the whole current state at once.

@@ -16,6 +16,7 @@
 
 #include "actors/rpc/interface.hpp"
 #include "actors/rpc/request_type.hpp"
+#include "actors/rpc/router/held_lists.hpp"
 #include "actors/rpc/router/next_server.hpp"
 #include "actors/rpc/router/retry_schedule.hpp"
 #include "actors/runtime/patience.hpp"
@@ -47,6 +48,8 @@ class travelling_request {
   bool may_be_repeated() const { return type_->is.again == repeat::allowed; }
   std::chrono::milliseconds patience() const { return patience_; }
   const caf::message& content() const { return content_; }
+  const request_type& type() const { return *type_; }
+  request_type::message& message() { return m::mutable_protobuf_in(content_); }
 
  private:
   const request_type* type_;
@@ -73,6 +76,7 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
  private:
   void end(caf::message answer);
   void end(const messages::failure& why);
+  void on_list(caf::message response);
   void require_current_server();
   void cancel_at_server();
   bool must_resend(const m::QueryMeta& response);
@@ -103,6 +107,7 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   bool was_probed_ = false;
   bool fetches_rows_ = false;
   server_search* search_;  // null: the request has no choice of servers
+  list_request list_;
   bool awaits_move_ = false;
   bool is_moving_ = false;
   bool was_taken_ = false;  // some server had it

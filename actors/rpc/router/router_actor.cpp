@@ -67,6 +67,7 @@ router_state::router_state(caf::actor_config& config, io_thread& home, router_ne
       needs_(std::move(needs)),
       servers_(needs_.others, needs_.leads, is_client(), needs_.random_seed),
       metrics_(*needs_.metrics),
+      lists_(std::make_shared<held_lists>(home)),
       settling_{.datacenter = needs_.datacenter,
                 .connect_enabled = needs_.connect_enabled,
                 .datacenters = needs_.others.datacenters,

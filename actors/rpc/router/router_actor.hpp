@@ -104,6 +104,7 @@ class router_state : public io_actor<router_actor> {
   next_server& servers() { return servers_; }
   // Null: the request has no choice of servers.
   server_search* search_for(travelling_request& request);
+  held_lists& lists() { return *lists_; }
   router_metrics& metrics() { return metrics_; }
   // Of the last response from that datacenter; 0: unknown.
   std::uint64_t history_of(const std::string& datacenter) const;
@@ -156,6 +157,7 @@ class router_state : public io_actor<router_actor> {
   router_needs needs_;
   next_server servers_;
   router_metrics metrics_;
+  std::shared_ptr<held_lists> lists_;
   settling settling_;
   // Blocking queries that went to other servers, by the ticket of who asked.
   std::unordered_map<std::uint64_t, std::shared_ptr<forwarded_request>> elsewhere_;

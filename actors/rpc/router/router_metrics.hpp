@@ -16,11 +16,14 @@ class router_metrics {
         exceeded(all.counter({"client.rpc.exceeded"},
                              "RPC requests rejected by this agent's limits.rpc_rate.")),
         failed(all.counter({"client.rpc.failed"}, "RPC requests to a server that failed.")),
+        refetched(all.counter({"rpc.lists.refetched"},
+                              "Lists fetched again in full because a delta could not be applied.")),
         all_(all) {}
 
   counter_metric& sent;
   counter_metric& exceeded;
   counter_metric& failed;
+  counter_metric& refetched;
 
   // `datacenter` is one that this node knows.
   void sent_to(const std::string& datacenter) {

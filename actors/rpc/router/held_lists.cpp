@@ -1,0 +1,186 @@
+#include "actors/rpc/router/held_lists.hpp"
+
+#include <utility>
+
+#include "actors/rpc/cache/request_key.hpp"
+#include "actors/runtime/encoded_answer.hpp"
+#include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/protobuf_messages.hpp"
+#include "actors/runtime/received_list.hpp"
+#include "messages/catalog/catalog.pb.h"
+#include "messages/limits/queries.hpp"
+
+namespace troupe::actors::router {
+
+namespace {
+
+constexpr std::size_t decoded_inline_bytes_max = std::size_t{64} * 1024;
+
+std::string held_list_key(const request_type& type, const request_type::message& request) {
+  const std::unique_ptr<request_type::message> query(request.New());
+  query->CopyFrom(request);
+  const auto& caller = type.context(request);
+  auto& context = type.mutable_context(*query);
+  context.Clear();
+  context.set_datacenter(caller.datacenter());
+  context.set_token(presented_token(caller));
+  cache::keep_what_is_asked(context, *type.mutable_options(*query), {});
+  return cache::request_key(*query);
+}
+
+// Sharing a response costs a server memory, which pays off for what many agents watch.
+bool is_instance_list(const request_type& type) {
+  return type.is.response == &m::ServiceHealth::default_instance() ||
+         type.is.response == &m::ServiceNodes::default_instance();
+}
+
+// The last quarter is for the next versions of the lists that are held.
+bool has_room_for_list(const m::EncodedAnswer& whole) {
+  constexpr std::size_t decoded_factor = 8;
+  return received_lists_bytes() + whole.size() * decoded_factor <=
+         m::limits::held_lists_bytes_max / 4 * 3;
+}
+
+}  // namespace
+
+list_request held_lists::prepare(const request_type& type, request_type::message& request) {
+  auto& context = type.mutable_context(request);
+  list_request sent{.takes_rows = context.takes_rows()};
+  context.clear_takes_rows();
+  sent.takes_delta = type.is.shared && !context.has_delta() &&
+                     (context.takes_encoded() ? sent.takes_rows : is_instance_list(type));
+  if (!sent.takes_delta)
+    return sent;
+  const auto held = latest_.empty() ? latest_.end() : latest_.find(held_list_key(type, request));
+  context.mutable_delta()->set_datacenter(context.datacenter());
+  if (held == latest_.end())
+    return sent;
+  sent.base = held->second.list;
+  context.mutable_delta()->set_base(sent.base->digest);
+  return sent;
+}
+
+void held_lists::receive(const request_type& type, const request_type::message& request,
+                         const list_request& sent, caf::message response, on_response done) {
+  const auto& encoded = type.meta(m::protobuf_in(response))->encoded();
+  const auto& context = type.context(request);
+  const bool is_unchanged = sent.base && sent.base->digest == encoded.digest();
+  const bool is_list = is_unchanged || encoded.list_field() != 0;
+  const auto name = is_list ? type.is.response->GetTypeName() + encoded.digest() : std::string();
+  if (!is_list || !(sent.base || versions_.contains(name) || !encoded.copies().empty() ||
+                    has_room_for_list(encoded))) {
+    if (sent.base)
+      latest_.erase(held_list_key(type, request));
+    if (context.takes_encoded() || encoded.digest().empty())
+      return done(std::move(response));
+    return deliver_decoded(std::move(response), std::move(done));
+  }
+  auto meta = std::move(meta_of_list(m::mutable_protobuf_in(response)));
+  auto data = std::move(*meta.mutable_encoded());
+  meta.clear_encoded();
+  auto deliver = [this, key = held_list_key(type, request), meta = std::move(meta),
+                  takes_rows = sent.takes_rows,
+                  done = std::move(done)](const list_ptr& list) mutable {
+    if (!list) {
+      latest_.erase(key);
+      done(std::nullopt);
+    } else if (hold(key, list) && takes_rows) {
+      done(attach_list(list, std::move(meta)));
+    } else {
+      deliver_copy(list, std::move(meta), std::move(done));
+    }
+  };
+  decode(name, std::move(data), type, sent.base, std::move(deliver));
+}
+
+void held_lists::decode(const std::string& name, m::EncodedAnswer encoded, const request_type& type,
+                        list_ptr base, on_list then) {
+  sweep_later();
+  auto& known = versions_[name];
+  if (const auto list = known.list.lock())
+    return then(list);
+  known.waiting.push_back(std::move(then));
+  if (known.waiting.size() > 1)
+    return;
+  const auto made = std::make_shared<list_ptr>();
+  const bool is_slow = encoded.size() > decoded_inline_bytes_max;
+  run(
+      is_slow,
+      [made, encoded = std::move(encoded), &type, base = std::move(base)] {
+        *made = decode_list(encoded, *type.is.response, base.get());
+      },
+      [alive = shared_from_this(), &known, made] {
+        known.list = *made;
+        for (const auto& each : std::exchange(known.waiting, {}))
+          each(*made);
+      });
+}
+
+void held_lists::deliver_copy(const list_ptr& list, m::QueryMeta meta, on_response done) {
+  const auto response = std::make_shared<caf::message>(
+      m::to_actor_message(std::unique_ptr<request_type::message>(list->head->New())));
+  meta_of_list(m::mutable_protobuf_in(*response)) = std::move(meta);
+  run(
+      is_slow_to_copy(*list),
+      [list, response] { list->copy_into(m::mutable_protobuf_in(*response)); },
+      [response, done = std::move(done)] { done(std::move(*response)); });
+}
+
+void held_lists::deliver_decoded(caf::message response, on_response done) {
+  auto& meta = meta_of_list(m::mutable_protobuf_in(response));
+  const std::shared_ptr<const m::EncodedAnswer> encoded(meta.release_encoded());
+  const auto made = std::make_shared<std::optional<caf::message>>(std::move(response));
+  run(
+      encoded->size() > decoded_inline_bytes_max,
+      [made, encoded] {
+        if (!decode_answer(*encoded, m::mutable_protobuf_in(**made)))
+          made->reset();
+      },
+      [made, done = std::move(done)] { done(std::move(*made)); });
+}
+
+bool held_lists::hold(const std::string& key, const list_ptr& list) {
+  if (received_lists_bytes() > m::limits::held_lists_bytes_max) {
+    latest_.erase(key);
+    return false;
+  }
+  if (latest_.size() < m::limits::held_lists_max || latest_.contains(key))
+    latest_[key] = {list};
+  return true;
+}
+
+void held_lists::run(bool is_slow, std::function<void()> work, std::function<void()> done) {
+  if (is_slow)
+    return home_.run_beside(std::move(work), std::move(done));
+  work();
+  done();
+}
+
+void held_lists::sweep_later() {
+  if (std::exchange(is_sweep_due_, true))
+    return;
+  home_.post_after(m::limits::shared_answer_unused_min, [weak = weak_from_this()] {
+    if (const auto self = weak.lock())
+      self->sweep();
+  });
+}
+
+void held_lists::sweep() {
+  is_sweep_due_ = false;
+  const auto unused = std::make_shared<std::vector<list_ptr>>();
+  for (auto& [key, held] : latest_) {
+    if (!std::exchange(held.is_used, false))
+      unused->push_back(std::move(held.list));
+  }
+  std::erase_if(latest_, [](const auto& each) { return !each.second.list; });
+  std::erase_if(versions_, [](const auto& each) {
+    return each.second.list.expired() && each.second.waiting.empty();
+  });
+  // Freeing the rows would hold up the thread.
+  run(
+      !unused->empty(), [unused] { unused->clear(); }, [] {});
+  if (!versions_.empty())
+    sweep_later();
+}
+
+}  // namespace troupe::actors::router
