@@ -8,10 +8,12 @@
 #include <caf/scoped_actor.hpp>
 #include <gtest/gtest.h>
 
+#include "actors/catalog/requests.hpp"
 #include "actors/kv_shard/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/admission/admission_queue.hpp"
+#include "actors/runtime/encoded_answer.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/command.pb.h"
 #include "tests/support/played_actor.hpp"
@@ -30,6 +32,7 @@ struct played_server {
   std::vector<failure> refusals;
   std::atomic<int> asked{0};
   std::atomic<bool> last_was_forwarded{false};
+  written_ptr list;
 
   std::optional<failure> next(bool forwarded) {
     last_was_forwarded = forwarded;
@@ -45,6 +48,23 @@ router_actor::behavior_type server_behavior(played_server* server) {
           return to_caf(*why);
         m::KvEntries found;
         found.mutable_meta()->set_index(static_cast<std::uint64_t>(get.options().wait_ms()));
+        return found;
+      },
+      // The first row counts the requests. The third response is corrupt.
+      [server](const m::ServiceHealthQuery& query) {
+        m::ServiceHealth found;
+        for (const auto& name : {std::to_string(++server->asked), std::string(20'000, 'n')})
+          found.add_instances()->mutable_node()->set_node(name);
+        if (query.context().has_delta()) {
+          server->list = encode_answer(found, {}, server->list);
+          found.Clear();
+          put_encoded(*server->list, query.context(), *found.mutable_meta());
+        }
+        if (server->asked == 3) {
+          for (auto& copy : *found.mutable_meta()->mutable_encoded()->mutable_copies())
+            copy.set_from(0);
+        }
+        found.mutable_meta()->set_index(static_cast<std::uint64_t>(query.options().wait_ms()));
         return found;
       },
       [server](const m::Propose& request) -> caf::result<m::CommandResult> {
@@ -140,6 +160,20 @@ class router_among_others : public testing::Test {
   std::map<std::string, router_actor> routers_;
   router_actor router_;
 };
+
+TEST_F(router_among_others, fetches_the_whole_list_at_once_after_a_corrupt_delta) {
+  start_client();
+  m::ServiceHealthQuery query;
+  query.mutable_options()->set_min_index(1);
+  query.mutable_options()->set_wait_ms(60'000);
+  for (const std::string expected : {"1", "2", "4", "5"}) {
+    const auto found = ask<m::ServiceHealth>(query);
+    ASSERT_TRUE(found && found->instances_size() == 2);
+    EXPECT_EQ(found->instances(0).node().node(), expected);
+    EXPECT_EQ(found->instances(1).node().node().size(), 20'000U);
+    EXPECT_EQ(found->meta().index() == 1, expected == "4") << "the wait that was requested";
+  }
+}
 
 TEST_F(router_among_others, of_a_follower_sends_a_write_to_the_leader_marked_as_forwarded) {
   start_follower_of("b");
