@@ -48,7 +48,7 @@ list_request held_lists::prepare(const request_type& type, request_type::message
   list_request sent{.takes_rows = context.takes_rows()};
   context.clear_takes_rows();
   sent.takes_delta = type.is.shared && !context.has_delta() &&
-                     (context.takes_encoded() ? sent.takes_rows : is_instance_list(type));
+                     (sent.takes_rows || (!context.takes_encoded() && is_instance_list(type)));
   if (!sent.takes_delta)
     return sent;
   const auto held = latest_.empty() ? latest_.end() : latest_.find(held_list_key(type, request));

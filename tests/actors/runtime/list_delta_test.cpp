@@ -81,7 +81,7 @@ class list_deltas : public ::testing::Test {
     return MessageDifferencer::Equals(copy, list_);
   }
 
-  std::mt19937 random_{63};  // NOLINT(bugprone-random-generator-seed): reproducible
+  std::mt19937 random_{63};
   ServiceHealth list_;
   written_ptr written_;
 };
