@@ -167,6 +167,7 @@ class gateway_routes {
     }
     for (auto& query : queries) {
       query.mutable_options()->set_consistency(m::STALE);
+      query.set_takes_chunks(true);
       if (!query.targets().empty())
         add_endpoints_of(query);
     }

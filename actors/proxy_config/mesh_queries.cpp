@@ -8,13 +8,16 @@
 
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/blocking_query/keep_if.hpp"
+#include "actors/blocking_query/row_selection.hpp"
 #include "actors/catalog/requests.hpp"
+#include "actors/proxy_config/endpoint_chunks.hpp"
 #include "actors/proxy_config/implied_upstreams_query.hpp"
 #include "actors/proxy_config/mesh_exports.hpp"
 #include "actors/proxy_config/remote_targets.hpp"
 #include "messages/peering/mesh_trust.hpp"
 #include "storage/ca/read_authority.hpp"
 #include "storage/ca/tables.hpp"
+#include "storage/catalog/catalog_sources.hpp"
 #include "storage/catalog/mesh_gateways.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/catalog/read_overview.hpp"
@@ -87,39 +90,43 @@ m::ServiceSelection mesh_selection(const m::MeshTargetSelector& target) {
   return selection;
 }
 
-std::uint64_t read_instances(const read_transaction& txn, const m::MeshTargetSelector& target,
-                             m::ServiceHealth& out) {
-  const auto selection = mesh_selection(target);
-  if (target.peer().empty())
-    return storage::read_service_health(txn, selection, out);
-  const storage::imported_catalog imports(txn, target.peer());
-  imports.for_each(selection,
-                   [&out](m::CheckServiceNode& row) { out.add_instances()->Swap(&row); });
-  return imports.index(storage::import_scope::selection(target.peer(), selection));
+void read_instances(const read_transaction& txn, const m::ServiceSelection& selection,
+                    row_selection<m::CheckServiceNode>& rows, m::ServiceHealth& out) {
+  const auto read = [&](bool /*whole*/) { storage::read_service_health(txn, selection, out); };
+  if (!selection.peer().empty())
+    storage::imported_catalog(txn, selection.peer())
+        .for_each(selection, [&out](m::CheckServiceNode& row) { out.add_instances()->Swap(&row); });
+  else if (storage::instance_source::covers(txn, selection))
+    rows.load(storage::instance_source(selection, true), read);
+  else
+    read(true);
 }
 
-std::uint64_t read_target(const read_transaction& txn, const m::MeshTargetSelector& target,
-                          acl_view view, m::MeshTargetEndpoints& out) {
+void read_target(const read_transaction& txn, const m::MeshTargetSelector& target,
+                 const list_sharing& sharing, acl_view view, m::MeshTargetEndpoints& out) {
   out.set_id(target.id());
   out.set_is_imported(!target.peer().empty());
   m::ServiceHealth health;
-  const auto index = read_instances(txn, target, health);
+  row_selection rows(txn, sharing, *health.mutable_instances());
+  read_instances(txn, mesh_selection(target), rows, health);
   if (out.is_imported())
     view.use_import_rules();
-  const bool has_any = !health.instances().empty();
-  view.filter(health);
-  if (!view.shows(resource::service, target.service()))
-    health.clear_instances();
-  if (has_any && health.instances().empty())
+  const bool may_read = view.shows(resource::service, target.service());
+  std::size_t shown = 0;
+  std::size_t hidden = 0;
+  rows.keep_if([&](const m::CheckServiceNode& row) {
+    const bool is_shown = may_read && view.shows(row);
+    ++(is_shown ? shown : hidden);
+    return is_shown;
+  });
+  if (hidden > 0 && shown == 0)
     out.set_problem("the token lacks service:read or node:read for its instances");
   if (!target.filter().empty()) {
     const auto filter = expression::compile(target.filter(), *m::CheckServiceNode::descriptor());
-    if (!filter) {
-      out.set_problem(filter.error().detail);
-      return index;
-    }
-    txn.spend(filter->cost() * static_cast<std::size_t>(health.instances_size()));
-    keep_if(*health.mutable_instances(), [&](const auto& row) { return filter->matches(row); });
+    if (!filter)
+      return out.set_problem(filter.error().detail);
+    txn.spend(filter->cost() * shown);
+    rows.keep_if([&](const m::CheckServiceNode& row) { return filter->matches(row); });
   }
   m::ProxyTarget found;
   if (out.is_imported()) {
@@ -127,10 +134,11 @@ std::uint64_t read_target(const read_transaction& txn, const m::MeshTargetSelect
     proxy_config::add_imported_instances(health.instances(), found);
     out.set_imported_sni(found.sni());
   } else {
-    proxy_config::add_endpoints(health.instances(), false, target.only_passing(), found);
+    rows.visit([&](const auto& all) {
+      proxy_config::add_endpoints(all, false, target.only_passing(), found);
+    });
   }
   out.mutable_endpoints()->Swap(found.mutable_endpoints());
-  return index;
 }
 
 // -- trust
@@ -246,10 +254,25 @@ std::uint64_t query<m::MeshRoutesQuery>::version(const read_transaction& txn,
 std::uint64_t query<m::MeshEndpointsQuery>::run(const read_transaction& txn,
                                                 const m::MeshEndpointsQuery& request,
                                                 const expression& /*filter*/, acl_view& view,
-                                                m::MeshEndpoints& out) {
+                                                const list_output<m::MeshEndpoints>& to) {
+  for (const auto& target : request.targets()) {
+    read_target(txn, target, to.sharing, view, *to.reply.add_targets());
+    if (request.takes_chunks())
+      proxy_config::split_last_target(to.reply);
+  }
+  return version(txn, request);
+}
+
+std::uint64_t query<m::MeshEndpointsQuery>::version(const read_transaction& txn,
+                                                    const m::MeshEndpointsQuery& request) {
   std::uint64_t index = 1;
-  for (const auto& target : request.targets())
-    index = std::max(index, read_target(txn, target, view, *out.add_targets()));
+  for (const auto& target : request.targets()) {
+    const auto selection = mesh_selection(target);
+    const auto& peer = target.peer();
+    index = std::max(index, peer.empty() ? storage::selection_index(txn, selection)
+                                         : storage::imported_catalog(txn, peer).index(
+                                               storage::import_scope::selection(peer, selection)));
+  }
   return index;
 }
 

@@ -42,9 +42,11 @@ struct query<messages::MeshEndpointsQuery> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::MeshEndpointsQuery& request,
                            const messages::filter::expression& filter, acl_view& view,
-                           messages::MeshEndpoints& out);
+                           const list_output<messages::MeshEndpoints>& to);
   static watch_interest interest(const storage::read_transaction& txn,
                                  const messages::MeshEndpointsQuery& request);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::MeshEndpointsQuery& request);
 };
 
 template <>

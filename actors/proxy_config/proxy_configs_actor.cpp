@@ -18,6 +18,7 @@
 #include "actors/config_entry/requests.hpp"
 #include "actors/intention/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
+#include "actors/proxy_config/endpoint_chunks.hpp"
 #include "actors/proxy_config/proxy_config_core.hpp"
 #include "actors/proxy_config/requests.hpp"
 #include "actors/runtime/access_changes.hpp"
@@ -28,6 +29,7 @@
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/query_time.hpp"
+#include "actors/runtime/received_list.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "actors/wan_federator/requests.hpp"
@@ -63,8 +65,42 @@ constexpr bool is_uncached =
     std::is_same_v<Query, m::MeshGatewaysQuery> || std::is_same_v<Query, m::MeshRoutesQuery> ||
     std::is_same_v<Query, m::MeshEndpointsQuery> || std::is_same_v<Query, m::DatacentersQuery>;
 
+using watch_content = std::shared_ptr<const google::protobuf::Message>;
+
 template <class Response>
-watch_response to_watch_response(Response& response) {
+watch_content content_of(Response& response, const received_list_ptr& /*list*/) {
+  return std::make_shared<const Response>(std::move(response));
+}
+
+// Points to the list's rows instead of copying them. They are only read, and never freed from here.
+watch_content content_of(m::ServiceHealth& response, const received_list_ptr& list) {
+  if (!list)
+    return std::make_shared<const m::ServiceHealth>(std::move(response));
+  const std::shared_ptr<m::ServiceHealth> view(
+      new m::ServiceHealth(std::move(response)), [list](m::ServiceHealth* ended) {
+        ended->mutable_instances()->UnsafeArenaExtractSubrange(0, ended->instances_size(), nullptr);
+        delete ended;
+      });
+  for (const auto& row : list->rows.rows)
+    view->mutable_instances()->UnsafeArenaAddAllocated(
+        const_cast<m::CheckServiceNode*>(&row->as<m::CheckServiceNode>()));
+  return view;
+}
+
+watch_content content_of(m::MeshEndpoints& response, const received_list_ptr& list) {
+  const auto joined = std::make_shared<m::MeshEndpoints>();
+  for (const auto& row : response.targets())
+    append_chunk(row, *joined);
+  if (list) {
+    for (const auto& row : list->rows.rows)
+      append_chunk(row->as<m::MeshTargetEndpoints>(), *joined);
+  }
+  return joined;
+}
+
+// `list`: the rows that the response lacks, or null.
+template <class Response>
+watch_response to_watch_response(Response& response, const received_list_ptr& list) {
   state_position position;
   if constexpr (std::is_same_v<Response, m::Datacenters>)
     std::ranges::sort(*response.mutable_names());  // the order by distance varies
@@ -78,7 +114,8 @@ watch_response to_watch_response(Response& response) {
     response.mutable_meta()->set_filtered(is_filtered);
     response.mutable_meta()->set_failover_failed(has_failover_failed);
   }
-  return {std::make_shared<const Response>(std::move(response)), position};
+  auto digest = list ? list->digest + response.SerializeAsString() : std::string();
+  return {content_of(response, list), position, std::move(digest)};
 }
 
 m::ProxyUpdate update_since(const std::string& version, const m::ProxyConfig& config,
@@ -320,6 +357,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   template <class Query>
   void start(watch_id id, Query& query) {
     query.mutable_context()->set_ticket(watch_tickets | id);
+    query.mutable_context()->set_takes_rows(std::is_same_v<Query, m::ServiceHealthQuery> ||
+                                            std::is_same_v<Query, m::MeshEndpointsQuery>);
     if constexpr (std::is_same_v<Query, m::LeafQuery>)
       await<m::LeafCertificate>(id, needs_.leaves, query);
     else if constexpr (std::is_same_v<Query, m::IngressLeafQuery>)
@@ -349,7 +388,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     request(from, caf::infinite, std::move(query))
         .then(
             [this, id](Response& response) {
-              core_.watches().on_response(id, to_watch_response(response), now());
+              const auto list = attached_list(current_mailbox_element()->content());
+              core_.watches().on_response(id, to_watch_response(response, list), now());
               carry_out();
             },
             [this, id](const caf::error& why) {

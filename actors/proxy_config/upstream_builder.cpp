@@ -68,7 +68,7 @@ void set_endpoint_address(const m::CheckServiceNode& instance, bool is_remote,
 
 void set_endpoint_health(const m::CheckServiceNode& instance, bool only_passing,
                          m::ProxyEndpoint& out) {
-  const auto has_check = [&](const char* status) {
+  const auto has_check = [&](std::string_view status) {
     return std::ranges::any_of(instance.checks(),
                                [&](const auto& check) { return check.status() == status; });
   };
@@ -352,13 +352,9 @@ m::ProxyEndpoint endpoint_of(const m::CheckServiceNode& instance, bool is_remote
   return endpoint;
 }
 
-void add_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
-                   bool is_remote, bool only_passing, m::ProxyTarget& out) {
-  for (const auto& instance : instances) {
-    if (auto endpoint = endpoint_of(instance, is_remote, only_passing); endpoint.port() > 0)
-      *out.add_endpoints() = std::move(endpoint);
-  }
-  std::stable_sort(out.mutable_endpoints()->pointer_begin(), out.mutable_endpoints()->pointer_end(),
+void sort_endpoints(m::ProxyTarget& target) {
+  auto& endpoints = *target.mutable_endpoints();
+  std::stable_sort(endpoints.pointer_begin(), endpoints.pointer_end(),
                    [](const m::ProxyEndpoint* one, const m::ProxyEndpoint* other) {
                      return std::forward_as_tuple(one->address(), one->port()) <
                             std::forward_as_tuple(other->address(), other->port());

@@ -40,9 +40,17 @@ watched<m::ServiceHealth> mesh_instances(const m::ChainTarget& target, watch_sou
 
 m::ProxyEndpoint endpoint_of(const m::CheckServiceNode& instance, bool is_remote,
                              bool only_passing);
+void sort_endpoints(m::ProxyTarget& target);
 // Sorted, so that the same instances in another order are no change.
-void add_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
-                   bool is_remote, bool only_passing, m::ProxyTarget& out);
+template <class Instances>
+void add_endpoints(const Instances& instances, bool is_remote, bool only_passing,
+                   m::ProxyTarget& out) {
+  for (const m::CheckServiceNode& instance : instances) {
+    if (auto endpoint = endpoint_of(instance, is_remote, only_passing); endpoint.port() > 0)
+      *out.add_endpoints() = std::move(endpoint);
+  }
+  sort_endpoints(out);
+}
 
 upstream_origin origin_of(const agent_facts& agent, const m::ProxyConfig& config);
 

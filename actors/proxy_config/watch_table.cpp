@@ -16,6 +16,12 @@ bool is_polled(const watch_request& request) {
          std::holds_alternative<m::DatacentersQuery>(request);
 }
 
+bool have_same_content(const watch_response& one, const watch_response& other) {
+  if (!one.digest.empty() || !other.digest.empty())
+    return one.digest == other.digest;
+  return cache::request_key(*one.content) == cache::request_key(*other.content);
+}
+
 }  // namespace
 
 watch_id watch_table::subscribe(watch_request request, const std::string& token,
@@ -72,8 +78,7 @@ void watch_table::on_response(watch_id id, watch_response response, time_point n
     return;
   auto& entry = found->second;
   // By content: an index may grow without a change, and go back in another cluster.
-  if (!entry.latest.content ||
-      cache::request_key(*entry.latest.content) != cache::request_key(*response.content)) {
+  if (!entry.latest.content || !have_same_content(entry.latest, response)) {
     for (const auto subscriber : entry.subscribers) {
       if (std::holds_alternative<m::MeshEndpointsQuery>(entry.request) ||
           (entry.latest.content && std::holds_alternative<m::ServiceHealthQuery>(entry.request)))

@@ -30,6 +30,7 @@ struct watch_fetch {
 struct watch_response {
   std::shared_ptr<const google::protobuf::Message> content;  // without what varies by the moment
   state_position position;
+  std::string digest = {};  // of a large content, to be compared in its place
 };
 
 class watch_table {

@@ -89,7 +89,7 @@ class builder {
         return address(asked_.address);
       case asked_kind::virtual_ip:
         return found_.instances.empty() ? no_such_name()
-                                        : address(found_.instances.front().address);
+                                        : address(found_.instances.front()->address);
       case asked_kind::reverse:
         return pointers();
       case asked_kind::branch:
@@ -201,7 +201,7 @@ class builder {
   void node() {
     if (found_.instances.empty())
       return no_such_name();
-    const auto& it = found_.instances.front();
+    const auto& it = *found_.instances.front();
     const auto type = question_.type;
     const bool asks_text = type == record_type::txt || type == record_type::any;
     if (is_address_type(type) || type == record_type::any)
@@ -416,7 +416,7 @@ class builder {
       if ((added > 0 && !has_room()) || (is_capped && added == plain_udp_glue_max) ||
           (!target.of_recursor && is_full(added)))
         break;
-      const auto& it = target.instances[(start + n) % count];
+      const auto& it = *target.instances[(start + n) % count];
       const auto address = address_for(it, host);
       if (address.length != 0 && seen.is_new(address, std::span(to).subspan(first)))
         add(address_record({{}, host}, address, ttl_s), to);
@@ -439,7 +439,7 @@ class builder {
   const instance& nth(std::size_t n) {
     for (; drawn_ <= n; ++drawn_)
       std::swap(order_[drawn_], order_[drawn_ + needs_.random.below(order_.size() - drawn_)]);
-    return found_.instances[order_[n]];
+    return *found_.instances[order_[n]];
   }
 
   const question& question_;

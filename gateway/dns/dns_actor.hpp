@@ -126,6 +126,8 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   void ask_for_instances(const shared_lookup& sent);
   template <class Query, class Digest>
   void ask_by_cache(Query query, const shared_lookup& sent, const Digest& digest);
+  bool on_list(const shared_lookup& sent, const findings& known, bool only_passing,
+               messages::QueryMeta& meta);
   void on_rows(const lookup& sent, shared_findings rows, const messages::QueryMeta& meta);
   void on_failure(const lookup& sent, const messages::failure& why);
   void finish(const std::string& key, const messages::result<shared_findings>& rows);

@@ -10,6 +10,7 @@
 #include "actors/runtime/seen_state.hpp"
 #include "actors/wan_federator/requests.hpp"
 #include "gateway/dns/dns_actor.hpp"
+#include "gateway/dns/list_findings.hpp"
 #include "gateway/dns/names.hpp"
 #include "gateway/dns/pointer_search.hpp"
 #include "gateway/dns/stale_fallback.hpp"
@@ -151,10 +152,23 @@ Query dns_lane::read_query(const lookup& sent) const {
 template <class Target, class Query, class Digest>
 void dns_lane::ask_for_rows(const Target& asked, Query query, const shared_lookup& sent,
                             const Digest& digest) {
+  constexpr bool takes_lists = requires {
+    digest.only_passing;
+  };
   auto known = kept_.to_compare(sent->key);
   if (known) {
     query.mutable_context()->set_takes_encoded(true);
     query.mutable_context()->set_known_digest(known->digest);
+  }
+  if (known && takes_lists) {
+    auto& context = *query.mutable_context();
+    // The request cache has the rows anyway. The router would keep them only for this lookup.
+    if constexpr (std::is_same_v<Target, actors::request_cache_actor>) {
+      context.set_takes_rows(true);
+    } else if (known->origin) {
+      context.mutable_delta()->set_base(known->digest);
+      context.mutable_delta()->set_datacenter(context.datacenter());
+    }
   }
   request(asked, caf::infinite, std::move(query))
       .then(
@@ -165,6 +179,10 @@ void dns_lane::ask_for_rows(const Target& asked, Query query, const shared_looku
             if (meta.has_encoded()) {
               if (known && known->digest == meta.encoded().digest())
                 return on_rows(*sent, known, meta);
+              if constexpr (takes_lists) {
+                if (known && on_list(sent, *known, digest.only_passing, meta))
+                  return;
+              }
               if (const auto read = actors::decode_answer(meta.encoded(), reply); !read)
                 return on_failure(*sent, read.error());
             }
@@ -328,6 +346,31 @@ void dns_lane::ask_by_cache(Query query, const shared_lookup& sent, const Digest
   query.mutable_options()->mutable_cache()->set_use(true);
   query.mutable_options()->mutable_cache()->set_max_age_s(settings_.cache_age_max.count());
   ask_for_rows(needs_.cache, std::move(query), sent, digest);
+}
+
+// False: the response at hand is no large list.
+bool dns_lane::on_list(const shared_lookup& sent, const findings& known, bool only_passing,
+                       m::QueryMeta& meta) {
+  const auto attached = actors::attached_list(current_mailbox_element()->content());
+  if (!attached && meta.encoded().list_field() == 0)
+    return false;
+  instance_rules rules{only_passing, sent->asked.port};
+  if (settings_.uses_wan_addresses)
+    rules.wan_outside = sent->asked.peer.empty() ? settings_.datacenter : std::string_view();
+  auto rows = attached ? found_in_list(*attached, known, rules)
+                       : found_in_list(meta.encoded(), known, rules);
+  if (!rows) {
+    kept_.forget(sent->key);
+    asked_ = sent->asked;
+    ask(sent);
+    return true;
+  }
+  m::ServiceHealth head;
+  head.set_elsewhere(rows->origin->elsewhere);
+  if (skips_failover(head, settings_.datacenter))
+    meta.set_failover_failed(true);
+  on_rows(*sent, std::make_shared<const findings>(*std::move(rows)), meta);
+  return true;
 }
 
 void dns_lane::on_rows(const lookup& sent, shared_findings rows, const m::QueryMeta& meta) {

@@ -21,11 +21,6 @@ using messages::Node;
 constexpr int weight_max = 65535;
 constexpr const char* virtual_address_tag = "consul-virtual";
 
-bool has_check(const CheckServiceNode& row, std::string_view status) {
-  return std::ranges::any_of(row.checks(),
-                             [&](const auto& check) { return check.status() == status; });
-}
-
 std::uint16_t clamped(int value) {
   return static_cast<std::uint16_t>(std::clamp(value, 0, weight_max));
 }
@@ -151,11 +146,27 @@ bool take_service(const CheckServiceNode& row, instance& to) {
   return true;
 }
 
+void append_instance(instance made, findings& to) {
+  to.instances.push_back(std::make_shared<const instance>(std::move(made)));
+}
+
+void append_address(const named_address& address, findings& to) {
+  instance made;
+  made.address = address;
+  append_instance(std::move(made), to);
+}
+
 }  // namespace
+
+bool has_check(const CheckServiceNode& row, std::string_view status) {
+  return std::ranges::any_of(row.checks(),
+                             [&](const auto& check) { return check.status() == status; });
+}
 
 findings as_stale(findings rows, std::chrono::milliseconds age) {
   rows.stale_age = age;
   rows.digest.clear();  // revalidation must not return this copy
+  rows.origin.reset();
   return rows;
 }
 
@@ -163,21 +174,28 @@ std::string place_name(std::string_view datacenter, std::string_view peer) {
   return peer.empty() ? messages::folded(datacenter) : messages::folded(peer) + ".peer";
 }
 
+instance_ptr found_instance(const CheckServiceNode& row, bool only_passing, std::string_view port) {
+  if (has_check(row, "critical") || (only_passing && has_check(row, "warning")))
+    return nullptr;
+  auto made = std::make_shared<instance>();
+  if (!take_service(row, *made))
+    return nullptr;
+  if (!port.empty()) {
+    const auto number = messages::named_port(row.service(), port);
+    if (!number)
+      return nullptr;
+    made->port = clamped(*number);
+  }
+  return made;
+}
+
 findings found_instances(const messages::ServiceHealth& answer, bool only_passing,
                          std::string_view port) {
   findings found;
+  found.instances.reserve(static_cast<std::size_t>(answer.instances_size()));
   for (const auto& row : answer.instances()) {
-    const bool wanted = !has_check(row, "critical") && !(only_passing && has_check(row, "warning"));
-    instance made;
-    if (!wanted || !take_service(row, made))
-      continue;
-    if (!port.empty()) {
-      const auto number = messages::named_port(row.service(), port);
-      if (!number)
-        continue;
-      made.port = clamped(*number);
-    }
-    found.instances.push_back(std::move(made));
+    if (auto one = found_instance(row, only_passing, port))
+      found.instances.push_back(std::move(one));
   }
   if (!found.instances.empty())
     found.place = place_of_row(answer.instances(0));
@@ -187,7 +205,7 @@ findings found_instances(const messages::ServiceHealth& answer, bool only_passin
 findings found_virtual(const messages::ServiceHealth& answer, const std::string& service) {
   findings found;
   if (const auto address = parse_address(answer.virtual_ip())) {
-    found.instances.emplace_back().address = *address;
+    append_address(*address, found);
     return found;
   }
   const auto linked_tag = virtual_address_tag + (":" + messages::folded(service));
@@ -201,7 +219,7 @@ findings found_virtual(const messages::ServiceHealth& answer, const std::string&
     }
     if (made.address.length == 0)
       continue;
-    found.instances.push_back(std::move(made));
+    append_instance(std::move(made), found);
     break;
   }
   return found;
@@ -214,7 +232,7 @@ findings found_by_query(const messages::PreparedQueryResult& answer) {
   for (const auto& row : answer.instances()) {
     instance made;
     if (take_service(row, made))
-      found.instances.push_back(std::move(made));
+      append_instance(std::move(made), found);
   }
   found.is_sorted = answer.sorted();
   if (!found.instances.empty())
@@ -234,7 +252,7 @@ findings found_nameservers(const messages::ServiceHealth& answer) {
     if (has_check(row, "critical") || !take_service(row, made))
       continue;
     made.node = messages::folded(pointer_to(row.node()));
-    found.instances.push_back(std::move(made));
+    append_instance(std::move(made), found);
   }
   return found;
 }
@@ -251,7 +269,7 @@ findings found_node(const messages::NodeServices& answer) {
   made.texts = meta_texts(node);
   take_lan_addresses(node.tagged_addresses(), made);
   if (take_address(node.address(), made))
-    found.instances.push_back(std::move(made));
+    append_instance(std::move(made), found);
   return found;
 }
 
@@ -259,7 +277,7 @@ findings found_by_recursor(std::span<const named_address> addresses) {
   findings found;
   found.of_recursor = true;
   for (const auto& address : addresses)
-    found.instances.emplace_back().address = address;
+    append_address(address, found);
   return found;
 }
 

@@ -32,8 +32,12 @@ struct instance {
   std::uint64_t id = 0;  // a hash of its node, ID, address and port; the same in every lookup
 };
 
+using instance_ptr = std::shared_ptr<const instance>;
+
+struct list_origin;
+
 struct findings {
-  std::vector<instance> instances;
+  std::vector<instance_ptr> instances;
   std::vector<std::string>
       pointers;  // what an address belongs to: NODE.node.DC, SERVICE.service.DC
   std::vector<std::string> datacenters;
@@ -46,6 +50,7 @@ struct findings {
   bool is_sorted = false;              // see PreparedQueryResult.sorted
   std::string place;  // the place_name() of a service's instances; empty: there are none
   std::optional<std::chrono::milliseconds> stale_age;  // set if no server has confirmed them
+  std::shared_ptr<const list_origin> origin;           // of a large service; see list_findings.hpp
 
   bool is_empty() const { return instances.empty() && pointers.empty() && datacenters.empty(); }
   // One shuffle by the servers must not stand for all the responses of an outage.
@@ -61,6 +66,10 @@ std::string place_name(std::string_view datacenter, std::string_view peer);
 // out, and so is one without the named port.
 findings found_instances(const messages::ServiceHealth& answer, bool only_passing,
                          std::string_view port = {});
+// The same of one row. Null: it is left out.
+instance_ptr found_instance(const messages::CheckServiceNode& row, bool only_passing,
+                            std::string_view port);
+bool has_check(const messages::CheckServiceNode& row, std::string_view status);
 
 // The service's virtual IP, if it has one. Imports and servers before 0.12.0 give it only as a
 // tagged address of the instances.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "gateway/dns/list_findings.hpp"
 #include "messages/limits/dns.hpp"
 
 namespace troupe::gateway::dns {
@@ -10,8 +11,12 @@ namespace limits = messages::limits;
 
 namespace {
 
+std::size_t kept_size(const findings& found) {
+  return found.origin ? found.origin->digests.size() : found.instances.size();
+}
+
 bool is_worth_comparing(const findings& found) {
-  return found.instances.size() >= limits::dns_rows_compared_min;
+  return !found.place.empty() || found.instances.size() >= limits::dns_rows_compared_min;
 }
 
 }  // namespace
@@ -31,35 +36,46 @@ std::shared_ptr<const findings> kept_findings::to_compare(std::string_view key) 
 
 void kept_findings::keep(const std::string& key, std::shared_ptr<const findings> found,
                          time_point asked_at) {
-  const auto more = found->instances.size();
-  const bool is_full = entries_.size() >= limits::dns_rows_kept_max ||
-                       instances_ + more > limits::dns_rows_instances_max;
-  if (is_full)
-    drop_old(asked_at, limits::dns_rows_age_max);
-  auto& place = entries_[key];
-  if (place.found)
-    instances_ -= place.found->instances.size();
-  const bool fits = entries_.size() <= limits::dns_rows_kept_max &&
-                    instances_ + more <= limits::dns_rows_instances_max;
-  if (!fits) {
-    entries_.erase(key);
+  if (const auto kept = entries_.find(key); kept != entries_.end() && kept->second.found == found) {
+    kept->second.asked_at = asked_at;
     return;
   }
+  const auto more = kept_size(*found);
+  const auto is_filled = [&](std::size_t quarters) {
+    return entries_.size() >= limits::dns_rows_kept_max / 4 * quarters ||
+           instances_ + more > limits::dns_rows_instances_max / 4 * quarters;
+  };
+  forget(key);
+  if (is_filled(4)) {
+    // The small ones first: they are cheap to read again.
+    drop_old(asked_at, limits::dns_rows_compared_min);
+    if (is_filled(3))
+      drop_old(asked_at, SIZE_MAX);
+  }
+  if (is_filled(4))
+    return;
   instances_ += more;
-  place = {std::move(found), asked_at};
+  entries_[key] = {std::move(found), asked_at};
+}
+
+void kept_findings::forget(const std::string& key) {
+  if (const auto kept = entries_.extract(key))
+    instances_ -= kept_size(*kept.mapped().found);
 }
 
 void kept_findings::sweep(time_point now) {
-  drop_old(now, limits::dns_rows_compared_age_max);
+  drop_old(now, 0);
 }
 
-void kept_findings::drop_old(time_point now, time_point::duration of_large) {
+void kept_findings::drop_old(time_point now, std::size_t spared_size_min) {
   std::erase_if(entries_, [&](const auto& each) {
-    const auto age_max =
-        is_worth_comparing(*each.second.found) ? of_large : limits::dns_rows_age_max;
+    const auto& found = *each.second.found;
+    const auto age_max = is_worth_comparing(found) && kept_size(found) >= spared_size_min
+                             ? limits::dns_rows_compared_age_max
+                             : limits::dns_rows_age_max;
     const bool old = now - each.second.asked_at > age_max;
     if (old)
-      instances_ -= each.second.found->instances.size();
+      instances_ -= kept_size(found);
     return old;
   });
 }

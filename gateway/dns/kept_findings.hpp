@@ -1,6 +1,6 @@
 // Findings that are young enough to answer from again. Their age counts from when they were asked
 // for, so that what the catalog learns afterwards is told at the latest dns_rows_age_max later.
-// Those of a large service stay longer, to be used again once a server says that nothing has
+// Those of a service stay longer, to be used again once a server says that nothing has
 // changed. Pure: the time comes in.
 #pragma once
 
@@ -20,9 +20,10 @@ class kept_findings {
 
   // Null: none, or too old.
   std::shared_ptr<const findings> find(std::string_view key, time_point now) const;
-  // Of any age; null: none, or too few to be worth comparing.
+  // Of any age; null: none, or not worth comparing.
   std::shared_ptr<const findings> to_compare(std::string_view key) const;
   void keep(const std::string& key, std::shared_ptr<const findings> found, time_point asked_at);
+  void forget(const std::string& key);
   // Drops what is too old.
   void sweep(time_point now);
   std::size_t size() const { return entries_.size(); }
@@ -39,7 +40,7 @@ class kept_findings {
     }
   };
 
-  void drop_old(time_point now, time_point::duration of_large);
+  void drop_old(time_point now, std::size_t spared_size_min);
 
   std::unordered_map<std::string, entry, hash, std::equal_to<>> entries_;
   std::size_t instances_ = 0;

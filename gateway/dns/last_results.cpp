@@ -1,8 +1,11 @@
 #include "gateway/dns/last_results.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <span>
 #include <utility>
 
+#include "gateway/dns/list_findings.hpp"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::gateway::dns {
@@ -11,10 +14,33 @@ namespace limits = messages::limits;
 
 namespace {
 
-std::vector<std::uint64_t> sorted_ids(const findings& rows) {
-  std::vector<std::uint64_t> ids(rows.instances.size());
-  std::ranges::transform(rows.instances, ids.begin(), &instance::id);
+using instance_span = std::span<const instance_ptr>;
+
+// Leaves out what both begin and end with: the versions of a large service share most instances.
+void trim_shared(instance_span& one, instance_span& other) {
+  while (!one.empty() && !other.empty() && one.front() == other.front()) {
+    one = one.subspan(1);
+    other = other.subspan(1);
+  }
+  while (!one.empty() && !other.empty() && one.back() == other.back()) {
+    one = one.first(one.size() - 1);
+    other = other.first(other.size() - 1);
+  }
+}
+
+std::vector<std::uint64_t> sorted_ids(instance_span instances) {
+  std::vector<std::uint64_t> ids(instances.size());
+  std::ranges::transform(instances, ids.begin(), &instance::id);
   std::ranges::sort(ids);
+  return ids;
+}
+
+std::vector<std::uint64_t> updated_ids(const std::vector<std::uint64_t>& before,
+                                       instance_span removed, instance_span added) {
+  auto ids = sorted_ids(added);
+  ids.reserve(before.size() - removed.size() + added.size());
+  std::ranges::set_difference(before, sorted_ids(removed), std::back_inserter(ids));
+  std::ranges::inplace_merge(ids, ids.begin() + std::ssize(added));
   return ids;
 }
 
@@ -25,13 +51,19 @@ std::size_t memory_of(const std::vector<std::string>& texts) {
   return bytes;
 }
 
-std::size_t memory_of(const findings& rows) {
-  auto bytes = sizeof(rows) + rows.instances.capacity() * sizeof(instance) +
-               rows.service.capacity() + memory_of(rows.pointers) + memory_of(rows.datacenters);
-  for (const auto& each : rows.instances)
-    bytes += each.host.capacity() + each.target.capacity() + each.node.capacity() +
-             memory_of(each.texts) + 2 * sizeof(each.id);
+std::size_t memory_of(instance_span instances) {
+  std::size_t bytes = 0;
+  for (const auto& each : instances)
+    bytes += sizeof(instance) + each->host.capacity() + each->target.capacity() +
+             each->node.capacity() + memory_of(each->texts) + 2 * sizeof(each->id);
   return bytes;
+}
+
+// Without the instances themselves.
+std::size_t memory_of(const findings& rows) {
+  return sizeof(rows) + 2 * rows.instances.capacity() * sizeof(instance_ptr) +
+         (rows.origin ? rows.origin->digests.capacity() * list_origin::bytes_per_row : 0) +
+         rows.service.capacity() + memory_of(rows.pointers) + memory_of(rows.datacenters);
 }
 
 }  // namespace
@@ -70,14 +102,19 @@ bool last_results::record(std::string_view key, lookup_result result) {
 void last_results::replace(entry& kept, lookup_result result) {
   const auto& known = kept.result;
   const bool is_same_subject = known.subject == result.subject;
+  instance_span removed;
+  instance_span added;
+  if (known.rows != result.rows) {
+    removed = known.rows ? instance_span(known.rows->instances) : instance_span();
+    added = result.rows->instances;
+    trim_shared(removed, added);
+  }
   // The usual case. A prepared query's position never changes, and its order always does.
   const bool is_unchanged = known.rows && is_same_subject && known.position == result.position &&
                             kept.removed.empty() &&
-                            (known.rows == result.rows ||
-                             std::ranges::equal(known.rows->instances, result.rows->instances, {},
-                                                &instance::id, &instance::id));
+                            std::ranges::equal(removed, added, {}, &instance::id, &instance::id);
   if (!is_unchanged) {
-    auto ids = sorted_ids(*result.rows);
+    auto ids = updated_ids(kept.ids, removed, added);
     // The end of a failover says nothing about the instances in the other datacenter.
     if (!is_same_subject && (!known.is_failover || (ids.empty() && !result.failover_failed)))
       correct_others(known.subject, {nullptr, result.as_of}, kept.ids, {});
@@ -92,9 +129,10 @@ void last_results::replace(entry& kept, lookup_result result) {
   }
   if (known.rows != result.rows) {
     bytes_ -= kept.bytes;
+    kept.instance_bytes += memory_of(added) - memory_of(removed);
     // Doubled for the indexes.
-    kept.bytes =
-        2 * (sizeof(entry) + result.subject.size()) + kept.key.size() + memory_of(*result.rows);
+    kept.bytes = 2 * (sizeof(entry) + result.subject.size()) + kept.key.size() +
+                 memory_of(*result.rows) + kept.instance_bytes;
     bytes_ += kept.bytes;
   }
   kept.result = std::move(result);
@@ -106,6 +144,8 @@ void last_results::correct_others(const std::string& subject, const lookup_resul
   if (others == by_subject_.end())
     return;
   for (auto* other : others->second) {
+    if (&other->ids == &before)
+      continue;  // it is being replaced
     const auto& theirs = other->result;
     // A prepared query has no index, and may have its own token and health filter.
     const bool is_comparable = !theirs.rows->of_query;
@@ -149,8 +189,8 @@ std::optional<findings> last_results::find(std::string_view key,
   if (age > limits::dns_stale_age_max || (max_stale.count() > 0 && age > max_stale))
     return std::nullopt;
   auto rows = as_stale(*kept->result.rows, age);
-  std::erase_if(rows.instances, [kept](const instance& each) {
-    return std::ranges::binary_search(kept->removed, each.id);
+  std::erase_if(rows.instances, [kept](const instance_ptr& each) {
+    return std::ranges::binary_search(kept->removed, each->id);
   });
   return rows.is_empty() ? std::nullopt : std::optional(std::move(rows));
 }

@@ -61,6 +61,7 @@ class last_results {
     id_set ids;
     id_set removed;  // a subset of them
     std::size_t bytes = 0;
+    std::size_t instance_bytes = 0;  // a part of them
     bool is_failing = false;
     std::optional<time_point> no_path_since;
   };

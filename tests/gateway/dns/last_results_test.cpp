@@ -19,8 +19,13 @@ class dns_last_results : public testing::Test {
   // A second later, at the next index.
   lookup_result next(const ids& instances, bool is_whole = false) {
     auto rows = std::make_shared<findings>();
-    for (const auto id : instances)
-      rows->instances.emplace_back().id = id;
+    for (const auto id : instances) {
+      auto& one = by_id[id];
+      if (!one)
+        one = std::make_shared<instance>();
+      one->id = id;
+      rows->instances.push_back(one);
+    }
     return {rows, now += 1s, {1, 0, ++index}, "web", is_whole};
   }
   ids served(const std::string& key, std::chrono::milliseconds max_stale = 0s) {
@@ -28,11 +33,12 @@ class dns_last_results : public testing::Test {
     if (const auto rows = results.find(key, max_stale, now)) {
       EXPECT_FALSE(rows->is_empty());
       for (const auto& each : rows->instances)
-        all.insert(each.id);
+        all.insert(each->id);
     }
     return all;
   }
 
+  std::map<std::uint64_t, std::shared_ptr<instance>> by_id;  // results share them
   last_results results;
   last_results::time_point now{1h};
   std::uint64_t index = 0;

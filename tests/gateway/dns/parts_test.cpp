@@ -43,6 +43,18 @@ TEST(kept_findings, of_a_large_service_stay_to_be_compared_but_are_not_used_unas
   EXPECT_EQ(kept.find("large", start + 1s), nullptr);
 }
 
+TEST(kept_findings, of_small_services_are_compared_too_but_displace_no_large_one) {
+  kept_findings kept;
+  kept.keep("large", rows(limits::dns_rows_compared_min), start);
+  auto small = std::make_shared<findings>(*rows(1));
+  small->place = "dc1";
+  for (std::size_t i = 0; i < limits::dns_rows_kept_max; ++i)
+    kept.keep(std::to_string(i), small, start + i * 1ms);
+  EXPECT_NE(kept.to_compare("large"), nullptr);
+  EXPECT_EQ(kept.to_compare("0"), nullptr);
+  EXPECT_EQ(kept.to_compare(std::to_string(limits::dns_rows_kept_max - 1)), small);
+}
+
 TEST(kept_findings, take_no_more_than_their_limits) {
   kept_findings kept;
   for (std::size_t i = 0; i < limits::dns_rows_kept_max + 10; ++i)

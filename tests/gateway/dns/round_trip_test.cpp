@@ -68,7 +68,7 @@ TEST(dns_round_trip, every_target_pointer_and_nameserver_leads_back) {
     node.set_peer_name(is_imported ? place : "");
     const bool must_be_named = wire_labels(name) && name.size() < 160;
 
-    const auto target = read_back(found_instances(rows, false).instances.at(0).target);
+    const auto target = read_back(found_instances(rows, false).instances.at(0)->target);
     if (target.kind == asked_kind::address) {
       EXPECT_EQ(address_text(target.address), node.address());
       EXPECT_TRUE(!must_be_named || (!is_imported && is_keyword(place)));
@@ -79,7 +79,7 @@ TEST(dns_round_trip, every_target_pointer_and_nameserver_leads_back) {
     }
     if (is_imported)
       continue;
-    for (const auto& labels : {pointer_to(node), found_nameservers(rows).instances.at(0).node}) {
+    for (const auto& labels : {pointer_to(node), found_nameservers(rows).instances.at(0)->node}) {
       if (must_be_named || !labels.empty())
         expect_local(labels, asked_kind::node, name, place);
     }
