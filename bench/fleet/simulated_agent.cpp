@@ -9,6 +9,7 @@
 #include "actors/agent/registry/anti_entropy_core.hpp"
 #include "actors/rpc/router/server_fault.hpp"
 #include "actors/rpc/transport/greeting.hpp"
+#include "actors/runtime/checks_digest.hpp"
 #include "actors/runtime/patience.hpp"
 #include "messages/acl/acl.pb.h"
 #include "messages/command.pb.h"
@@ -147,7 +148,9 @@ void simulated_agent::on_refused(const std::shared_ptr<forwarded>& request, cons
   const auto now = steady_clock::now();
   if (request->of != nullptr) {
     set_confirmed(*request->of, false);
+    request->of->is_probe = true;
     request->options->set_wait_ms(1);  // the router first checks that it is the same cluster
+    request->context->set_may_omit_rows(true);
   }
   if (why.code == errc::not_leader && servers_.learned_leader(why.detail))
     return send(request);
@@ -280,6 +283,11 @@ void simulated_agent::add_watch(Request request, bool is_popular) {
     next.mutable_options()->set_min_index(self.index);
     if (!self.is_confirmed)
       next.mutable_options()->set_wait_ms(1);
+    next.mutable_context()->set_may_omit_rows(self.is_resumed && self.delta_base.empty());
+    if (next.context().takes_encoded())
+      next.mutable_context()->mutable_delta()->set_base(self.delta_base);
+    if constexpr (requires { next.known_checks(); })
+      next.set_known_checks(self.known_checks);
     const auto on_response = [this, &self, is_popular](m::result<std::string> response) {
       if (response)
         on_watched(self, *response, is_popular);
@@ -292,7 +300,19 @@ void simulated_agent::add_watch(Request request, bool is_popular) {
 }
 
 void simulated_agent::on_watched(watch& which, const std::string& response, bool is_popular) {
-  const auto before = std::exchange(which.index, meta_of(response).index());
+  const auto meta = meta_of(response);
+  const auto before = std::exchange(which.index, meta.index());
+  which.is_resumed = std::exchange(which.is_probe, false) && which.index <= before;
+  if (meta.rows_omitted() && !which.is_resumed) {
+    set_confirmed(which, false);  // the wait is over, and the router fetches the rows
+    return which.ask(which);
+  }
+  if (m::HealthChecks checks; which.is_anti_entropy && !which.is_resumed) {
+    m::ensure(checks.ParseFromString(response));
+    which.known_checks = actors::digest_of_checks(checks);
+  }
+  if (const auto& list = meta.encoded(); !which.is_resumed && list.digest() != which.delta_base)
+    which.delta_base = list.list_field() != 0 ? list.digest() : std::string();
   if (is_popular) {
     all_.seen_index = std::max(all_.seen_index, which.index);
     if (all_.awaited_above && before <= *all_.awaited_above && which.index > *all_.awaited_above) {
@@ -301,8 +321,7 @@ void simulated_agent::on_watched(watch& which, const std::string& response, bool
     }
   }
   set_confirmed(which, true);
-  // The index of a node's checks moves with every node's, so an agent brakes: see
-  // anti_entropy_core.
+  // As anti_entropy_core slows a watch that keeps returning at once.
   const actors::anti_entropy_options brake;
   const bool was_short = steady_clock::now() - which.asked < brake.watch_pause;
   which.short_waits = was_short ? which.short_waits + 1 : 0;

@@ -72,6 +72,10 @@ class simulated_agent {
     std::uint64_t index = 0;
     bool is_confirmed = false;
     bool is_anti_entropy = false;
+    bool is_probe = false;
+    bool is_resumed = false;  // its probe found no change
+    std::string known_checks;
+    std::string delta_base;  // as in router/held_lists
     std::chrono::steady_clock::time_point asked{};
     int short_waits = 0;  // in a row
   };
