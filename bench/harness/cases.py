@@ -156,6 +156,6 @@ GROUPS = {
     "leadership": Group("Failover", THREE, ["plain", "secure", "default-timing"], LEADERSHIP),
     "between_datacenters": Group("Between datacenters", Setup(remote=True), ["plain"], BETWEEN_DATACENTERS),
     "access_control": Group("The cost of ACLs", Setup(clients=1), ["plain", "acl"], ACCESS_CONTROL, False),
-    "sealed": Group("The cost of TLS", THREE, ["plain", "tls"], TLS, False),
+    "sealed": Group("The cost of TLS", Setup(servers=3), ["plain", "tls"], TLS, False),
     "state_checks": Group("State checks", Setup(3, listed_keys=100, state_check_interval="0s"), ["plain", "hashing"], STATE_CHECKS, False),
 }
