@@ -1,7 +1,5 @@
 #include "messages/field_reader.hpp"
 
-#include <google/protobuf/arenastring.h>
-
 #include "messages/ensure.hpp"
 
 #ifndef GOOGLE_PROTOBUF_HAS_CEL_MAP_REFLECTION_FRIEND
@@ -21,12 +19,6 @@ class CelMapReflectionFriend {
                    const MapKey& key, MapValueConstRef& value) {
     return type.LookupMapValue(in, field, key, &value);
   }
-  static std::ptrdiff_t offset(const Reflection& type, const FieldDescriptor& field) {
-    constexpr bool is_known_layout = GOOGLE_PROTOBUF_VERSION / 1000 == 3021;
-    return is_known_layout && !type.schema_.IsFieldInlined(&field)
-               ? type.schema_.GetFieldOffset(&field)
-               : 0;
-  }
 };
 
 }  // namespace google::protobuf::expr
@@ -40,26 +32,9 @@ field_reader::field_reader(const google::protobuf::FieldDescriptor& field) : fie
       google::protobuf::MessageFactory::generated_factory()->GetPrototype(field.containing_type());
   ensure(prototype != nullptr);
   reflection_ = prototype->GetReflection();
-  if (field.real_containing_oneof() == nullptr && !field.has_default_value())
-    offset_ = private_reflection::offset(*reflection_, field);
   constexpr auto text_type = google::protobuf::FieldDescriptor::CPPTYPE_STRING;
   is_text_map_ = field.is_map() && field.message_type()->map_key()->cpp_type() == text_type &&
                  field.message_type()->map_value()->cpp_type() == text_type;
-}
-
-template <class Stored>
-const Stored& field_reader::stored(const message& in) const {
-  return *reinterpret_cast<const Stored*>(reinterpret_cast<const char*>(&in) + offset_);
-}
-
-const std::string& field_reader::text(const message& in) const {
-  return offset_ != 0 ? stored<google::protobuf::internal::ArenaStringPtr>(in).Get()
-                      : reflection_->GetStringReference(in, field_, nullptr);
-}
-
-const field_reader::message& field_reader::child(const message& in) const {
-  const auto* set = offset_ != 0 ? stored<const message*>(in) : nullptr;
-  return set != nullptr ? *set : reflection_->GetMessage(in, field_);
 }
 
 int field_reader::size(const message& in) const {
@@ -69,8 +44,6 @@ int field_reader::size(const message& in) const {
 
 const field_reader::text_map& field_reader::texts_by_key(const message& in) const {
   using map_field = google::protobuf::internal::TypeDefinedMapFieldBase<std::string, std::string>;
-  if (offset_ != 0)
-    return stored<map_field>(in).GetMap();
   return static_cast<const map_field*>((reflection_->*private_reflection::map)(in, field_))
       ->GetMap();
 }

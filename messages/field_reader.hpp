@@ -1,11 +1,9 @@
 // Reads one field of messages of a generated type, for filters and JSON.
 //
-// Protobuf's public reflection checks the field and looks up its place on every call. It shows a
-// map only as a list of entries, which it builds inside the message and keeps. This class finds the
-// place once and leaves the message as it is, so threads can share it.
+// Protobuf's public reflection shows a map only as a list of entries, which it builds inside the
+// message and keeps. This class reads the map itself, so a shared row does not grow.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,9 +25,11 @@ class field_reader {
   const google::protobuf::Reflection& reflection() const { return *reflection_; }
 
   // Each of these is for fields of its own kind only.
-  const std::string& text(const message& in) const;
-  const message& child(const message& in) const;  // the default instance, if unset
-  int size(const message& in) const;              // of a list or a map
+  const std::string& text(const message& in) const {
+    return reflection_->GetStringReference(in, field_, nullptr);
+  }
+  const message& child(const message& in) const { return reflection_->GetMessage(in, field_); }
+  int size(const message& in) const;  // of a list or a map
   bool is_text_map() const { return is_text_map_; }
   const text_map& texts_by_key(const message& in) const;
   std::vector<std::pair<std::string, const message*>> children_by_key(const message& in) const;
@@ -38,12 +38,8 @@ class field_reader {
             google::protobuf::MapValueConstRef& value) const;
 
  private:
-  template <class Stored>
-  const Stored& stored(const message& in) const;
-
   const google::protobuf::FieldDescriptor* field_ = nullptr;
   const google::protobuf::Reflection* reflection_ = nullptr;
-  std::ptrdiff_t offset_ = 0;  // 0: only reflection can read it, as in a oneof
   bool is_text_map_ = false;
 };
 
