@@ -86,11 +86,11 @@ list_cache::lookup list_cache::find(const storage::read_transaction& txn,
   // With more writes than that, reading the whole list is cheaper.
   const storage::journal_range range{known.moment, txn.moment(),
                                      std::max(known.cost, messages::limits::cached_list_cost_min)};
-  auto keys = known.list ? source.changed_keys(txn, range) : std::nullopt;
-  if (!keys) {
+  auto keys = source.changed_keys(txn, range);
+  if (!keys || !known.list) {
     if (known.cost >= txn.rows_left())
       txn.spend(known.cost);  // a worker would have to start over
-    return {nullptr, history::repeated};
+    return {nullptr, keys ? history::repeated : history::overrun};
   }
   auto list = reread_rows(txn, source, known.list, std::move(*keys));
   if (list && range.to > range.from)

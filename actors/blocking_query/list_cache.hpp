@@ -48,7 +48,12 @@ class list_cache {
                       std::size_t cost_min = messages::limits::cached_list_cost_min)
       : bytes_max_(bytes_max), cost_min_(cost_min) {}
 
-  enum class history { unknown, repeated, too_large };
+  enum class history {
+    unknown,
+    repeated,
+    overrun,  // too many writes since its last read: keeping it would not have helped
+    too_large,
+  };
   struct lookup {
     cached_list_ptr list;  // exactly as `txn` shows it; null: the caller has to read it
     history seen = history::unknown;

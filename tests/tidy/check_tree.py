@@ -29,10 +29,10 @@ BANNED = [
     (r"for \(.* : (\*.*\b(all|load|lock)\(\)\)|.*\b(all|load|lock)\(\)->)", (),
      "a range-for does not keep a temporary shared_ptr alive: give it a name"),
     # A sink of spdlog takes its lock as a type; readers of the Raft log on other threads share its index.
-    # All I/O threads share the last DNS results.
+    # All I/O threads share the last DNS results, the cached lists and the journal that updates them.
     (r"std::thread\b(?!::hardware_concurrency)|std::mutex\b",
      ("actors/runtime/", "actors/telemetry/", "bench/", "tests/", "deploy/agent/logging/log_lines", "storage/log/raft_log_reader",
-      "deploy/agent/logging/queued_sink", "gateway/dns/stale_fallback"),
+      "deploy/agent/logging/queued_sink", "gateway/dns/stale_fallback", "actors/blocking_query/list_cache", "storage/lmdb/write_journal"),
      "threads belong to actors/runtime"),
     (r"caf/all\.hpp", (), "it makes every file slow to compile"),
 ]

@@ -12,6 +12,7 @@
 #include "actors/catalog/requests.hpp"
 #include "actors/kv_shard/kv_queries.hpp"
 #include "actors/kv_shard/requests.hpp"
+#include "messages/acl/built_in.hpp"
 #include "messages/json/json_codec.hpp"
 #include "tests/storage/replica.hpp"
 
@@ -250,16 +251,15 @@ TEST_F(cached_lists, notice_a_write_that_has_left_the_journal) {
   list_cache cache(m::limits::list_cache_bytes_max, 0);
   const auto list = parse<m::KvList>("prefix: 'a' options { min_index: 1 }");
   write("kv { entry { key: 'a1' } }");
-  const auto first = evaluate(store_.read(), list, &cache).shared.at(0);
+  EXPECT_EQ(evaluate(store_.read(), list, &cache).shared.size(), 1U);
   write("kv { entry { key: 'a2' } }");
   auto txn = begin_write();
   const std::string other(400, 'b');
   for (std::size_t bytes = 0; bytes < m::limits::write_journal_bytes_max; bytes += other.size())
     txn.put<storage::kv_table>(other, {});
   ASSERT_TRUE(txn.commit());
-  const auto rows = evaluate(store_.read(), list, &cache).shared;
-  ASSERT_EQ(rows.size(), 2U);
-  EXPECT_NE(rows[0], first);
+  EXPECT_TRUE(evaluate(store_.read(), list, &cache).shared.empty());
+  EXPECT_EQ(evaluate(store_.read(), list, &cache).shared.size(), 2U);
 }
 
 TEST_F(cached_lists, notice_a_switch_to_the_other_tables) {
