@@ -5,10 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <zlib.h>
 
+#include "actors/runtime/canonical_bytes.hpp"
 #include "actors/runtime/digest.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/list_delta.hpp"
@@ -22,7 +21,8 @@ namespace {
 // Thousands of copies may wait for the network at once. Less than this is not worth zlib's start.
 constexpr std::size_t deflated_bytes_min = 4096;
 constexpr std::size_t deflated_inline_bytes_max = std::size_t{128} * 1024;
-constexpr std::size_t inflation_max = 1032;  // of the format
+constexpr std::size_t inflation_max = 1032;            // of the format
+constexpr std::size_t changing_list_bytes_min = 1024;  // below it a delta saves too little
 
 std::string deflated(const std::string& bytes) {
   uLongf size = compressBound(bytes.size());
@@ -185,17 +185,6 @@ class encoded_list final : public list_history {
   mutable std::size_t delta_bytes_ = 0;
 };
 
-// Equal rows must have equal bytes, whatever the order of their maps.
-std::string with_sorted_maps(const google::protobuf::Message& sized) {
-  std::string bytes(static_cast<std::size_t>(sized.GetCachedSize()), '\0');
-  google::protobuf::io::ArrayOutputStream stream(bytes.data(), sized.GetCachedSize());
-  google::protobuf::io::CodedOutputStream out(&stream);
-  out.SetSerializationDeterministic(true);
-  sized.SerializeWithCachedSizes(&out);
-  out.Trim();
-  return bytes;
-}
-
 // 0: it has no list of several rows.
 int list_field_of(const google::protobuf::Message& answer) {
   const auto& type = *answer.GetDescriptor();
@@ -219,11 +208,12 @@ void put_unchanged(const std::string& digest, std::size_t size, messages::QueryM
 
 struct list_form_metrics {
   explicit list_form_metrics(const char* form)
-      : sent(process_metrics().counter({"rpc.lists.sent", {{"form", form}}},
-                                       "Large lists sent as a delta or in full.")),
+      : sent(process_metrics().counter(
+            {"rpc.lists.sent", {{"form", form}}},
+            "Lists that qualify for deltas, sent as a delta or in full.")),
         bytes(process_metrics().counter(
             {"rpc.lists.sent_bytes", {{"form", form}}},
-            "The size of large lists and their deltas, after compression.")) {}
+            "The size of the lists and deltas in rpc.lists.sent, after compression.")) {}
 
   counter_metric& sent;
   counter_metric& bytes;
@@ -253,14 +243,15 @@ written_ptr encode_answer(google::protobuf::Message& answer, const row_list& row
   }
   if (size + digests.size() * row_prefix_bytes > messages::limits::encoded_answer_bytes_max)
     return nullptr;
-  auto bytes = with_sorted_maps(answer);
-  const bool is_large = size >= messages::limits::delta_list_bytes_min;
-  if (is_large && digests.size() > 1) {
+  auto bytes = canonical_bytes(answer);
+  const bool has_deltas =
+      size >= (previous ? changing_list_bytes_min : messages::limits::delta_list_bytes_min);
+  if (has_deltas && digests.size() > 1) {
     parts.head = std::move(bytes);
     return std::make_shared<encoded_list>(rows.field, std::move(parts), std::move(digests),
                                           previous.get());
   }
-  if (const int field = is_large && digests.empty() ? list_field_of(answer) : 0; field != 0) {
+  if (const int field = has_deltas && digests.empty() ? list_field_of(answer) : 0; field != 0) {
     parts = split_rows(bytes, field).value();
     for (const auto row : parts.rows)
       digests.push_back(digest_of_row(row));

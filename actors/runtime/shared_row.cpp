@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/message.h>
 
+#include "actors/runtime/canonical_bytes.hpp"
 #include "actors/runtime/digest.hpp"
 #include "messages/json/json_codec.hpp"
 
@@ -21,12 +20,7 @@ shared_row::~shared_row() = default;
 
 const std::string& shared_row::wire() const {
   std::call_once(has_wire_, [this] {
-    {
-      google::protobuf::io::StringOutputStream stream(&wire_);
-      google::protobuf::io::CodedOutputStream out(&stream);
-      out.SetSerializationDeterministic(true);
-      message_->SerializeWithCachedSizes(&out);
-    }
+    wire_ = canonical_bytes(*message_);
     std::ranges::copy(sha256_digest_of(wire_), digest_.begin());
   });
   return wire_;

@@ -23,7 +23,7 @@ inline constexpr std::size_t encoded_answer_bytes_max = std::size_t{1} << 30;
 
 // -- deltas ----------------------------------------------------------------------
 
-// A smaller list is sent whole: compressed, it is little more than a delta.
+// A smaller list gets deltas only once it has changed, so idle watches cost no memory for them.
 inline constexpr std::size_t delta_list_bytes_min = std::size_t{16} << 10;
 // Earlier versions of one list that a server knows, and their rows, of 8 bytes each.
 inline constexpr std::size_t delta_history_max = 32;

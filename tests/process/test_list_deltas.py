@@ -154,3 +154,18 @@ def test_no_row_outlasts_its_permission(agents):
         assert ask(server, "DELETE", f"/v1/acl/token/{token['AccessorID']}", ROOT).status == 200
         wait_for(lambda w=watcher: b"ACL not found" in w.send(blocks=False).body(), what="the refusal")
     assert metric(client, "rpc_lists_refetched") == 0
+
+
+@pytest.mark.safety
+def test_a_client_applies_its_own_default_policy_to_a_cached_list(agents):
+    here = site(agents, "dc1")
+    server = here.server(config={**CONFIG, "acl": {**DENY["acl"], "default_policy": "allow"}})
+    client = here.client(config=DENY)
+    populate(server)
+    token = token_for(server, 'service "web" { policy = "read" } node "m0" { policy = "read" }')["SecretID"]
+    for path in HEALTH, "/v1/catalog/service/web?":
+        for secret, count in [(ROOT, INSTANCES), (token, INSTANCES // 2), (None, 0)] * 2:
+            response = ask(client, "GET", path + "cached", secret)
+            assert len(response.json()) == count
+            assert ("x-consul-results-filtered-by-acls" in response.headers) == (secret == token)
+    assert sent([server], "full") == 6

@@ -4,9 +4,8 @@
 #include <set>
 
 #include <fmt/core.h>
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
+#include "actors/runtime/canonical_bytes.hpp"
 #include "actors/runtime/spiffe_id.hpp"
 #include "messages/catalog/tag_limit.hpp"
 #include "messages/limits/catalog.hpp"
@@ -305,14 +304,7 @@ std::uint64_t service_digest(std::string_view name) {
 }
 
 std::uint64_t instance_digest(const messages::ImportedInstance& row) {
-  std::string bytes;
-  {
-    google::protobuf::io::StringOutputStream stream(&bytes);
-    google::protobuf::io::CodedOutputStream coded(&stream);
-    coded.SetSerializationDeterministic(true);  // sorts the maps
-    row.SerializeToCodedStream(&coded);
-  }
-  return digest_of_bytes(bytes);
+  return digest_of_bytes(canonical_bytes(row));
 }
 
 }  // namespace troupe::actors::peering

@@ -1,10 +1,8 @@
 #include "actors/rpc/cache/request_key.hpp"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/message.h>
 
-#include "messages/ensure.hpp"
+#include "actors/runtime/canonical_bytes.hpp"
 
 namespace troupe::actors::cache {
 
@@ -28,15 +26,7 @@ void keep_what_is_asked(messages::RequestContext& context, messages::ReadOptions
 }
 
 std::string request_key(const google::protobuf::Message& asked) {
-  std::string key = asked.GetDescriptor()->name();
-  key.push_back('\0');
-  google::protobuf::io::StringOutputStream text(&key);
-  google::protobuf::io::CodedOutputStream out(&text);
-  // Else a map's order would tell equal requests apart.
-  out.SetSerializationDeterministic(true);
-  messages::ensure(asked.SerializeToCodedStream(&out));
-  out.Trim();
-  return key;
+  return asked.GetDescriptor()->name() + '\0' + canonical_bytes(asked);
 }
 
 }  // namespace troupe::actors::cache

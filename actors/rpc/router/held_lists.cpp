@@ -37,6 +37,9 @@ bool is_instance_list(const request_type& type) {
 // The last quarter is for the next versions of the lists that are held.
 bool has_room_for_list(const m::EncodedAnswer& whole) {
   constexpr std::size_t decoded_factor = 8;
+  // Thousands of small watches would grow by more than their deltas are worth.
+  if (whole.size() < m::limits::delta_list_bytes_min)
+    return received_lists_bytes() <= m::limits::held_lists_bytes_max / 16;
   return received_lists_bytes() + whole.size() * decoded_factor <=
          m::limits::held_lists_bytes_max / 4 * 3;
 }

@@ -151,6 +151,16 @@ TEST_F(list_deltas, reach_back_a_bounded_number_of_versions_and_share_rows_beyon
   }
 }
 
+TEST_F(list_deltas, begin_for_a_small_list_once_it_has_changed) {
+  list_.mutable_instances()->DeleteSubrange(0, 10);
+  write();
+  EXPECT_EQ(sent_to(nullptr).list_field(), 0U);
+  change_a_row();
+  const auto base = received();
+  change_a_row();
+  EXPECT_EQ(sent_to(base).copies_size(), 2);
+}
+
 TEST_F(list_deltas, outlast_a_long_wait_but_only_for_the_same_permissions) {
   shared_answers shared;
   shared_answers::time_point now;
