@@ -142,7 +142,7 @@ class Agent:
             "ports": self.ports,
             "retry_interval": "1s",
             "retry_interval_wan": "1s",
-            "limits": {"http_max_conns_per_client": resource.getrlimit(resource.RLIMIT_NOFILE)[0] - 100},
+            "limits": {"http_max_conns_per_client": resource.getrlimit(resource.RLIMIT_NOFILE)[0] - 100, "https_handshake_timeout": "1m"},
             "disable_update_check": True,
             "log_level": "error",
         }

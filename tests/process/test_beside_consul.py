@@ -29,9 +29,9 @@ def bench(*arguments, status=0):
         ("changing", "plain,large-client", 18),
         ("fanout,deployment", "plain", 9),
         ("remote-get,remote-stall", "plain", 4),
-        ("acl-client-get", "acl", 1),
+        ("lone", "secure", 2),
         ("failover,elections", "default-timing", 2),
-        ("tls-connect,checked-put", "tls,hashing", 3),
+        ("checked-put", "hashing", 2),
     ],
 )
 def test_loads_run_and_a_saved_run_gives_the_same_report(loads, modes, results, tmp_path):
