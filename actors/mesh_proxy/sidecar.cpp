@@ -383,6 +383,7 @@ void sidecar::impl::suspend(const std::string& reason) {
 }
 
 void sidecar::impl::mark_outdated() {
+  applied_.clear_version();  // only a whole configuration ends this, or a suspension
   if (!outdated_since_)
     outdated_since_ = steady_now();
   report_age();

@@ -163,11 +163,13 @@ class Recorder:
     """Between a proxy and its agent."""
 
     def __init__(self, to):
-        self.to, self.sizes, self.garbles = to, [], False
+        self.to, self.sizes, self.garbles, self.errors = to, [], False, []
 
     def request(self, method, path, *more, **options):
         response = self.to.request(method, "/v1" + path, *more, **options)
         self.sizes.append(len(response.body))
+        if self.errors:
+            response.status = self.errors.pop()
         if self.garbles:
             response.body = re.sub(rb'"Since":".', b'"Since":"x', response.body)
         return response
@@ -186,12 +188,12 @@ def reaches(port, name, listener):
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_a_proxy_follows_small_patches_and_recovers_from_one_that_does_not_fit(cluster, kind, tmp_path):
+def test_a_proxy_follows_small_patches_and_recovers_from_a_missed_or_wrong_one(cluster, kind, tmp_path):
     id, port = cluster.register(kind)
     name = "db.default.dc1.internal." + api(cluster.server, "GET", "connect/ca/roots")["TrustDomain"]
     recorder = Recorder(cluster.client)
     with contextlib.closing(PrefixProxy(recorder, "/v1")) as relay, contextlib.closing(mesh(cluster.client, tmp_path)) as run:
-        run.proxy(f"-proxy-id={id}", f"-http-addr={HOST}:{relay.server_port}").ready()
+        proxy = run.proxy(f"-proxy-id={id}", f"-http-addr={HOST}:{relay.server_port}").ready()
 
         def largest_response_for_a_move():
             recorder.sizes.clear()
@@ -202,6 +204,10 @@ def test_a_proxy_follows_small_patches_and_recovers_from_one_that_does_not_fit(c
 
         for _ in range(3):
             assert largest_response_for_a_move() < 1000
+        for status in 503, 403:
+            recorder.errors.append(status)
+            assert largest_response_for_a_move() > 50 * INSTANCES
+            proxy.ready().wait_for_metric("config_current", 1)
         recorder.garbles = True
         assert largest_response_for_a_move() > 50 * INSTANCES
 

@@ -332,6 +332,30 @@ TEST_F(proxy_config_test, a_health_change_builds_only_its_upstream_unless_more_c
   EXPECT_NE((*responses.at(poll))->upstreams(0).targets().at("db").problem(), "");
 }
 
+TEST_F(proxy_config_test, no_patch_hides_a_deny_a_certificate_or_an_age_of_the_same_run) {
+  m::ServiceHealth health;
+  auto config = complete(health);
+  const auto with_health_change = [&](const auto& other_change) {
+    const auto poll = ask(proxy_of("web", "db"), config->version());
+    add_instance(health, health.instances_size() + 1, "passing");
+    core.watches().on_response(open_of<m::ServiceHealthQuery>().at(0),
+                               {std::make_shared<m::ServiceHealth>(health), {1, 0, 7}}, now);
+    other_change();
+    settle();
+    config = *responses.at(poll);
+    EXPECT_EQ(config->upstreams(0).targets().at("db").endpoints_size(), health.instances_size());
+    return patches.at(poll);
+  };
+  m::LeafCertificate leaf;
+  leaf.set_serial_number("2");
+  EXPECT_FALSE(with_health_change([&] { respond_to_all<m::IntentionMatchQuery>(denying("a")); }));
+  EXPECT_FALSE(with_health_change([&] { respond_to_all<m::LeafQuery>(leaf); }));
+  EXPECT_FALSE(with_health_change([&] { core.set_agent_age(3s, now); }));
+  EXPECT_TRUE(with_health_change([] {}));
+  EXPECT_TRUE(config->has_outdated_since());
+  EXPECT_FALSE(with_health_change([&] { core.set_agent_age(0s, now); }));
+}
+
 // Each target has one endpoint, which is healthy unless its service is `failing`.
 m::MeshEndpoints endpoints_for(const watch_request& request, const std::string& failing = {}) {
   m::MeshEndpoints found;
