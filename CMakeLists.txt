@@ -10,13 +10,16 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/deploy/cmake)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
 endif()
-# A quarter less time to compile than -O2, and no slower: see bench/one_server. GCC collects its garbage
-# less often than it would.
+# Release is quick to compile; Optimized is for packages. GCC collects its garbage less often than it would.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  set(CMAKE_CXX_FLAGS_RELEASE
-      "-O1 -finline-small-functions -findirect-inlining --param ggc-min-heapsize=1000000 --param ggc-min-expand=30")
+  set(gcc_heap "--param ggc-min-heapsize=1000000 --param ggc-min-expand=30")
+  set(CMAKE_CXX_FLAGS_RELEASE "-O1 -finline-small-functions -findirect-inlining ${gcc_heap}")
+  execute_process(COMMAND ${CMAKE_SOURCE_DIR}/deploy/jobs OUTPUT_VARIABLE link_jobs OUTPUT_STRIP_TRAILING_WHITESPACE)
+  set(CMAKE_CXX_FLAGS_OPTIMIZED "-O2 -flto ${gcc_heap}")
+  set(CMAKE_EXE_LINKER_FLAGS_OPTIMIZED -flto=${link_jobs})
 else()
   set(CMAKE_CXX_FLAGS_RELEASE -O2)
+  set(CMAKE_CXX_FLAGS_OPTIMIZED -O2)
 endif()
 
 option(TROUPE_TESTS "Build the tests; needs GoogleTest and GoogleMock" OFF)

@@ -25,7 +25,7 @@ function(troupe_proto_library name)
   troupe_compile_together(${name})
   target_link_libraries(${name} PUBLIC troupe_proto_headers)
   # Protobuf's debug checks are a fifth of the generated code. Our own calls keep their bounds checks.
-  target_compile_definitions(${name} PRIVATE $<$<CONFIG:Release>:NDEBUG>)
+  target_compile_definitions(${name} PRIVATE $<$<CONFIG:Release,Optimized>:NDEBUG>)
   if(SANITIZE MATCHES "address")
     # Instrumented, protoc's code takes minutes to compile, and it is not ours to fix. The thread
     # sanitizer must see it all the same: a race may stand there that our code made.

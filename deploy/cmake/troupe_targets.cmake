@@ -4,7 +4,8 @@ if(CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/deploy/cmake/cached_compiler)
 endif()
 find_program(LLD ld.lld)
-if(LLD)
+# lld cannot do GCC's link-time optimization.
+if(LLD AND NOT CMAKE_BUILD_TYPE STREQUAL Optimized)
   add_link_options(-fuse-ld=lld)
 endif()
 

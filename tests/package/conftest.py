@@ -15,8 +15,8 @@ BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or ROOT / "build")
 
 @pytest.fixture(scope="session")
 def package(tmp_path_factory):
-    """As deploy/package makes it."""
-    made = subprocess.run([ROOT / "deploy" / "package", tmp_path_factory.mktemp("package")], check=True, stdout=subprocess.PIPE, text=True)
+    """As deploy/package makes it, of the build under test. tests/roots/test_first_run.py covers the optimized one."""
+    made = subprocess.run([ROOT / "deploy" / "package", "--quick", tmp_path_factory.mktemp("package")], check=True, stdout=subprocess.PIPE, text=True)
     return pathlib.Path(made.stdout.splitlines()[-1])
 
 

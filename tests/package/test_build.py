@@ -26,7 +26,7 @@ class Checkout:
     def __init__(self, path):
         self.path = path
         self.environment = {"PATH": f"{path}/bin:{os.environ['PATH']}", "SKIP_PACKAGES": "1", "TMPDIR": str(path), "JOBS": "1"}
-        for name in ("build", "dependencies", "jobs", "packages.txt"):
+        for name in ("build", "dependencies", "jobs", "package", "packages.txt"):
             self.write(f"deploy/{name}", (DEPLOY / name).read_text())
         self.write("CMakeLists.txt", PROJECT)
         self.write("step", "touch built")
@@ -62,6 +62,7 @@ def full_log(output):
         ("deploy/build --fast", 2, "unknown option --fast"),
         ("deploy/build --with", 2, "requires a section"),
         ("deploy/build --with tests", 2, "unknown section 'tests'"),
+        ("deploy/package . --quick", 2, "unexpected arguments"),
         ("JOBS=0 deploy/build", 2, "JOBS must be"),
         ("JOBS=2x deploy/build", 2, "JOBS must be"),
         ("WERROR=yes deploy/build", 2, "WERROR must be"),
@@ -73,6 +74,13 @@ def full_log(output):
 def test_help_and_bad_input_start_no_build(checkout, command, status, message):
     assert message in checkout.run(command, status)
     assert not (checkout.path / "build").exists()
+
+
+@pytest.mark.parametrize(("option", "folder", "kind"), [("", "build/optimized", "Optimized"), ("--quick", "build", "")])
+def test_a_package_is_optimized_in_its_own_folder(checkout, option, folder, kind):
+    checkout.write("step", "exit 1")
+    assert f"/{folder}/failed.log" in checkout.run(f"deploy/package {option}", 1)
+    assert (checkout.path / "runs").read_text() == f",,,{kind}\n"
 
 
 def test_options_persist_and_cmake_runs_only_when_one_changes(checkout):
