@@ -57,7 +57,10 @@ caf::message to_actor_message(std::unique_ptr<google::protobuf::Message> message
 }
 
 std::shared_ptr<const void> attachment_of(const caf::type_erased_tuple& content) {
-  const auto* holder = dynamic_cast<const untyped_message*>(&content);
+  // A mailbox element's content is the handle, not its data.
+  const auto* handle = dynamic_cast<const caf::message*>(&content);
+  const auto* holder =
+      dynamic_cast<const untyped_message*>(handle != nullptr ? handle->cvals().get() : &content);
   return holder != nullptr ? holder->attachment() : nullptr;
 }
 

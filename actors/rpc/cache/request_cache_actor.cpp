@@ -393,6 +393,11 @@ void request_cache_state::fetch(const fetch_order& order) {
             found.cluster_id = reply.meta().cluster_id();
             found.generation = reply.meta().generation();
             found.list = attached_list(current_mailbox_element()->content());
+            if (reply.meta().has_encoded() && !found.list) {
+              core_.fetch_failed(id, {m::errc::failed, "internal error: the response has no rows"},
+                                 now());
+              return carry_out(core_.take_output());
+            }
             reply.mutable_meta()->clear_encoded();
             if (has_acls())
               found.content_hash = found.list ? std::hash<std::string>()(found.list->digest)
