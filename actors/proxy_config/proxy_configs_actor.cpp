@@ -98,6 +98,14 @@ watch_content content_of(m::MeshEndpoints& response, const received_list_ptr& li
   return joined;
 }
 
+template <class Response>
+bool lacks_rows([[maybe_unused]] const Response& response) {
+  if constexpr (std::is_same_v<Response, m::LeafCertificate>)
+    return false;
+  else
+    return response.meta().has_encoded();
+}
+
 // `list`: the rows that the response lacks, or null.
 template <class Response>
 watch_response to_watch_response(Response& response, const received_list_ptr& list) {
@@ -389,7 +397,11 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
         .then(
             [this, id](Response& response) {
               const auto list = attached_list(current_mailbox_element()->content());
-              core_.watches().on_response(id, to_watch_response(response, list), now());
+              if (!list && lacks_rows(response))
+                core_.watches().on_failure(id, {m::errc::corrupt, "the response lacks its rows"},
+                                           now());
+              else
+                core_.watches().on_response(id, to_watch_response(response, list), now());
               carry_out();
             },
             [this, id](const caf::error& why) {
