@@ -18,6 +18,11 @@ std::size_t bytes_in_list(const keyed_row& row) {
   return row.bytes() + sizeof(cached_list::row) + sizeof(std::string) + row.key.size();
 }
 
+std::size_t entry_overhead(const std::string& name) {
+  constexpr std::size_t bookkeeping_bytes = 256;
+  return bookkeeping_bytes + name.size();
+}
+
 // `before` with the rows of these keys read again. Null: the transaction gave up.
 cached_list_ptr reread_rows(const storage::read_transaction& txn,
                             const storage::list_source& source, const cached_list_ptr& before,
@@ -63,25 +68,24 @@ void cached_list::add(row one) {
   rows.push_back(std::move(one));
 }
 
-std::size_t list_cache::entry::bytes() const {
-  constexpr std::size_t bookkeeping_bytes = 256;
-  return bookkeeping_bytes + name.size() + (latest.list ? latest.list->bytes : 0);
+// The rest is for entries without rows.
+bool list_cache::has_room(std::size_t cost) const {
+  return bytes_ + (cost + 1) * cached_list::bytes_per_cost <= bytes_max_ - bytes_max_ / 16;
 }
 
 list_cache::lookup list_cache::find(const storage::read_transaction& txn,
                                     const storage::list_source& source) {
   const auto name = source.name();
-  version known;
+  entry known;
   {
     const std::lock_guard lock(mutex_);
-    const auto found = by_name_.find(name);
-    if (found == by_name_.end())
-      return {};
-    known = found->second->latest;
-    if (!fits(known.cost))  // not a use, so the verdict expires
-      return {nullptr, history::too_large};
-    found->second->is_used = true;
-    entries_.splice(entries_.end(), entries_, found->second);
+    const auto found = entries_.find(name);
+    if (found == entries_.end())
+      return {nullptr, has_room(0) ? history::unknown : history::no_room};
+    known = found->second;
+    if (!known.list && !has_room(known.cost))  // not a use, so its cost is measured again
+      return {nullptr, history::no_room};
+    found->second.is_used = true;
   }
   // With more writes than that, reading the whole list is cheaper.
   const storage::journal_range range{known.moment, txn.moment(),
@@ -100,61 +104,48 @@ list_cache::lookup list_cache::find(const storage::read_transaction& txn,
 
 bool list_cache::note_read(const storage::read_transaction& txn, const storage::list_source& source,
                            history seen, std::size_t cost) {
-  if (!has_read_all(txn) || seen == history::too_large ||
+  if (!has_read_all(txn) || seen == history::no_room ||
       (seen == history::unknown && cost < cost_min_))
     return false;
   source.changed_keys(txn, {txn.moment(), txn.moment()});  // starts the journal of its tables
-  store(txn, {source.name(), {nullptr, txn.moment(), cost}});
-  return cost >= cost_min_ && fits(cost) && has_read_all(txn);
+  return store(source.name(), {nullptr, txn.moment(), cost}) && cost >= cost_min_;
 }
 
 void list_cache::keep(const storage::read_transaction& txn, const storage::list_source& source,
                       cached_list_ptr list) {
-  entry added{source.name(), {std::move(list), txn.moment()}};
-  added.latest.cost = added.bytes() / cached_list::bytes_per_cost;
-  if (!fits(added.latest.cost))
-    added.latest.list.reset();
-  store(txn, std::move(added));
+  const auto cost = list->bytes / cached_list::bytes_per_cost;
+  store(source.name(), {std::move(list), txn.moment(), cost});
 }
 
-void list_cache::store(const storage::read_transaction& txn, entry added) {
-  entry_list removed;
+bool list_cache::store(const std::string& name, entry added) {
+  cached_list_ptr replaced;  // freed outside the lock
   const std::lock_guard lock(mutex_);
-  auto replaced = entries_.end();
-  if (const auto found = by_name_.find(added.name); found != by_name_.end()) {
-    replaced = found->second;
-    if (replaced->latest.list && replaced->latest.moment >= added.latest.moment)
-      return;
-    entries_.splice(entries_.end(), entries_, replaced);
+  if (!entries_.contains(name)) {
+    if (bytes_ + entry_overhead(name) > bytes_max_)
+      return false;
+    bytes_ += entry_overhead(name);
   }
-  const auto freed = replaced == entries_.end() ? 0 : replaced->bytes();
-  while (bytes_ - freed + added.bytes() > bytes_max_) {
-    // Freeing a list takes time too.
-    if (entries_.begin() == replaced ||
-        !txn.spend(entries_.front().bytes() / cached_list::bytes_per_cost))
-      return;
-    remove(entries_.begin(), removed);
-  }
-  if (replaced != entries_.end())
-    remove(replaced, removed);
-  bytes_ += added.bytes();
-  const auto at = entries_.insert(entries_.end(), std::move(added));
-  by_name_.emplace(at->name, at);
-}
-
-void list_cache::remove(entry_list::iterator at, entry_list& removed) {
-  bytes_ -= at->bytes();
-  by_name_.erase(at->name);
-  removed.splice(removed.end(), entries_, at);
+  auto& known = entries_[name];
+  if (known.list && known.moment >= added.moment)
+    return true;
+  bytes_ -= known.bytes();
+  replaced = std::move(known.list);
+  const bool fits = has_room(added.cost);
+  known = {fits ? std::move(added.list) : nullptr, added.moment, added.cost};
+  bytes_ += known.bytes();
+  return fits;
 }
 
 void list_cache::sweep() {
-  entry_list removed;
+  std::vector<cached_list_ptr> unused;  // freed outside the lock
   const std::lock_guard lock(mutex_);
   for (auto next = entries_.begin(); next != entries_.end();) {
     const auto at = next++;
-    if (!std::exchange(at->is_used, false))
-      remove(at, removed);
+    if (std::exchange(at->second.is_used, false))
+      continue;
+    bytes_ -= entry_overhead(at->first) + at->second.bytes();
+    unused.push_back(std::move(at->second.list));
+    entries_.erase(at);
   }
 }
 

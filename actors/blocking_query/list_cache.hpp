@@ -1,15 +1,15 @@
 // Large lists as decoded rows, before any filtering, for all readers and workers of a server.
 // Thread-safe. Its work counts against the transaction's row budget, so large jobs move to a
 // worker.
+//
+// Only sweep() makes room. Evicting lists that are in use would rebuild them over and over.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <list>
 #include <memory>
 #include <mutex>
 #include <string>
-#include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -52,7 +52,7 @@ class list_cache {
     unknown,
     repeated,
     overrun,  // too many writes since its last read: keeping it would not have helped
-    too_large,
+    no_room,
   };
   struct lookup {
     cached_list_ptr list;  // exactly as `txn` shows it; null: the caller has to read it
@@ -71,30 +71,24 @@ class list_cache {
   std::size_t bytes() const;
 
  private:
-  struct version {
+  struct entry {
     cached_list_ptr list;  // null: only its cost is known
     std::uint64_t moment = 0;
     std::size_t cost = 0;
-  };
-  struct entry {
-    std::string name;
-    version latest;
     bool is_used = true;
 
-    std::size_t bytes() const;
+    std::size_t bytes() const { return list ? list->bytes : 0; }
   };
-  using entry_list = std::list<entry>;
 
-  bool fits(std::size_t cost) const { return cost < bytes_max_ / cached_list::bytes_per_cost; }
-  void store(const storage::read_transaction& txn, entry added);
-  // Into `removed`, which the caller frees outside the lock.
-  void remove(entry_list::iterator at, entry_list& removed);
+  // With the lock held.
+  bool has_room(std::size_t cost) const;
+  // Whether a list of its cost fits.
+  bool store(const std::string& name, entry added);
 
   std::size_t bytes_max_;
   std::size_t cost_min_;
   mutable std::mutex mutex_;
-  entry_list entries_;  // the most recently used last
-  std::unordered_map<std::string_view, entry_list::iterator> by_name_;
+  std::unordered_map<std::string, entry> entries_;
   std::size_t bytes_ = 0;
 };
 

@@ -11,10 +11,10 @@
 
 namespace troupe::actors {
 
-// The wire form, and JSON of about three times its size.
+// JSON names every field, so its size follows that of the message, not of the wire form.
 shared_row::shared_row(std::unique_ptr<const google::protobuf::Message> message)
     : message_(std::move(message)),
-      bytes_(sizeof(shared_row) + message_->SpaceUsedLong() + 4 * message_->ByteSizeLong()) {}
+      bytes_(sizeof(shared_row) + 2 * (message_->SpaceUsedLong() + message_->ByteSizeLong())) {}
 
 shared_row::~shared_row() = default;
 

@@ -195,7 +195,7 @@ TEST_F(cached_lists, equal_a_plain_evaluation_after_every_random_write) {
     }
     while (random_() % 10 == 0)
       store_.machine().state().journal().sweep();
-    if (step % 20 == 0)
+    if (step % 6 == 0)
       tiny.sweep();
     snapshots.push_front(store_.read());
     if (snapshots.size() > 8)
@@ -222,6 +222,22 @@ TEST_F(cached_lists, hold_only_large_lists_that_are_read_again_and_go_when_idle)
   cache.sweep();
   EXPECT_TRUE(row.expired());
   EXPECT_EQ(cache.bytes(), 0U);
+}
+
+TEST_F(cached_lists, that_are_in_use_keep_their_room) {
+  list_cache cache(600'000, 0);
+  for (const std::string key : {"a", "b"})
+    write("kv { entry { key: '" + key + "' value: '" + std::string(100'000, 'v') + "' } }");
+  const auto shared = [&](const std::string& prefix) {
+    const auto list = parse<m::KvList>("prefix: '" + prefix + "' options { min_index: 1 }");
+    return evaluate(store_.read(), list, &cache).shared;
+  };
+  const auto first = shared("a");
+  EXPECT_TRUE(shared("b").empty());
+  EXPECT_EQ(shared("a"), first);
+  cache.sweep();
+  cache.sweep();
+  EXPECT_EQ(shared("b").size(), 1U);
 }
 
 TEST_F(cached_lists, read_only_the_changed_row_again) {
