@@ -48,6 +48,8 @@ class list_cache {
                       std::size_t cost_min = messages::limits::cached_list_cost_min)
       : bytes_max_(bytes_max), cost_min_(cost_min) {}
 
+  static constexpr std::size_t never_fits = UINT32_MAX;  // as a cost
+
   enum class history {
     unknown,
     repeated,

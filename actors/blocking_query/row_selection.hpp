@@ -41,7 +41,10 @@ class row_selection {
           seen == history::repeated || (seen == history::unknown && sharing_.is_watched);
       const auto budget = txn_.rows_left();
       read(whole);
-      if (!cache->note_read(txn_, source, seen, budget - txn_.rows_left()) || !whole)
+      const auto cost = budget - txn_.rows_left();
+      const bool is_bulky =
+          whole && !own_.empty() && cost / static_cast<std::size_t>(own_.size()) > row_cost_max;
+      if (!cache->note_read(txn_, source, seen, is_bulky ? list_cache::never_fits : cost) || !whole)
         return whole;
       list = take_rows(source);
       cache->keep(txn_, source, list);
@@ -92,6 +95,9 @@ class row_selection {
   }
 
  private:
+  // About 16 KiB read for each row. Large values take much memory and little time to decode.
+  static constexpr std::size_t row_cost_max = 64;
+
   struct reference {
     const cached_list::row* row;
     operator const Row&() const { return (*row)->template as<Row>(); }

@@ -150,7 +150,8 @@ bool is_passing(const m::CheckServiceNode& instance) {
 
 bool is_wanted(const m::CheckServiceNode& instance, const m::ServiceHealthQuery& request,
                const expression& filter) {
-  return has_pairs(instance.node().meta(), request.options().node_meta()) &&
+  const auto& meta = request.options().node_meta();
+  return (meta.empty() || has_pairs(instance.node().meta(), meta)) &&
          (!request.only_passing() || is_passing(instance)) && filter.matches(instance);
 }
 
@@ -238,8 +239,9 @@ std::uint64_t query<m::NodesQuery>::run(const read_transaction& txn, const m::No
   else
     storage::read_nodes_at(txn, request.at_address(), out);
   keep_readable(view, rows);
+  const auto& meta = request.options().node_meta();
   rows.keep_if([&](const m::Node& node) {
-    return has_pairs(node.meta(), request.options().node_meta()) && filter.matches(node);
+    return (meta.empty() || has_pairs(node.meta(), meta)) && filter.matches(node);
   });
   sort_by_distance(txn, request.options(), rows);
   rows.finish(m::Nodes::kNodesFieldNumber);
@@ -332,8 +334,9 @@ std::uint64_t query<m::ServiceNodesQuery>::run(const read_transaction& txn,
   const auto found_at = read_visible(txn, request.selection(), read, view, rows);
   if (request.options().merge_central_config())
     merge_config(txn, request.options(), rows.unshare());
+  const auto& meta = request.options().node_meta();
   rows.keep_if([&](const m::ServiceNode& row) {
-    return has_pairs(row.node_meta(), request.options().node_meta()) && filter.matches(row);
+    return (meta.empty() || has_pairs(row.node_meta(), meta)) && filter.matches(row);
   });
   sort_by_distance(txn, request.options(), rows);
   rows.finish(m::ServiceNodes::kNodesFieldNumber);

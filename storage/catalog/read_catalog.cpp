@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "messages/catalog/service_ports.hpp"
@@ -30,12 +31,19 @@ namespace {
 template <class Table, class Take>
 void instances_under(const read_transaction& txn, const std::string& prefix,
                      const std::set<std::string>& tags, const Take& take) {
+  std::string last_node;
+  std::optional<Node> repeated;  // a node with several instances: copying beats decoding
   for (auto rows = txn.scan<Table>(prefix); rows.next();) {
     auto service = txn.get<service_table>(rows.key().substr(prefix.size()));
     if (!service || !has_tags(service->tags(), tags))
       continue;
     messages::fill_default_port(*service);
-    if (auto node = txn.get<node_table>(node_table::key(service->node())))
+    const auto key = node_table::key(service->node());
+    if (std::exchange(last_node, key) != key)
+      repeated.reset();
+    else if (!repeated)
+      repeated = txn.get<node_table>(key);
+    if (auto node = repeated ? repeated : txn.get<node_table>(key))
       take(*node, *service);
   }
 }
@@ -185,7 +193,9 @@ bool has_tags(const google::protobuf::RepeatedPtrField<std::string>& tags,
   if (folded_tags.size() <= linear_search_max) {
     return std::ranges::all_of(folded_tags, [&](const std::string& wanted) {
       return std::ranges::any_of(tags, [&](const std::string& tag) {
-        return tag.size() == wanted.size() && folded(tag) == wanted;
+        return std::ranges::equal(tag, wanted, [](char own, char lower) {
+          return (own >= 'A' && own <= 'Z' ? own - 'A' + 'a' : own) == lower;
+        });
       });
     });
   }

@@ -225,9 +225,9 @@ TEST_F(cached_lists, hold_only_large_lists_that_are_read_again_and_go_when_idle)
 }
 
 TEST_F(cached_lists, that_are_in_use_keep_their_room) {
-  list_cache cache(600'000, 0);
+  list_cache cache(60'000, 0);
   for (const std::string key : {"a", "b"})
-    write("kv { entry { key: '" + key + "' value: '" + std::string(100'000, 'v') + "' } }");
+    write("kv { entry { key: '" + key + "' value: '" + std::string(10'000, 'v') + "' } }");
   const auto shared = [&](const std::string& prefix) {
     const auto list = parse<m::KvList>("prefix: '" + prefix + "' options { min_index: 1 }");
     return evaluate(store_.read(), list, &cache).shared;
