@@ -35,7 +35,6 @@ log_writer_actor::behavior_type log_writer_state::start(
 
 m::LogPersisted log_writer_state::on_append(m::AppendToLog& write) {
   needed_from_ = write.needed_from();
-  entries_.clear();
   for (auto& entry : *write.mutable_entries())
     entries_.push_back(std::move(entry));
   std::optional<m::HardState> hard_state;
@@ -45,6 +44,7 @@ m::LogPersisted log_writer_state::on_append(m::AppendToLog& write) {
     if (auto done = log_->append(entries_, hard_state); !done)
       fatal("failed to write the Raft log: " + storage::remedy_while_running(done.error()));
   }
+  entries_.clear();  // applying them reuses the memory while it is still in the CPU cache
   m::LogPersisted report;
   const auto last = log_->view().last_index();
   report.set_index(last.value);

@@ -118,7 +118,6 @@ installing_state_machine_actor::behavior_type state_machine_state::start(
 }
 
 caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) {
-  entries_.clear();
   for (auto& entry : *request.mutable_entries())
     entries_.push_back(std::move(entry));
   const bool is_awaited = request.awaited_from() != 0;
@@ -132,6 +131,7 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
   // The raft_peer ends a batch with it.
   if (const auto check = entries_.empty() ? std::nullopt : storage::state_check_in(entries_.back()))
     on_state_check(*check);
+  entries_.clear();
   m::Applied applied;
   applied.set_index(needs_.machine->applied().index.value);
   needs_.shared->applied(applied.index());  // before anybody can ask for what was written

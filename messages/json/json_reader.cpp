@@ -184,7 +184,8 @@ class reader {
   const json_read_options options_;
   position position_;
   std::optional<failure> error_;
-  std::string folded_;  // scratch of find()
+  std::string unquoted_;  // scratch of bytes()
+  std::string folded_;    // scratch of find()
 };
 
 template <class Function>
@@ -371,12 +372,12 @@ void reader::bytes(const target& to) {
   if (next() == '[')
     return byte_list(to);
   const auto value = take();
-  std::string text;
+  unquoted_.clear();
   if (starts_text(value))
-    unquote(value, text);
+    unquote(value, unquoted_);
   else if (!is_null(value))
     return wrong_kind(kind_name(value), to.plan.go_element_type);
-  auto decoded = decode_base64(text);
+  auto decoded = decode_base64(unquoted_);
   if (!decoded)
     return fail(decoded.error());
   to.set_text(std::move(*decoded));

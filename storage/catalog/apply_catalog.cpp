@@ -178,11 +178,11 @@ void write_node(apply_context& batch, node_plan& plan) {
 
 // -- its service --------------------------------------------------------------------
 
-// The row as it stands then.
-std::optional<NodeService> write_service(apply_context& batch, const RegisterRequest& request) {
+// Moves the service out of the request. Returns the row as it stands then.
+std::optional<NodeService> write_service(apply_context& batch, RegisterRequest& request) {
   if (!request.has_service())
     return std::nullopt;
-  NodeService row = request.service();
+  NodeService row = std::move(*request.mutable_service());
   row.set_node(request.node());
   tag_virtual_address(batch, row);
   const auto existing = batch.txn().get<service_table>(service_table::key(row.node(), row.id()));

@@ -55,13 +55,14 @@ const kv_verb* find_kv_verb(std::string_view name) {
   return nullptr;
 }
 
-KvWrite kv_write_of(const TxnKvOp& op, KvWrite::Verb verb) {
+// Takes the value out of `op`.
+KvWrite kv_write_of(TxnKvOp& op, KvWrite::Verb verb) {
   KvWrite write;
   write.set_verb(verb);
   write.set_ttl(op.ttl());
   auto& entry = *write.mutable_entry();
   entry.set_key(op.key());
-  entry.set_value(op.value());
+  entry.set_value(std::move(*op.mutable_value()));
   entry.set_flags(op.flags());
   entry.set_session(op.session());
   entry.set_modify_index(op.index());
@@ -72,7 +73,7 @@ bool is_delete(KvWrite::Verb verb) {
   return verb == KvWrite::DELETE || verb == KvWrite::DELETE_CAS || verb == KvWrite::DELETE_TREE;
 }
 
-std::string run_kv(apply_context& batch, const TxnKvOp& op, txn_results& results) {
+std::string run_kv(apply_context& batch, TxnKvOp& op, txn_results& results) {
   const auto* verb = find_kv_verb(op.verb());
   if (verb == nullptr)
     return "unknown KV verb " + go_quote(op.verb());
@@ -225,12 +226,12 @@ std::string run_check(apply_context& batch, const TxnOp& whole, txn_results& res
   return run_read(batch.txn(), whole, results);
 }
 
-std::string run(apply_context& batch, const TxnOp& op, txn_results& results) {
+std::string run(apply_context& batch, TxnOp& op, txn_results& results) {
   if (messages::only_reads(op))
     return run_read(batch.txn(), op, results);
   switch (op.kind_case()) {
     case TxnOp::kKv:
-      return run_kv(batch, op.kv(), results);
+      return run_kv(batch, *op.mutable_kv(), results);
     case TxnOp::kNode:
       return run_node(batch, op, results);
     case TxnOp::kService:
@@ -240,12 +241,12 @@ std::string run(apply_context& batch, const TxnOp& op, txn_results& results) {
   }
 }
 
-CommandResult run_operations(apply_context& batch, const messages::Txn& command) {
+CommandResult run_operations(apply_context& batch, messages::Txn& command) {
   CommandResult result;
   auto& out = *result.mutable_txn();
   txn_results results(batch.is_awaited() ? out.mutable_results() : nullptr);
   for (int i = 0; i < command.ops_size(); ++i) {
-    if (auto why = run(batch, command.ops(i), results); !why.empty())
+    if (auto why = run(batch, *command.mutable_ops(i), results); !why.empty())
       add_txn_error(out, i, std::move(why));
   }
   if (!out.errors().empty()) {
@@ -266,7 +267,7 @@ bool always_succeeds(const TxnOp& op) {
 
 }  // namespace
 
-CommandResult apply_txn(apply_context& batch, const messages::Txn& command) {
+CommandResult apply_txn(apply_context& batch, messages::Txn& command) {
   // LMDB allocates 3 MB for a nested transaction, which only a rollback needs.
   if (std::all_of(command.ops().begin(), command.ops().end(), always_succeeds))
     return run_operations(batch, command);

@@ -10,7 +10,7 @@
 
 namespace troupe::storage {
 
-messages::CommandResult apply_txn(apply_context& batch, const messages::Txn& txn);
+messages::CommandResult apply_txn(apply_context& batch, messages::Txn& txn);
 
 inline bool has_known_verb(const messages::TxnOp& op) {
   switch (op.kind_case()) {
