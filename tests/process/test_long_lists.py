@@ -17,8 +17,8 @@ from support.http2_client import ApiClient
 from support.ports import free_port, ports_of_its_own
 
 LIST = "/v1/kv/long/?recurse"
-KEYS = 200
-VALUE_BYTES = 20_000  # together more than a socket's buffers hold
+KEYS = 500
+VALUE_BYTES = 8_000  # together more than a socket's buffers hold
 
 
 @pytest.fixture(scope="module")
