@@ -39,7 +39,7 @@ bool has_room_for_list(const m::EncodedAnswer& whole) {
   constexpr std::size_t decoded_factor = 8;
   // Thousands of small watches would grow by more than their deltas are worth.
   if (whole.size() < m::limits::delta_list_bytes_min)
-    return received_lists_bytes() <= m::limits::held_lists_bytes_max / 16;
+    return received_lists_bytes() <= m::limits::held_lists_bytes_max / 32;
   return received_lists_bytes() + whole.size() * decoded_factor <=
          m::limits::held_lists_bytes_max / 4 * 3;
 }
@@ -67,11 +67,13 @@ void held_lists::receive(const request_type& type, const request_type::message& 
                          const list_request& sent, caf::message response, on_response done) {
   const auto& encoded = type.meta(m::protobuf_in(response))->encoded();
   const auto& context = type.context(request);
-  const bool is_unchanged = sent.base && sent.base->digest == encoded.digest();
-  const bool is_list = is_unchanged || encoded.list_field() != 0;
-  const auto name = is_list ? type.is.response->GetTypeName() + encoded.digest() : std::string();
-  if (!is_list || !(sent.base || versions_.contains(name) || !encoded.copies().empty() ||
-                    has_room_for_list(encoded))) {
+  const auto name = type.is.response->GetTypeName() + encoded.digest();
+  // A response has no data if it names the base, or the caller's known_digest.
+  const auto known = versions_.find(name);
+  const bool is_held = known != versions_.end() && !known->second.list.expired();
+  const bool is_to_be_held = encoded.list_field() != 0 &&
+                             (sent.base || !encoded.copies().empty() || has_room_for_list(encoded));
+  if (!is_held && !is_to_be_held) {
     if (sent.base)
       latest_.erase(held_list_key(type, request));
     if (context.takes_encoded() || encoded.digest().empty())
