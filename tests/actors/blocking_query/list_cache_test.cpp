@@ -226,18 +226,20 @@ TEST_F(cached_lists, hold_only_large_lists_that_are_read_again_and_go_when_idle)
 
 TEST_F(cached_lists, that_are_in_use_keep_their_room) {
   list_cache cache(60'000, 0);
-  for (const std::string key : {"a", "b"})
+  write("kv { entry { key: 'b' } }");  // a scan also pays for the row after its last
+  for (const std::string key : {"a", "c"})
     write("kv { entry { key: '" + key + "' value: '" + std::string(10'000, 'v') + "' } }");
   const auto shared = [&](const std::string& prefix) {
     const auto list = parse<m::KvList>("prefix: '" + prefix + "' options { min_index: 1 }");
     return evaluate(store_.read(), list, &cache).shared;
   };
   const auto first = shared("a");
-  EXPECT_TRUE(shared("b").empty());
+  EXPECT_EQ(first.size(), 1U);
+  EXPECT_TRUE(shared("c").empty());
   EXPECT_EQ(shared("a"), first);
   cache.sweep();
   cache.sweep();
-  EXPECT_EQ(shared("b").size(), 1U);
+  EXPECT_EQ(shared("c").size(), 1U);
 }
 
 TEST_F(cached_lists, read_only_the_changed_row_again) {
