@@ -116,6 +116,8 @@ def test_client_agents_and_other_datacenters_receive_deltas(agents):
 def test_a_watch_receives_deltas_from_the_next_server(agents):
     here = site(agents, "dc1")
     servers = [here.server(expect=3, wait=False, config=CONFIG) for _ in range(3)]
+    for each in servers:
+        each.wait_for_leader()
     client = here.client()
     populate(client)
     wait_for(lambda: all(len(each.get(HEALTH + "stale").json()) == INSTANCES for each in servers), what="replication")
