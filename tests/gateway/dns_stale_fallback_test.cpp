@@ -41,7 +41,7 @@ class dns_stale_fallback : public testing::Test {
   }
   lookup_result one_instance() const {
     auto rows = std::make_shared<findings>();
-    rows->instances.emplace_back();
+    rows->instances.push_back(std::make_shared<instance>());
     return {rows, now};
   }
   void lose_servers() { acls->set_status("t", actors::tokens::token_status::unreachable); }

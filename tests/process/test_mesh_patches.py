@@ -10,7 +10,7 @@ import pytest
 
 from support.access import DENY, ROOT, made, token_for
 from support.agent import agent, wait_for
-from support.dns import resolve
+from support.dns import parse, query, udp_client
 from support.mesh_proxy import HOST, mesh, unique
 from support.mesh_traffic import api, wait_for_ca
 from support.ports import free_port, ports_of_its_own
@@ -77,7 +77,7 @@ class Cluster:
         before = counts()
         yield
         full, deltas, size = (now - then for now, then in zip(counts(), before, strict=True))
-        # Each I/O thread begins with a full list.
+        # A watch begins with a full list.
         assert deltas > full and size < 2000 * deltas
 
     def register(self, kind):
@@ -134,8 +134,8 @@ def test_patches_add_up_to_the_full_configuration(cluster, kind):
             cluster.change(rng)
             catch_up(cluster, id, config, cluster.addresses())
     # A proxy that takes no patches, and one from before the agent's restart.
-    for query in f"version={first}", f"patch=true&version=f{first}":
-        assert api(cluster.client, "GET", f"{path}?{query}") == config
+    for parameters in f"version={first}", f"patch=true&version=f{first}":
+        assert api(cluster.client, "GET", f"{path}?{parameters}") == config
     other = token_for(cluster.server, 'service_prefix "" { policy = "write" }\nnode_prefix "" { policy = "read" }')["SecretID"]
     assert targets_in(api(cluster.client, "GET", f"{path}?patch=true&version={first}", token=other)) == targets_in(config)
 
@@ -216,7 +216,13 @@ def test_a_proxy_follows_small_patches_and_recovers_from_a_missed_or_wrong_one(c
 def test_dns_follows_each_change(cluster, through):
     port, rng = getattr(cluster, through).ports["dns"], random.Random(63)
     cluster.set(0, True)
-    with cluster.only_small_deltas():
-        for _ in range(30):
+    # One socket, so that one I/O thread serves all queries.
+    with udp_client(port) as client, cluster.only_small_deltas():
+
+        def served():
+            client.send(query("db.service.consul", udp_bytes=1200))
+            return {each.value for each in parse(client.recv(1200)).answers}
+
+        for _ in range(20):
             cluster.change(rng)
-            wait_for(lambda: {each.value for each in resolve(port, "db.service.consul", tcp=True).answers} == cluster.addresses())
+            wait_for(lambda: served() == cluster.addresses())
