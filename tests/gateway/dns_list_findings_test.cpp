@@ -1,5 +1,3 @@
-#include "gateway/dns/list_findings.hpp"
-
 #include <algorithm>
 #include <random>
 #include <set>
@@ -8,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/runtime/encoded_answer.hpp"
+#include "gateway/dns/list_findings.hpp"
 #include "messages/catalog/wan_addresses.hpp"
 
 namespace troupe::gateway::dns {
