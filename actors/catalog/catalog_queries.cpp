@@ -143,21 +143,9 @@ watch_interest with_config(const m::ReadOptions& options, watch_interest interes
   return interest;
 }
 
-// ?passing keeps most rows. If those are a worker's job, this thread need not look at their checks.
-bool moves_to_worker(const read_transaction& txn, const m::ReadOptions& options,
-                     row_selection<m::CheckServiceNode>& cached) {
-  constexpr std::size_t instance_cost = 4;
-  std::size_t cost = 0;
-  if (options.filter().empty() && options.node_meta().empty())
-    cached.visit(
-        [&](const auto& all) { cost = static_cast<std::size_t>(all.size()) * instance_cost; });
-  return cost >= txn.rows_left() && !txn.spend(cost);
-}
-
 bool is_passing(const m::CheckServiceNode& instance) {
-  return std::all_of(instance.checks().begin(), instance.checks().end(), [](const auto& check) {
-    return check.status() == std::string_view("passing");
-  });
+  return std::all_of(instance.checks().begin(), instance.checks().end(),
+                     [](const auto& check) { return check.status() == "passing"; });
 }
 
 bool is_wanted(const m::CheckServiceNode& instance, const m::ServiceHealthQuery& request,
@@ -385,9 +373,6 @@ std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
   };
   row_selection rows(txn, to.sharing, *out.mutable_instances());
   const auto found_at = read_visible(txn, request.selection(), read, view, rows);
-  if (request.only_passing() && out.instances().empty() &&
-      moves_to_worker(txn, request.options(), rows))
-    return found_at;
   if (request.options().merge_central_config())
     merge_config(txn, request.options(), rows.unshare());
   rows.keep_if([&](const m::CheckServiceNode& row) { return is_wanted(row, request, filter); });
