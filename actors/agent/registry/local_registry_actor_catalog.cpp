@@ -204,9 +204,10 @@ void local_registry_state::watch_catalog() {
 }
 
 void local_registry_state::send_changes() {
-  watched_digest_.clear();  // the same rows would now mean that the write was undone
   sending_ = {};
   sending_.steps = pending_steps(*state_, settings_.node);
+  if (!sending_.steps.empty())
+    watched_digest_.clear();  // the same rows would now mean that the write was undone
   sending_.left = join_steps(sending_.steps);
   sending_.needs_second_round = needs_second_round(*state_);
   sending_.with_acls = state_->acls_enabled();
