@@ -274,9 +274,10 @@ bool proxy_config_core::patch_gateway(proxy& entry, watch_id changed) {
     if (row.is_imported() && row.imported_sni().empty() && !gateway.targets().contains(row.id()))
       return true;
     auto endpoints = gateway_endpoints(row, gateway);
-    if (endpoints)
-      entry.log.replace(*entry.config, 0, row.id(), *std::move(endpoints), versions_);
-    return endpoints.has_value();
+    if (!endpoints)
+      return false;
+    entry.log.replace(*entry.config, 0, row.id(), *std::move(endpoints), versions_);
+    return true;
   };
   bool is_patched = false;
   watches_.state_of(changed).as<m::MeshEndpoints>().match(
