@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -30,6 +31,9 @@ struct sidecar_options {
   // writes its access log to the agent's log.
   bool is_hosted = false;
   std::string access_log = {};  // "stdout", "stderr" or a path; overrides Proxy.AccessLogs
+  // Asked before each attempt to bind, with a key of listeners(). Returns the socket on which this
+  // sidecar's predecessor listened there, which the sidecar then owns; or -1.
+  std::function<int(const std::string& address)> inherit = {};
 };
 
 // Construct, call and destroy it on the one thread that runs the io_context (or while none does),
@@ -58,6 +62,14 @@ class sidecar {
   // Closes the listeners before it returns, for good. Posts `done` once the last connection has
   // ended, or has been reset after the timeout; `done` may destroy the sidecar.
   void drain(std::chrono::milliseconds timeout, std::function<void()> done);
+
+  // The descriptors of its TCP listeners, by configured address. They remain the sidecar's, and
+  // are valid until the next call of another member.
+  std::map<std::string, int> listeners() const;
+
+  // For when a successor has the listeners: as drain(), but leaves it their backlog and sets no
+  // deadline. apply() and suspend() still end open connections, and drain() may follow.
+  void stop_accepting(std::function<void()> done);
 
   // Why it does not accept connections on all its listeners; empty if it does.
   std::string problem() const;
