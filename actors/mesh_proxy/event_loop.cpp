@@ -107,6 +107,10 @@ void event_loop::rearm(int descriptor, std::uint32_t events) {
   ::epoll_ctl(parts_->epoll.native_handle(), EPOLL_CTL_MOD, descriptor, &event);
 }
 
+void event_loop::unwatch(int descriptor) {
+  ::epoll_ctl(parts_->epoll.native_handle(), EPOLL_CTL_DEL, descriptor, nullptr);
+}
+
 void event_loop::close(int descriptor) {
   if (static_cast<std::size_t>(descriptor) < slots_.size())
     slots_[descriptor] = {nullptr, slots_[descriptor].generation + 1};

@@ -51,6 +51,8 @@ class event_loop : public std::enable_shared_from_this<event_loop> {
   bool watch(int descriptor, std::uint32_t events, event_watcher& watcher);
   // Changes the events, and reports those that hold now once more.
   void rearm(int descriptor, std::uint32_t events);
+  // Before close(), if another process may have the same socket: that would keep it in the set.
+  void unwatch(int descriptor);
   void close(int descriptor);
 
   void post(std::function<void()> work);

@@ -59,6 +59,8 @@ class sidecar::impl {
   void suspend(const std::string& reason);
   void mark_outdated();
   void drain(std::chrono::milliseconds timeout, std::function<void()> done);
+  std::map<std::string, int> listeners() const;
+  void stop_accepting(std::function<void()> done);
   std::string problem() const;
 
  private:
@@ -288,7 +290,7 @@ void sidecar::impl::open_public_listeners() {
           *state_.loop, bind, state_.label() + " the public listener",
           [this](int descriptor, const native_address& client) {
             accept_inbound(descriptor, client);
-          }));
+          }, options_.inherit));
   }
 }
 
@@ -309,7 +311,7 @@ void sidecar::impl::apply_upstream(const upstream_settings& settings,
           return std::make_shared<upstream_connection>(state_, shared, client)->start(descriptor);
         state_.metrics->count_failure(direction::upstream, shared->settings.name, "descriptors");
         ::close(descriptor);
-      });
+      }, options_.inherit);
 }
 
 // Each once, for as long as it holds.
@@ -370,13 +372,13 @@ void sidecar::impl::abort_all(std::string_view outcome) {
 }
 
 void sidecar::impl::suspend(const std::string& reason) {
+  if (!suspension_timer_.is_running())
+    suspension_timer_.start(suspension_grace);
   if (is_draining_)
     return;
   const auto because = "suspended: " + reason;
   if (std::exchange(closed_because_, because) != because)
     state_.log(log_level::error, "refusing new connections: " + reason);
-  if (!suspension_timer_.is_running())
-    suspension_timer_.start(suspension_grace);
   state_.accepts_inbound = false;
   close_listeners();
   mark_outdated();
@@ -403,13 +405,30 @@ void sidecar::impl::drain(std::chrono::milliseconds timeout, std::function<void(
     each->accept_backlog();
   for (const auto& [address, each] : upstreams_)
     each.listener->accept_backlog();
+  drain_timer_.start(timeout);
+  stop_accepting(std::move(done));
+}
+
+std::map<std::string, int> sidecar::impl::listeners() const {
+  std::map<std::string, int> all;
+  const auto add = [&all](const socket_listener& each) {
+    if (each.descriptor() >= 0 && each.address().path.empty())
+      all.emplace(each.address().text(), each.descriptor());
+  };
+  for (const auto& each : public_listeners_)
+    add(*each);
+  for (const auto& [address, each] : upstreams_)
+    add(*each.listener);
+  return all;
+}
+
+void sidecar::impl::stop_accepting(std::function<void()> done) {
   close_listeners();
   // Now, not at its end: a successor of the same name may have set them by then.
   if (!std::exchange(is_draining_, true) && state_.metrics)
     state_.metrics->retire();
   closed_because_ = "draining";
   on_drained_.push_back(std::move(done));
-  drain_timer_.start(timeout);
   finish_drain_if_empty();
 }
 
@@ -464,6 +483,14 @@ void sidecar::mark_outdated() {
 
 void sidecar::drain(std::chrono::milliseconds timeout, std::function<void()> done) {
   impl_->drain(timeout, std::move(done));
+}
+
+std::map<std::string, int> sidecar::listeners() const {
+  return impl_->listeners();
+}
+
+void sidecar::stop_accepting(std::function<void()> done) {
+  impl_->stop_accepting(std::move(done));
 }
 
 std::string sidecar::problem() const {

@@ -38,11 +38,12 @@ void remove_stale_socket(const std::string& path, const native_address& native) 
 }  // namespace
 
 socket_listener::socket_listener(event_loop& loop, socket_address address, std::string label,
-                                 accepted on_accept)
+                                 accepted on_accept, inherited inherit)
     : loop_(loop),
       address_(std::move(address)),
       label_(std::move(label)),
       on_accept_(std::move(on_accept)),
+      inherit_(std::move(inherit)),
       retry_(loop, [this] { descriptor_ < 0 ? open() : loop_.rearm(descriptor_, EPOLLIN); }) {
   open();
 }
@@ -50,11 +51,19 @@ socket_listener::socket_listener(event_loop& loop, socket_address address, std::
 socket_listener::~socket_listener() {
   if (socket_file_ != 0 && socket_file_ == socket_file_at(address_.path))
     ::unlink(address_.path.c_str());
-  if (descriptor_ >= 0)
+  if (descriptor_ >= 0) {
+    loop_.unwatch(descriptor_);
     loop_.close(descriptor_);
+  }
 }
 
 void socket_listener::open() {
+  descriptor_ = inherit_ ? inherit_(address_.text()) : -1;
+  if (descriptor_ >= 0) {
+    if (loop_.watch(descriptor_, EPOLLIN, *this))
+      return finish_open({});
+    loop_.close(std::exchange(descriptor_, -1));
+  }
   const auto text_of = [](int error) { return error == 0 ? "" : errno_text(error); };
   if (address_.path.empty() && address_.host.empty()) {
     const bool has_both = bind_to({.host = "::", .port = address_.port}) == 0;

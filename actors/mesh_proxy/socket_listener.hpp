@@ -18,14 +18,17 @@ class socket_listener final : private event_watcher {
  public:
   // Takes over the descriptor. Must not destroy the listener.
   using accepted = std::function<void(int descriptor, const native_address& client)>;
+  // A socket that already listens on the address, or -1.
+  using inherited = std::function<int(const std::string& address)>;
 
   // `label` begins its log lines.
-  socket_listener(event_loop& loop, socket_address address, std::string label, accepted on_accept);
+  socket_listener(event_loop& loop, socket_address address, std::string label, accepted on_accept, inherited inherit = {});
   ~socket_listener();
   socket_listener(const socket_listener&) = delete;
   socket_listener& operator=(const socket_listener&) = delete;
 
   const socket_address& address() const { return address_; }
+  int descriptor() const { return descriptor_; }  // -1 while it does not listen
   // Why it does not listen; empty if it does.
   const std::string& problem() const { return problem_; }
   // Takes the connections that wait in the backlog, which closing would reset.
@@ -43,6 +46,7 @@ class socket_listener final : private event_watcher {
   socket_address address_;
   std::string label_;
   accepted on_accept_;
+  inherited inherit_;
   loop_timer retry_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // for a name lookup
   std::string problem_ = "not listening yet";
