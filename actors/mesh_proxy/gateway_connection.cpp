@@ -33,11 +33,11 @@ void gateway_connection::read_hello() {
                              remote_.is_broken() ? remote_.error() : "closed by the client");
   has_tls_input_ = true;
   const auto status = hello_->feed(buffer.take());
-  if (status == hello_status::incomplete)
+  if (status == net::hello_status::incomplete)
     return remote_.yield();
-  if (status == hello_status::complete)
+  if (status == net::hello_status::complete)
     return route();
-  if (status == hello_status::too_large)
+  if (status == net::hello_status::too_large)
     messages::limit_reached<"client_hello_bytes_max">();
   give_up_handshake("handshake", std::string(hello_->error()));
 }

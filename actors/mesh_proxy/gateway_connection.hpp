@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/mesh_proxy/client_hello_core.hpp"
+#include "actors/net/client_hello_core.hpp"
 #include "actors/mesh_proxy/proxy_connection.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -36,7 +36,7 @@ class gateway_connection final : public proxy_connection {
   void stop_dialing();
   void leave_target();
 
-  std::optional<client_hello_reader> hello_{std::in_place};  // until it relays
+  std::optional<net::client_hello_reader> hello_{std::in_place};  // until it relays
   std::optional<std::size_t> hello_hash_;                    // while it dials
   dial_plan plan_;
   std::optional<endpoint_choice> endpoint_;

@@ -15,53 +15,6 @@ namespace troupe::actors::net {
 
 namespace {
 
-constexpr std::size_t record_header_bytes = 5;
-constexpr std::size_t record_body_bytes_max = 16'384;
-
-// Past the end, everything is empty or zero.
-class hello_reader {
- public:
-  explicit hello_reader(std::string_view bytes) : rest_(bytes) {}
-
-  std::string_view take(std::size_t size) {
-    const auto taken = rest_.substr(0, size);
-    rest_.remove_prefix(taken.size());
-    return taken.size() == size ? taken : std::string_view();
-  }
-  std::size_t number(std::size_t size) {
-    std::size_t value = 0;
-    for (const char byte : take(size))
-      value = value << 8U | static_cast<unsigned char>(byte);
-    return value;
-  }
-  std::string_view vector(std::size_t length_size) { return take(number(length_size)); }
-  bool is_at_end() const { return rest_.empty(); }
-
- private:
-  std::string_view rest_;
-};
-
-// RFC 8446, section 4.1.2, and RFC 6066, section 3.
-std::string_view server_name_in(std::string_view handshake) {
-  constexpr std::size_t length_version_and_random = 3 + 2 + 32;
-  hello_reader hello(handshake);
-  if (hello.number(1) != 1)
-    return {};
-  hello.take(length_version_and_random);
-  hello.vector(1);  // session ID
-  hello.vector(2);  // cipher suites
-  hello.vector(1);  // compression methods
-  for (hello_reader extensions(hello.vector(2)); !extensions.is_at_end();) {
-    const auto type = extensions.number(2);
-    hello_reader extension(extensions.vector(2));
-    if (type != 0)
-      continue;
-    hello_reader names(extension.vector(2));
-    return names.number(1) == 0 ? names.vector(2) : std::string_view();
-  }
-  return {};
-}
-
 class peeker : public std::enable_shared_from_this<peeker> {
  public:
   using handler = std::function<void(connected_socket, const first_bytes&)>;
@@ -101,15 +54,12 @@ class peeker : public std::enable_shared_from_this<peeker> {
   void peek() {
     if (!events_.is_open())
       return;
-    std::array<char, record_header_bytes + record_body_bytes_max> bytes{};
-    const auto size = ::recv(socket_.descriptor(), bytes.data(), bytes.size(), MSG_PEEK);
-    if (size == 0 || (size < 0 && errno != EAGAIN && errno != EINTR))
+    const auto status = peek_client_hello(socket_.descriptor(), hello_);
+    if (!status)
       return;
-    const auto found =
-        parse_first_bytes({bytes.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))});
-    if (found) {
+    if (status != hello_status::incomplete) {
       release();
-      return then_(std::move(socket_), *found);
+      return then_(std::move(socket_), {hello_.received().front(), hello_.server_name()});
     }
     // The socket stays readable, so waiting for it would spin.
     constexpr std::chrono::milliseconds pause_max{250};
@@ -123,27 +73,20 @@ class peeker : public std::enable_shared_from_this<peeker> {
   boost::asio::steady_timer deadline_;
   boost::asio::steady_timer pause_;
   std::chrono::milliseconds pause_length_{1};
+  client_hello_reader hello_;
   handler then_;
 };
 
 }  // namespace
 
-std::optional<first_bytes> parse_first_bytes(std::string_view bytes) {
-  constexpr char handshake_record = 0x16;
-  if (bytes.empty())
+std::optional<hello_status> peek_client_hello(int descriptor, client_hello_reader& hello) {
+  // With the header of the record that makes it too large.
+  std::array<char, client_hello_bytes_max + 5> bytes{};
+  const auto size = ::recv(descriptor, bytes.data(), bytes.size(), MSG_PEEK);
+  if (size == 0 || (size < 0 && errno != EAGAIN && errno != EINTR))
     return std::nullopt;
-  first_bytes found{bytes.front(), {}};
-  if (found.first != handshake_record)
-    return found;
-  if (bytes.size() < record_header_bytes)
-    return std::nullopt;
-  const auto size = hello_reader(bytes.substr(3)).number(2);
-  if (size > record_body_bytes_max)
-    return found;
-  if (bytes.size() < record_header_bytes + size)
-    return std::nullopt;
-  found.server_name = server_name_in(bytes.substr(record_header_bytes, size));
-  return found;
+  const std::string_view all(bytes.data(), std::max<ssize_t>(size, 0));
+  return hello.feed(all.substr(std::min(all.size(), hello.received().size())));
 }
 
 void peek_first_bytes(boost::asio::io_context& io, connected_socket socket,

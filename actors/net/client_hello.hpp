@@ -6,21 +6,21 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include <boost/asio/io_context.hpp>
 
+#include "actors/net/client_hello_core.hpp"
 #include "actors/net/connected_socket.hpp"
 
 namespace troupe::actors::net {
 
 struct first_bytes {
   char first = 0;
-  std::string server_name;  // the SNI, if the first TLS record is a ClientHello with one
+  std::string server_name;  // in lower case, if it begins with a valid ClientHello that has one
 };
 
-// Unset: more bytes are needed. Pure.
-std::optional<first_bytes> parse_first_bytes(std::string_view bytes);
+// Feeds `hello` what has arrived since the last call. Unset: the client has left.
+std::optional<hello_status> peek_client_hello(int descriptor, client_hello_reader& hello);
 
 // Returns whether it has taken the socket.
 using socket_claim = std::function<bool(connected_socket&, const first_bytes&)>;

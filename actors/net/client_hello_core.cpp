@@ -1,10 +1,10 @@
-#include "actors/mesh_proxy/client_hello_core.hpp"
+#include "actors/net/client_hello_core.hpp"
 
 #include <algorithm>
 
 #include "messages/text/ascii.hpp"
 
-namespace troupe::actors::mesh_proxy {
+namespace troupe::actors::net {
 
 namespace {
 
@@ -128,4 +128,4 @@ hello_status client_hello_reader::reject(std::string_view why, hello_status stat
   return status;
 }
 
-}  // namespace troupe::actors::mesh_proxy
+}  // namespace troupe::actors::net

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::actors::mesh_proxy {
+namespace troupe::actors::net {
 
 // With its record headers.
 inline constexpr std::size_t client_hello_bytes_max = std::size_t{32} * 1024;
@@ -40,4 +40,4 @@ class client_hello_reader {
   hello_status status_ = hello_status::incomplete;
 };
 
-}  // namespace troupe::actors::mesh_proxy
+}  // namespace troupe::actors::net

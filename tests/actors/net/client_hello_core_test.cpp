@@ -1,11 +1,11 @@
-#include "actors/mesh_proxy/client_hello_core.hpp"
+#include "actors/net/client_hello_core.hpp"
 
 #include <random>
 #include <utility>
 
 #include <gtest/gtest.h>
 
-namespace troupe::actors::mesh_proxy {
+namespace troupe::actors::net {
 namespace {
 
 using namespace std::string_literals;
@@ -124,4 +124,4 @@ TEST(client_hello, reads_mutations_alike_in_any_segments) {
 }
 
 }  // namespace
-}  // namespace troupe::actors::mesh_proxy
+}  // namespace troupe::actors::net
