@@ -92,6 +92,8 @@ messages::result<void> ads_stream::on_message(std::string_view message) {
                                std::exchange(has_client_, true) ? nullptr : &client_);
   if (!request)
     return request.error();
+  if (generations_.on_request(*request) && core_.has_store())
+    needs_stamp_ = true;
   if (auto taken = core_.on_request(*std::move(request), actors::unix_now_ns()); !taken)
     return taken;
   for (const auto& each : core_.take_new_rejections()) {
@@ -127,6 +129,7 @@ std::vector<std::string> ads_stream::wanted_services() const {
 messages::result<void> ads_stream::identify_as(const std::string& kind,
                                                const std::string& service) {
   service_ = service;
+  kind_ = kind;
   is_gateway_ = kind != "connect-proxy";
   if (is_gateway_ && !kind.ends_with("-gateway"))
     return messages::failure{
@@ -185,6 +188,10 @@ void ads_stream::apply(const messages::ProxyConfig& config, resource_pool& pool,
   // What a gateway no longer offers must be unreachable at once.
   if (!is_gateway_ && !client_.is_proxyless)
     draining_.carry_over(core_.store(), built.resources, now);
+  if (core_.is_in_sync() && !core_.store().is_partial())
+    generations_.forget_removed();
+  generations_.set_admitted(std::move(built.resources.admitted()));
+  generations_.stamp(built.resources);
   core_.set_store(resource_store(std::move(built.resources), pool));
 }
 
@@ -234,12 +241,13 @@ bool ads_stream::log_warnings(time_point now) {
 }
 
 bool ads_stream::flush(time_point now, resource_pool& pool) {
-  if (draining_.has_expired(now)) {
+  if (std::exchange(needs_stamp_, false) || draining_.has_expired(now)) {
     auto resources = core_.store().to_set();
     draining_.remove_expired(resources, now);
+    generations_.stamp(resources);
     core_.set_store(resource_store(std::move(resources), pool));
   }
-  const bool has_timers = log_warnings(now) || !draining_.is_empty();
+  const bool has_timers = log_warnings(now) || !draining_.is_empty() || core_.has_rejections();
   while (call_.is_writable()) {
     const auto response = core_.next_response(now);
     if (!response)
@@ -292,6 +300,7 @@ messages::XdsStreamStatus ads_stream::status(const std::string& own_node, time_p
   for (const auto& each : core_.rejections()) {
     auto& shown = *out.add_rejections();
     shown.set_type(std::string(name_of(each.type)));
+    shown.set_name(each.name);
     shown.set_message(each.message);
     shown.set_time(each.unix_ns);
   }

@@ -11,6 +11,7 @@
 
 #include "actors/runtime/authorize.hpp"
 #include "gateway/grpc/call.hpp"
+#include "gateway/xds/ads/chain_generations.hpp"
 #include "gateway/xds/ads/draining_clusters.hpp"
 #include "gateway/xds/ads/stream_core.hpp"
 #include "gateway/xds/resources/endpoint_updates.hpp"
@@ -43,6 +44,7 @@ class ads_stream {
 
   // Takes the proxy's identity from its record. Fails for a kind that is not served.
   messages::result<void> identify_as(const std::string& kind, const std::string& service);
+  const std::string& kind() const { return kind_; }
   // Whether `who` may have this stream. Once it succeeds, the call is kept open.
   messages::result<void> admit(const actors::caller* who);
   bool is_admitted() const { return is_admitted_; }
@@ -74,11 +76,14 @@ class ads_stream {
   bool has_gateway_targets_ = false;  // of a mesh gateway, whose endpoints come one by one
   client_node client_;
   std::string service_;  // empty: not known yet, or a proxyless client
+  std::string kind_;
   std::string problem_;
   std::map<std::string, std::optional<time_point>> warnings_;  // with the time to log it
   draining_clusters draining_;
+  chain_generations generations_;
   std::int64_t connected_at_;
   std::optional<time_point> outdated_since_;
+  bool needs_stamp_ = false;
   bool has_unknown_ = false;
   bool was_complete_ = false;
   bool has_client_ = false;

@@ -8,6 +8,7 @@
 #include <google/protobuf/io/coded_stream.h>
 
 #include "messages/envoy/discovery.pb.h"
+#include "messages/text/base64.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -33,17 +34,22 @@ std::string abridged(std::string text, std::size_t bytes) {
 }
 
 // Envoy may repeat its node, 61 kB, in every ACK. It precedes all other fields but version_info.
-std::string_view after_node(std::string_view bytes, std::uint32_t node_field) {
+std::string without_node(std::string_view bytes, std::uint32_t node_field) {
   constexpr std::uint32_t length_delimited = 2;
+  std::string kept;
   for (std::uint32_t field = 1; field <= node_field; ++field) {
     google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
                                               static_cast<int>(bytes.size()));
     int size = 0;
-    if (in.ReadTag() == (field << 3 | length_delimited) && in.ReadVarintSizeAsInt(&size) &&
-        in.Skip(size))
-      bytes.remove_prefix(static_cast<std::size_t>(in.CurrentPosition()));
+    if (in.ReadTag() != (field << 3 | length_delimited) || !in.ReadVarintSizeAsInt(&size) || !in.Skip(size))
+      continue;
+    const auto end = static_cast<std::size_t>(in.CurrentPosition());
+    if (field != node_field)
+      kept += bytes.substr(0, end);
+    bytes.remove_prefix(end);
   }
-  return bytes;
+  kept += bytes;
+  return kept;
 }
 
 messages::result<void> read_node(const envoy::config::core::v3::Node& node, client_node& out) {
@@ -81,14 +87,20 @@ std::vector<std::string> take_names(google::protobuf::RepeatedPtrField<std::stri
   return {std::make_move_iterator(names.begin()), std::make_move_iterator(names.end())};
 }
 
+std::string with_note(const std::string& version, const std::string& note) {
+  return note.empty() ? version : version + '~' + messages::to_base64url(note);
+}
+
+std::string note_of(std::string_view version) {
+  const auto mark = version.find('~');
+  auto note = messages::from_base64url(mark == std::string_view::npos ? "" : version.substr(mark + 1));
+  return note ? *std::move(note) : std::string();
+}
+
 template <class Request>
 messages::result<discovery_request> parse_as(std::string_view bytes, client_node* node) {
-  // Field 1 is version_info in state of the world, and is left out when empty.
-  [[maybe_unused]] const bool has_version = bytes.starts_with('\x0a');
-  if (node == nullptr)
-    bytes = after_node(bytes, Request::kNodeFieldNumber);
   Request wire;
-  if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+  if (!wire.ParseFromString(without_node(bytes, node == nullptr ? Request::kNodeFieldNumber : 0)))
     return messages::failure{messages::errc::bad_request,
                              "the request is not a valid " + wire.GetTypeName()};
   if (wire.type_url().empty())
@@ -104,12 +116,15 @@ messages::result<discovery_request> parse_as(std::string_view bytes, client_node
     request.error = without_key_material(wire.error_detail().message());
   if constexpr (requires { wire.resource_names(); }) {
     request.subscribe = take_names(*wire.mutable_resource_names());
-    request.has_resources = has_version || !wire.version_info().empty();
+    request.has_resources = !wire.version_info().empty();
+    request.notes = note_of(wire.version_info());
   } else {
     request.subscribe = take_names(*wire.mutable_resource_names_subscribe());
     request.unsubscribe = take_names(*wire.mutable_resource_names_unsubscribe());
-    for (const auto& [name, version] : wire.initial_resource_versions())
-      request.initial_versions.emplace_back(name, version);
+    for (const auto& [name, version] : wire.initial_resource_versions()) {
+      request.initial_versions.emplace_back(name, version.substr(0, version.find('~')));
+      request.notes += note_of(version);
+    }
     request.has_resources = !request.initial_versions.empty();
   }
   return request;
@@ -151,11 +166,13 @@ std::string encode_response(protocol_variant variant, const discovery_response& 
     wire.set_type_url(type_url);
     wire.set_nonce(response.nonce);
     std::string versions;
+    std::string notes;
     for (const auto& each : response.resources) {
       fill(*wire.add_resources(), *each);
       versions += each->version;
+      notes += each->note;
     }
-    wire.set_version_info(version_of(versions));
+    wire.set_version_info(with_note(version_of(versions), notes));
     return wire.SerializeAsString();
   }
   discovery_v3::DeltaDiscoveryResponse wire;
@@ -164,7 +181,7 @@ std::string encode_response(protocol_variant variant, const discovery_response& 
   for (const auto& each : response.resources) {
     auto& added = *wire.add_resources();
     added.set_name(each->name);
-    added.set_version(each->version);
+    added.set_version(with_note(each->version, each->note));
     fill(*added.mutable_resource(), *each);
   }
   for (const auto& name : response.removed)

@@ -28,6 +28,7 @@ struct discovery_request {
   std::vector<std::string> subscribe;  // state of the world: all names
   std::vector<std::string> unsubscribe;
   std::vector<std::pair<std::string, std::string>> initial_versions;
+  std::string notes;  // of the resources that the client has, concatenated
   std::string nonce;
   std::optional<std::string> error;  // of a NACK, without key material
   bool has_resources = false;        // the client has accepted some of this type

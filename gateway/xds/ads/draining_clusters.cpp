@@ -52,6 +52,11 @@ std::string draining_routes(const resource_store& previous, const resource_set& 
         bytes += routes->bytes;
     }
   }
+  for (const auto& filter : previous.of(resource_type::extension)) {
+    if (filter->name.starts_with(envoy_extension_prefix) &&
+        !next.has(resource_type::extension, filter->name))
+      bytes += filter->bytes;
+  }
   return bytes;
 }
 

@@ -32,6 +32,7 @@ struct stored_resource {
   std::string bytes;
   std::vector<std::string> children;
   bool is_placeholder = false;
+  std::string note = {};
 };
 using resource_ptr = std::shared_ptr<const stored_resource>;
 

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "gateway/xds/resources/key_set_fallback.hpp"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::gateway::xds {
@@ -97,19 +98,47 @@ void stream_core::on_ack(const discovery_request& request, std::int64_t unix_ns)
     names = {std::string()};
   // The client may have dropped the whole response, and with it a new deny.
   if (std::exchange(state.had_late_nack, false) || (request.error && was_batch)) {
-    for (const auto& name : names) {
-      auto& known = state.entries.at(name);
-      known.is_suspect = known.is_owed = state.is_dirty = true;
-    }
+    for (const auto& name : names)
+      send_alone(type, name);
     return;
   }
-  std::erase_if(state.rejected, [&names](const rejection& earlier) {
-    return std::ranges::binary_search(names, earlier.name);
-  });
-  if (request.error && !names.empty()) {
-    state.rejected.push_back({type, names.front(), *request.error, unix_ns});
-    new_rejections_.push_back(state.rejected.back());
+  for (const auto& name : names) {
+    if (request.error)
+      on_rejected({type, name, *request.error, unix_ns});
+    else if (is_full_state(type) || !fallback_for(type, state.entries.at(name).sent))
+      state.rejected.erase(name);
   }
+}
+
+void stream_core::on_rejected(rejection found) {
+  const auto type = found.type;
+  auto& state = of(type);
+  const auto sent = is_full_state(type) ? nullptr : state.entries.at(found.name).sent;
+  const auto [at, is_first] = state.rejected.try_emplace(found.name);
+  auto& retry = at->second;
+  // A whole state has no version here, but Envoy's message names what it rejects.
+  if (const auto& version = sent ? sent->version : found.message; is_first || retry.version != version) {
+    retry = {.report = found, .version = version};
+    new_rejections_.push_back(std::move(found));
+  } else if (!retry.fallback) {
+    retry.report.message = std::move(found.message);
+  }
+  retry.fallback = nullptr;
+  if (type != resource_type::extension || !sent)
+    return;
+  if (const auto bytes = key_set_fallback(sent->bytes, ++retry.attempts)) {
+    retry.fallback = std::make_shared<const stored_resource>(stored_resource{sent->name, version_of(*bytes), *bytes, {}});
+    send_alone(type, sent->name);
+  }
+}
+
+void stream_core::send_alone(resource_type type, const std::string& name) {
+  auto& state = of(type);
+  state.is_dirty = true;
+  if (is_full_state(type))
+    state.owes_response = true;
+  else
+    state.entries.at(name).is_suspect = state.entries.at(name).is_owed = true;
 }
 
 void stream_core::change_subscription(discovery_request& request) {
@@ -200,9 +229,8 @@ void stream_core::prune(resource_type type) {
       state.bytes += name.size() + entry_overhead_bytes;
     at = is_kept ? std::next(at) : state.entries.erase(at);
   }
-  std::erase_if(state.rejected, [&](const rejection& each) {
-    return !each.name.empty() &&
-           !(state.entries.contains(each.name) && store_.has(type, each.name));
+  std::erase_if(state.rejected, [&](const auto& each) {
+    return !is_full_state(type) && !(state.entries.contains(each.first) && store_.has(type, each.first));
   });
 }
 
@@ -213,6 +241,7 @@ std::optional<discovery_response> stream_core::next_response(time_point now) {
     return std::nullopt;
   const bool is_overdue = waiting_since_ && now >= *waiting_since_ + ack_timeout;
   for (const auto type : all_resource_types) {
+    retry_rejected(type, now);
     if (auto response = next_update(type, is_overdue))
       return response;
   }
@@ -235,6 +264,28 @@ std::optional<discovery_response> stream_core::next_response(time_point now) {
   return std::nullopt;
 }
 
+// The cause may pass: a port becomes free, or a file arrives.
+void stream_core::retry_rejected(resource_type type, time_point now) {
+  auto& state = of(type);
+  if (state.unacked_nonce != 0)
+    return;
+  for (auto& [name, retry] : state.rejected) {
+    if (is_full_state(type) ? state.owes_response : state.entries.at(name).is_owed)
+      continue;
+    retry.due = retry.due.value_or(now + retry.delay);
+    if (now < *retry.due)
+      continue;
+    retry = {retry.report, retry.version, std::min(2 * retry.delay, longest_retry_delay)};
+    send_alone(type, name);
+  }
+}
+
+resource_ptr stream_core::fallback_for(resource_type type, const resource_ptr& wanted) const {
+  const auto& rejected = of(type).rejected;
+  const auto found = wanted ? rejected.find(wanted->name) : rejected.end();
+  return found != rejected.end() && found->second.version == wanted->version ? found->second.fallback : nullptr;
+}
+
 stream_core::changes stream_core::changes_of(resource_type type) const {
   const auto& state = of(type);
   changes due;
@@ -255,6 +306,8 @@ stream_core::changes stream_core::changes_of(resource_type type) const {
   for (const auto& [name, known] : state.entries) {
     if ((!known.sent && !known.is_owed) || store_.has(type, name))
       continue;
+    if (type == resource_type::extension && known.sent && name.starts_with(envoy_extension_prefix))
+      continue;
     // All of Envoy's listeners have known names, so closing one never waits.
     const bool may_exist =
         store_.is_partial() && (type != resource_type::listener || known.is_named);
@@ -272,12 +325,13 @@ bool stream_core::is_busy(resource_type type) const {
 }
 
 // Envoy acknowledges clusters once they are warm, for which it needs secrets and endpoints. So only
-// what leads traffic to a cluster waits for other types; intentions never do.
+// what leads traffic to a cluster waits for other types; intentions never do. They precede a
+// new filter chain, which would otherwise admit the caller that it is meant to exclude.
 bool stream_core::may_update(resource_type type) const {
   if (type != resource_type::listener && type != resource_type::route)
     return true;
   return !is_busy(resource_type::secret) && !is_busy(resource_type::cluster) &&
-         !is_busy(resource_type::endpoints);
+         !is_busy(resource_type::endpoints) && !is_busy(resource_type::extension);
 }
 
 // A listener that still waits for its routes has not replaced its predecessor.
@@ -354,9 +408,11 @@ discovery_response stream_core::send(resource_type type, changes due) {
   };
   for (const auto& name : due.removed)
     note(name, nullptr);
-  for (const auto& each : due.updated) {
+  for (auto& each : due.updated) {
     note(each->name, each);
     owe_children(type, *each);
+    if (auto fallback = fallback_for(type, each))
+      each = std::move(fallback);
   }
   // After a whole state that was not accepted, any resource may be new to the client.
   const bool is_uncertain = !state.rejected.empty() || state.unacked_nonce != 0;
@@ -407,10 +463,16 @@ bool stream_core::is_in_sync() const {
          });
 }
 
+bool stream_core::has_rejections() const {
+  return std::ranges::any_of(types_, [](const auto& state) { return !state.rejected.empty(); });
+}
+
 std::vector<rejection> stream_core::rejections() const {
   std::vector<rejection> all;
-  for (const auto& state : types_)
-    all.insert(all.end(), state.rejected.begin(), state.rejected.end());
+  for (const auto& state : types_) {
+    for (const auto& [name, retry] : state.rejected)
+      all.push_back(retry.report);
+  }
   return all;
 }
 

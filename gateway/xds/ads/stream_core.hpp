@@ -30,6 +30,9 @@ class stream_core {
 
   // An update waits this long for the ACKs that should precede it.
   static constexpr std::chrono::seconds ack_timeout{5};
+  // A rejected resource is sent again after a delay that doubles from the first to the longest.
+  static constexpr std::chrono::seconds first_retry_delay{1};
+  static constexpr std::chrono::seconds longest_retry_delay{30};
   // Of the names that a client subscribes to or says it has, with their bookkeeping.
   static constexpr std::size_t xds_subscription_bytes_max = std::size_t{8} << 20;
 
@@ -48,14 +51,16 @@ class stream_core {
 
   // A failure ends the stream.
   messages::result<void> on_request(discovery_request request, std::int64_t unix_ns);
-  // Call it while the stream is writable, and again later if is_waiting().
+  // Call it while the stream is writable, and again later if is_waiting() or has_rejections().
   std::optional<discovery_response> next_response(time_point now);
   bool is_waiting() const { return waiting_since_.has_value(); }
+  bool has_rejections() const;
 
   std::vector<std::string> subscribed_names(resource_type type) const;
   // The client has accepted all that it subscribes to.
   bool is_in_sync() const;
   std::vector<rejection> rejections() const;
+  // Without those of retries.
   std::vector<rejection> take_new_rejections() { return std::exchange(new_rejections_, {}); }
 
  private:
@@ -64,12 +69,20 @@ class stream_core {
     bool is_named = false;  // in the subscription
     bool is_owed = false;   // to be sent even if `sent` is current
     bool is_unacked = false;
-    bool is_suspect = false;    // was in a rejected response with others, and is next sent alone
+    bool is_suspect = false;    // was in a rejected response, and is next sent alone
     bool is_inherited = false;  // from an earlier stream, and this one knows no better yet
+  };
+  struct retried {
+    rejection report;
+    std::string version;
+    std::chrono::seconds delay = first_retry_delay;
+    std::optional<time_point> due = {};
+    std::size_t attempts = 0;  // since the last delay
+    resource_ptr fallback = {};     // is sent in place of this version
   };
   struct subscription {
     std::map<std::string, entry, std::less<>> entries;
-    std::vector<rejection> rejected;
+    std::map<std::string, retried> rejected;
     std::uint64_t unacked_nonce = 0;  // 0: none
     std::size_t unacked_count = 0;  // of resources, also those that it has since unsubscribed from
     std::size_t bytes = 0;
@@ -95,10 +108,14 @@ class stream_core {
   bool is_busy(resource_type type) const;
 
   void on_ack(const discovery_request& request, std::int64_t unix_ns);
+  void on_rejected(rejection found);
+  void send_alone(resource_type type, const std::string& name);
   void change_subscription(discovery_request& request);
   void replace_subscription(discovery_request& request);
   void prune(resource_type type);
 
+  void retry_rejected(resource_type type, time_point now);
+  resource_ptr fallback_for(resource_type type, const resource_ptr& wanted) const;
   changes changes_of(resource_type type) const;
   bool may_update(resource_type type) const;
   bool may_remove() const;

@@ -27,19 +27,23 @@ Filter& prepend_filter(const std::string& name,
   return filters[0];
 }
 
+void add_filter_resource(const std::string& name, const google::protobuf::Message& settings, resource_set& out) {
+  envoy::config::core::v3::TypedExtensionConfig extension;
+  extension.set_name(name);
+  pack(settings, *extension.mutable_typed_config());
+  out.add(resource_type::extension, name, extension);
+}
+
 // It has no default configuration: while it is missing, Envoy closes connections and fails
 // requests.
 template <class Filter>
 void prepend_discovered_filter(const std::string& name, const google::protobuf::Message& settings,
                                google::protobuf::RepeatedPtrField<Filter>& filters,
                                resource_set& out) {
-  envoy::config::core::v3::TypedExtensionConfig extension;
-  extension.set_name(name);
-  pack(settings, *extension.mutable_typed_config());
-  out.add(resource_type::extension, name, extension);
+  add_filter_resource(name, settings, out);
   auto& source = *prepend_filter(name, filters).mutable_config_discovery();
   set_ads_source(*source.mutable_config_source());
-  source.add_type_urls(extension.typed_config().type_url());
+  source.add_type_urls("type.googleapis.com/" + settings.GetTypeName());
 }
 
 void warn_of_intentions(const m::ProxyConfig& config, protected_service service, rbac_scope scope,
@@ -69,9 +73,13 @@ m::result<void> authorize_connections(const m::ProxyConfig& config, protected_se
   warn_of_intentions(config, service, rbac_scope::connections, out);
   envoy::extensions::filters::network::rbac::v3::RBAC filter;
   filter.set_stat_prefix("connect_authz");
-  *filter.mutable_rules() = intention_rbac(config, service, rbac_scope::connections);
-  prepend_discovered_filter("intentions.connections." + actors::percent_encoded(service.name),
-                            filter, *chain.mutable_filters(), out);
+  const auto name = "intentions.connections." + actors::percent_encoded(service.name);
+  *filter.mutable_rules() = intention_rbac(config, service, rbac_scope::connections, &out.admitted()[name]);
+  prepend_discovered_filter(name, filter, *chain.mutable_filters(), out);
+  // After a change of the protocol, the draining HTTP connections still subscribe to their filters.
+  http_manager draining;
+  if (auto added = authorize_requests(config, service, draining, out); !added)
+    return added;
   return authorize_handshakes(config, service, chain, out);
 }
 
@@ -80,9 +88,10 @@ m::result<void> authorize_requests(const m::ProxyConfig& config, protected_servi
   warn_of_intentions(config, service, rbac_scope::requests, out);
   const auto name = actors::percent_encoded(service.name);
   auto& filters = *manager.mutable_http_filters();
+  const auto rules = "intentions.requests." + name;
   http_rbac_v3::RBAC filter;
-  *filter.mutable_rules() = intention_rbac(config, service, rbac_scope::requests);
-  prepend_discovered_filter("intentions.requests." + name, filter, filters, out);
+  *filter.mutable_rules() = intention_rbac(config, service, rbac_scope::requests, &out.admitted()[rules]);
+  prepend_discovered_filter(rules, filter, filters, out);
   // Also without providers, so that the first JWT requirement does not change the listener.
   m::config_entries::provider_names providers;
   m::config_entries::add_provider_names(service.intentions, providers);
@@ -98,12 +107,13 @@ m::result<void> add_jwt_filters(const m::ProxyConfig& config, const m::JwtRequir
   pack(http_rbac_v3::RBAC(), *prepend_filter(route_token_filter, filters).mutable_typed_config());
   m::config_entries::provider_names providers;
   m::config_entries::add_provider_names(wanted, providers);
-  if (providers.empty())
-    return {};
-  std::string name = "jwt.tokens";
+  const auto verifier = jwt_filter(config, providers, out);
+  prepend_discovered_filter("jwt.tokens." + manager.rds().route_config_name(), verifier, filters, out);
+  // For a listener from an agent before 0.12, while it drains.
+  std::string old_name = "jwt.tokens";
   for (const auto& provider : providers)
-    name += "/" + actors::percent_encoded(provider);
-  prepend_discovered_filter(name, jwt_filter(config, providers, out), filters, out);
+    old_name += "/" + actors::percent_encoded(provider);
+  add_filter_resource(old_name, verifier, out);
   return {};
 }
 

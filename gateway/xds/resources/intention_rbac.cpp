@@ -76,6 +76,8 @@ class policy_writer {
     finish(nullptr);
   }
 
+  const m::AdmittedServices& admitted() const { return admitted_; }
+
  private:
   // Only an earlier intention with the same name can override it.
   void add_named(const m::Intention& intention) {
@@ -83,7 +85,12 @@ class policy_writer {
     Principal::Set callers;
     add_source_name(intention.source_name(), false, *callers.add_ids()->mutable_or_ids());
     exclude_sources(earlier, callers);
-    add_policy(std::move(callers), allowed_by(intention));
+    auto allowed = allowed_by(intention);
+    if (earlier.empty() && !is_never(allowed))
+      admitted_.add_allowed(intention.source_name());
+    else
+      admitted_.add_denied(intention.source_name());
+    add_policy(std::move(callers), std::move(allowed));
     // Whom a plain allow names is allowed by its own policy, whatever later ones say.
     if (!is_plain_allow(intention))
       earlier.push_back(&intention);
@@ -96,8 +103,9 @@ class policy_writer {
       named.insert(named.end(), intentions.begin(), intentions.end());
     Principal::Set callers;
     exclude_sources(named, callers);
-    add_policy(std::move(callers), wildcard != nullptr ? allowed_by(*wildcard)
-                                                       : constant_rule(config_.default_allow()));
+    auto allowed = wildcard != nullptr ? allowed_by(*wildcard) : constant_rule(config_.default_allow());
+    admitted_.set_others(!is_never(allowed));
+    add_policy(std::move(callers), std::move(allowed));
     if (!unconditional_.ids().empty()) {
       Principal::Set all;
       *all.add_ids()->mutable_or_ids() = std::move(unconditional_);
@@ -147,6 +155,7 @@ class policy_writer {
   rbac_v3::RBAC& rules_;
   std::map<std::string, std::vector<const m::Intention*>> overriding_;  // by folded source name
   Principal::Set unconditional_;
+  m::AdmittedServices admitted_;
 };
 
 }  // namespace
@@ -166,10 +175,14 @@ std::set<std::string> spellings_in_certificates(const std::string& name) {
 }
 
 rbac_v3::RBAC intention_rbac(const m::ProxyConfig& config, protected_service service,
-                             rbac_scope scope) {
+                             rbac_scope scope, m::AdmittedCallers* admitted) {
   rbac_v3::RBAC rules;
-  for (const auto& domain : trusted_domains(config, service.peers))
-    policy_writer(config, scope, domain, rules).add_all(service.intentions);
+  for (const auto& domain : trusted_domains(config, service.peers)) {
+    policy_writer writer(config, scope, domain, rules);
+    writer.add_all(service.intentions);
+    if (admitted != nullptr)
+      (*admitted->mutable_domains())[domain.name] = writer.admitted();
+  }
   return rules;
 }
 

@@ -12,11 +12,16 @@
 #include <google/protobuf/any.pb.h>
 #include <google/protobuf/message.h>
 
+#include "messages/mesh/admitted_callers.pb.h"
+
 namespace troupe::gateway::xds {
 
 // In the order in which updates are sent.
 enum class resource_type : std::uint8_t { secret, cluster, endpoints, extension, listener, route };
 inline constexpr std::size_t resource_types = 6;
+// Starts the names of the ECDS resources of Envoy extensions. They are never removed: a draining
+// listener needs them, and Envoy unsubscribes once it has none.
+inline constexpr const char* envoy_extension_prefix = "extension.";
 
 struct resource {
   std::string bytes;
@@ -24,11 +29,14 @@ struct resource {
   std::vector<std::string> children;
   // Built without some input. It lets a new client start, and a reconnected one keeps its own.
   bool is_placeholder = false;
+  // Sent as part of the version, which the client returns on its next stream.
+  std::string note = {};
 };
 
 class resource_set {
  public:
   using by_name = std::map<std::string, resource, std::less<>>;
+  using callers_by_filter = std::map<std::string, messages::AdmittedCallers>;
 
   // While it lives, what is added is a placeholder if `is_unknown`.
   class placeholder_scope {
@@ -59,10 +67,13 @@ class resource_set {
   const by_name& of(resource_type type) const { return all_[static_cast<std::size_t>(type)]; }
   by_name& of(resource_type type) { return all_[static_cast<std::size_t>(type)]; }
   const std::set<std::string>& warnings() const { return warnings_; }
+  // Whom each filter that enforces intentions admits.
+  callers_by_filter& admitted() { return admitted_; }
 
  private:
   std::array<by_name, resource_types> all_;
   std::set<std::string> warnings_;
+  callers_by_filter admitted_;
   bool adds_placeholders_ = false;
   bool is_partial_ = false;
 };
