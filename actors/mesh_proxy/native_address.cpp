@@ -79,6 +79,11 @@ int open_stream_socket(const native_address& address) {
   return made;
 }
 
+std::string local_address_of(int descriptor) {
+  native_address own;
+  return ::getsockname(descriptor, own.get(), &own.size) == 0 ? own.text() : "";
+}
+
 std::string errno_text(int code) {
   auto text = std::generic_category().message(code);
   if (!text.empty() && text[0] >= 'A' && text[0] <= 'Z')

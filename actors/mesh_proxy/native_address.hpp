@@ -27,6 +27,9 @@ struct native_address {
 // errno set.
 int open_stream_socket(const native_address& address);
 
+// Empty if it is no socket.
+std::string local_address_of(int descriptor);
+
 std::string errno_text(int code);
 
 }  // namespace troupe::actors::mesh_proxy

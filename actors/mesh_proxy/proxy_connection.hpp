@@ -9,12 +9,15 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "actors/mesh_proxy/native_address.hpp"
 #include "actors/mesh_proxy/proxy_state.hpp"
 #include "actors/mesh_proxy/socket_stream.hpp"
 
 namespace troupe::actors::mesh_proxy {
+
+using address_pair = std::pair<std::string, std::string>;  // from, to
 
 // The sidecar's lists own it. A caller of a public member holds a reference for the call.
 class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
@@ -28,6 +31,10 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   // While it is in proxy_state::handshaking. One that has sent nothing leaves no trace.
   virtual void give_up_handshake(std::string_view cause, const std::string& why) {
     fail(cause, why);
+  }
+  // Of an outbound connection's current attempt.
+  address_pair dialed_pair() const {
+    return {local_address_of(remote_.descriptor()), server_address_};
   }
 
  protected:

@@ -25,7 +25,7 @@ namespace troupe::actors::mesh_proxy {
 class proxy_connection;
 using connection_list = std::list<std::shared_ptr<proxy_connection>>;
 
-// Of one upstream listener; its connections keep it.
+// Of one upstream; its connections keep it.
 struct upstream_state {
   upstream_state(const peer_metrics& of_peer, std::uint64_t seed)
       : metrics(of_peer), endpoints(seed) {}
@@ -81,6 +81,7 @@ struct proxy_state {
   bool default_allow = false;
   std::map<std::string, std::string> exported_to;  // peers' trust domains, by name
   bool accepts_inbound = false;
+  std::map<std::string, std::shared_ptr<upstream_state>> upstreams;  // by listener address
   gateway_state gateway;
 
   std::optional<proxy_metrics> metrics;
@@ -96,6 +97,7 @@ struct proxy_state {
   connection_list handshaking;  // inbound and not yet authenticated, or a gateway's without a route
   connection_list inbound;
   connection_list outbound;  // to upstreams, or through a gateway
+  connection_list redirected;  // without a route yet, or passed through
   std::function<void()> on_connection_end;
 };
 

@@ -191,43 +191,40 @@ void warn_of_upstream(const messages::ProxyUpstream& upstream, const std::string
   }
 }
 
-void read_upstream(const messages::ProxyConfig& config, int index, bool is_hosted,
-                   proxy_settings& into) {
-  const auto& upstream = config.upstreams(index);
-  const auto& definition = upstream.definition();
-  const auto prefix = fmt::format("upstream {}: ", go_quote(upstream.name()));
+void add_upstream(const messages::ProxyConfig& config, int index, bool is_hosted, bool is_transparent,
+                  proxy_settings& into) {
+  const auto& definition = config.upstreams(index).definition();
   if (definition.local_bind_port() == 0 && definition.local_bind_socket_path().empty()) {
-    if (!definition.centrally_configured())
-      into.warnings.push_back(prefix + "no LocalBindPort or LocalBindSocketPath, so no listener");
+    std::string why;
+    if (is_transparent)
+      why = read_upstream(config, index, into, into.warnings).refusal;
+    else if (!definition.centrally_configured())
+      why = "no LocalBindPort or LocalBindSocketPath, so no listener";
+    if (!why.empty())
+      into.warnings.push_back(fmt::format("upstream {}: {}", go_quote(config.upstreams(index).name()), why));
     return;
   }
-  auto refusals = required_extensions(config.service().proxy());
-  upstream_settings made;
-  made.index = index;
-  made.name = upstream.name();
-  made.problem = problem_of(upstream);
+  auto made = read_upstream(config, index, into, into.warnings);
+  std::vector<std::string> refusals;
+  if (!made.refusal.empty())
+    refusals.push_back(made.refusal);
   made.bind = upstream_bind(definition, is_hosted, refusals);
-  made.idle_timeout = into.inbound.idle_timeout;
-  config_reader lenient(definition.config(), prefix + "Config.", into.warnings);
-  lenient.timeout("connect_timeout_ms", made.connect_timeout);
-  if (const auto idle = lenient.number("idle_timeout_ms"))
-    made.idle_timeout = std::chrono::milliseconds(*idle);
-
-  const auto& limits = config_reader(definition.config(), "Config.", refusals).object("limits");
-  config_reader strict(limits, "Config.limits.", refusals);
-  made.connections_max = strict.number("max_connections").value_or(0);
-  for (const auto& [key, value] : limits.fields()) {
-    const auto folded = folded_key(key);
-    if (folded == "maxpendingrequests" || folded == "maxconcurrentrequests") {
-      if (strict.number(key).value_or(0) > 0)
-        into.warnings.push_back(fmt::format("{}Config.limits.{} needs Envoy", prefix, key));
-    } else if (folded != "maxconnections") {
-      refusals.push_back(fmt::format("Config.limits has the unknown key {}", go_quote(key)));
-    }
-  }
-  warn_of_upstream(upstream, prefix, into.warnings);
   made.refusal = joined_causes(refusals);
   into.upstreams.push_back(std::move(made));
+}
+
+outbound_settings read_outbound(const messages::NodeService& service) {
+  auto refusals = required_extensions(service.proxy());
+  if (service.kind() != "connect-proxy" || service.proxy().mode() != "transparent")
+    refusals.emplace_back("-transparent needs a sidecar whose Mode is transparent");
+  outbound_settings made;
+  const auto port = service.proxy().transparent_proxy().outbound_listener_port();
+  if (port < 0 || port > port_max)
+    refusals.emplace_back("OutboundListenerPort must be from 1 to 65535");
+  else if (port != 0)
+    made.bind.port = static_cast<std::uint16_t>(port);
+  made.refusal = joined_causes(refusals);
+  return made;
 }
 
 void read_access_log(const messages::AccessLogs& logs, bool is_hosted, proxy_settings& into) {
@@ -251,26 +248,61 @@ void warn_of_gateway(const messages::ProxyConfig& config, std::vector<std::strin
   }
 }
 
-void warn_of_proxy(const messages::ServiceProxy& proxy, std::vector<std::string>& warnings) {
+void warn_of_proxy(const messages::ServiceProxy& proxy, bool is_transparent, std::vector<std::string>& warnings) {
   warn_of_envoy_keys(proxy.config(), "", warnings);
   warn_of_misspelled_keys(proxy.config(), "", warnings);
-  if (proxy.mode() == "transparent")
-    warnings.emplace_back("transparent mode needs Envoy; only explicit upstreams are served");
-  if (proxy.expose().checks() || !proxy.expose().paths().empty())
-    warnings.emplace_back("Expose paths need Envoy; none is exposed");
+  if (!is_transparent && proxy.mode() == "transparent")
+    warnings.emplace_back("only explicit upstreams are served: transparent mode needs `connect proxy -transparent` in the application's own network namespace");
+  if (!is_transparent && (proxy.expose().checks() || !proxy.expose().paths().empty()))
+    warnings.emplace_back("Expose paths need Envoy or `connect proxy -transparent`; none is exposed");
   if (proxy.mutual_tls_mode() == "permissive")
     warnings.emplace_back("permissive mTLS needs Envoy; the public listener stays strict");
 }
 
 }  // namespace
 
-proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted) {
+upstream_settings read_upstream(const messages::ProxyConfig& config, int index, const proxy_settings& proxy,
+                   std::vector<std::string>& warnings) {
+  const auto& upstream = config.upstreams(index);
+  const auto& definition = upstream.definition();
+  const auto prefix = fmt::format("upstream {}: ", go_quote(upstream.name()));
+  auto refusals = required_extensions(config.service().proxy());
+  upstream_settings made;
+  made.index = index;
+  made.name = upstream.name();
+  made.problem = problem_of(upstream);
+  made.idle_timeout = proxy.inbound.idle_timeout;
+  config_reader lenient(definition.config(), prefix + "Config.", warnings);
+  lenient.timeout("connect_timeout_ms", made.connect_timeout);
+  if (const auto idle = lenient.number("idle_timeout_ms"))
+    made.idle_timeout = std::chrono::milliseconds(*idle);
+
+  const auto& limits = config_reader(definition.config(), "Config.", refusals).object("limits");
+  config_reader strict(limits, "Config.limits.", refusals);
+  made.connections_max = strict.number("max_connections").value_or(0);
+  for (const auto& [key, value] : limits.fields()) {
+    const auto folded = folded_key(key);
+    if (folded == "maxpendingrequests" || folded == "maxconcurrentrequests") {
+      if (strict.number(key).value_or(0) > 0)
+        warnings.push_back(fmt::format("{}Config.limits.{} needs Envoy", prefix, key));
+    } else if (folded != "maxconnections") {
+      refusals.push_back(fmt::format("Config.limits has the unknown key {}", go_quote(key)));
+    }
+  }
+  warn_of_upstream(upstream, prefix, warnings);
+  made.refusal = joined_causes(refusals);
+  return made;
+}
+
+proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted, bool is_transparent) {
   const auto& proxy = config.service().proxy();
   proxy_settings made;
   made.inbound = read_inbound(config.service(), is_hosted, made.warnings);
   made.is_gateway = config.service().kind() == "mesh-gateway";
   for (int index = 0; !made.is_gateway && index < config.upstreams_size(); ++index)
-    read_upstream(config, index, is_hosted, made);
+    add_upstream(config, index, is_hosted, is_transparent, made);
+  if (is_transparent)
+    made.outbound = read_outbound(config.service());
   if (made.is_gateway)
     warn_of_gateway(config, made.warnings);
   config_reader lenient(proxy.config(), "Config.", made.warnings);
@@ -285,7 +317,7 @@ proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted
       made.warnings.emplace_back("a hosted sidecar's metrics are at the agent's /v1/agent/metrics");
   }
   read_access_log(proxy.access_logs(), is_hosted, made);
-  warn_of_proxy(proxy, made.warnings);
+  warn_of_proxy(proxy, is_transparent, made.warnings);
   return made;
 }
 

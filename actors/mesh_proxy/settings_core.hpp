@@ -36,10 +36,17 @@ struct upstream_settings {
   std::string problem;  // why some of its instances are not known
 };
 
+// Of a transparent proxy's listener.
+struct outbound_settings {
+  socket_address bind{.host = "127.0.0.1", .port = 15'001};
+  std::string refusal;
+};
+
 struct proxy_settings {
   bool is_gateway = false;
   inbound_settings inbound;
-  std::vector<upstream_settings> upstreams;
+  std::vector<upstream_settings> upstreams;  // those with a listener
+  outbound_settings outbound;
   bool audits = false;
   std::string access_log;  // "stdout", "stderr" or a path; empty: none
   bool logs_failed_handshakes = true;
@@ -47,7 +54,9 @@ struct proxy_settings {
   std::vector<std::string> warnings;
 };
 
-proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted);
+proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted, bool is_transparent = false);
+// All but its listener's address.
+upstream_settings read_upstream(const messages::ProxyConfig& config, int index, const proxy_settings& proxy, std::vector<std::string>& warnings);
 
 // "host:port", "[::1]:port" or ":port".
 std::optional<socket_address> parse_socket_address(std::string_view text);

@@ -5,45 +5,17 @@
 #include <set>
 #include <vector>
 
-#include <sys/resource.h>
-#include <unistd.h>
-
-#include "actors/mesh_proxy/gateway_connection.hpp"
 #include "actors/mesh_proxy/inbound_connection.hpp"
-#include "actors/mesh_proxy/socket_listener.hpp"
-#include "actors/mesh_proxy/upstream_connection.hpp"
+#include "actors/mesh_proxy/proxy_listeners.hpp"
 #include "actors/runtime/outside.hpp"
-#include "messages/go_compat/go_quote.hpp"
-#include "messages/limit_reached.hpp"
 #include "messages/mesh/unknown_parts.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
 namespace {
 
-constexpr std::size_t pending_handshakes_max = 1'024;
 // A suspended proxy hears of no new deny. This is time to replace its token or finish a request.
 constexpr std::chrono::seconds suspension_grace{20};
-constexpr rlim_t reserved_descriptors = 48;
-
-// A connection takes two descriptors. Hosted sidecars together leave half to their agent.
-std::size_t connections_by_descriptors(bool is_hosted) {
-  rlimit limit{};
-  ::getrlimit(RLIMIT_NOFILE, &limit);
-  const auto reserve =
-      is_hosted ? limit.rlim_cur / 2 : std::min(reserved_descriptors, limit.rlim_cur / 2);
-  return (limit.rlim_cur - reserve) / 2;
-}
-
-void reset_descriptor(int descriptor) {
-  const linger at_once{.l_onoff = 1, .l_linger = 0};
-  ::setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
-  ::close(descriptor);
-}
-
-std::string upstream_label(const std::string& name) {
-  return "upstream " + messages::go_quote(name);
-}
 
 }  // namespace
 
@@ -59,7 +31,7 @@ class sidecar::impl {
   void suspend(const std::string& reason);
   void mark_outdated();
   void drain(std::chrono::milliseconds timeout, std::function<void()> done);
-  std::map<std::string, int> listeners() const;
+  std::map<std::string, int> listeners() const { return listeners_.descriptors(); }
   void stop_accepting(std::function<void()> done);
   std::string problem() const;
 
@@ -68,24 +40,14 @@ class sidecar::impl {
     std::string digest;
     std::string refusal;
   };
-  struct upstream_listener {
-    std::shared_ptr<upstream_state> state;
-    std::unique_ptr<socket_listener> listener;
-  };
 
-  void fill_in_unknown(messages::ProxyConfig& config) const;
   void report_age();
   void apply_identity(const messages::NodeService& proxy);
   void apply_tls(const messages::ProxyConfig& config, tls_role role);
-  void apply_listeners(const messages::ProxyConfig& config);
-  void open_public_listeners();
-  void apply_upstream(const upstream_settings& settings, const messages::ProxyUpstream& upstream);
   void apply_reporting();
   void log_new_findings();
-  void close_listeners();
+  void update_routes();
 
-  bool has_room(direction way);
-  void accept_inbound(int descriptor, const native_address& client);
   void abort_all(std::string_view outcome);
   void finish_drain_if_empty();
 
@@ -93,16 +55,15 @@ class sidecar::impl {
   proxy_state state_;
   tls_side server_side_;
   tls_side client_side_;
-  std::vector<std::unique_ptr<socket_listener>> public_listeners_;
-  std::map<std::string, upstream_listener> upstreams_;  // by bind address
-  std::vector<std::string> refusals_;
+  messages::ProxyConfig applied_;
+  transparent_router router_{state_, applied_};
+  proxy_listeners listeners_{state_, router_, options_};
+  std::vector<std::string> route_warnings_;
   std::set<std::string> logged_findings_;
   std::string closed_because_ = "no configuration yet";
-  std::size_t connections_max_;
   loop_timer drain_timer_;
   loop_timer suspension_timer_;
   loop_timer age_timer_;
-  messages::ProxyConfig applied_;
   std::optional<event_loop::time_point> outdated_since_;
   std::vector<std::function<void()>> on_drained_;
   bool is_draining_ = false;
@@ -111,7 +72,6 @@ class sidecar::impl {
 sidecar::impl::impl(boost::asio::io_context& context, sidecar_options options)
     : options_(std::move(options)),
       state_(event_loop::of(context), random_seed()),
-      connections_max_(connections_by_descriptors(options_.is_hosted)),
       drain_timer_(*state_.loop, [this] { abort_all("shutdown"); }),
       suspension_timer_(*state_.loop, [this] { abort_all("refused"); }),
       age_timer_(*state_.loop, [this] { report_age(); }) {
@@ -123,7 +83,7 @@ sidecar::impl::impl(boost::asio::io_context& context, sidecar_options options)
 
 sidecar::impl::~impl() {
   on_drained_.clear();
-  close_listeners();
+  listeners_.close();
   abort_all("shutdown");
   if (state_.metrics && !is_draining_)
     state_.metrics->retire();
@@ -135,15 +95,17 @@ void sidecar::impl::apply(messages::ProxyConfig config) {
     closed_because_.clear();
     apply_identity(config.service());
     const bool has_unknown = messages::has_unknown_parts(config);
+    if (config.partial() && options_.is_transparent)
+      keep_implied_upstreams(applied_, config);
     if (has_unknown)
-      fill_in_unknown(config);
+      messages::keep_last_known(applied_, config);
     // A restarted agent does not know how old the parts are that this proxy keeps.
     const auto since = steady_now() - std::chrono::nanoseconds(config.age());
     if (has_unknown)
       outdated_since_ = std::min(since, outdated_since_.value_or(since));
     else
       outdated_since_ = config.age() > 0 ? std::optional(since) : std::nullopt;
-    state_.settings = read_settings(config, options_.is_hosted);
+    state_.settings = read_settings(config, options_.is_hosted, options_.is_transparent);
     if (!state_.settings.is_gateway) {
       apply_tls(config, tls_role::server);
       apply_tls(config, tls_role::client);
@@ -152,8 +114,7 @@ void sidecar::impl::apply(messages::ProxyConfig config) {
     state_.gateway.endpoints.update(config.mesh_gateway().targets());
     state_.gateway.connections_max = config.mesh_gateway().max_connections();
     apply_reporting();
-    apply_listeners(config);
-    log_new_findings();
+    listeners_.apply(config, server_side_.refusal, client_side_.refusal);
     report_age();
   }
   state_.intentions = config.intentions();
@@ -164,6 +125,8 @@ void sidecar::impl::apply(messages::ProxyConfig config) {
   for (const auto& each : connection_list(state_.inbound))
     static_cast<inbound_connection&>(*each).authorize();
   applied_ = std::move(config);
+  update_routes();
+  log_new_findings();
 }
 
 bool sidecar::impl::patch(const messages::ProxyConfig& response) {
@@ -175,25 +138,19 @@ bool sidecar::impl::patch(const messages::ProxyConfig& response) {
       return false;
     if (applied_.has_mesh_gateway() && !is_draining_)
       state_.gateway.endpoints.update(change, *removed);
-    for (const auto& [address, each] : upstreams_) {
-      if (each.state->settings.index == change.upstream())
-        each.state->endpoints.update(change, *removed);
+    for (const auto& [address, each] : state_.upstreams) {
+      if (each->settings.index == change.upstream())
+        each->endpoints.update(change, *removed);
     }
   }
   applied_.set_version(response.version());
+  update_routes();
   return true;
 }
 
-void sidecar::impl::fill_in_unknown(messages::ProxyConfig& config) const {
-  const auto& before = applied_.upstreams();
-  for (auto& upstream : *config.mutable_upstreams()) {
-    const auto old = std::ranges::find(before, upstream.name(), &messages::ProxyUpstream::name);
-    if (old != before.end())
-      messages::keep_last_known(*old, upstream);
-  }
-  if (config.has_mesh_gateway())
-    messages::keep_last_known(applied_.mesh_gateway().targets(),
-                              *config.mutable_mesh_gateway()->mutable_targets());
+void sidecar::impl::update_routes() {
+  if (options_.is_transparent)
+    route_warnings_ = router_.update();
 }
 
 void sidecar::impl::apply_identity(const messages::NodeService& proxy) {
@@ -203,7 +160,7 @@ void sidecar::impl::apply_identity(const messages::NodeService& proxy) {
     return;
   if (state_.metrics) {
     // They were authorized for, or as, the other service.
-    close_listeners();
+    listeners_.close();
     abort_all("shutdown");
     state_.metrics->retire();
   }
@@ -250,70 +207,6 @@ void sidecar::impl::apply_reporting() {
         });
 }
 
-// Closes first, since another listener may take over the address.
-void sidecar::impl::apply_listeners(const messages::ProxyConfig& config) {
-  refusals_.clear();
-  const auto& inbound = state_.settings.inbound;
-  const auto& refusal = inbound.refusal.empty() ? server_side_.refusal : inbound.refusal;
-  if ((!inbound.binds.empty() || state_.settings.is_gateway) && !refusal.empty())
-    refusals_.push_back("the public listener stays closed: " + refusal);
-  state_.accepts_inbound = !inbound.binds.empty() && refusal.empty();
-  std::erase_if(public_listeners_, [&](const auto& each) {
-    return !state_.accepts_inbound || std::ranges::count(inbound.binds, each->address()) == 0;
-  });
-
-  std::map<std::string, const upstream_settings*> wanted;
-  for (const auto& each : state_.settings.upstreams) {
-    auto why = each.refusal.empty() ? client_side_.refusal : each.refusal;
-    if (why.empty() && !wanted.emplace(each.bind.text(), &each).second)
-      why = "another upstream binds to " + each.bind.text();
-    if (!why.empty())
-      refusals_.push_back(upstream_label(each.name) + " stays closed: " + why);
-  }
-  std::erase_if(upstreams_, [&](const auto& each) {
-    const auto found = wanted.find(each.first);
-    return found == wanted.end() || found->second->bind != each.second.state->settings.bind ||
-           found->second->name != each.second.state->settings.name;
-  });
-
-  if (state_.accepts_inbound)
-    open_public_listeners();
-  for (const auto& [address, settings] : wanted)
-    apply_upstream(*settings, config.upstreams(settings->index));
-}
-
-void sidecar::impl::open_public_listeners() {
-  for (const auto& bind : state_.settings.inbound.binds) {
-    const auto has_it = [&bind](const auto& each) { return each->address() == bind; };
-    if (std::ranges::none_of(public_listeners_, has_it))
-      public_listeners_.push_back(std::make_unique<socket_listener>(
-          *state_.loop, bind, state_.label() + " the public listener",
-          [this](int descriptor, const native_address& client) {
-            accept_inbound(descriptor, client);
-          }, options_.inherit));
-  }
-}
-
-void sidecar::impl::apply_upstream(const upstream_settings& settings,
-                                   const messages::ProxyUpstream& upstream) {
-  auto& entry = upstreams_[settings.bind.text()];
-  if (!entry.state)
-    entry.state = std::make_shared<upstream_state>(
-        state_.metrics->of_peer(direction::upstream, settings.name), random_seed());
-  entry.state->settings = settings;
-  entry.state->endpoints.update(upstream);
-  if (entry.listener)
-    return;
-  entry.listener = std::make_unique<socket_listener>(
-      *state_.loop, settings.bind, state_.label() + ' ' + upstream_label(settings.name),
-      [this, shared = entry.state](int descriptor, const native_address& client) {
-        if (has_room(direction::upstream))
-          return std::make_shared<upstream_connection>(state_, shared, client)->start(descriptor);
-        state_.metrics->count_failure(direction::upstream, shared->settings.name, "descriptors");
-        ::close(descriptor);
-      }, options_.inherit);
-}
-
 // Each once, for as long as it holds.
 void sidecar::impl::log_new_findings() {
   const auto before = std::exchange(logged_findings_, {});
@@ -323,49 +216,13 @@ void sidecar::impl::log_new_findings() {
         state_.log(level, line);
     }
   };
-  log_each(log_level::error, refusals_);
+  log_each(log_level::error, listeners_.refusals());
   log_each(log_level::warn, state_.settings.warnings);
-}
-
-// Unauthenticated connections give way, oldest first: they cannot lock anybody out.
-bool sidecar::impl::has_room(direction way) {
-  const auto is_full = [this] { return state_.loop->connections >= connections_max_; };
-  const bool has_too_many =
-      way != direction::upstream && state_.handshaking.size() >= pending_handshakes_max;
-  if (has_too_many)
-    messages::limit_reached<"pending_handshakes_max">();
-  if ((has_too_many || is_full()) && !state_.handshaking.empty()) {
-    const auto oldest = state_.handshaking.front();
-    oldest->give_up_handshake("handshake_evicted", "too many pending handshakes");
-  }
-  if (!is_full())
-    return true;
-  if (state_.limit_lines.may_tell())
-    state_.log(log_level::error,
-               fmt::format("refused a connection: the open file limit allows only {} connections",
-                           connections_max_));
-  return false;
-}
-
-void sidecar::impl::accept_inbound(int descriptor, const native_address& client) {
-  const auto way = state_.settings.is_gateway ? direction::gateway : direction::inbound;
-  if (!has_room(way)) {
-    state_.metrics->count_failure(way, {}, "descriptors");
-    reset_descriptor(descriptor);
-  } else if (way == direction::gateway) {
-    std::make_shared<gateway_connection>(state_, client)->start(descriptor);
-  } else {
-    std::make_shared<inbound_connection>(state_, client)->start(descriptor);
-  }
-}
-
-void sidecar::impl::close_listeners() {
-  public_listeners_.clear();
-  upstreams_.clear();
+  log_each(log_level::warn, route_warnings_);
 }
 
 void sidecar::impl::abort_all(std::string_view outcome) {
-  for (auto* list : {&state_.handshaking, &state_.inbound, &state_.outbound}) {
+  for (auto* list : {&state_.handshaking, &state_.inbound, &state_.outbound, &state_.redirected}) {
     while (!list->empty())
       std::shared_ptr(list->front())->abort(outcome);
   }
@@ -380,7 +237,7 @@ void sidecar::impl::suspend(const std::string& reason) {
   if (std::exchange(closed_because_, because) != because)
     state_.log(log_level::error, "refusing new connections: " + reason);
   state_.accepts_inbound = false;
-  close_listeners();
+  listeners_.close();
   mark_outdated();
 }
 
@@ -401,29 +258,13 @@ void sidecar::impl::report_age() {
 }
 
 void sidecar::impl::drain(std::chrono::milliseconds timeout, std::function<void()> done) {
-  for (const auto& each : public_listeners_)
-    each->accept_backlog();
-  for (const auto& [address, each] : upstreams_)
-    each.listener->accept_backlog();
+  listeners_.accept_backlog();
   drain_timer_.start(timeout);
   stop_accepting(std::move(done));
 }
 
-std::map<std::string, int> sidecar::impl::listeners() const {
-  std::map<std::string, int> all;
-  const auto add = [&all](const socket_listener& each) {
-    if (each.descriptor() >= 0 && each.address().path.empty())
-      all.emplace(each.address().text(), each.descriptor());
-  };
-  for (const auto& each : public_listeners_)
-    add(*each);
-  for (const auto& [address, each] : upstreams_)
-    add(*each.listener);
-  return all;
-}
-
 void sidecar::impl::stop_accepting(std::function<void()> done) {
-  close_listeners();
+  listeners_.close();
   // Now, not at its end: a successor of the same name may have set them by then.
   if (!std::exchange(is_draining_, true) && state_.metrics)
     state_.metrics->retire();
@@ -434,7 +275,7 @@ void sidecar::impl::stop_accepting(std::function<void()> done) {
 
 void sidecar::impl::finish_drain_if_empty() {
   if (on_drained_.empty() || !state_.handshaking.empty() || !state_.inbound.empty() ||
-      !state_.outbound.empty())
+      !state_.outbound.empty() || !state_.redirected.empty())
     return;
   drain_timer_.cancel();
   for (auto& done : std::exchange(on_drained_, {}))
@@ -444,16 +285,8 @@ void sidecar::impl::finish_drain_if_empty() {
 std::string sidecar::impl::problem() const {
   if (!closed_because_.empty())
     return closed_because_;
-  if (!refusals_.empty())
-    return refusals_.front();
-  for (const auto& each : public_listeners_) {
-    if (!each->problem().empty())
-      return "the public listener: " + each->problem();
-  }
-  for (const auto& [address, each] : upstreams_) {
-    if (!each.listener->problem().empty())
-      return upstream_label(each.state->settings.name) + ": " + each.listener->problem();
-  }
+  if (auto why = listeners_.problem(); !why.empty())
+    return why;
   const auto& tls = state_.server_tls ? state_.server_tls : state_.client_tls;
   if (tls && unix_now_ns() / 1'000'000'000 > tls->leaf_expiry_unix_s())
     return "its certificate has expired";

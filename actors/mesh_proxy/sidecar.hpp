@@ -30,6 +30,8 @@ struct sidecar_options {
   // Inside an agent: it opens no file and no Unix socket that a registration names, and
   // writes its access log to the agent's log.
   bool is_hosted = false;
+  // The network namespace is its application's alone, so redirected connections get its identity.
+  bool is_transparent = false;
   std::string access_log = {};  // "stdout", "stderr" or a path; overrides Proxy.AccessLogs
   // Asked before each attempt to bind, with a key of listeners(). Returns the socket on which this
   // sidecar's predecessor listened there, which the sidecar then owns; or -1.

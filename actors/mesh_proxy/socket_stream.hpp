@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "actors/mesh_proxy/event_loop.hpp"
 #include "actors/mesh_proxy/socket_address.hpp"
@@ -27,6 +28,13 @@ class socket_stream final : private event_watcher {
   void adopt(int descriptor, bool is_unix);
   // Tries each address of a name in turn. What is written meanwhile waits.
   void connect(const socket_address& address);
+
+  int descriptor() const { return descriptor_; }
+  // Undoes adopt().
+  int release() {
+    loop_.unwatch(descriptor_);
+    return std::exchange(descriptor_, -1);
+  }
 
   bool is_connected() const { return is_connected_; }
   // It takes no more output; what it has received can still be read.

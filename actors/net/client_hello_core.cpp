@@ -94,7 +94,9 @@ hello_status client_hello_reader::read_message() {
   hello.with_length(1);  // session ID
   hello.with_length(2);  // cipher suites
   hello.with_length(1);  // compression methods
-  tls_fields extensions(hello.is_empty() ? std::string_view() : hello.with_length(2));
+  if (!hello.is_empty())
+    extensions_ = hello.with_length(2);
+  tls_fields extensions(extensions_);
   while (!extensions.is_empty()) {
     const auto type = extensions.number(2);
     const auto content = extensions.with_length(2);
@@ -104,6 +106,15 @@ hello_status client_hello_reader::read_message() {
   if (!hello.ends_exactly() || !extensions.ends_exactly())
     return reject("the ClientHello is malformed");
   return hello_status::complete;
+}
+
+std::string_view client_hello_reader::extension(std::uint16_t type) const {
+  for (tls_fields all(extensions_); !all.is_empty();) {
+    const bool is_it = all.number(2) == type;
+    if (const auto content = all.with_length(2); is_it)
+      return content;
+  }
+  return {};
 }
 
 // With two names, the next hop could act on another one than this gateway.

@@ -21,6 +21,8 @@ class client_hello_reader {
 
   // Once it is complete: in lower case, or empty if the client has sent none.
   const std::string& server_name() const { return server_name_; }
+  // Once it is complete: the content of its first extension of that type, or empty.
+  std::string_view extension(std::uint16_t type) const;
   // Once it is malformed or too large.
   std::string_view error() const { return error_; }
   // All input, to be passed on.
@@ -35,6 +37,7 @@ class client_hello_reader {
   std::string received_;
   std::size_t consumed_ = 0;  // the whole records in received_
   std::string message_;       // their payloads
+  std::string extensions_;
   std::string server_name_;
   std::string_view error_;
   hello_status status_ = hello_status::incomplete;

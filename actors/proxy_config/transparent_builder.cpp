@@ -61,11 +61,6 @@ m::Upstream implied_definition(const m::ProxyConfig& config, const std::string& 
   return implied;
 }
 
-// The cluster's own range, 240.0.0.0/4.
-bool is_assigned_range(const std::string& bytes) {
-  return bytes.size() == 4 && static_cast<unsigned char>(bytes[0]) >= 240;
-}
-
 class transparent_inputs {
  public:
   transparent_inputs(watch_source& watches, m::ProxyConfig& config)
@@ -166,7 +161,7 @@ class transparent_inputs {
       const bool is_gateway = instance.service().kind() == "terminating-gateway";
       for (const auto& [tag, tagged] : instance.service().tagged_addresses()) {
         const bool is_own =
-            tag == "virtual" && !is_assigned_range(m::ip_address_bytes(tagged.address()));
+            tag == "virtual" && !m::is_assigned_range(m::ip_address_bytes(tagged.address()));
         if (is_gateway ? m::folded(tag) == linked : is_own || tag == "consul-virtual")
           addresses.insert(tagged.address());
       }
@@ -203,7 +198,7 @@ class transparent_inputs {
           &resolved,
           endpoint_of(instance, target.datacenter() != config_.datacenter(), false)};
       const auto bytes = m::ip_address_bytes(found.endpoint.address());
-      if (bytes.empty() || is_assigned_range(bytes))
+      if (bytes.empty() || m::is_assigned_range(bytes))
         continue;
       if (auto& owner = direct_[bytes]; owner.rank < found.rank)
         owner = std::move(found);

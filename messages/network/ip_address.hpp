@@ -26,4 +26,9 @@ inline std::string ip_address_bytes(std::string_view text) {
   return std::string(all.starts_with(mapped) ? all.substr(mapped.size()) : all);
 }
 
+// 240.0.0.0/4, from which a cluster assigns virtual IPs.
+inline bool is_assigned_range(const std::string& bytes) {
+  return bytes.size() == 4 && static_cast<unsigned char>(bytes[0]) >= 240;
+}
+
 }  // namespace troupe::messages

@@ -186,6 +186,9 @@ void proxy_flags::declare(messages::go_flags& flags) {
            "be repeated.")
       .add("deregister-after-critical", &deregister_after,
            "How long a gateway's check may fail before it is deregistered. Default: 6h.")
+      .add("transparent", &is_transparent,
+           "Take the connections that redirect-traffic redirects in this network namespace, and "
+           "serve exposed paths. The proxy's Mode must be transparent.")
       .add("log-level", &log_level, "Minimum log level: trace, debug, info, warn or error.")
       .add("log-json", &log_json, "Write the log as JSON.")
       .add("metrics-addr", &metrics_address, "host:port to serve /metrics and /ready on.")
@@ -209,6 +212,9 @@ messages::result<proxy_plan> plan_proxy(const proxy_flags& given,
     return bad_proxy_flags("-drain-timeout must not be negative");
   made.drain_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(given.drain_timeout);
   made.access_log = given.access_log;
+  if (given.is_transparent && (!given.gateway.empty() || made.subject.described))
+    return bad_proxy_flags("-transparent needs a registered sidecar: use -sidecar-for or -proxy-id");
+  made.is_transparent = given.is_transparent;
   if (!given.metrics_address.empty()) {
     auto address = address_flag("metrics-addr", given.metrics_address);
     if (!address)

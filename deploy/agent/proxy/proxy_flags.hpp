@@ -36,6 +36,7 @@ struct proxy_flags {
   std::string pprof_timeout;
   std::string metrics_address;
   std::string access_log;
+  bool is_transparent = false;
   std::chrono::nanoseconds drain_timeout = std::chrono::seconds(5);
 };
 
@@ -53,6 +54,7 @@ struct proxy_plan {
   std::string gateway_registration;  // JSON; empty: none
   std::optional<actors::mesh_proxy::socket_address> metrics_address;
   std::string access_log;
+  bool is_transparent = false;
   std::chrono::milliseconds drain_timeout{0};
   std::vector<std::string> warnings;
 };

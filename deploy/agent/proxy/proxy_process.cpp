@@ -154,7 +154,8 @@ void proxy_process::apply(messages::ProxyConfig config) {
     };
     sidecar_.emplace(data_, mesh::sidecar_options{.name = config.service().id(),
                                                   .report = report,
-                                                  .access_log = plan_.access_log});
+                                                  .is_transparent = plan_.is_transparent,
+.access_log = plan_.access_log});
   }
   if (!plan_.metrics_address)
     serve_status(mesh::read_settings(config, false).metrics_bind);

@@ -8,7 +8,7 @@
 #include <fmt/core.h>
 
 #include "gateway/xds/resources/authorization.hpp"
-#include "gateway/xds/resources/destination_names.hpp"
+#include "messages/mesh/destination_names.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/gateway_addresses.hpp"
 #include "gateway/xds/resources/listeners.hpp"
@@ -68,7 +68,7 @@ class linked_service {
     const auto& destination = service_.defaults().destination();
     for (const auto& address : destination.addresses()) {
       m::ProxyTarget target;
-      target.set_sni(destination_sni(config_, link_.name(), address));
+      target.set_sni(m::destination_sni(config_, link_.name(), address));
       auto& endpoint = *target.add_endpoints();
       endpoint.set_address(address);
       endpoint.set_port(static_cast<int>(destination.port()));

@@ -12,7 +12,7 @@
 #include <fmt/core.h>
 
 #include "gateway/xds/resources/clusters.hpp"
-#include "gateway/xds/resources/destination_names.hpp"
+#include "messages/mesh/destination_names.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/listeners.hpp"
 #include "gateway/xds/resources/routes.hpp"
@@ -132,7 +132,7 @@ class outbound_listener {
     report_upstream(upstream, out_);
     auto gateways = upstream.targets().begin()->second;
     for (const auto& address : upstream.destination().addresses()) {
-      gateways.set_sni(destination_sni(config_, gateways.service(), address));
+      gateways.set_sni(m::destination_sni(config_, gateways.service(), address));
       auto cluster = make_cluster(gateways.sni(), gateways, protocol_of(upstream), out_);
       set_upstream_limits(upstream.definition(), cluster);
       if (auto set = dial_with_mtls(config_, gateways, *cluster.mutable_transport_socket(), out_);
@@ -229,7 +229,7 @@ class outbound_listener {
     ports_.insert(port);
     if (bytes.empty() && protocol != "tcp") {
       auto& routes = by_host_header_[port];
-      routes.set_name(destination_sni(config_, "~http", std::to_string(port)));
+      routes.set_name(m::destination_sni(config_, "~http", std::to_string(port)));
       add_host_route(cluster, {host, fmt::format("{}:{}", host, port)}, routes);
       return {};
     }

@@ -88,12 +88,20 @@ TEST(proxy_settings, refuses_protection_that_needs_envoy) {
 
 TEST(proxy_settings, warns_of_other_features_that_need_envoy) {
   for (const char* proxy :
-       {R"("Mode":"transparent")", R"("Expose":{"Checks":true})", R"("MutualTLSMode":"permissive")",
+       {R"("Expose":{"Checks":true})", R"("MutualTLSMode":"permissive")",
         R"("Config":{"envoy_statsd_url":"x"})",
         R"("EnvoyExtensions":[{"Name":"builtin/otel-access-logging"}])"}) {
     const auto made = settings_with(proxy);
     EXPECT_EQ(made.inbound.refusal, "") << proxy;
     EXPECT_THAT(made.warnings, testing::ElementsAre(HasSubstr("Envoy"))) << proxy;
+  }
+}
+
+TEST(proxy_settings, transparent_mode_without_the_flag_is_only_a_warning) {
+  for (const bool is_hosted : {false, true}) {
+    const auto made = settings_with(R"("Mode":"transparent")", R"("Config":{})", is_hosted);
+    EXPECT_EQ(made.inbound.refusal + made.upstreams.at(0).refusal, "");
+    EXPECT_THAT(made.warnings, testing::ElementsAre(HasSubstr("connect proxy -transparent")));
   }
 }
 

@@ -8,10 +8,10 @@
 
 #include "messages/mesh/proxy_config.pb.h"
 
-namespace troupe::gateway::xds {
+namespace troupe::messages {
 
 // Also the name of its cluster, on both sides.
-inline std::string destination_sni(const messages::ProxyConfig& config, const std::string& service,
+inline std::string destination_sni(const ProxyConfig& config, const std::string& service,
                                    std::string address) {
   std::ranges::replace_if(
       address, [](char c) { return c == '.' || c == ':'; }, '-');
@@ -19,4 +19,4 @@ inline std::string destination_sni(const messages::ProxyConfig& config, const st
                      config.datacenter(), config.trust_domain());
 }
 
-}  // namespace troupe::gateway::xds
+}  // namespace troupe::messages
