@@ -22,11 +22,12 @@ void balancer::update(const google::protobuf::Map<std::string, messages::ProxyTa
     if (given.has_peer())
       made.peer_trust_domain = given.peer().trust_domain();
     made.connect_timeout = std::chrono::nanoseconds(given.connect_timeout());
+    made.is_gateway = !given.mesh_gateway().empty();
     add_weights(given.endpoints(), 1, made);
     const auto& known = before[id].endpoints;
     for (auto& [key, each] : made.endpoints) {
       if (const auto found = known.find(key); found != known.end()) {
-        each.ejected_until = found->second.ejected_until;
+        each.health = found->second.health;
         each.credit = found->second.weight == each.weight ? found->second.credit : 0;
       }
     }
@@ -75,10 +76,9 @@ dial_plan balancer::plan(const split_list& splits) {
 }
 
 std::optional<endpoint_choice> balancer::next(dial_plan& plan, time_point now) {
-  // At the end of time no endpoint is ejected.
-  for (const auto when : {now, time_point::max()}) {
+  for (const auto wanted : {standing::available, standing::ejected, standing::silent}) {
     for (const auto& id : plan.targets) {
-      if (auto choice = pick(id, plan, when)) {
+      if (auto choice = pick(id, plan, now, wanted)) {
         plan.tried.emplace_back(id, choice->address);
         return choice;
       }
@@ -87,14 +87,38 @@ std::optional<endpoint_choice> balancer::next(dial_plan& plan, time_point now) {
   return std::nullopt;
 }
 
-std::optional<endpoint_choice> balancer::pick(const std::string& id, const dial_plan& plan,
-                                              time_point now) {
-  const auto found = targets_.find(id);
+bool balancer::has_alternative(const dial_plan& plan) const {
+  return std::ranges::any_of(plan.targets, [&](const auto& id) {
+    const auto found = targets_.find(id);
+    const auto tried = tried_in(id, plan);
+    return found != targets_.end() && tried.size() < attempts_per_target &&
+           std::ranges::any_of(found->second.endpoints, [&](const auto& each) {
+             return each.second.health.at(time_point::min()) != standing::silent &&
+                    std::ranges::find(tried, each.first) == tried.end();
+           });
+  });
+}
+
+balancer::standing balancer::endpoint_health::at(time_point now) const {
+  if (backoff == 0 || (now >= probe_due && probe.expired()))
+    return standing::available;
+  return has_timed_out ? standing::silent : standing::ejected;
+}
+
+std::vector<balancer::endpoint_key> balancer::tried_in(const std::string& id,
+                                                       const dial_plan& plan) {
   std::vector<endpoint_key> tried;
   for (const auto& [target_id, address] : plan.tried) {
     if (target_id == id)
       tried.emplace_back(address.host, address.port);
   }
+  return tried;
+}
+
+std::optional<endpoint_choice> balancer::pick(const std::string& id, const dial_plan& plan,
+                                              time_point now, standing wanted) {
+  const auto found = targets_.find(id);
+  const auto tried = tried_in(id, plan);
   if (found == targets_.end() || tried.size() >= attempts_per_target)
     return std::nullopt;
   auto& from = found->second;
@@ -103,7 +127,7 @@ std::optional<endpoint_choice> balancer::pick(const std::string& id, const dial_
   std::uint32_t ties = 0;
   for (auto& each : from.endpoints) {
     auto& [key, candidate] = each;
-    if (candidate.ejected_until > now || std::ranges::find(tried, key) != tried.end())
+    if (candidate.health.at(now) != wanted || std::ranges::find(tried, key) != tried.end())
       continue;
     total += candidate.weight;
     candidate.credit += candidate.weight;
@@ -117,30 +141,53 @@ std::optional<endpoint_choice> balancer::pick(const std::string& id, const dial_
   if (best == nullptr)
     return std::nullopt;
   best->second.credit -= total;
+  std::shared_ptr<void> probe;
+  if (auto& health = best->second.health; health.backoff > 0 && wanted == standing::available)
+    health.probe = probe = std::make_shared<bool>();
   return endpoint_choice{.target = id,
                          .address = {.host = best->first.first, .port = best->first.second},
                          .sni = from.sni,
                          .spiffe_ids = from.spiffe_ids,
                          .peer_trust_domain = from.peer_trust_domain,
-                         .connect_timeout = from.connect_timeout};
+                         .connect_timeout = from.connect_timeout,
+                         .is_gateway = from.is_gateway,
+                         .probe = std::move(probe)};
 }
 
-void balancer::eject(const endpoint_choice& failed, time_point now) {
-  set_ejection(failed, now + ejection_time);
+void balancer::note_failure(const endpoint_choice& failed, time_point now, bool has_timed_out,
+                            const ejection_policy& policy) {
+  auto* health = health_of(failed);
+  if (health == nullptr)
+    return;
+  health->has_timed_out = has_timed_out;
+  // Attempts that were under way together count as one ejection.
+  const bool ejects = health->backoff > 0 ? failed.probe != nullptr
+                                          : ++health->failures >= policy.failures &&
+                                                may_eject(targets_.at(failed.target), policy);
+  if (!ejects)
+    return;
+  health->backoff = std::clamp(2 * health->backoff, 1, backoff_ceiling);
+  health->probe_due = now + health->backoff * policy.base_time;
+}
+
+bool balancer::may_eject(const target& from, const ejection_policy& policy) {
+  const auto ejected = std::ranges::count_if(
+      from.endpoints, [](const auto& each) { return each.second.health.backoff > 0; });
+  return 100 * ejected < policy.ejected_percent * std::ssize(from.endpoints) &&
+         static_cast<std::int64_t>(random_() % 100) < policy.enforced_percent;
 }
 
 void balancer::restore(const endpoint_choice& reached) {
-  set_ejection(reached, time_point::min());
+  if (auto* health = health_of(reached))
+    *health = {};
 }
 
-void balancer::set_ejection(const endpoint_choice& choice, time_point until) {
+balancer::endpoint_health* balancer::health_of(const endpoint_choice& choice) {
   const auto found = targets_.find(choice.target);
   if (found == targets_.end())
-    return;
-  auto& endpoints = found->second.endpoints;
-  if (const auto at = endpoints.find({choice.address.host, choice.address.port});
-      at != endpoints.end())
-    at->second.ejected_until = until;
+    return nullptr;
+  const auto at = found->second.endpoints.find({choice.address.host, choice.address.port});
+  return at == found->second.endpoints.end() ? nullptr : &at->second.health;
 }
 
 }  // namespace troupe::actors::mesh_proxy

@@ -14,6 +14,7 @@
 #include <fmt/format.h>
 #include <google/protobuf/struct.pb.h>
 
+#include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_flags.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -76,6 +77,23 @@ class config_reader {
   void timeout(const std::string& key, std::chrono::milliseconds& into) {
     if (const auto given = number(key).value_or(0); given > 0)
       into = std::chrono::milliseconds(given);
+  }
+
+  // Such as "30s", or nanoseconds. Zero selects the default.
+  void duration(const std::string& key, std::chrono::nanoseconds& into) {
+    constexpr std::chrono::nanoseconds longest = std::chrono::hours(24 * 365);
+    const auto* value = find(key);
+    if (value == nullptr)
+      return;
+    auto text = value->has_number_value() ? fmt::format("{:.0f}", value->number_value())
+                                          : value->string_value();
+    if (parse_whole(text, INT64_MAX))
+      text += "ns";
+    const auto given = messages::parse_go_duration(text);
+    if (given && *given >= std::chrono::milliseconds(1))
+      into = std::min(*given, longest);
+    else if (!given || given->count() != 0)
+      reject(key, "a duration of at least 1ms");
   }
 
   std::string text(const std::string& key) {

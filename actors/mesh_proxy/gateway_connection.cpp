@@ -1,5 +1,7 @@
 #include "actors/mesh_proxy/gateway_connection.hpp"
 
+#include <algorithm>
+
 #include "actors/runtime/outside.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
@@ -68,6 +70,7 @@ void gateway_connection::route() {
   if (!gateway.dialing.insert(hash).second)
     return give_up("loop", "the route leads back to this gateway; check the WAN addresses");
   hello_hash_ = hash;
+  routed_at_ = steady_now();
   move_to(state_.outbound);
   plan_ = gateway.endpoints.plan(found->splits());
   dial_next();
@@ -83,10 +86,8 @@ void gateway_connection::dial_next() {
     server_address_ = endpoint_->address.text();
     local_.connect(endpoint_->address);
     local_.write(hello_->received());
-    if (!local_.is_broken()) {
-      const auto timeout = endpoint_->connect_timeout;
-      return timer_.start(timeout.count() > 0 ? timeout : state_.settings.inbound.connect_timeout);
-    }
+    if (!local_.is_broken())
+      return timer_.start(attempt_timeout());
     note_failed_attempt(local_.error());
   }
   if (last_error_.empty())
@@ -94,6 +95,25 @@ void gateway_connection::dial_next() {
   else
     give_up("connect",
             fmt::format("{} attempts failed, the last to {}", plan_.tried.size(), last_error_));
+}
+
+std::chrono::nanoseconds gateway_connection::attempt_timeout() const {
+  using std::chrono::nanoseconds;
+  const auto of_resolver = endpoint_->connect_timeout;
+  const auto own = of_resolver.count() > 0 ? of_resolver : state_.settings.inbound.connect_timeout;
+  if (!state_.gateway.endpoints.has_alternative(plan_))
+    return own;
+  nanoseconds of_caller = retry_hint::decode(hello_->extension(retry_extension)).timeout;
+  if (of_caller.count() == 0)
+    of_caller = of_resolver.count() > 0 ? own : std::max<nanoseconds>(own, default_connect_timeout);
+  return std::min(own, nested_timeout(of_caller, steady_now() - routed_at_, endpoint_->is_gateway));
+}
+
+bool gateway_connection::authorize() {
+  if (!state_.gateway.routes.is_withdrawn(server_name_))
+    return true;
+  abort("denied", "its export or peering has ended");
+  return false;
 }
 
 // A full sidecar, or a gateway without an instance, accepts and closes. So only a response counts.
@@ -118,14 +138,14 @@ void gateway_connection::await_response() {
 
 void gateway_connection::on_setup_timeout() {
   if (endpoint_)
-    retry("timeout");
+    retry("timeout", true);
   else
     give_up_handshake("handshake_timeout", "timeout");
 }
 
 // A client that has given up is noticed only here, so that the endpoint is ejected all the same.
-void gateway_connection::retry(const std::string& why) {
-  note_failed_attempt(why);
+void gateway_connection::retry(const std::string& why, bool has_timed_out) {
+  note_failed_attempt(why, has_timed_out);
   auto& buffer = state_.loop->buffers.received;
   const auto read = remote_.read(buffer);
   hello_->feed(buffer.take());
@@ -134,13 +154,13 @@ void gateway_connection::retry(const std::string& why) {
   dial_next();
 }
 
-void gateway_connection::note_failed_attempt(const std::string& why) {
+void gateway_connection::note_failed_attempt(const std::string& why, bool has_timed_out) {
   last_error_ = server_address_ + ": " + why;
   if (state_.gateway.attempt_lines.may_tell())
     state_.log(log_level::warn, fmt::format("server name {}: cannot connect to {}",
                                             messages::go_quote(server_name_), last_error_));
   state_.metrics->count_failed_attempt(direction::gateway, peer_);
-  state_.gateway.endpoints.eject(*endpoint_, steady_now());
+  state_.gateway.endpoints.note_failure(*endpoint_, steady_now(), has_timed_out);
   local_.close();
   leave_target();
 }

@@ -19,6 +19,7 @@ class gateway_connection final : public proxy_connection {
       : proxy_connection(state, direction::gateway, client) {}
 
   void start(int descriptor);
+  bool authorize() override;
   void give_up_handshake(std::string_view cause, const std::string& why) override;
 
  private:
@@ -29,9 +30,10 @@ class gateway_connection final : public proxy_connection {
   void read_hello();
   void route();
   void dial_next();
+  std::chrono::nanoseconds attempt_timeout() const;
   void await_response();
-  void retry(const std::string& why);
-  void note_failed_attempt(const std::string& why);
+  void retry(const std::string& why, bool has_timed_out = false);
+  void note_failed_attempt(const std::string& why, bool has_timed_out = false);
   void give_up(std::string_view cause, const std::string& why);
   void stop_dialing();
   void leave_target();
@@ -39,6 +41,7 @@ class gateway_connection final : public proxy_connection {
   std::optional<net::client_hello_reader> hello_{std::in_place};  // until it relays
   std::optional<std::size_t> hello_hash_;                    // while it dials
   dial_plan plan_;
+  event_loop::time_point routed_at_;
   std::optional<endpoint_choice> endpoint_;
   std::optional<std::string> target_;  // whose limit it counts against
   std::string last_error_;

@@ -1,5 +1,6 @@
 #include "actors/mesh_proxy/inbound_connection.hpp"
 
+#include "actors/runtime/outside.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/intention_rules.hpp"
 
@@ -27,7 +28,9 @@ void inbound_connection::start(int descriptor) {
 }
 
 void inbound_connection::set_up() {
-  if (source_)
+  if (!refusal_cause_.empty())
+    await_close();
+  else if (source_)
     await_service();
   else
     shake_hands();
@@ -50,6 +53,8 @@ void inbound_connection::shake_hands() {
   std::string_view early_input;
   std::string error;
   const auto status = continue_handshake(early_input, error);
+  if (has_declined_)
+    return fail("local_connect", "the local service was unreachable a moment ago");
   if (status == tls_status::failed)
     return give_up_handshake("handshake", error);
   if (status == tls_status::needs_input)
@@ -66,7 +71,14 @@ void inbound_connection::shake_hands() {
   dial_service(early_input);
 }
 
+bool inbound_connection::declines_hello() {
+  has_declined_ = tls_->peer_hint()->skips_unreachable && steady_now() < state_.unreachable_until;
+  return has_declined_;
+}
+
 void inbound_connection::give_up_handshake(std::string_view cause, const std::string& why) {
+  if (!refusal_cause_.empty())
+    return fail(refusal_cause_, refusal_);
   if (!has_tls_input_)
     return abort("closed");
   if (state_.handshake_lines.may_tell())
@@ -106,7 +118,7 @@ void inbound_connection::refuse_at_limit() {
                                state_.settings.inbound.connections_max);
   if (state_.limit_lines.may_tell())
     state_.log(log_level::warn, "refused a connection: " + why);
-  fail("limit", why);
+  turn_away("limit", why);
 }
 
 void inbound_connection::dial_service(std::string_view early_input) {
@@ -115,6 +127,8 @@ void inbound_connection::dial_service(std::string_view early_input) {
   count_established(state_.metrics_of(direction::inbound, peer_));
   tls_->offer_resumption();
   server_address_ = settings.local_service.text();
+  if (settings.local_service.port == 0 && settings.local_service.path.empty())
+    return fail_to_connect("the service has no port");
   timer_.start(settings.connect_timeout);
   local_.connect(settings.local_service);
   receive(early_input);
@@ -123,21 +137,50 @@ void inbound_connection::dial_service(std::string_view early_input) {
 
 void inbound_connection::await_service() {
   remote_.flush();
-  if (local_.is_connected())
+  if (local_.is_connected()) {
+    state_.unreachable_until = {};
+    owes_status_ = tls_->peer_hint().has_value();
     start_relay(state_.settings.inbound.idle_timeout);
-  else if (local_.is_broken())
+  } else if (local_.is_broken()) {
     fail_to_connect(local_.error());
+  }
 }
 
 void inbound_connection::fail_to_connect(const std::string& why) {
   if (state_.local_lines.may_tell())
     state_.log(log_level::error,
                fmt::format("cannot connect to the local service at {}: {}", server_address_, why));
-  fail("local_connect", why);
+  state_.unreachable_until = steady_now() + unreachable_memory;
+  turn_away("local_connect", why);
+}
+
+// The service has received nothing. The caller closes first, since a reset could lose the status.
+void inbound_connection::turn_away(std::string_view cause, const std::string& why) {
+  if (!source_ || !tls_->peer_hint())
+    return fail(cause, why);
+  refusal_cause_ = cause;
+  refusal_ = why;
+  local_.reset();
+  move_to(state_.handshaking);
+  timer_.start(state_.settings.inbound.handshake_timeout);
+  encrypt_status(service_status::unreachable);
+  send_tls_output();
+  await_close();
+}
+
+void inbound_connection::await_close() {
+  auto& buffer = state_.loop->buffers.received;
+  remote_.flush();
+  const auto read = remote_.read(buffer);
+  buffer.take();
+  if (read == read_status::data)
+    remote_.yield();
+  else if (read != read_status::would_block)
+    fail(refusal_cause_, refusal_);
 }
 
 void inbound_connection::on_setup_timeout() {
-  if (source_)
+  if (source_ && refusal_cause_.empty())
     fail_to_connect("timeout");
   else
     give_up_handshake("handshake_timeout", "timeout");

@@ -16,6 +16,7 @@
 
 #include "actors/mesh_proxy/byte_buffer.hpp"
 #include "actors/mesh_proxy/identity_core.hpp"
+#include "actors/mesh_proxy/retry_hint_core.hpp"
 #include "messages/mesh/proxy_config.pb.h"
 #include "messages/result.hpp"
 
@@ -62,6 +63,7 @@ struct tls_peer {
   std::string sni;
   std::vector<std::string> spiffe_ids;                // any of them
   std::optional<std::string> peer_trust_domain = {};  // unset: it is in this cluster
+  retry_hint hint = {};
 };
 
 enum class tls_status : std::uint8_t { needs_input, done, failed };
@@ -84,6 +86,8 @@ class mesh_tls_session {
   // A server lets this client resume.
   void offer_resumption();
   bool is_resumed() const;
+  // Set once the peer has sent the retry extension. A server's is empty.
+  const std::optional<retry_hint>& peer_hint() const { return peer_hint_; }
 
   // Consumes all input. Done: close_notify has arrived.
   tls_status decrypt(std::string_view input, byte_buffer& plaintext);
@@ -99,6 +103,7 @@ class mesh_tls_session {
 
   static const BIO_METHOD* buffer_method();
   static bool add_resumption_extension(SSL_CTX* native);
+  static bool add_retry_extension(SSL_CTX* native);
   static int verify_chain(X509_STORE_CTX* store, void* unused);
   static int keep_session(SSL* ssl, ssl_session_st* session);
   std::optional<service_identity> check_uri(const std::string& uri, const mesh_tls_context& by);
@@ -112,6 +117,8 @@ class mesh_tls_session {
   std::optional<std::string> expected_peer_domain_;
   std::string session_key_;  // empty: it is the server
   std::string error_;
+  std::string own_hint_;
+  std::optional<retry_hint> peer_hint_;
   bool peer_authorizes_resumption_ = false;
 };
 

@@ -118,7 +118,7 @@ messages::result<std::shared_ptr<mesh_tls_context>> mesh_tls_context::make(
   auto made = std::make_shared<mesh_tls_context>();
   auto* native = SSL_CTX_new(is_server ? TLS_server_method() : TLS_client_method());
   made->native_ = {native, SSL_CTX_free};
-  if (native == nullptr || !mesh_tls_session::add_resumption_extension(native))
+  if (native == nullptr || !mesh_tls_session::add_resumption_extension(native) || !mesh_tls_session::add_retry_extension(native))
     return messages::failure{messages::errc::failed, take_openssl_error()};
   SSL_CTX_set_options(native, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_clear_options(native, SSL_OP_ENABLE_MIDDLEBOX_COMPAT);

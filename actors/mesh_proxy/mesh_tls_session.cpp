@@ -17,6 +17,7 @@ namespace {
 constexpr std::int64_t session_lifetime_s = 3'600;
 constexpr std::size_t client_sessions_max = 1'024;
 constexpr unsigned resumption_extension = 0xff74;  // from the range for private use
+constexpr unsigned hello_and_response = SSL_EXT_CLIENT_HELLO | SSL_EXT_TLS1_2_SERVER_HELLO | SSL_EXT_TLS1_3_ENCRYPTED_EXTENSIONS;
 constexpr std::size_t spiffe_id_bytes = 2'048;  // the standard's limit; a peer's CA signs anything
 
 // What a full handshake has verified. It stays with the session, for those that resume it.
@@ -107,6 +108,7 @@ mesh_tls_session::mesh_tls_session(std::shared_ptr<mesh_tls_context> context, by
     return;
   }
   SSL_set_connect_state(ssl_);
+  own_hint_ = peer->hint.encode();
   expected_uris_ = peer->spiffe_ids;
   expected_peer_domain_ = peer->peer_trust_domain;
   session_key_ = peer->address + ' ' + peer->sni;
@@ -148,9 +150,25 @@ bool mesh_tls_session::add_resumption_extension(SSL_CTX* native) {
     return 1;
   };
   return SSL_CTX_add_custom_ext(native, resumption_extension,
-                                SSL_EXT_CLIENT_HELLO | SSL_EXT_TLS1_2_SERVER_HELLO |
-                                    SSL_EXT_TLS1_3_ENCRYPTED_EXTENSIONS,
-                                add, nullptr, nullptr, parse, nullptr) == 1;
+                                hello_and_response, add, nullptr, nullptr, parse, nullptr) == 1;
+}
+
+bool mesh_tls_session::add_retry_extension(SSL_CTX* native) {
+  const auto add = [](SSL* ssl, unsigned, unsigned, const unsigned char** bytes, std::size_t* size,
+                      X509*, std::size_t, int*, void*) {
+    const auto& hint = static_cast<mesh_tls_session*>(SSL_get_app_data(ssl))->own_hint_;
+    *bytes = reinterpret_cast<const unsigned char*>(hint.data());
+    *size = hint.size();
+    return 1;
+  };
+  const auto parse = [](SSL* ssl, unsigned, unsigned, const unsigned char* bytes, std::size_t size,
+                        X509*, std::size_t, int*, void*) {
+    static_cast<mesh_tls_session*>(SSL_get_app_data(ssl))->peer_hint_ =
+        retry_hint::decode({reinterpret_cast<const char*>(bytes), size});
+    return 1;
+  };
+  return SSL_CTX_add_custom_ext(native, retry_extension, hello_and_response, add, nullptr, nullptr,
+                                parse, nullptr) == 1;
 }
 
 int mesh_tls_session::keep_session(SSL* ssl, SSL_SESSION* session) {

@@ -7,6 +7,12 @@ namespace troupe::actors::mesh_proxy {
 namespace {
 
 constexpr int reads_per_turn = 4;
+// The status "reached" leaves with the first response, which saves a packet. It leaves alone after
+// this long or this much input, well before the caller stops reading to bound its copy.
+constexpr std::chrono::milliseconds status_delay{50};
+constexpr std::size_t status_due_bytes = 8'192;
+constexpr std::size_t unconfirmed_pause_bytes = read_bytes_max / 2;
+constexpr int delivery_checks_per_timeout = 6;
 // Only a peer that provokes TLS alerts and reads none gets beyond one read's worth.
 constexpr std::size_t pending_tls_bytes_max = 4 * read_bytes_max;
 constexpr std::chrono::milliseconds wind_down_poll{20};
@@ -20,6 +26,7 @@ proxy_connection::proxy_connection(proxy_state& state, direction way, const nati
       remote_(*state.loop, [this] { on_change(); }),
       timer_(*state.loop, [this] { on_timer(); }),
       client_address_(client.text()),
+      delivery_timer_(*state.loop, [this] { check_delivery(); }),
       way_(way),
       started_(steady_now()) {}
 
@@ -47,11 +54,25 @@ void proxy_connection::on_timer() {
     return on_setup_timeout();
   if (is_winding_down_)
     return relay();
+  confirm_service();
+  send_tls_output();
+  if (idle_timeout_.count() == 0)
+    return;
   const auto left = last_progress_ + idle_timeout_ - steady_now();
   if (left > std::chrono::nanoseconds::zero())
     timer_.start(left);
   else
     abort("idle_timeout");
+}
+
+void proxy_connection::check_delivery() {
+  const auto self = shared_from_this();
+  const auto timeout = state_.settings.unacknowledged_timeout;
+  if (!is_relaying_ || timeout.count() == 0)
+    return;
+  const bool is_local_done = local_.check_delivery(timeout);
+  if (!remote_.check_delivery(timeout) || !is_local_done)
+    relay();
 }
 
 tls_status proxy_connection::continue_handshake(std::string_view& early_input, std::string& error) {
@@ -68,7 +89,12 @@ tls_status proxy_connection::continue_handshake(std::string_view& early_input, s
   early_input = buffer.take();
   if (!tls_)
     tls_.emplace(state_.server_tls, state_.loop->buffers.ciphertext);
+  const bool had_hint = tls_->peer_hint().has_value();
   const auto status = tls_->handshake(early_input);
+  if (!had_hint && tls_->peer_hint() && declines_hello()) {
+    state_.loop->buffers.ciphertext.take();
+    return tls_status::failed;
+  }
   if (status == tls_status::done)
     return status;
   send_tls_output();
@@ -81,6 +107,39 @@ void proxy_connection::send_tls_output() {
   remote_.write(state_.loop->buffers.ciphertext.take());
 }
 
+void proxy_connection::begin_stream() {
+  if (!unconfirmed_.empty() && !tls_->encrypt(unconfirmed_))
+    from_remote_ = flow::truncated;
+  if (from_local_ == flow::ended)
+    tls_->send_close_notify();
+  if (!unconfirmed_.empty() || from_local_ == flow::ended)
+    send_tls_output();
+  awaits_status_ = true;
+  if (!tls_->peer_hint())
+    take_status(service_status::reached);
+}
+
+void proxy_connection::take_status(service_status status) {
+  awaits_status_ = false;
+  if (status == service_status::reached) {
+    std::string().swap(unconfirmed_);
+    on_service_status(status);
+  } else {
+    from_remote_ = status == service_status::unreachable ? flow::refused : flow::truncated;
+  }
+}
+
+void proxy_connection::encrypt_status(service_status status) {
+  const auto byte = static_cast<char>(status);
+  if (!tls_->encrypt({&byte, 1}))
+    from_remote_ = flow::truncated;
+}
+
+void proxy_connection::confirm_service() {
+  if (std::exchange(owes_status_, false))
+    encrypt_status(service_status::reached);
+}
+
 void proxy_connection::receive(std::string_view ciphertext) {
   if (!tls_) {
     local_.write(ciphertext);
@@ -89,7 +148,13 @@ void proxy_connection::receive(std::string_view ciphertext) {
   auto& buffer = state_.loop->buffers.plaintext;
   const auto status = tls_->decrypt(ciphertext, buffer);
   send_tls_output();
-  const auto plaintext = buffer.take();
+  auto plaintext = buffer.take();
+  if (awaits_status_ && !plaintext.empty()) {
+    take_status(static_cast<service_status>(plaintext.front()));
+    plaintext.remove_prefix(1);
+    if (from_remote_ != flow::open)
+      return;
+  }
   local_.write(plaintext);
   if (!plaintext.empty())
     count_received(plaintext.size());
@@ -102,6 +167,8 @@ void proxy_connection::receive(std::string_view ciphertext) {
 void proxy_connection::send(std::string_view plaintext) {
   sent_bytes_ += plaintext.size();
   metrics_->sent_bytes.add(static_cast<double>(plaintext.size()));
+  if (awaits_status_)
+    unconfirmed_.append(plaintext);
   if (!tls_)
     remote_.write(plaintext);
   else if (!tls_->encrypt(plaintext))
@@ -124,7 +191,9 @@ void proxy_connection::start_relay(std::chrono::milliseconds idle_timeout) {
   idle_timeout_ = idle_timeout;
   last_progress_ = steady_now();
   timer_.cancel();
-  if (idle_timeout_.count() > 0)
+  if (owes_status_)
+    timer_.start(status_delay);
+  else if (idle_timeout_.count() > 0)
     timer_.start(idle_timeout_);
   relay();
 }
@@ -137,7 +206,19 @@ void proxy_connection::relay() {
   local_.flush();
   remote_.flush();
   relay_to_local();
+  if (from_remote_ == flow::refused) {
+    from_remote_ = flow::open;
+    is_relaying_ = is_winding_down_ = false;
+    return on_service_status(service_status::unreachable);
+  }
+  if (owes_status_ && received_bytes_ >= status_due_bytes) {
+    confirm_service();
+    send_tls_output();
+  }
   relay_to_remote();
+  if (const std::chrono::nanoseconds timeout = state_.settings.unacknowledged_timeout;
+      !delivery_timer_.is_running() && timeout.count() > 0)
+    delivery_timer_.start(timeout / delivery_checks_per_timeout);
   if (idle_timeout_.count() > 0 && !is_winding_down_ && progress() != before)
     last_progress_ = steady_now();
   finish_if_over();
@@ -166,13 +247,14 @@ void proxy_connection::relay_to_local() {
 void proxy_connection::relay_to_remote() {
   auto& buffer = state_.loop->buffers.received;
   for (int reads = 0; from_local_ == flow::open && from_remote_ != flow::truncated &&
-                      remote_.pending_bytes() == 0 && !remote_.is_broken();
+                      remote_.pending_bytes() == 0 && !remote_.is_broken() && unconfirmed_.size() < unconfirmed_pause_bytes;
        ++reads) {
     if (reads == reads_per_turn)
       return local_.yield();
     const auto read = local_.read(buffer);
     if (read == read_status::would_block)
       return;
+    confirm_service();
     if (read == read_status::data) {
       send(buffer.take());
     } else if (read == read_status::end) {
@@ -238,6 +320,7 @@ void proxy_connection::fail(std::string_view cause, std::string_view detail) {
 
 void proxy_connection::end(std::string_view outcome, std::string_view detail) {
   timer_.cancel();
+  delivery_timer_.cancel();
   if (metrics_)
     metrics_->active.add(-1);
   if (on_end(outcome) && !state_.settings.access_log.empty())

@@ -28,6 +28,8 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   void abort(std::string_view outcome, std::string_view detail = {});
   // As abort(), and counted as a failure with that cause.
   void fail(std::string_view cause, std::string_view detail);
+  // Decides by the present configuration. False: it is forbidden, and has ended.
+  virtual bool authorize() { return true; }
   // While it is in proxy_state::handshaking. One that has sent nothing leaves no trace.
   virtual void give_up_handshake(std::string_view cause, const std::string& why) {
     fail(cause, why);
@@ -45,11 +47,18 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   virtual void on_setup_timeout() = 0;
   // False: the access log leaves it out.
   virtual bool on_end(std::string_view outcome) = 0;
+  // Asked when the peer's retry hint arrives. True: the handshake fails without a response.
+  virtual bool declines_hello() { return false; }
+  // After begin_stream(). Unreachable: it relays no more, and is to be set up again.
+  virtual void on_service_status(service_status /*status*/) {}
 
   void move_to(connection_list& list);
   // Feeds the handshake what has arrived. Done: what followed it is in `early_input`, and its last
   // flight is not sent yet. Failed: `error` says why.
   tls_status continue_handshake(std::string_view& early_input, std::string& error);
+  // A client's, after each handshake: repeats what an unreachable service has not received.
+  void begin_stream();
+  void encrypt_status(service_status status);
   // Decrypts for the application, and sends the TLS output that is due.
   void receive(std::string_view ciphertext);
   // The other way; the TLS output is not sent yet.
@@ -70,12 +79,16 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   std::string server_name_;  // that a gateway's client asked for
   std::uint64_t received_bytes_ = 0;
   bool has_tls_input_ = false;
+  bool owes_status_ = false;
 
  private:
-  enum class flow : std::uint8_t { open, ended, truncated };
+  enum class flow : std::uint8_t { open, ended, truncated, refused };
 
   void on_change();
   void on_timer();
+  void check_delivery();
+  void take_status(service_status status);
+  void confirm_service();
   void relay();
   void relay_to_local();
   void relay_to_remote();
@@ -84,6 +97,8 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   void end(std::string_view outcome, std::string_view detail);
   void write_access_log(std::string_view outcome, std::string_view detail);
 
+  loop_timer delivery_timer_;
+  std::string unconfirmed_;  // sent, while the service's status is not known
   direction way_;
   connection_list* list_ = nullptr;  // null once it has ended
   connection_list::iterator place_;
@@ -95,6 +110,7 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   std::uint64_t delivered_ = 0;  // only compared with itself, while winding down
   flow from_local_ = flow::open;
   flow from_remote_ = flow::open;
+  bool awaits_status_ = false;
   bool is_relaying_ = false;
   bool is_winding_down_ = false;
 };

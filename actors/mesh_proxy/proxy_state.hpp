@@ -34,6 +34,7 @@ struct upstream_state {
   peer_metrics metrics;
   balancer endpoints;
   std::size_t connections = 0;
+  event_loop::time_point unreachable_until;  // a sidecar has reported that of its service
   log_limit attempt_lines;
   log_limit failure_lines;
 };
@@ -80,6 +81,8 @@ struct proxy_state {
   google::protobuf::RepeatedPtrField<messages::Intention> intentions;
   bool default_allow = false;
   std::map<std::string, std::string> exported_to;  // peers' trust domains, by name
+  std::map<std::string, std::string> imported_from;  // peers' names, by trust domain
+  event_loop::time_point unreachable_until;  // the local service
   bool accepts_inbound = false;
   std::map<std::string, std::shared_ptr<upstream_state>> upstreams;  // by listener address
   gateway_state gateway;
@@ -94,7 +97,7 @@ struct proxy_state {
   log_limit local_lines;
 
   // Each connection is in one of them, oldest first.
-  connection_list handshaking;  // inbound and not yet authenticated, or a gateway's without a route
+  connection_list handshaking;  // inbound and not admitted, or a gateway's without a route
   connection_list inbound;
   connection_list outbound;  // to upstreams, or through a gateway
   connection_list redirected;  // without a route yet, or passed through

@@ -35,7 +35,7 @@ void warn_of_misspelled_keys(const Struct& config, const std::string& prefix,
                                                       "local_connect_timeout_ms",
                                                       "local_idle_timeout_ms",
                                                       "local_request_timeout_ms",
-                                                      "max_inbound_connections"};
+                                                      "max_inbound_connections", "passive_health_check", "unacknowledged_timeout_ms"};
   for (const auto& [key, value] : config.fields()) {
     const auto is_it = [folded = folded_key(key)](std::string_view each) {
       return folded_key(each) == folded;
@@ -97,7 +97,8 @@ socket_address local_service_of(const messages::ServiceProxy& proxy, bool is_hos
       refusals.emplace_back("a hosted sidecar does not connect to Unix sockets");
     return {.path = proxy.local_service_socket_path()};
   }
-  if (proxy.local_service_port() <= 0 || proxy.local_service_port() > port_max)
+  // A service that only calls others has none. Its sidecar listens all the same, for its check.
+  if (proxy.local_service_port() < 0 || proxy.local_service_port() > port_max)
     refusals.emplace_back("Proxy.LocalServicePort must be a port from 1 to 65535");
   const auto& host = proxy.local_service_address();
   return {.host = host.empty() ? "127.0.0.1" : host,
@@ -274,6 +275,7 @@ upstream_settings read_upstream(const messages::ProxyConfig& config, int index, 
   made.idle_timeout = proxy.inbound.idle_timeout;
   config_reader lenient(definition.config(), prefix + "Config.", warnings);
   lenient.timeout("connect_timeout_ms", made.connect_timeout);
+  made.ejection = read_ejection({lenient.object("passive_health_check"), prefix + "Config.passive_health_check.", into.warnings});
   if (const auto idle = lenient.number("idle_timeout_ms"))
     made.idle_timeout = std::chrono::milliseconds(*idle);
 
@@ -308,6 +310,8 @@ proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted
   config_reader lenient(proxy.config(), "Config.", made.warnings);
   if (!is_hosted && lenient.flag("hosted"))
     made.warnings.emplace_back("the agent already hosts this sidecar, so its ports are taken");
+  if (const auto given = lenient.number("unacknowledged_timeout_ms"))
+    made.unacknowledged_timeout = std::chrono::milliseconds(*given);
   made.audits = lenient.flag("audit_connections") && !made.is_gateway;
   if (const auto address = lenient.text("envoy_prometheus_bind_addr"); !address.empty()) {
     made.metrics_bind = parse_socket_address(address);

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/mesh_proxy/ejection_policy.hpp"
 #include "actors/mesh_proxy/socket_address.hpp"
 #include "messages/mesh/proxy_config.pb.h"
 
@@ -30,6 +31,7 @@ struct upstream_settings {
   std::string name;
   socket_address bind;
   std::chrono::milliseconds connect_timeout{0};  // zero: the target's
+  ejection_policy ejection;
   std::chrono::milliseconds idle_timeout{0};
   std::size_t connections_max = 0;
   std::string refusal;
@@ -47,6 +49,7 @@ struct proxy_settings {
   inbound_settings inbound;
   std::vector<upstream_settings> upstreams;  // those with a listener
   outbound_settings outbound;
+  std::chrono::milliseconds unacknowledged_timeout{30'000};
   bool audits = false;
   std::string access_log;  // "stdout", "stderr" or a path; empty: none
   bool logs_failed_handshakes = true;

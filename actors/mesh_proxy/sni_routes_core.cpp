@@ -7,6 +7,7 @@ namespace troupe::actors::mesh_proxy {
 void sni_routes::update(const messages::MeshGatewayConfig& config) {
   by_name_.clear();
   by_suffix_.clear();
+  peered_ = {config.peered_snis().begin(), config.peered_snis().end()};
   for (const auto& route : config.routes()) {
     const auto name = messages::folded(route.sni());
     if (name.starts_with("*."))
@@ -24,6 +25,13 @@ const messages::SniRoute* sni_routes::find(std::string_view name) const {
       return &found->second;
   }
   return nullptr;
+}
+
+bool sni_routes::is_withdrawn(std::string_view name) const {
+  const auto at = name.rfind(".external.");
+  if (at == std::string_view::npos || name.find(".internal.", at) != std::string_view::npos)
+    return false;
+  return find(name) == nullptr && !peered_.contains(name) && !peered_.contains(name.substr(at));
 }
 
 }  // namespace troupe::actors::mesh_proxy

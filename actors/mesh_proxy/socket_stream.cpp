@@ -4,11 +4,14 @@
 #include <deque>
 
 #include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include "actors/mesh_proxy/native_address.hpp"
+#include "actors/runtime/outside.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -207,6 +210,27 @@ std::size_t socket_stream::undelivered_bytes() const {
   if (!is_unix_ && !is_broken())
     ::ioctl(descriptor_, SIOCOUTQ, &queued);
   return pending_bytes() + queued;
+}
+
+// TCP_USER_TIMEOUT would also end a connection whose reader is alive and keeps its window closed.
+bool socket_stream::check_delivery(std::chrono::milliseconds timeout) {
+  const auto since = std::exchange(unanswered_since_, std::nullopt);
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (undelivered_bytes() == 0 ||
+      ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
+    return true;
+  // Window probes can be two minutes apart, so one that is lost proves nothing.
+  const bool is_unanswered = info.tcpi_probes > 1 ||
+      (info.tcpi_retransmits > 0 && info.tcpi_last_data_sent < info.tcpi_last_ack_recv);
+  if (!is_unanswered)
+    return false;
+  const auto now = steady_now();
+  const auto last_ack = now - std::chrono::milliseconds(info.tcpi_last_ack_recv);
+  unanswered_since_ = std::max(since.value_or(now), last_ack);
+  if (now - *unanswered_since_ >= timeout)
+    fail("timeout of unacknowledged data");
+  return false;
 }
 
 void socket_stream::shut_down() {

@@ -1,10 +1,12 @@
 // One end of a connection: an edge-triggered socket, and the bytes that it has not taken yet.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -51,6 +53,9 @@ class socket_stream final : private event_watcher {
   std::size_t pending_bytes() const { return pending_.size() - pending_from_; }
   // Pending, or in the kernel and not acknowledged: what a reset would lose.
   std::size_t undelivered_bytes() const;
+  // Whether all is delivered; to be repeated until then. Breaks the stream once the peer's host has
+  // left retransmissions unanswered for that long.
+  bool check_delivery(std::chrono::milliseconds timeout);
   // Once nothing is pending.
   void shut_down();
 
@@ -75,6 +80,7 @@ class socket_stream final : private event_watcher {
   std::string pending_;
   std::size_t pending_from_ = 0;
   std::string error_;
+  std::optional<event_loop::time_point> unanswered_since_;
   int descriptor_ = -1;
   bool is_unix_ = false;
   bool is_connected_ = false;

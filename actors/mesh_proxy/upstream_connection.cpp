@@ -5,12 +5,6 @@
 
 namespace troupe::actors::mesh_proxy {
 
-namespace {
-
-constexpr std::chrono::seconds default_connect_timeout{5};
-
-}  // namespace
-
 void upstream_connection::start(int descriptor) {
   const auto& settings = upstream_->settings;
   peer_ = settings.name;
@@ -30,24 +24,44 @@ void upstream_connection::dial_next() {
   if (!state_.client_tls)
     return give_up("refused", "the TLS configuration is unusable");
   while ((endpoint_ = upstream_->endpoints.next(plan_, steady_now()))) {
-    server_address_ = endpoint_->address.text();
-    remote_.connect(endpoint_->address);
-    if (remote_.is_broken()) {
-      note_failed_attempt(remote_.error());
-      continue;
-    }
-    std::chrono::nanoseconds timeout = upstream_->settings.connect_timeout;
-    if (timeout.count() <= 0)
-      timeout = endpoint_->connect_timeout;
-    timer_.start(timeout.count() > 0 ? timeout : default_connect_timeout);
-    return;
+    peer_trust_domain_ = endpoint_->peer_trust_domain;
+    repeats_left_ = endpoint_->is_gateway ? balancer::attempts_per_target - 1 : 0;
+    if (!authorize() || dial())
+      return;
+    note_failure(false);
   }
   if (last_error_.empty())
     give_up("no_endpoint", upstream_->settings.problem.empty() ? "no healthy instance"
                                                                : upstream_->settings.problem);
   else
     give_up("connect",
-            fmt::format("{} attempts failed, the last to {}", plan_.tried.size(), last_error_));
+            fmt::format("{} attempts failed, the last to {}", failed_attempts_, last_error_));
+}
+
+// False: it has failed at once.
+bool upstream_connection::dial() {
+  server_address_ = endpoint_->address.text();
+  remote_.connect(endpoint_->address);
+  if (remote_.is_broken()) {
+    end_attempt(remote_.error());
+    return false;
+  }
+  hint_.timeout = upstream_->settings.connect_timeout;
+  if (hint_.timeout.count() <= 0)
+    hint_.timeout = std::chrono::ceil<std::chrono::milliseconds>(endpoint_->connect_timeout);
+  if (hint_.timeout.count() <= 0)
+    hint_.timeout = default_connect_timeout;
+  // Not in the last attempt, which thus finds a service that has just come back.
+  hint_.skips_unreachable = repeats_left_ > 0 && steady_now() < upstream_->unreachable_until;
+  timer_.start(hint_.timeout);
+  return true;
+}
+
+bool upstream_connection::authorize() {
+  if (!peer_trust_domain_ || state_.imported_from.contains(*peer_trust_domain_))
+    return true;
+  abort("denied", "its peering is deleted, or no upstream leads to that peer any more");
+  return false;
 }
 
 void upstream_connection::set_up() {
@@ -60,28 +74,23 @@ void upstream_connection::set_up() {
   std::string_view early_input;
   if (!tls_ && remote_.is_connected()) {
     const tls_peer expected{server_address_, endpoint_->sni, endpoint_->spiffe_ids,
-                            endpoint_->peer_trust_domain};
+                            endpoint_->peer_trust_domain, hint_};
     tls_.emplace(state_.client_tls, state_.loop->buffers.ciphertext, &expected);
     const bool has_failed = tls_->handshake(early_input) == tls_status::failed;
     send_tls_output();
-    if (has_failed) {
-      note_failed_attempt(tls_->error());
-      return dial_next();
-    }
+    if (has_failed)
+      return retry(tls_->error());
   }
   std::string error;
   const auto status = continue_handshake(early_input, error);
   if (status == tls_status::needs_input)
     return;
-  if (status == tls_status::failed || !tls_->authenticate(*state_.client_tls)) {
-    note_failed_attempt(error.empty() ? tls_->error() : error);
-    return dial_next();
-  }
-  upstream_->endpoints.restore(*endpoint_);
-  endpoint_.reset();
-  plan_ = {};
+  if (status == tls_status::failed || !tls_->authenticate(*state_.client_tls))
+    return retry(error.empty() ? tls_->error() : error);
   state_.metrics->count_handshake(direction::upstream, tls_->is_resumed());
-  count_established(upstream_->metrics);
+  if (!std::exchange(has_relayed_, true))
+    count_established(upstream_->metrics);
+  begin_stream();
   if (!early_input.empty())
     receive(early_input);
   start_relay(upstream_->settings.idle_timeout);
@@ -89,18 +98,50 @@ void upstream_connection::set_up() {
   send_tls_output();
 }
 
-void upstream_connection::on_setup_timeout() {
-  note_failed_attempt("timeout");
+void upstream_connection::on_service_status(service_status status) {
+  if (status == service_status::reached) {
+    upstream_->endpoints.restore(*endpoint_);
+    endpoint_.reset();
+    plan_ = {};
+    return;
+  }
+  upstream_->unreachable_until = steady_now() + unreachable_memory;
+  hint_.skips_unreachable = repeats_left_ > 0;
+  tls_.reset();  // its session stays resumable
+  retry("its sidecar cannot pass the connection to the service");
+}
+
+// A gateway is not to blame for one instance, and may lead to another.
+void upstream_connection::retry(const std::string& why) {
+  const bool repeats = hint_.skips_unreachable && remote_.is_connected();
+  end_attempt(why);
+  if (repeats) {
+    --repeats_left_;
+    if (dial())
+      return;
+  }
+  note_failure(false);
   dial_next();
 }
 
-void upstream_connection::note_failed_attempt(std::string why) {
-  last_error_ = server_address_ + (tls_ ? ": TLS handshake: " : ": ") + std::move(why);
+void upstream_connection::on_setup_timeout() {
+  end_attempt("timeout");
+  note_failure(true);
+  dial_next();
+}
+
+void upstream_connection::note_failure(bool has_timed_out) {
+  upstream_->endpoints.note_failure(*endpoint_, steady_now(), has_timed_out,
+                                    upstream_->settings.ejection);
+}
+
+void upstream_connection::end_attempt(const std::string& why) {
+  ++failed_attempts_;
+  last_error_ = server_address_ + (tls_ ? ": TLS handshake: " : ": ") + why;
   if (upstream_->attempt_lines.may_tell())
     state_.log(log_level::warn, fmt::format("upstream {}: cannot connect to {}",
                                             messages::go_quote(peer_), last_error_));
   state_.metrics->count_failed_attempt(direction::upstream, peer_);
-  upstream_->endpoints.eject(*endpoint_, steady_now());
   if (tls_)
     tls_->forget_session();
   tls_.reset();
@@ -112,8 +153,9 @@ void upstream_connection::give_up(std::string_view cause, const std::string& why
   if (upstream_->failure_lines.may_tell())
     state_.log(log_level::error, fmt::format("upstream {}: refused a connection: {}",
                                              messages::go_quote(peer_), why));
-  // No stream has begun, and a reset this early would race with the application's connect().
-  local_.close();
+  // Before any stream has begun, a reset would race with the application's connect().
+  if (!has_relayed_)
+    local_.close();
   fail(cause, why);
 }
 

@@ -133,20 +133,23 @@ class gateway_routes {
       if (!known.targets().empty())
         *route.add_splits() = std::move(known);
     }
-    if (route.splits().empty() || exported.service().find('*') != std::string::npos) {
+    const bool has_route = !route.splits().empty() && exported.service().find('*') == std::string::npos;
+    if (!has_route)
       config_.add_warnings(fmt::format(
           "the exported service {} has no route: it leads to no mesh service of this datacenter",
           m::go_quote(exported.service())));
-      return;
-    }
     for (const auto& peer : exported.peers()) {
       route.set_sni(
           m::folded(m::peering::exported_sni(exported.service(), peer, config_.trust_domain())));
-      routes_.try_emplace(route.sni(), route);
+      if (has_route)
+        routes_.try_emplace(route.sni(), route);
+      else
+        gateway_.add_peered_snis(route.sni());
     }
   }
 
   void add_imports(const m::RoutedImports& imports) {
+    gateway_.add_peered_snis(m::folded(".external." + imports.trust_domain()));
     for (const auto& service : imports.services()) {
       auto& wanted = wanted_.emplace_back();
       wanted.set_id(
