@@ -326,6 +326,7 @@ struct agent_config {
   bool enable_debug = false;
   bool connect_enabled = true;
   bool hosted_sidecars = true;
+  bool hosted_sidecars_from_api = true;
   bool central_service_config = true;
   std::vector<std::shared_ptr<const messages::ConfigEntry>> bootstrap_entries;
   std::string connect_cluster_id;  // a UUID; empty: a new one

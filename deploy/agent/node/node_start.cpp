@@ -44,6 +44,7 @@
 #include "deploy/agent/node/dns_settings.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
+#include "deploy/agent/node/own_addresses.hpp"
 #include "deploy/agent/node/reload.hpp"
 #include "deploy/agent/node/snapshot_stores.hpp"
 #include "messages/network/host_port.hpp"
@@ -416,6 +417,8 @@ result<void> node::parts::start_registry() {
   settings_of_it.random_seed = actors::random_seed();
   settings_of_it.central_service_config = config.central_service_config;
   settings_of_it.hosted_sidecars = config.hosted_sidecars;
+  settings_of_it.hosted_sidecars_from_api = config.hosted_sidecars_from_api;
+  settings_of_it.agent_listeners = listener_claims_of(config);
   settings_of_it.sidecar_ports = sidecar_ports_of(config.source);
   settings_of_it.expose_ports = {config.ports.expose_min, config.ports.expose_max};
   probers = std::make_unique<prober_factory>(*system, threads, cache, config, tls.checks);
@@ -428,6 +431,7 @@ result<void> node::parts::start_registry() {
   needs.access = registry_access ? registry_access : access;
   needs.tokens = tokens;
   services = needs.services;
+  needs.is_local_address = may_be_local_address;
   needs.on_proxies = proxy_reporter(mesh);
   registry = actors::spawn_local_registry(*system, std::move(settings_of_it), std::move(needs));
   return {};
