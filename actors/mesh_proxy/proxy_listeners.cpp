@@ -21,12 +21,12 @@ namespace {
 constexpr std::size_t pending_handshakes_max = 1'024;
 constexpr rlim_t reserved_descriptors = 48;
 
-// A connection takes two descriptors. Hosted sidecars together leave half to their agent.
-std::size_t connections_by_descriptors(bool is_hosted) {
+// A connection takes two descriptors.
+std::size_t connections_by_descriptors() {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
   const auto reserve =
-      is_hosted ? limit.rlim_cur / 2 : std::min(reserved_descriptors, limit.rlim_cur / 2);
+      std::min(reserved_descriptors, limit.rlim_cur / 2);
   return (limit.rlim_cur - reserve) / 2;
 }
 
@@ -51,7 +51,7 @@ proxy_listeners::proxy_listeners(proxy_state& state, transparent_router& router,
     : state_(state),
       router_(router),
       options_(options),
-      connections_max_(connections_by_descriptors(options.is_hosted)) {}
+      connections_max_(connections_by_descriptors()) {}
 
 void proxy_listeners::apply(const messages::ProxyConfig& config, const std::string& server_refusal,
                             const std::string& client_refusal) {
@@ -61,6 +61,8 @@ void proxy_listeners::apply(const messages::ProxyConfig& config, const std::stri
   add_upstreams(config, client_refusal, wanted);
   if (options_.is_transparent)
     add_transparent(config, wanted);
+  if (is_outbound_only_)
+    std::erase_if(wanted, [](const entry& each) { return each.way != direction::upstream; });
   open_only(std::move(wanted));
 }
 
@@ -168,6 +170,12 @@ bool proxy_listeners::has_room(direction way) {
 void proxy_listeners::accept_backlog() {
   for (const auto& each : open_)
     each.socket->accept_backlog();
+}
+
+bool proxy_listeners::keep_only_outbound() {
+  is_outbound_only_ = true;
+  std::erase_if(open_, [](const entry& each) { return each.way != direction::upstream; });
+  return !open_.empty();
 }
 
 void proxy_listeners::close() {

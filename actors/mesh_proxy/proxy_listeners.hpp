@@ -24,6 +24,8 @@ class proxy_listeners {
              const std::string& client_refusal);
   void accept_backlog();
   void close();
+  // Closes all but those for the application's own calls, for good. False: none is left.
+  bool keep_only_outbound();
 
   std::map<std::string, int> descriptors() const;
   // Why listeners stay closed.
@@ -55,6 +57,7 @@ class proxy_listeners {
   std::size_t connections_max_;
   entry_list open_;
   std::vector<std::string> refusals_;
+  bool is_outbound_only_ = false;
 };
 
 }  // namespace troupe::actors::mesh_proxy

@@ -178,6 +178,16 @@ socket_address upstream_bind(const messages::Upstream& definition, bool is_hoste
   return bind;
 }
 
+// Its interval has no effect, since each ejection ends at its own time.
+ejection_policy read_ejection(config_reader check) {
+  ejection_policy made;
+  made.failures = std::max(made.failures, check.number("max_failures", UINT32_MAX).value_or(0));
+  check.duration("base_ejection_time", made.base_time);
+  made.ejected_percent = check.number("max_ejection_percent", 100).value_or(100);
+  made.enforced_percent = check.number("enforcing_consecutive_5xx", 100).value_or(100);
+  return made;
+}
+
 void warn_of_upstream(const messages::ProxyUpstream& upstream, const std::string& prefix,
                       std::vector<std::string>& warnings) {
   warn_of_envoy_keys(upstream.definition().config(), prefix, warnings);

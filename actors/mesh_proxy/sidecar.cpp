@@ -16,6 +16,24 @@ namespace {
 
 // A suspended proxy hears of no new deny. This is time to replace its token or finish a request.
 constexpr std::chrono::seconds suspension_grace{20};
+constexpr std::chrono::seconds shutdown_quiet_time{1};
+
+const std::string& represented_by(const messages::NodeService& proxy) {
+  return proxy.kind() == "mesh-gateway" ? proxy.service()
+                                        : proxy.proxy().destination_service_name();
+}
+
+// A peer that no upstream leads to is dropped too: the end of its peering would go unnoticed.
+std::set<std::string> imported_trust_domains(const messages::ProxyConfig& config) {
+  std::set<std::string> all;
+  for (const auto& upstream : config.upstreams()) {
+    for (const auto& [id, target] : upstream.targets()) {
+      if (!target.peer().roots().empty())
+        all.insert(target.peer().trust_domain());
+    }
+  }
+  return all;
+}
 
 }  // namespace
 
@@ -32,6 +50,8 @@ class sidecar::impl {
   void mark_outdated();
   void drain(std::chrono::milliseconds timeout, std::function<void()> done);
   std::map<std::string, int> listeners() const { return listeners_.descriptors(); }
+  const messages::ProxyConfig& config() const { return applied_; }
+  void shut_down(std::chrono::milliseconds timeout, std::function<void()> done);
   void stop_accepting(std::function<void()> done);
   std::string problem() const;
 
@@ -45,10 +65,15 @@ class sidecar::impl {
   void apply_identity(const messages::NodeService& proxy);
   void apply_tls(const messages::ProxyConfig& config, tls_role role);
   void apply_reporting();
+  void reauthorize(const messages::ProxyConfig& config);
   void log_new_findings();
   void update_routes();
 
   void abort_all(std::string_view outcome);
+  bool is_idle() const;
+  void limit_drain(std::chrono::milliseconds timeout);
+  void close_for_good();
+  void on_quiet();
   void finish_drain_if_empty();
 
   sidecar_options options_;
@@ -64,6 +89,8 @@ class sidecar::impl {
   loop_timer drain_timer_;
   loop_timer suspension_timer_;
   loop_timer age_timer_;
+  loop_timer quiet_timer_;
+  event_loop::time_point drain_deadline_ = event_loop::time_point::max();
   std::optional<event_loop::time_point> outdated_since_;
   std::vector<std::function<void()>> on_drained_;
   bool is_draining_ = false;
@@ -72,13 +99,13 @@ class sidecar::impl {
 sidecar::impl::impl(boost::asio::io_context& context, sidecar_options options)
     : options_(std::move(options)),
       state_(event_loop::of(context), random_seed()),
-      drain_timer_(*state_.loop, [this] { abort_all("shutdown"); }),
-      suspension_timer_(*state_.loop, [this] { abort_all("refused"); }),
-      age_timer_(*state_.loop, [this] { report_age(); }) {
+      drain_timer_(*state_.loop, [this] { close_for_good(); abort_all("shutdown"); }),
+      suspension_timer_(*state_.loop, [this] { listeners_.close(); abort_all("refused"); }),
+      age_timer_(*state_.loop, [this] { report_age(); }),
+      quiet_timer_(*state_.loop, [this] { on_quiet(); }) {
   state_.name = options_.name;
   state_.on_connection_end = [this] { finish_drain_if_empty(); };
-  if (!options_.is_hosted)
-    state_.loop->dedicate();
+  state_.loop->dedicate();
 }
 
 sidecar::impl::~impl() {
@@ -91,14 +118,14 @@ sidecar::impl::~impl() {
 
 void sidecar::impl::apply(messages::ProxyConfig config) {
   suspension_timer_.cancel();
-  if (!is_draining_) {
-    closed_because_.clear();
-    apply_identity(config.service());
     const bool has_unknown = messages::has_unknown_parts(config);
     if (config.partial() && options_.is_transparent)
       keep_implied_upstreams(applied_, config);
     if (has_unknown)
       messages::keep_last_known(applied_, config);
+  if (!is_draining_) {
+    closed_because_.clear();
+    apply_identity(config.service());
     // A restarted agent does not know how old the parts are that this proxy keeps.
     const auto since = steady_now() - std::chrono::nanoseconds(config.age());
     if (has_unknown)
@@ -110,23 +137,32 @@ void sidecar::impl::apply(messages::ProxyConfig config) {
       apply_tls(config, tls_role::server);
       apply_tls(config, tls_role::client);
     }
-    state_.gateway.routes.update(config.mesh_gateway());
     state_.gateway.endpoints.update(config.mesh_gateway().targets());
     state_.gateway.connections_max = config.mesh_gateway().max_connections();
     apply_reporting();
     listeners_.apply(config, server_side_.refusal, client_side_.refusal);
     report_age();
   }
+  reauthorize(config);
+  applied_ = std::move(config);
+  update_routes();
+  log_new_findings();
+}
+
+void sidecar::impl::reauthorize(const messages::ProxyConfig& config) {
+  if (represented_by(config.service()) != state_.service)  // only while it drains
+    return abort_all("shutdown");
   state_.intentions = config.intentions();
   state_.default_allow = config.default_allow();
   state_.exported_to.clear();
   for (const auto& bundle : config.peers())
     state_.exported_to.emplace(bundle.peer(), bundle.trust_domain());
-  for (const auto& each : connection_list(state_.inbound))
-    static_cast<inbound_connection&>(*each).authorize();
-  applied_ = std::move(config);
-  update_routes();
-  log_new_findings();
+  state_.imported_from = imported_trust_domains(config);
+  state_.gateway.routes.update(config.mesh_gateway());
+  for (const auto* list : {&state_.inbound, &state_.outbound}) {
+    for (const auto& each : connection_list(*list))
+      each->authorize();
+  }
 }
 
 bool sidecar::impl::patch(const messages::ProxyConfig& response) {
@@ -155,7 +191,7 @@ void sidecar::impl::update_routes() {
 
 void sidecar::impl::apply_identity(const messages::NodeService& proxy) {
   const bool is_gateway = proxy.kind() == "mesh-gateway";
-  const auto& service = is_gateway ? proxy.service() : proxy.proxy().destination_service_name();
+  const auto& service = represented_by(proxy);
   if (state_.metrics && service == state_.service && is_gateway == state_.settings.is_gateway)
     return;
   if (state_.metrics) {
@@ -231,8 +267,8 @@ void sidecar::impl::abort_all(std::string_view outcome) {
 void sidecar::impl::suspend(const std::string& reason) {
   if (!suspension_timer_.is_running())
     suspension_timer_.start(suspension_grace);
-  if (is_draining_)
-    return;
+  if (is_draining_ || !on_drained_.empty())
+    return mark_outdated();
   const auto because = "suspended: " + reason;
   if (std::exchange(closed_because_, because) != because)
     state_.log(log_level::error, "refusing new connections: " + reason);
@@ -259,30 +295,63 @@ void sidecar::impl::report_age() {
 
 void sidecar::impl::drain(std::chrono::milliseconds timeout, std::function<void()> done) {
   listeners_.accept_backlog();
-  drain_timer_.start(timeout);
+  limit_drain(timeout);
   stop_accepting(std::move(done));
 }
 
+void sidecar::impl::shut_down(std::chrono::milliseconds timeout, std::function<void()> done) {
+  listeners_.accept_backlog();
+  limit_drain(timeout);
+  on_drained_.push_back(std::move(done));
+  if (listeners_.keep_only_outbound())
+    finish_drain_if_empty();
+  else
+    close_for_good();
+}
+
+void sidecar::impl::limit_drain(std::chrono::milliseconds timeout) {
+  const auto now = steady_now();
+  drain_deadline_ = now + std::min<std::chrono::nanoseconds>(drain_deadline_ - now, timeout);
+  drain_timer_.start(drain_deadline_ - now);
+}
+
 void sidecar::impl::stop_accepting(std::function<void()> done) {
+  on_drained_.push_back(std::move(done));
+  close_for_good();
+}
+
+void sidecar::impl::close_for_good() {
   listeners_.close();
   // Now, not at its end: a successor of the same name may have set them by then.
   if (!std::exchange(is_draining_, true) && state_.metrics)
     state_.metrics->retire();
-  closed_because_ = "draining";
-  on_drained_.push_back(std::move(done));
   finish_drain_if_empty();
 }
 
+bool sidecar::impl::is_idle() const {
+  return state_.handshaking.empty() && state_.inbound.empty() && state_.outbound.empty() &&
+         state_.redirected.empty();
+}
+
+void sidecar::impl::on_quiet() {
+  listeners_.accept_backlog();
+  if (is_idle())
+    close_for_good();
+}
+
 void sidecar::impl::finish_drain_if_empty() {
-  if (on_drained_.empty() || !state_.handshaking.empty() || !state_.inbound.empty() ||
-      !state_.outbound.empty() || !state_.redirected.empty())
+  if (on_drained_.empty() || !is_idle())
     return;
+  if (!is_draining_)
+    return quiet_timer_.start(shutdown_quiet_time);
   drain_timer_.cancel();
   for (auto& done : std::exchange(on_drained_, {}))
     state_.loop->post(std::move(done));
 }
 
 std::string sidecar::impl::problem() const {
+  if (is_draining_ || !on_drained_.empty())
+    return "draining";
   if (!closed_because_.empty())
     return closed_because_;
   if (auto why = listeners_.problem(); !why.empty())
@@ -320,6 +389,14 @@ void sidecar::drain(std::chrono::milliseconds timeout, std::function<void()> don
 
 std::map<std::string, int> sidecar::listeners() const {
   return impl_->listeners();
+}
+
+const messages::ProxyConfig& sidecar::config() const {
+  return impl_->config();
+}
+
+void sidecar::shut_down(std::chrono::milliseconds timeout, std::function<void()> done) {
+  impl_->shut_down(timeout, std::move(done));
 }
 
 void sidecar::stop_accepting(std::function<void()> done) {

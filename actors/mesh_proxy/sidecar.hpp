@@ -48,8 +48,9 @@ class sidecar {
   sidecar& operator=(const sidecar&) = delete;
 
   // Nothing listens before the first call. Open connections stay, unless an intention now denies
-  // them or the service is no longer exported to their peer. What is unknown stays as it was.
+  // them or their export or peering has ended. What is unknown stays as it was.
   void apply(messages::ProxyConfig config);
+  const messages::ProxyConfig& config() const;  // as applied and patched
 
   // For a response that has a patch. False: it does not fit, and apply() must follow.
   [[nodiscard]] bool patch(const messages::ProxyConfig& response);
@@ -62,8 +63,13 @@ class sidecar {
   void mark_outdated();
 
   // Closes the listeners before it returns, for good. Posts `done` once the last connection has
-  // ended, or has been reset after the timeout; `done` may destroy the sidecar.
+  // ended, or has been reset after the timeout; `done` may destroy the sidecar. A second
+  // call can only shorten the timeout.
   void drain(std::chrono::milliseconds timeout, std::function<void()> done);
+
+  // As drain(), but an application that is stopping too can call its upstreams until no connection
+  // has been open for a second.
+  void shut_down(std::chrono::milliseconds timeout, std::function<void()> done);
 
   // The descriptors of its TCP listeners, by configured address. They remain the sidecar's, and
   // are valid until the next call of another member.
