@@ -210,7 +210,7 @@ void proxy_process::drain() {
   loop_->log(actors::log_level::info,
              fmt::format("proxy: draining for up to {} ms; a second signal exits at once",
                          plan_.drain_timeout.count()));
-  sidecar_->drain(plan_.drain_timeout, [this] { finish_step(); });
+  sidecar_->shut_down(plan_.drain_timeout, [this] { finish_step(); });
 }
 
 void proxy_process::finish_step() {

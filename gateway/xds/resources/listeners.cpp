@@ -135,6 +135,9 @@ void add_weighted_tcp_proxy(const m::ProxyConfig& config, const std::string& sta
                             listener_v3::FilterChain& chain) {
   envoy::extensions::filters::network::tcp_proxy::v3::TcpProxy proxy;
   proxy.set_stat_prefix(without_colons(stat_prefix));
+  // Envoy retries only before it has passed on any data. The local application has no alternative.
+  if (!clusters.contains("local_app"))
+    proxy.mutable_max_connect_attempts()->set_value(3);
   if (clusters.size() == 1) {
     proxy.set_cluster(clusters.begin()->first);
   } else {

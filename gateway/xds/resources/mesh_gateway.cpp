@@ -24,6 +24,9 @@ void add_gateway_target(const m::ProxyConfig& config, const std::string& name,
     out.warn(fmt::format("target {}: {}", m::go_quote(name), target.problem()));
   // An exported service may fail over from any of them.
   auto cluster = make_failover_member(name, target, {}, out);
+  // Two attempts that time out fit into a caller's default of 5 s.
+  if (target.connect_timeout() <= 0)
+    cluster.mutable_connect_timeout()->set_seconds(2);
   set_gateway_options(config, target, cluster, out);
   cluster.mutable_outlier_detection();
   if (const auto limit = config.mesh_gateway().max_connections(); limit > 0)
