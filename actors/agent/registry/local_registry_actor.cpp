@@ -71,6 +71,7 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
   exposed_.emplace(settings_.expose_ports);
   reap_due_ = now() + settings_.reap_interval;
   subscribe_to_acl_changes();
+  restore_ports({});
   restore_services();
   return {
       // From the gateway.
@@ -90,7 +91,7 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
       [this](const m::ConfiguredDefinitions& all) { return on_configured(all); },
       // From a prober.
       [this](const m::CheckUpdate& update) { on_check_update(update); },
-      // From its own timer, and when permissions or tokens change.
+      // From its own timer and the hosted sidecars, and when permissions or tokens change.
       [this](const m::RegistryTick& tick) { on_tick(tick); },
   };
 }
@@ -114,6 +115,8 @@ caf::result<m::Done> local_registry_state::on_register_service(const m::Register
   if (!plan)
     return to_caf(plan.error());
   if (auto allowed = permit(request, *plan); !allowed)
+    return to_caf(allowed.error());
+  if (auto allowed = permit_ports(request.context(), *plan); !allowed)
     return to_caf(allowed.error());
   if (auto kept = keep(*plan, request); !kept)
     return to_caf(kept.error());
@@ -376,6 +379,7 @@ void local_registry_state::take_result(const local_state::check_entry& check,
 void local_registry_state::on_tick(const m::RegistryTick& tick) {
   tick_.came(now());
   on_acl_change(tick);
+  note_sidecar_problems(tick);
   if (tick.listeners_opened())
     start_held_probers();
   if (state_->tick(now()))

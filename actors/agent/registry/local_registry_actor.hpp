@@ -17,6 +17,7 @@
 #include "actors/agent/interface.hpp"
 #include "actors/agent/registry/anti_entropy_core.hpp"
 #include "actors/agent/registry/check_rules.hpp"
+#include "actors/agent/registry/port_claims.hpp"
 #include "actors/agent/registry/sidecar.hpp"
 #include "actors/health_prober/interface.hpp"
 #include "actors/runtime/agent_tokens.hpp"
@@ -38,6 +39,8 @@ struct local_registry_settings {
   bool own_thread = true;  // false: on CAF's pool, for tests in virtual time
   bool central_service_config = false;
   bool hosted_sidecars = true;
+  bool hosted_sidecars_from_api = true;
+  std::vector<port_claim> agent_listeners = {};
   // No probe runs before RegistryTick.listeners_opened: its target may depend on this agent's API.
   bool awaits_listeners = false;
   port_range sidecar_ports = {};
@@ -76,6 +79,7 @@ struct local_registry_needs {
   // has all that were persisted or configured, also if there is none. Called on the registry's
   // thread; may be empty.
   std::function<void(m::LocalProxies)> on_proxies = {};
+  local_address_test is_local_address = [](const std::string&) { return true; };
 };
 
 local_registry_actor spawn_local_registry(caf::actor_system& system,

@@ -37,9 +37,11 @@ caf::result<m::Done> local_registry_state::on_configured(const m::ConfiguredDefi
     return to_caf(named.error());
   apply_settings(all);
   drop_unnamed(*named);
-  // Planned once more, one after the other: a sidecar's port depends on those before it.
+  // Planned once more: the sidecars' ports depend on each other, and on what was dropped.
+  auto context = plan_context(configured);
+  context.sidecar_port = [ports = assign_sidecar_ports(all)](const std::string& id) { return ports.at(id); };
   for (const auto& service : all.services()) {
-    if (const auto plan = plan_service(service, plan_context(configured)))
+    if (const auto plan = plan_service(service, context))
       apply(*plan, configured, token_fallback::configuration, false);
     else
       log::error("agent: failed to register service {}: {}", service.name(), plan.error().detail);

@@ -41,9 +41,10 @@ service_plan_context local_registry_state::plan_context(definition_origin origin
   return {.node = settings_.node.node(),
           .rules = needs_.rules,
           .origin = origin,
-          .sidecar_port = [this](const std::string& id) { return state_->sidecar_port(id); },
+          .sidecar_port = [this](const std::string& id) { return state_->sidecar_port(id, ports_->claimed_ports()); },
           .sidecar_ports = settings_.sidecar_ports,
-          .hosted_sidecars = settings_.hosted_sidecars};
+          .hosted_sidecars = settings_.hosted_sidecars,
+.hosted_sidecars_from_api = settings_.hosted_sidecars_from_api};
 }
 
 m::result<void> local_registry_state::check_write_allowed(const m::RequestContext& asked,
@@ -72,6 +73,7 @@ void local_registry_state::apply(const planned_service& planned, definition_orig
   for (const auto& warning : planned.warnings)
     log::warn("agent: {}", warning);
   state_->put_service(planned, origin, sidecar, fallback);
+  note_ports(planned.service.id());
   exposed_->note_service(planned.service.id());
   if (origin == definition_origin::configuration)
     forget_file(&registry_store::remove_service, planned.service.id());
@@ -135,6 +137,7 @@ void local_registry_state::drop_service(const std::string& id, const std::string
     forget_startup_check(check);
   }
   for (const auto& service : gone.services) {
+    note_ports(service);
     exposed_->note_service(service);
     tell_aliases(service);
   }
@@ -182,7 +185,7 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
   const auto& id = check.shown.check_id();
   stop_prober(id);
   const bool sends_probes = check.shown.type() != "ttl" && !state_->aliases().contains(id);
-  if (m::is_maintenance(id) || (sends_probes && settings_.awaits_listeners))
+  if (m::is_maintenance(id) || check.shown.type() == problem_check_type || (sends_probes && settings_.awaits_listeners))
     return;
   // Before the prober's own clock starts, or its expiry of a TTL would be dropped as too early.
   const auto started = now();

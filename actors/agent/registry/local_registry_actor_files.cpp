@@ -14,7 +14,7 @@ namespace {
 void drop_hosting(m::NodeService& service) {
   if (!m::is_hosted(service))
     return;
-  log::warn("agent: Proxy is not hosted, as connect.hosted_sidecars is false: service={}",
+  log::warn("agent: Proxy is not hosted, as connect.hosted_sidecars or hosted_sidecars_from_api is false: service={}",
             service.id());
   service.mutable_proxy()->mutable_config()->mutable_fields()->erase(m::hosted_key);
 }
@@ -100,6 +100,7 @@ void local_registry_state::restore_services() {
   auto kept = store_->load();
   for (const auto& warning : kept.warnings)
     log::warn("agent: skipped a persisted service or check file: {}", warning);
+  restore_ports(std::move(kept.ports));
   for (const auto& service : kept.services)
     restore_service(service);
   kept_checks_ = std::move(kept.checks);
@@ -116,14 +117,15 @@ void local_registry_state::restore_checks() {
 void local_registry_state::restore_service(const m::KeptService& kept) {
   auto context = plan_context(definition_origin::api);
   context.was_kept = true;
-  context.hosted_sidecars = true;  // a service stays registered when hosting is turned off
+  // A service stays registered when hosting is turned off.
+  context.hosted_sidecars = context.hosted_sidecars_from_api = true;
   auto plan = plan_service(kept.service(), context);
   if (!plan) {
     log::warn("agent: failed to restore service {}: {}; register it again", kept.service().id(),
               plan.error().detail);
     return;
   }
-  if (!settings_.hosted_sidecars) {
+  if (!settings_.hosted_sidecars || !settings_.hosted_sidecars_from_api) {
     drop_hosting(plan->main.service);
     for (auto& sidecar : plan->sidecar)
       drop_hosting(sidecar.service);

@@ -41,6 +41,7 @@ void local_registry_state::follow_proxies() {
   }
   for (auto& query : output.queries)
     query_central_config(std::move(query));
+  decide_ports();
   expose_checks();
   report_proxies();
 }
@@ -98,6 +99,7 @@ void local_registry_state::on_central_config(const std::string& id, bool is_chan
     }
   }
   if (is_changed) {
+    note_ports(id);
     unreported_.insert(id);
     exposed_->note_proxy(id);
     answer_waiters();
@@ -122,6 +124,8 @@ m::LocalProxy local_registry_state::local_proxy(const std::string& id) const {
   m::LocalProxy proxy;
   *proxy.mutable_service() = *state_->find_service(id);
   exposed_->add_paths(*proxy.mutable_service());
+  if (const auto lost = ports_->conflicts().find(id); lost != ports_->conflicts().end())
+    proxy.set_refusal(lost->second.text(true));
   const auto candidates = contexts_for(state_->credential_of(id));
   *proxy.mutable_caller() = candidates.front();
   const auto accepted = sync_contexts_.find(id);

@@ -2,7 +2,8 @@
 // local_registry_actor.cpp and carried out in local_registry_actor_duties.cpp, with the probers;
 // _files has what outlives the process, _catalog anti-entropy, _configured what the configuration
 // names, _orders what nodes tell each other to do, _acl permissions and tokens, _proxies central
-// configuration, _updates changes of tags and metadata, _startup the first results of checks.
+// configuration, _updates changes of tags and metadata, _startup the first results of checks,
+// _ports the owners of ports.
 #pragma once
 
 #include <atomic>
@@ -26,6 +27,7 @@
 #include "actors/agent/registry/local_registry_actor.hpp"
 #include "actors/agent/registry/local_state.hpp"
 #include "actors/agent/registry/orders.hpp"
+#include "actors/agent/registry/port_owners.hpp"
 #include "actors/agent/registry/registry_store.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "messages/limits.hpp"
@@ -35,6 +37,9 @@ namespace troupe::actors {
 
 // Above limits::rpc_hold_timeout, after which a request without a leader is answered.
 constexpr auto catalog_timeout = m::limits::rpc_hold_timeout + std::chrono::seconds{8};
+
+// Of the check that the registry itself gives a service with a port conflict or a failing proxy.
+constexpr const char* problem_check_type = "proxy";
 
 class local_registry_state {
  public:
@@ -214,6 +219,18 @@ class local_registry_state {
   m::LocalProxy local_proxy(const std::string& id) const;
   void report_proxies();
 
+  // -- ports ---------------------------------------------------------------------------
+
+  // The service was registered, changed or removed.
+  void note_ports(const std::string& id);
+  m::result<void> permit_ports(const m::RequestContext& context, const service_plan& plan) const;
+  void decide_ports();
+  void note_sidecar_problems(const m::RegistryTick& report);
+  void show_problem(const std::string& id, const std::string& problem);
+  std::map<std::string, int> assign_sidecar_ports(const m::ConfiguredDefinitions& all);
+  void restore_ports(m::KeptPorts kept);
+  void keep_ports(m::KeptPorts kept);
+
   // -- anti-entropy ------------------------------------------------------------------
 
   void changed();
@@ -252,6 +269,10 @@ class local_registry_state {
   std::optional<anti_entropy_core> core_;
   std::optional<central_config_core> central_;
   std::optional<exposed_checks> exposed_;
+  std::optional<port_owners> ports_;
+  m::KeptPorts kept_ports_;
+  std::map<std::string, std::string> sidecar_problems_;  // as the hosted ones report them
+  std::set<std::string> with_problem_;  // services that have the check of a problem
   std::set<std::string> unreported_;               // proxies that may differ from `reported_`
   std::map<std::string, m::LocalProxy> reported_;  // to on_proxies
   std::map<std::string, m::RequestContext> sync_contexts_;  // by proxy: what the catalog accepted

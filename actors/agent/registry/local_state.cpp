@@ -123,8 +123,14 @@ messages::NodeService local_state::note_registration(const messages::NodeService
   auto& proxy = proxies_[service.id()];
   proxy.registered = service.proxy();
   changed_proxies_.insert(service.id());
+  return with_central_config(service);
+}
+
+messages::NodeService local_state::with_central_config(const messages::NodeService& service) const {
+  const auto proxy = proxies_.find(service.id());
+  const auto central = proxy == proxies_.end() ? nullptr : proxy->second.central;
   return messages::merge_central_config(
-      service, proxy.central ? *proxy.central : messages::ServiceConfigEntries::default_instance());
+      service, central ? *central : messages::ServiceConfigEntries::default_instance());
 }
 
 void local_state::forget_proxy(const std::string& id) {
@@ -525,11 +531,10 @@ std::vector<std::string> local_state::to_be_reaped(time_point now) const {
   return {services.begin(), services.end()};
 }
 
-int local_state::sidecar_port(const std::string& sidecar_id) const {
+int local_state::sidecar_port(const std::string& sidecar_id, std::set<int> taken, int preferred) const {
   const auto [min, max] = options_.sidecar_ports;
   if (min < 1)
     return 0;
-  std::set<int> taken;
   for (const auto& [id, entry] : services_) {
     const int port = entry.service.port();
     const bool in_range = port >= min && port <= max;
@@ -537,6 +542,8 @@ int local_state::sidecar_port(const std::string& sidecar_id) const {
       return port;
     taken.insert(port);
   }
+  if (preferred >= min && preferred <= max && !taken.contains(preferred))
+    return preferred;
   for (int port = min; port <= max; ++port) {
     if (!taken.contains(port))
       return port;

@@ -121,6 +121,8 @@ class local_state {
   void hold_service(const std::string& id, bool hold);
   bool is_held(const std::string& id) const { return held_.contains(id); }
   const std::map<std::string, proxy_entry>& proxies() const { return proxies_; }
+  // Merged with the entries that were last fetched for its ID, if any.
+  messages::NodeService with_central_config(const messages::NodeService& service) const;
   // Without the central configuration. The service must exist.
   messages::NodeService registered_service(const std::string& id) const;
 
@@ -192,8 +194,8 @@ class local_state {
   messages::AgentServiceHealth health_of(const messages::NodeService& service) const;
   // Services with a check that has been critical for longer than it may be.
   std::vector<std::string> to_be_reaped(time_point now) const;
-  // The port the sidecar has, else the lowest that no service has; 0: none is left.
-  int sidecar_port(const std::string& sidecar_id) const;
+  // The port the sidecar has, else `preferred` or the lowest, if no service has it and it is not `taken`; 0: none is left.
+  int sidecar_port(const std::string& sidecar_id, std::set<int> taken = {}, int preferred = 0) const;
   // tick() is due then; max(): never.
   time_point next_deadline() const;
 

@@ -227,7 +227,7 @@ const std::string& string_field(const google::protobuf::Struct& document, const 
 registry_store::registry_store(const fs::path& data_dir)
     : services_(data_dir / "services"),
       checks_(data_dir / "checks"),
-      states_(data_dir / "checks" / "state") {}
+      states_(data_dir / "checks" / "state"), ports_(data_dir / "ports.json") {}
 
 result<registry_store> registry_store::open(const fs::path& data_dir) {
   registry_store store(data_dir);
@@ -252,6 +252,10 @@ result<void> registry_store::save(const messages::KeptService& service,
 
 result<void> registry_store::save(const messages::KeptCheck& check) const {
   return replace_file(checks_ / file_name(check.check().id()), check, true);
+}
+
+result<void> registry_store::save(const messages::KeptPorts& ports) const {
+  return replace_file(ports_, ports, true);
 }
 
 result<void> registry_store::save(const stored_check_state& state) const {
@@ -286,6 +290,10 @@ stored_definitions registry_store::load() const {
   loaded.checks = load_folder<messages::KeptCheck>(
       checks_, [](const auto& message) { return message.check().id(); }, read_consuls_check,
       loaded.warnings);
+  if (auto ports = load_message<messages::KeptPorts>(ports_))
+    loaded.ports = *std::move(ports);
+  else if (std::error_code ignored; fs::exists(ports_, ignored))
+    loaded.warnings.push_back(ports.error().detail);
   return loaded;
 }
 

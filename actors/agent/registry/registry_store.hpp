@@ -4,6 +4,7 @@
 //   services/<hash of the id>       KeptService, without its checks
 //   checks/<hash of the id>         KeptCheck
 //   checks/state/<hash of the id>   status, output and when they are no longer worth anything
+//   ports.json                      KeptPorts
 //
 // Each is one JSON document (Protobuf's own mapping), written beside its place, synced and renamed:
 // a killed agent leaves the old file or the new one, and so does a full disk. It never decides what
@@ -18,6 +19,7 @@
 #include <vector>
 
 #include "messages/agent/agent.pb.h"
+#include "messages/mesh/local_proxy.pb.h"
 #include "messages/result.hpp"
 
 namespace troupe::actors {
@@ -32,6 +34,7 @@ struct stored_check_state {
 struct stored_definitions {
   std::vector<messages::KeptService> services;
   std::vector<messages::KeptCheck> checks;
+  messages::KeptPorts ports;
   std::vector<std::string> warnings;  // a file that was passed over, and why
 };
 
@@ -45,6 +48,7 @@ class registry_store {
   messages::result<void> save(const messages::KeptService& service,
                               const std::vector<messages::KeptCheck>& checks = {}) const;
   messages::result<void> save(const messages::KeptCheck& check) const;
+  messages::result<void> save(const messages::KeptPorts& ports) const;
   // Not synced: a lost report costs a check one interval as critical, a sync a report would cost a
   // disk write for every heartbeat of every service.
   messages::result<void> save(const stored_check_state& state) const;
@@ -66,6 +70,7 @@ class registry_store {
   std::filesystem::path services_;
   std::filesystem::path checks_;
   std::filesystem::path states_;
+  std::filesystem::path ports_;
 };
 
 }  // namespace troupe::actors

@@ -153,6 +153,8 @@ result<void> validate_hosting(const NodeService& service, const service_plan_con
     return refused("Hosted is only valid for a SidecarService, a connect-proxy or a mesh-gateway");
   if (!context.hosted_sidecars)
     return refused("This agent does not host proxies: connect.hosted_sidecars is false");
+  if (!context.hosted_sidecars_from_api && context.origin == definition_origin::api)
+    return refused("This agent hosts only the proxies in its configuration files: connect.hosted_sidecars_from_api is false");
   if (uses_unix_socket(service))
     return refused(
         "A hosted proxy cannot use Unix socket paths: the agent would open them with its own "

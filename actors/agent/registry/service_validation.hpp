@@ -49,6 +49,7 @@ struct service_plan_context {
   bool was_kept = false;  // read back from this agent's files: a sidecar is whole
   port_range sidecar_ports = {};
   bool hosted_sidecars = true;
+  bool hosted_sidecars_from_api = true;
 };
 
 // Fails with errc::bad_request or too_large, or errc::failed for scripts that this agent must not
