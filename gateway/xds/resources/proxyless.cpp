@@ -12,6 +12,7 @@
 #include "gateway/xds/resources/listeners.hpp"
 #include "gateway/xds/resources/routes.hpp"
 #include "gateway/xds/resources/tls.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -93,9 +94,23 @@ bool has_header_changes(const Scope& scope) {
          !scope.response_headers_to_add().empty() || !scope.response_headers_to_remove().empty();
 }
 
+// gRPC compares header names with its lower-case metadata keys, which lack the method. Every call
+// is a POST, so a list of methods that has it is no condition, and any other never matches.
+void adapt_headers_to_grpc(route_v3::RouteMatch& match) {
+  google::protobuf::RepeatedPtrField<route_v3::HeaderMatcher> given;
+  given.Swap(match.mutable_headers());
+  for (auto& header : given) {
+    header.set_name(m::folded(header.name()));
+    const auto methods = "|" + header.string_match().safe_regex().regex() + "|";
+    if (header.name() != ":method" || header.invert_match() || methods.find("|POST|") == std::string::npos)
+      *match.add_headers() = std::move(header);
+  }
+}
+
 // gRPC skips what it does not implement, so that is only reported.
 void adapt_route_to_grpc(const m::ProxyUpstream& upstream, route_v3::Route& route,
                          resource_set& out) {
+  adapt_headers_to_grpc(*route.mutable_match());
   if (!route.match().query_parameters().empty())
     warn_unsupported(upstream, "routes that match a query parameter", out);
   if (!route.has_route())
@@ -112,8 +127,10 @@ void adapt_route_to_grpc(const m::ProxyUpstream& upstream, route_v3::Route& rout
     changes_headers = changes_headers || has_header_changes(split);
   if (changes_headers)
     warn_unsupported(upstream, "RequestHeaders and ResponseHeaders", out);
-  for (const auto& policy : action.hash_policy()) {
-    if (!policy.has_header())
+  for (auto& policy : *action.mutable_hash_policy()) {
+    if (policy.has_header())
+      policy.mutable_header()->set_header_name(m::folded(policy.header().header_name()));
+    else
       warn_unsupported(upstream, "hash policies other than by header", out);
   }
   if (!action.retry_policy().retriable_status_codes().empty())
