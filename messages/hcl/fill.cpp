@@ -405,6 +405,9 @@ class filler {
 
   void put_converted(const value& from, Message& into, const FieldDescriptor& known,
                      const std::string& path) {
+    // As "1", it would never equal a boolean claim.
+    if (from.is == kind::boolean && known.full_name() == "troupe.messages.JwtClaimCheck.value")
+      return into.GetReflection()->SetString(&into, &known, from.boolean ? "true" : "false");
     const auto wanted = go_kind(known);
     if (const auto converted = weakly_converted(from, wanted))
       scalar(*converted, into, known, path);

@@ -1,6 +1,7 @@
 #include "gateway/xds/resources/request_rules.hpp"
 
 #include <cstddef>
+#include <algorithm>
 #include <span>
 #include <utility>
 
@@ -12,6 +13,7 @@ namespace {
 
 using rbac_rule = rbac_v3::Permission;
 using permission_span = std::span<const m::IntentionPermission* const>;
+using token_check = rbac_rule (*)(const m::JwtRequirement&);
 
 rbac_rule negated_rule(rbac_rule rule) {
   if (rule.has_not_rule())
@@ -112,32 +114,77 @@ rbac_rule claim_rule(const std::string& provider, const m::JwtClaimCheck* claim)
   forms.add_value_matchers()->mutable_string_match()->set_exact(claim->value());
   auto& element = *forms.add_value_matchers()->mutable_list_match()->mutable_one_of();
   element.mutable_string_match()->set_exact(claim->value());
+  if (claim->value() == "true" || claim->value() == "false")
+    forms.add_value_matchers()->set_bool_match(claim->value() == "true");
   return rule;
 }
 
 // A chain of first matches nests once for each permission, and Protobuf parses 100 levels. So a
 // long list is halved, at the price of repeating the first half's matches.
-rbac_rule first_match_rule(permission_span permissions, bool otherwise) {
+rbac_rule first_match_rule(permission_span permissions, bool otherwise, token_check token) {
   constexpr std::size_t longest_chain = 8;
   if (permissions.empty())
     return constant_rule(otherwise);
   const auto head =
       permissions.first(permissions.size() > longest_chain ? permissions.size() / 2 : 1);
-  auto rest = first_match_rule(permissions.subspan(head.size()), otherwise);
+  auto rest = first_match_rule(permissions.subspan(head.size()), otherwise, token);
   auto matched = constant_rule(false);
   for (const auto* permission : head)
     matched = either_rule(std::move(matched), http_rule(permission->http()));
   if (head.size() > 1)
-    return either_rule(first_match_rule(head, false),
+    return either_rule(first_match_rule(head, false, token),
                        both_rules(negated_rule(std::move(matched)), std::move(rest)));
   const auto& only = *head.front();
   if (only.action() != "allow")
     return both_rules(negated_rule(std::move(matched)), std::move(rest));
   if (!only.has_jwt())
     return either_rule(std::move(matched), std::move(rest));
-  auto with_token = both_rules(matched, token_rule(only.jwt()));
+  auto with_token = both_rules(matched, token(only.jwt()));
   return either_rule(std::move(with_token),
                      both_rules(negated_rule(std::move(matched)), std::move(rest)));
+}
+
+rbac_rule path_contains(std::string text) {
+  rbac_rule rule;
+  rule.mutable_url_path()->mutable_path()->set_contains(std::move(text));
+  rule.mutable_url_path()->mutable_path()->set_ignore_case(true);
+  return rule;
+}
+
+// Requests that do not match, but may once the application has merged or unescaped slashes. Unlike
+// merge_slashes, a rule applies to open connections too, and rewrites no path.
+rbac_rule respelled_path_rule(m::IntentionHttpMatch wanted) {
+  const auto path = wanted.path_exact() + wanted.path_prefix();
+  if (path.empty() && wanted.path_regex().empty())
+    return constant_rule(false);
+  auto rule = constant_rule(false);
+  for (const auto* slash : {"//", "%2f", "%5c"})
+    rule = either_rule(std::move(rule), path_contains(slash));
+  for (std::size_t end = 0, start = 0; (start = path.find_first_not_of('/', end)) < path.size();) {
+    end = path.find('/', start);
+    rule = both_rules(std::move(rule), path_contains(path.substr(start, end - start)));
+  }
+  rule = both_rules(std::move(rule), negated_rule(http_rule(wanted)));
+  wanted.clear_path_exact();
+  wanted.clear_path_prefix();
+  wanted.clear_path_regex();
+  return both_rules(std::move(rule), http_rule(wanted));
+}
+
+rbac_rule intention_rule(const m::Intention& intention, bool default_allow, token_check token) {
+  const auto& permissions = intention.permissions();
+  auto rule =
+      permissions.empty()
+          ? constant_rule(intention.action() == "allow")
+          : first_match_rule({permissions.data(), static_cast<std::size_t>(permissions.size())},
+                             default_allow, token);
+  for (const auto& each : permissions) {
+    if (each.has_jwt() && each.action() == "allow")
+      rule = both_rules(std::move(rule), either_rule(negated_rule(respelled_path_rule(each.http())),
+                                                     token(each.jwt())));
+  }
+  return intention.has_jwt() ? both_rules(token(intention.jwt()), std::move(rule))
+                             : std::move(rule);
 }
 
 }  // namespace
@@ -175,15 +222,26 @@ rbac_v3::Permission token_rule(const m::JwtRequirement& wanted) {
   return any;
 }
 
+rbac_v3::Permission no_token_rule(const m::JwtRequirement& wanted) {
+  auto any = constant_rule(false);
+  for (const auto& provider : wanted.providers())
+    any = either_rule(std::move(any), claim_rule(provider.name(), nullptr));
+  return negated_rule(std::move(any));
+}
+
 rbac_v3::Permission allowed_requests(const m::Intention& intention, bool default_allow) {
-  const auto& permissions = intention.permissions();
-  auto rule =
-      permissions.empty()
-          ? constant_rule(intention.action() == "allow")
-          : first_match_rule({permissions.data(), static_cast<std::size_t>(permissions.size())},
-                             default_allow);
-  return intention.has_jwt() ? both_rules(token_rule(intention.jwt()), std::move(rule))
-                             : std::move(rule);
+  return intention_rule(intention, default_allow, token_rule);
+}
+
+rbac_v3::Permission challenged_requests(const m::Intention& intention, bool default_allow) {
+  if (!intention.has_jwt() &&
+      std::ranges::none_of(intention.permissions(), &m::IntentionPermission::has_jwt))
+    return constant_rule(false);
+  const auto excusing_absence = [](const m::JwtRequirement& wanted) {
+    return either_rule(token_rule(wanted), no_token_rule(wanted));
+  };
+  return both_rules(negated_rule(allowed_requests(intention, default_allow)),
+                    intention_rule(intention, default_allow, excusing_absence));
 }
 
 }  // namespace troupe::gateway::xds

@@ -21,9 +21,13 @@ std::string claims_key(const std::string& provider);
 std::string verified_key(const std::string& provider);
 // A token that one of the providers has verified, with all claims that are asked of that provider.
 rbac_v3::Permission token_rule(const m::JwtRequirement& wanted);
+// None of the providers has verified a token.
+rbac_v3::Permission no_token_rule(const m::JwtRequirement& wanted);
 
 // The first permission whose HTTP part matches decides, else `default_allow`. A token that the
 // intention or that permission requires is a condition of the allow.
 rbac_v3::Permission allowed_requests(const m::Intention& intention, bool default_allow);
+// The requests that it denies only because they lack a valid token.
+rbac_v3::Permission challenged_requests(const m::Intention& intention, bool default_allow);
 
 }  // namespace troupe::gateway::xds
