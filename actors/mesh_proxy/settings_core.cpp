@@ -8,6 +8,7 @@
 #include "actors/mesh_proxy/gateway_binds_core.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/nearest_word.hpp"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -73,23 +74,6 @@ void warn_of_envoy_keys(const Struct& config, const std::string& prefix,
   }
 }
 
-// Why no listener may open.
-std::vector<std::string> required_extensions(const messages::ServiceProxy& proxy) {
-  std::vector<std::string> refusals;
-  for (const auto& extension : proxy.envoy_extensions()) {
-    if (extension.required())
-      refusals.push_back(
-          fmt::format("the required extension {} needs Envoy", go_quote(extension.name())));
-  }
-  return refusals;
-}
-
-// Lua and Wasm filters can reject requests too.
-bool may_authorize(const messages::EnvoyExtension& extension) {
-  return extension.name() == "builtin/ext-authz" || extension.name() == "builtin/lua" ||
-         extension.name() == "builtin/wasm";
-}
-
 socket_address local_service_of(const messages::ServiceProxy& proxy, bool is_hosted,
                                 std::vector<std::string>& refusals) {
   if (!proxy.local_service_socket_path().empty()) {
@@ -126,7 +110,7 @@ std::vector<socket_address> public_binds(const messages::NodeService& service,
 inbound_settings read_inbound(const messages::NodeService& service, bool is_hosted,
                               std::vector<std::string>& warnings) {
   const auto& proxy = service.proxy();
-  auto refusals = required_extensions(proxy);
+  auto refusals = extension_refusals(service, messages::extensions::side::inbound);
   config_reader lenient(proxy.config(), "Config.", warnings);
   config_reader strict(proxy.config(), "Config.", refusals);
   inbound_settings made;
@@ -142,15 +126,7 @@ inbound_settings read_inbound(const messages::NodeService& service, bool is_host
     made.local_service = local_service_of(proxy, is_hosted, refusals);
   }
 
-  for (const auto& extension : proxy.envoy_extensions()) {
-    if (extension.required())
-      continue;
-    if (may_authorize(extension))
-      refusals.push_back(fmt::format("the extension {} can deny requests and needs Envoy",
-                                     go_quote(extension.name())));
-    else
-      warnings.push_back(fmt::format("the extension {} needs Envoy", go_quote(extension.name())));
-  }
+  messages::extensions::warn_of_skipped(service, warnings);
   if (!strict.text("envoy_public_listener_json").empty())
     refusals.emplace_back("Config.envoy_public_listener_json can deny requests and needs Envoy");
   made.refusal = joined_causes(refusals);
@@ -225,7 +201,7 @@ void add_upstream(const messages::ProxyConfig& config, int index, bool is_hosted
 }
 
 outbound_settings read_outbound(const messages::NodeService& service) {
-  auto refusals = required_extensions(service.proxy());
+  auto refusals = extension_refusals(service, messages::extensions::side::outbound);
   if (service.kind() != "connect-proxy" || service.proxy().mode() != "transparent")
     refusals.emplace_back("-transparent needs a sidecar whose Mode is transparent");
   outbound_settings made;
@@ -277,7 +253,7 @@ upstream_settings read_upstream(const messages::ProxyConfig& config, int index, 
   const auto& upstream = config.upstreams(index);
   const auto& definition = upstream.definition();
   const auto prefix = fmt::format("upstream {}: ", go_quote(upstream.name()));
-  auto refusals = required_extensions(config.service().proxy());
+  auto refusals = extension_refusals(config.service(), messages::extensions::side::outbound);
   upstream_settings made;
   made.index = index;
   made.name = upstream.name();

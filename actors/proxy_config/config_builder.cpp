@@ -9,6 +9,8 @@
 #include "actors/proxy_config/missing_input.hpp"
 #include "actors/proxy_config/transparent_builder.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
+#include "messages/extensions/extension.hpp"
+#include "messages/extensions/authz_rules.hpp"
 
 namespace troupe::actors::proxy_config {
 
@@ -102,6 +104,25 @@ std::optional<m::failure> add_for_kind(const agent_facts& agent, const m::ProxyC
   return add_sidecar_inputs(agent, previous, watches, config);
 }
 
+// The services that ext-authz calls are upstreams without a listener, unless they are listed anyway.
+void add_authz_services(const agent_facts& agent, const m::ProxyConfig* previous,
+                        watch_source& watches, m::ProxyConfig& config) {
+  for (const auto& written : config.service().proxy().envoy_extensions()) {
+    const auto wanted = m::extensions::read_extension(written);
+    const auto& service = m::extensions::authz_target(wanted.authz).service().name();
+    if (service.empty() || !wanted.defect.empty() || !wanted.is_for(config.service().kind()) ||
+        m::extensions::authz_upstream(config, service) != nullptr)
+      continue;
+    m::Upstream definition;
+    definition.set_destination_name(service);
+    definition.set_centrally_configured(true);
+    upstream_list upstreams(agent, previous, watches, config);
+    upstreams.add(definition);
+    if (is_starting(previous) && !upstreams.is_complete())
+      config.set_awaited("the instances of its authorization service");
+  }
+}
+
 }  // namespace
 
 const std::string& identity_of(const m::NodeService& proxy) {
@@ -122,6 +143,7 @@ m::result<m::ProxyConfig> build_config(const m::NodeService& proxy, const agent_
     return *missing;
   // Also while something is missing, so that all lookups run at the same time.
   const auto incomplete = add_for_kind(agent, previous, watches, config);
+  add_authz_services(agent, previous, watches, config);
   if (missing)
     return *missing;
   if (incomplete)

@@ -11,6 +11,7 @@
 #include "messages/hcl/fill.hpp"
 #include "messages/hcl/hcl.hpp"
 #include "messages/hcl/parse_options.hpp"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::messages::config_entries {
 
@@ -57,6 +58,13 @@ result<ConfigEntry> make(const std::string& kind) {
   return entry;
 }
 
+void warn_of_extensions(const extensions::extension_list& all, hcl::findings& found) {
+  for (const auto& written : all) {
+    if (const auto one = extensions::read_extension(written); !one.is_supported() && !one.is_guard)
+      found.warnings.push_back("an Envoy extension has no effect: " + one.defect);
+  }
+}
+
 result<ConfigEntry> read(result<hcl::value> from, hcl::findings* found = nullptr) {
   if (!from)
     return from.error();
@@ -76,6 +84,10 @@ result<ConfigEntry> read(result<hcl::value> from, hcl::findings* found = nullptr
   result<void> filled;
   with_definition(*entry, [&](auto& definition) {
     filled = hcl::fill_weakly(*from, definition, hcl::unknown_keys::refused, found);
+    if constexpr (requires { definition.envoy_extensions(); }) {
+      if (found != nullptr)
+        warn_of_extensions(definition.envoy_extensions(), *found);
+    }
   });
   if (!filled)
     return filled.error();

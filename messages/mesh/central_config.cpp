@@ -1,6 +1,8 @@
 #include "messages/mesh/central_config.hpp"
 
+#include <algorithm>
 #include <map>
+#include <google/protobuf/util/message_differencer.h>
 #include <set>
 #include <utility>
 
@@ -132,6 +134,20 @@ Settings layered(Settings lower, const Settings& higher) {
   return lower;
 }
 
+// None displaces another: each may enforce something. A record in the catalog may be merged already.
+void merge_extensions(ServiceProxy& proxy, const central_entries& central) {
+  auto all = central.global->envoy_extensions();
+  all.MergeFrom(central.own->envoy_extensions());
+  const int central_count = all.size();
+  for (const auto& registered : proxy.envoy_extensions()) {
+    if (std::none_of(all.begin(), all.begin() + central_count, [&](const auto& each) {
+          return google::protobuf::util::MessageDifferencer::Equals(each, registered);
+        }))
+      *all.Add() = registered;
+  }
+  *proxy.mutable_envoy_extensions() = std::move(all);
+}
+
 void merge_proxy_settings(ServiceProxy& proxy, const central_entries& central) {
   const auto& own = *central.own;
   const auto& global = *central.global;
@@ -147,11 +163,7 @@ void merge_proxy_settings(ServiceProxy& proxy, const central_entries& central) {
     *proxy.mutable_transparent_proxy() = layered(transparent, proxy.transparent_proxy());
   if (global.access_logs().ByteSizeLong() > 0)
     *proxy.mutable_access_logs() = layered(global.access_logs(), proxy.access_logs());
-  // As in Consul, a registration cannot displace central extensions: they may enforce something.
-  if (!global.envoy_extensions().empty() || !own.envoy_extensions().empty()) {
-    *proxy.mutable_envoy_extensions() = global.envoy_extensions();
-    proxy.mutable_envoy_extensions()->MergeFrom(own.envoy_extensions());
-  }
+  merge_extensions(proxy, central);
 }
 
 // -- upstreams ---------------------------------------------------------------

@@ -12,6 +12,7 @@
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/tables.hpp"
 #include "storage/session/tables.hpp"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::agent::migrate {
 
@@ -59,19 +60,16 @@ void check_conversion(const storage::consul::conversion_report& report, findings
 }
 
 void check_extension(const json::object& extension, const std::string& subject, findings& found) {
-  const auto name = text_at(extension, "Name");
-  const auto arguments = object_at(extension, "Arguments");
-  const bool is_outbound = text_at(arguments, "Listener") == "outbound" ||
-                           text_at(arguments, "ListenerType") == "outbound";
-  if (gateway::cli::bool_at(extension, "Required") || name == "builtin/ext-authz" ||
-      ((name == "builtin/lua" || name == "builtin/wasm") && !is_outbound))
+  messages::EnvoyExtension written;
+  const bool is_readable = static_cast<bool>(messages::from_json(json::serialize(extension), written));
+  const auto one = messages::extensions::read_extension(written);
+  if (!is_readable || (one.is_guard && !one.defect.empty()))
     found.add({severity::blocker, "envoy-extensions",
-               "Envoy extensions are not applied, so a proxy with a required or protective one "
-               "gets no configuration.",
-               "Replace the extension, as with L7 intentions or JWT requirements, and remove it."},
+               "A proxy gets no configuration with this required or protective extension: " + one.defect,
+               "Correct it, or replace it with Lua, ext-authz, L7 intentions or JWT requirements."},
               subject);
-  else
-    found.add({severity::warning, "envoy-extensions", "Envoy extensions are not applied.",
+  else if (!one.defect.empty())
+    found.add({severity::warning, "envoy-extensions", "An extension is not applied: " + one.defect,
                "Make sure that the service works without the extension."},
               subject);
 }

@@ -9,7 +9,7 @@
 #include "messages/catalog/service_ports.hpp"
 #include "messages/catalog/session_checks.hpp"
 #include "messages/command.pb.h"
-#include "messages/config_entry/kinds/setting_rules.hpp"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::gateway {
 
@@ -70,7 +70,7 @@ result<m::Propose> catalog_register::parse(api_request& http) {
   if (auto bad = decode_body(http, body); !bad)
     return bad.error();
   // Here and not on the servers, so that agents still sync the registrations that they have.
-  if (auto why = m::config_entries::settings::validate_registered_extensions(body.service());
+  if (auto why = m::extensions::validate_registered(body.service());
       !why.empty())
     return m::failure{errc::bad_request, std::move(why)};
   if (auto valid = m::check_ports(body.service().port(), body.service().ports()); !valid)

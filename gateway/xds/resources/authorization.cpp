@@ -10,6 +10,8 @@
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/envoy/http_rbac.pb.h"
 #include "messages/envoy/network_rbac.pb.h"
+#include "gateway/xds/resources/filter_list.hpp"
+#include "gateway/xds/resources/jwt_challenge.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -20,30 +22,10 @@ namespace http_rbac_v3 = envoy::extensions::filters::http::rbac::v3;
 constexpr const char* route_token_filter = "jwt.rbac";
 
 template <class Filter>
-Filter& prepend_filter(const std::string& name,
-                       google::protobuf::RepeatedPtrField<Filter>& filters) {
-  filters.Add()->set_name(name);
-  std::rotate(filters.pointer_begin(), filters.pointer_end() - 1, filters.pointer_end());
-  return filters[0];
-}
-
-void add_filter_resource(const std::string& name, const google::protobuf::Message& settings, resource_set& out) {
-  envoy::config::core::v3::TypedExtensionConfig extension;
-  extension.set_name(name);
-  pack(settings, *extension.mutable_typed_config());
-  out.add(resource_type::extension, name, extension);
-}
-
-// It has no default configuration: while it is missing, Envoy closes connections and fails
-// requests.
-template <class Filter>
 void prepend_discovered_filter(const std::string& name, const google::protobuf::Message& settings,
                                google::protobuf::RepeatedPtrField<Filter>& filters,
                                resource_set& out) {
-  add_filter_resource(name, settings, out);
-  auto& source = *prepend_filter(name, filters).mutable_config_discovery();
-  set_ads_source(*source.mutable_config_source());
-  source.add_type_urls("type.googleapis.com/" + settings.GetTypeName());
+  *insert_filter(name, 0, filters).mutable_config_discovery() = discover_filter(name, settings, out);
 }
 
 void warn_of_intentions(const m::ProxyConfig& config, protected_service service, rbac_scope scope,
@@ -92,9 +74,11 @@ m::result<void> authorize_requests(const m::ProxyConfig& config, protected_servi
   http_rbac_v3::RBAC filter;
   *filter.mutable_rules() = intention_rbac(config, service, rbac_scope::requests, &out.admitted()[rules]);
   prepend_discovered_filter(rules, filter, filters, out);
-  // Also without providers, so that the first JWT requirement does not change the listener.
   m::config_entries::provider_names providers;
   m::config_entries::add_provider_names(service.intentions, providers);
+  if (!providers.empty())
+    add_jwt_challenge(config, service, manager, out);
+  // Also without providers, so that the first JWT requirement applies to open connections.
   prepend_discovered_filter("intentions.tokens." + name, jwt_filter(config, providers, out),
                             filters, out);
   return {};
@@ -104,16 +88,18 @@ m::result<void> add_jwt_filters(const m::ProxyConfig& config, const m::JwtRequir
                                 http_manager& manager, resource_set& out) {
   auto& filters = *manager.mutable_http_filters();
   // Without rules it allows everything; a route brings its own.
-  pack(http_rbac_v3::RBAC(), *prepend_filter(route_token_filter, filters).mutable_typed_config());
+  pack(http_rbac_v3::RBAC(), *insert_filter(route_token_filter, 0, filters).mutable_typed_config());
   m::config_entries::provider_names providers;
   m::config_entries::add_provider_names(wanted, providers);
+  if (!providers.empty())
+    add_route_challenge(manager);
   const auto verifier = jwt_filter(config, providers, out);
   prepend_discovered_filter("jwt.tokens." + manager.rds().route_config_name(), verifier, filters, out);
   // For a listener from an agent before 0.12, while it drains.
   std::string old_name = "jwt.tokens";
   for (const auto& provider : providers)
     old_name += "/" + actors::percent_encoded(provider);
-  add_filter_resource(old_name, verifier, out);
+  discover_filter(old_name, verifier, out);
   return {};
 }
 
@@ -131,6 +117,7 @@ void require_jwt(const m::ProxyConfig& /*config*/, const m::JwtRequirement& want
   }
   *policy.mutable_permissions(0) = both_rules(policy.permissions(0), token_rule(wanted));
   pack(settings, packed);
+  challenge_without_jwt(wanted, route);
 }
 
 }  // namespace troupe::gateway::xds

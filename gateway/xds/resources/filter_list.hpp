@@ -3,8 +3,6 @@
 
 #include <algorithm>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "gateway/xds/resources/tls.hpp"
 
@@ -18,15 +16,14 @@ Filter& insert_filter(const std::string& name, int position,
   return filters[position];
 }
 
-// Adds the ECDS resource `name`, which calls `clusters`, and returns a reference to it. While it is
+// Adds the ECDS resource `name` and returns a reference to it. While it is
 // missing and the reference has no default, Envoy closes connections and fails requests.
 inline envoy::config::core::v3::ExtensionConfigSource discover_filter(
-    const std::string& name, const google::protobuf::Message& settings, resource_set& out,
-    std::vector<std::string> clusters = {}) {
+    const std::string& name, const google::protobuf::Message& settings, resource_set& out) {
   envoy::config::core::v3::TypedExtensionConfig extension;
   extension.set_name(name);
   pack(settings, *extension.mutable_typed_config());
-  out.add(resource_type::extension, name, extension, std::move(clusters));
+  out.add(resource_type::extension, name, extension);
   envoy::config::core::v3::ExtensionConfigSource source;
   set_ads_source(*source.mutable_config_source());
   source.add_type_urls(extension.typed_config().type_url());

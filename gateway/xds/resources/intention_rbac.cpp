@@ -92,7 +92,7 @@ class policy_writer {
       admitted_.add_denied(intention.source_name());
     add_policy(std::move(callers), std::move(allowed));
     // Whom a plain allow names is allowed by its own policy, whatever later ones say.
-    if (!is_plain_allow(intention))
+    if (!is_plain_allow(intention) || scope_ == rbac_scope::challenges)
       earlier.push_back(&intention);
   }
 
@@ -103,7 +103,7 @@ class policy_writer {
       named.insert(named.end(), intentions.begin(), intentions.end());
     Principal::Set callers;
     exclude_sources(named, callers);
-    auto allowed = wildcard != nullptr ? allowed_by(*wildcard) : constant_rule(config_.default_allow());
+    auto allowed = wildcard != nullptr ? allowed_by(*wildcard) : constant_rule(config_.default_allow() && scope_ != rbac_scope::challenges);
     admitted_.set_others(!is_never(allowed));
     add_policy(std::move(callers), std::move(allowed));
     if (!unconditional_.ids().empty()) {
@@ -116,6 +116,8 @@ class policy_writer {
   rbac_v3::Permission allowed_by(const m::Intention& intention) const {
     if (intention.source_peer() != domain_.peer)  // another spelling only denies
       return constant_rule(false);
+    if (scope_ == rbac_scope::challenges)
+      return challenged_requests(intention, config_.default_allow());
     return scope_ == rbac_scope::requests ? allowed_requests(intention, config_.default_allow())
                                           : constant_rule(is_plain_allow(intention));
   }

@@ -17,8 +17,9 @@ bool has_source_in(const m::Intention& intention, const std::string& peer);
 // How a SPIFFE ID may spell the name of a service.
 std::set<std::string> spellings_in_certificates(const std::string& name);
 
-// Where there are only connections, an intention about requests denies.
-enum class rbac_scope : std::uint8_t { connections, requests };
+// Where there are only connections, an intention about requests denies. `challenges` lists
+// the requests that lack only a JWT, instead of those that are allowed.
+enum class rbac_scope : std::uint8_t { connections, requests, challenges };
 
 // Lists what is allowed under either default policy, so a certificate that is no service of this
 // cluster or of one of the service's peers is always denied. `admitted` gets the callers that are allowed anything.

@@ -52,13 +52,11 @@ void rewrite_marked_denials(http_manager& manager) {
 void add_jwt_challenge(const m::ProxyConfig& config, protected_service service,
                        http_manager& manager, resource_set& out) {
   auto settings = marking_filter();
-  if (auto rules = intention_rbac(config, service, rbac_scope::challenges);
-      !rules.policies().empty())
-    *settings.mutable_shadow_rules() = std::move(rules);
+  *settings.mutable_shadow_rules() = intention_rbac(config, service, rbac_scope::challenges);
   const auto name = challenge_filter + ("." + actors::percent_encoded(service.name));
   auto& source = *insert_filter(name, 0, *manager.mutable_http_filters()).mutable_config_discovery();
   source = discover_filter(name, settings, out);
-  // An agent that is rolled back removes the resource while connections still use it.
+  // The resource goes with the last JWT requirement, while connections still use it.
   pack(marking_filter(), *source.mutable_default_config());
   rewrite_marked_denials(manager);
 }

@@ -3,6 +3,7 @@
 #include "gateway/xds/resources/settings_report.hpp"
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "gateway/xds/resources/extensions.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -29,14 +30,15 @@ m::result<void> add_resources_of_kind(const m::ProxyConfig& config, resource_set
 m::result<resource_set> build_resources(const m::ProxyConfig& config) {
   resource_set out;
   out.set_partial(config.partial() || !config.awaited().empty());
-  if (auto reported = report_settings(config, out); !reported)
-    return reported.error();
+  report_settings(config, out);
   // A terminating gateway has only the leaves of its services, and a mesh gateway has none.
   if (config.has_leaf())
     add_leaf_secret(config.leaf(), out);
   add_roots_secret(config, out);
   if (auto added = add_resources_of_kind(config, out); !added)
     return added.error();
+  if (auto applied = apply_extensions(config, out); !applied)
+    return applied.error();
   return out;
 }
 

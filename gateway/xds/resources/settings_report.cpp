@@ -136,27 +136,6 @@ void report_keys(const std::string& owner, const opaque_config& config,
   }
 }
 
-m::result<void> report_extension(const m::NodeService& service, const m::EnvoyExtension& extension,
-                                 resource_set& out) {
-  const opaque_config arguments(extension.arguments());
-  const auto& name = extension.name();
-  const auto& kind = arguments.text("ProxyType");
-  const bool is_for_others = (kind.empty() ? "connect-proxy" : kind) != service.kind();
-  const bool is_outbound =
-      arguments.text("Listener") == "outbound" || arguments.text("ListenerType") == "outbound";
-  // A gateway's outbound listeners are those that its clients reach.
-  const bool may_protect =
-      name == "builtin/ext-authz" || ((name == "builtin/lua" || name == "builtin/wasm") &&
-                                      (!is_outbound || service.kind() != "connect-proxy"));
-  const auto text = "the Envoy extension " + m::go_quote(name) + " is not supported";
-  if (extension.required())
-    return m::failure{m::errc::failed, text + ", and it is Required"};
-  if (may_protect && !is_for_others)
-    return m::failure{m::errc::failed, text + ", and it may be what protects the service"};
-  out.warn(text + " and has no effect");
-  return {};
-}
-
 // Not Mode and TransparentProxy, which proxy-defaults sets for a whole mesh.
 void report_sidecar_fields(const m::ServiceProxy& proxy, resource_set& out) {
   const auto report = [&out](bool is_set, std::string_view field) {
@@ -185,7 +164,7 @@ void report_load_balancer(const std::string& owner, const m::LoadBalancer& wante
 
 }  // namespace
 
-m::result<void> report_settings(const m::ProxyConfig& config, resource_set& out) {
+void report_settings(const m::ProxyConfig& config, resource_set& out) {
   const auto& service = config.service();
   const opaque_config settings(service.proxy().config());
   if (service.kind() == "connect-proxy") {
@@ -209,11 +188,6 @@ m::result<void> report_settings(const m::ProxyConfig& config, resource_set& out)
   }
   if (service.locality().ByteSizeLong() > 0)
     out.warn("Locality has no effect on routing: instances are not prioritized by locality");
-  for (const auto& extension : service.proxy().envoy_extensions()) {
-    if (auto reported = report_extension(service, extension, out); !reported)
-      return reported;
-  }
-  return {};
 }
 
 void report_upstream(const m::ProxyUpstream& upstream, resource_set& out) {

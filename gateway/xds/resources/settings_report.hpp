@@ -11,9 +11,8 @@ namespace troupe::gateway::xds {
 // Envoy's bound on max_request_headers_kb.
 inline constexpr std::uint32_t largest_headers_kb = 8192;
 
-// Warns of unknown keys and bad values in Proxy.Config, and of fields without effect. Fails for an
-// Envoy extension that is required or may protect the service.
-m::result<void> report_settings(const m::ProxyConfig& config, resource_set& out);
+// Warns of unknown keys and bad values in Proxy.Config, and of fields without effect.
+void report_settings(const m::ProxyConfig& config, resource_set& out);
 // The same for an upstream's Config and chain, and why it has no instances.
 void report_upstream(const m::ProxyUpstream& upstream, resource_set& out);
 

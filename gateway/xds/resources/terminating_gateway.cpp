@@ -17,6 +17,7 @@
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -97,11 +98,11 @@ class linked_service {
       warn("SNI has no effect without CAFile: connections to it are plaintext");
     if (!link_.ca_file().empty() && link_.sni().empty())
       warn("without SNI, any certificate that CAFile has signed is accepted");
+    // One service's code must not run in a gateway that holds the keys of others.
     for (const auto& extension : service_.defaults().envoy_extensions()) {
       const auto text =
-          "the Envoy extension " + m::go_quote(extension.name()) + " is not supported";
-      if (extension.required() || extension.name() == "builtin/ext-authz" ||
-          extension.name() == "builtin/lua" || extension.name() == "builtin/wasm")
+          "the Envoy extension " + m::go_quote(extension.name()) + " is not supported here";
+      if (m::extensions::read_extension(extension).is_guard)
         return m::failure{m::errc::failed, text};
       warn(text + " and has no effect");
     }

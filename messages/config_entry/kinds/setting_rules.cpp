@@ -31,46 +31,6 @@ bool is_header_value(std::string_view value) {
       value, [](unsigned char c) { return (c < ' ' && c != '\t') || c == '\x7f'; });
 }
 
-// `key` is in lower case. Case and underscores do not count, as when a proxy reads it.
-std::string argument_of(const EnvoyExtension& extension, std::string_view key) {
-  for (const auto& [name, value] : extension.arguments().fields()) {
-    auto bare = folded(name);
-    std::erase(bare, '_');
-    if (bare == key)
-      return value.string_value();
-  }
-  return {};
-}
-
-std::string validate_dispensable(const EnvoyExtension& extension) {
-  const auto& name = extension.name();
-  if (name == "builtin/ext-authz")
-    return "builtin/ext-authz is not supported: troupe's proxies would let requests through "
-           "without asking the authorization service";
-  if (extension.required())
-    return go_quote(name) + " is Required, but troupe's proxies do not run Envoy extensions";
-  const auto kind = argument_of(extension, "proxytype");
-  const bool is_outbound = argument_of(extension, "listener") == "outbound" ||
-                           argument_of(extension, "listenertype") == "outbound";
-  if ((name == "builtin/lua" || name == "builtin/wasm") &&
-      (!is_outbound || (!kind.empty() && kind != "connect-proxy")))
-    return name +
-           " is not supported on inbound listeners or gateways: troupe's proxies would let "
-           "requests through that it may be meant to deny";
-  return {};
-}
-
-std::string validate_extension(const EnvoyExtension& extension) {
-  const auto& name = extension.name();
-  if (name.empty())
-    return "Name is required";
-  if (auto why = validate_dispensable(extension); !why.empty())
-    return why;
-  return validate_one_of("Name", name,
-                         {"builtin/aws/lambda", "builtin/lua", "builtin/otel-access-logging",
-                          "builtin/property-override", "builtin/wasm"});
-}
-
 }  // namespace
 
 std::string first_error(std::initializer_list<std::string> errors) {
@@ -109,25 +69,6 @@ std::string validate_expose(const Expose& expose) {
 
 std::string validate_transparent_proxy(const TransparentProxy& proxy) {
   return validate_port("TransparentProxy.OutboundListenerPort", proxy.outbound_listener_port());
-}
-
-std::string validate_registered_extensions(const NodeService& service) {
-  for (auto extension : service.proxy().envoy_extensions()) {
-    // A gateway's outbound listeners are those that its clients reach.
-    if (service.kind().ends_with("-gateway"))
-      extension.clear_arguments();
-    if (const auto why = validate_dispensable(extension); !why.empty())
-      return "Invalid Proxy.EnvoyExtensions: " + why;
-  }
-  return {};
-}
-
-std::string validate_extensions(const google::protobuf::RepeatedPtrField<EnvoyExtension>& all) {
-  for (int i = 0; i < all.size(); ++i) {
-    if (const auto why = validate_extension(all[i]); !why.empty())
-      return fmt::format("invalid EnvoyExtensions[{}]: {}", i, why);
-  }
-  return {};
 }
 
 std::string validate_modifiers(std::string_view field, const HeaderModifiers& modifiers) {

@@ -7,6 +7,7 @@
 
 #include "messages/catalog/catalog.pb.h"
 #include "messages/config_entry/kinds/shared_settings.pb.h"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::messages::config_entries::settings {
 
@@ -20,9 +21,6 @@ std::string validate_protocol(std::string_view field, const std::string& protoco
 std::string validate_gateway_mode(const MeshGateway& gateway);
 std::string validate_expose(const Expose& expose);
 std::string validate_transparent_proxy(const TransparentProxy& proxy);
-// Refuses only those that the proxy must not run without.
-std::string validate_registered_extensions(const NodeService& service);
-std::string validate_extensions(const google::protobuf::RepeatedPtrField<EnvoyExtension>& all);
 std::string validate_modifiers(std::string_view field, const HeaderModifiers& modifiers);
 
 // Of a route's destination or a split.
@@ -44,7 +42,7 @@ std::string validate_proxy_settings(const Defaults& entry) {
        validate_one_of("MutualTLSMode", entry.mutual_tls_mode(), {"strict", "permissive"}),
        validate_gateway_mode(entry.mesh_gateway()),
        validate_transparent_proxy(entry.transparent_proxy()), validate_expose(entry.expose()),
-       validate_extensions(entry.envoy_extensions())});
+       extensions::validate_guards(entry.envoy_extensions())});
 }
 
 }  // namespace troupe::messages::config_entries::settings
