@@ -31,7 +31,11 @@ bool sni_routes::is_withdrawn(std::string_view name) const {
   const auto at = name.rfind(".external.");
   if (at == std::string_view::npos || name.find(".internal.", at) != std::string_view::npos)
     return false;
-  return find(name) == nullptr && !peered_.contains(name) && !peered_.contains(name.substr(at));
+  for (auto dot = name.find('.'); dot <= at; dot = name.find('.', dot + 1)) {
+    if (peered_.contains(std::string("*").append(name.substr(dot))))
+      return false;
+  }
+  return find(name) == nullptr && !peered_.contains(name);
 }
 
 }  // namespace troupe::actors::mesh_proxy

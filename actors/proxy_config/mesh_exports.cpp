@@ -9,6 +9,7 @@
 #include "messages/config_entry/discovery_chain.hpp"
 #include "messages/config_entry/kinds/exported_services.hpp"
 #include "messages/peering/mesh_trust.hpp"
+#include "messages/peering/names.hpp"
 #include "storage/config_entry/entry_links.hpp"
 #include "storage/config_entry/tables.hpp"
 #include "storage/peering/read_peering.hpp"
@@ -55,6 +56,18 @@ std::set<std::string> mesh_exports::peers_of(const std::string& service) const {
   if (const auto found = named_.find(name); found != named_.end())
     peers.insert(found->second.begin(), found->second.end());
   return peers;
+}
+
+std::vector<std::string> mesh_exports::server_names(const std::string& trust_domain) const {
+  std::vector<std::string> all;
+  const auto add = [&](const std::string& service, const std::set<std::string>& peers) {
+    for (const auto& peer : peers)
+      all.push_back(messages::folded(messages::peering::exported_sni(service, peer, trust_domain)));
+  };
+  add("*", of_wildcard_);
+  for (const auto& [service, peers] : named_)
+    add(service, peers);
+  return all;
 }
 
 std::vector<export_split> mesh_exports::splits_of(const std::string& service,

@@ -27,6 +27,8 @@ class mesh_exports {
   bool is_empty() const { return named_.empty() && of_wildcard_.empty(); }
   // Among peerings().
   std::set<std::string> peers_of(const std::string& service) const;
+  // In lower case, one for each name in the entry, "*" too, and each of its peers.
+  std::vector<std::string> server_names(const std::string& trust_domain) const;
 
   // The default splits of its chain, without targets in other datacenters, in peers or outside the
   // mesh: a peer's connection never leaves this datacenter.

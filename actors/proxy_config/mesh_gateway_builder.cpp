@@ -133,23 +133,21 @@ class gateway_routes {
       if (!known.targets().empty())
         *route.add_splits() = std::move(known);
     }
-    const bool has_route = !route.splits().empty() && exported.service().find('*') == std::string::npos;
-    if (!has_route)
+    if (route.splits().empty() || exported.service().find('*') != std::string::npos) {
       config_.add_warnings(fmt::format(
           "the exported service {} has no route: it leads to no mesh service of this datacenter",
           m::go_quote(exported.service())));
+      return;
+    }
     for (const auto& peer : exported.peers()) {
       route.set_sni(
           m::folded(m::peering::exported_sni(exported.service(), peer, config_.trust_domain())));
-      if (has_route)
-        routes_.try_emplace(route.sni(), route);
-      else
-        gateway_.add_peered_snis(route.sni());
+      routes_.try_emplace(route.sni(), route);
     }
   }
 
   void add_imports(const m::RoutedImports& imports) {
-    gateway_.add_peered_snis(m::folded(".external." + imports.trust_domain()));
+    gateway_.add_peered_snis(m::folded("*.external." + imports.trust_domain()));
     for (const auto& service : imports.services()) {
       auto& wanted = wanted_.emplace_back();
       wanted.set_id(
@@ -306,6 +304,7 @@ std::optional<m::failure> add_mesh_gateway_inputs(const agent_facts& agent,
     routes.add_service(service);
   for (const auto& exported : found->exports())
     routes.add_export(exported);
+  *config.mutable_mesh_gateway()->mutable_peered_snis() = found->exported_snis();
   for (const auto& imports : found->imports())
     routes.add_imports(imports);
   routes.add_endpoints_of_all();

@@ -55,6 +55,8 @@ void add_exports(const read_transaction& txn, const std::string& datacenter, mes
                  service_names& services, m::MeshRoutes& out) {
   m::CaRoots roots;
   storage::read_ca_roots(txn, roots);
+  for (auto& name : exports.server_names(roots.trust_domain()))
+    out.add_exported_snis(std::move(name));
   auto candidates = services;
   add_chain_names(txn, candidates);
   for (const auto& [key, name] : candidates) {

@@ -38,11 +38,21 @@ class balancer_test : public testing::Test {
     auto plan = subject.plan();
     while (const auto choice = subject.next(plan, now)) {
       ports.push_back(choice->address.port);
-      subject.eject(*choice, now);
+      subject.note_failure(*choice, now, false, policy);
     }
     return ports;
   }
+  endpoint_choice choose() {
+    auto plan = subject.plan();
+    return subject.next(plan, now).value();
+  }
+  void add_primary_and_spare() {
+    add_split(100, {"a", "b"});
+    add_endpoint("a", 1);
+    add_endpoint("b", 2);
+  }
 
+  ejection_policy policy;
   messages::ProxyUpstream upstream;
   balancer subject{1};
   balancer::time_point now{};
@@ -106,7 +116,7 @@ TEST_F(balancer_test, an_ejected_endpoint_is_the_last_resort_for_a_while) {
   EXPECT_EQ(first_choices(3), (port_counts{{1, 3}}));
   add_endpoint("b", 2);
   EXPECT_EQ(first_choices(3), (port_counts{{2, 3}}));
-  now += balancer::ejection_time;
+  now += policy.base_time;
   EXPECT_EQ(first_choices(3), (port_counts{{1, 3}}));
 }
 
@@ -116,9 +126,58 @@ TEST_F(balancer_test, a_success_ends_an_ejection) {
   add_endpoint("b", 2);
   auto plan = subject.plan();
   const auto choice = subject.next(plan, now);
-  subject.eject(*choice, now);
+  subject.note_failure(*choice, now, false);
   subject.restore(*choice);
   EXPECT_EQ(first_choices(1), (port_counts{{1, 1}}));
+}
+
+TEST_F(balancer_test, each_failed_probe_doubles_the_ejection) {
+  add_primary_and_spare();
+  for (const auto& together : {choose(), choose(), choose()})
+    subject.note_failure(together, now, true);
+  for (const int seconds : {5, 10, 20, 40, 80, 80}) {
+    now += std::chrono::seconds(seconds - 1);
+    EXPECT_EQ(choose().address.port, 2);
+    now += std::chrono::seconds(1);
+    const auto probe = choose();
+    EXPECT_EQ(probe.address.port, 1);
+    subject.update(upstream);
+    EXPECT_EQ(first_choices(3), (port_counts{{2, 3}}));
+    subject.note_failure(probe, now, true);
+  }
+}
+
+TEST_F(balancer_test, an_endpoint_that_timed_out_is_the_very_last) {
+  add_primary_and_spare();
+  subject.note_failure(choose(), now, true);
+  subject.note_failure(choose(), now, false);
+  auto plan = subject.plan();
+  EXPECT_TRUE(subject.has_alternative(plan));
+  EXPECT_EQ(subject.next(plan, now).value().address.port, 2);
+  EXPECT_FALSE(subject.has_alternative(plan));
+  EXPECT_EQ(subject.next(plan, now).value().address.port, 1);
+}
+
+TEST_F(balancer_test, only_consecutive_failures_count) {
+  add_primary_and_spare();
+  policy.failures = 2;
+  subject.note_failure(choose(), now, false, policy);
+  subject.restore(choose());
+  for (const int next : {1, 2}) {
+    subject.note_failure(choose(), now, false, policy);
+    EXPECT_EQ(choose().address.port, next);
+  }
+}
+
+TEST_F(balancer_test, the_policy_limits_ejections) {
+  add_primary_and_spare();
+  add_endpoint("a", 3);
+  subject.note_failure(choose(), now, false, {.enforced_percent = 0});
+  subject.note_failure(choose(), now, false, {.ejected_percent = 0});
+  EXPECT_EQ(first_choices(4), (port_counts{{1, 2}, {3, 2}}));
+  policy.ejected_percent = 10;
+  const auto ports = attempts_that_fail();
+  EXPECT_EQ(first_choices(4), (port_counts{{ports.at(1), 4}}));
 }
 
 }  // namespace

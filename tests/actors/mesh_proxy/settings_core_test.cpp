@@ -51,6 +51,22 @@ TEST(proxy_settings, reads_values_as_weakly_as_consul) {
   EXPECT_THAT(made.warnings, IsEmpty());
 }
 
+TEST(proxy_settings, reads_a_passive_health_check) {
+  const auto with = [](const std::string& fields) {
+    return settings_with(R"("Config":{})", R"("Config":{"passive_health_check":{)" + fields + "}}");
+  };
+  for (const std::string time : {R"("30s")", "30000000000", R"("30000000000")"}) {
+    const auto made = with(R"("MaxFailures":3,"max_ejection_percent":50,"EnforcingConsecutive5xx":0,"BaseEjectionTime":)" + time);
+    const auto& policy = made.upstreams.at(0).ejection;
+    EXPECT_EQ(policy.base_time, milliseconds(30'000));
+    EXPECT_EQ(policy.failures, 3);
+    EXPECT_EQ(policy.ejected_percent, 50);
+    EXPECT_EQ(policy.enforced_percent, 0);
+  }
+  for (const std::string time : {"30", "true", R"("-1s")", "1e300"})
+    EXPECT_THAT(with(R"("base_ejection_time":)" + time).warnings, Contains(HasSubstr("base_ejection_time must be a duration")));
+}
+
 TEST(proxy_settings, a_mistyped_timeout_keeps_its_default) {
   const auto made = settings_with(R"("Config":{"handshake_timeout_ms":"5s"})");
   EXPECT_EQ(made.inbound.handshake_timeout, milliseconds(10'000));
