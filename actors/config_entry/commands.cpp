@@ -22,6 +22,7 @@
 #include "messages/config_entry/named_peers.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/peering/names.hpp"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::actors {
 
@@ -110,6 +111,14 @@ void require_checks(Command& command, const m::RequestContext& context,
     command.set_check_chains(true);
 }
 
+// Stricter than check(), which must pass what an earlier release has stored or bootstrapped.
+std::string validate_new_extensions(const m::ConfigEntry& entry) {
+  const auto& own = entry.service_defaults();
+  return entry.has_service_defaults()
+             ? m::extensions::validate_new(own.envoy_extensions(), own.name())
+             : m::extensions::validate_new(entry.proxy_defaults().envoy_extensions(), {});
+}
+
 }  // namespace
 
 m::result<void> authorize_entry(const caller& who, const std::string& kind, const std::string& name,
@@ -170,6 +179,10 @@ bool command_rule<m::ConfigEntrySet>::route(m::Propose& request, router::router_
     return false;
   if (const auto fits = check_chain_size(set.entry()); !fits) {
     router.fail(fits.error());
+    return true;
+  }
+  if (auto why = validate_new_extensions(set.entry()); !why.empty() && !is_servers_own_write(request.context())) {
+    router.fail(m::failure{m::errc::failed, std::move(why)});
     return true;
   }
   auto invalid = m::config_entries::peers_named_in(set.entry());
