@@ -10,6 +10,7 @@
 #include "messages/catalog/session_checks.hpp"
 #include "messages/command.pb.h"
 #include "messages/extensions/extension.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
 
 namespace troupe::gateway {
 
@@ -72,6 +73,8 @@ result<m::Propose> catalog_register::parse(api_request& http) {
   // Here and not on the servers, so that agents still sync the registrations that they have.
   if (auto why = m::extensions::validate_registered(body.service());
       !why.empty())
+    return m::failure{errc::bad_request, std::move(why)};
+  if (auto why = m::config_entries::registration_defect(body.service().proxy()); !why.empty())
     return m::failure{errc::bad_request, std::move(why)};
   if (auto valid = m::check_ports(body.service().port(), body.service().ports()); !valid)
     return valid.error();

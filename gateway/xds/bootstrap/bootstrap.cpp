@@ -36,7 +36,7 @@ array all_stats_sinks(const bootstrap_config& config) {
   return sinks;
 }
 
-// A stray % would keep Envoy from starting.
+// A stray % or an invalid operator would keep Envoy from starting.
 void escape_format_strings(boost::json::value& format) {
   if (auto* text = format.if_string()) {
     *text = values::escape_stray_percents(std::string(*text));
@@ -50,7 +50,7 @@ void escape_format_strings(boost::json::value& format) {
 }
 
 // -admin-access-log-path, or else the proxy's AccessLogs.
-messages::result<array> admin_access_logs(const bootstrap_input& input) {
+array admin_access_logs(const bootstrap_input& input) {
   const auto setting = [&input](const char* name) {
     const auto* found = input.access_logs.if_contains(name);
     return found != nullptr && found->is_string() ? std::string(found->as_string()) : std::string();
@@ -68,9 +68,8 @@ messages::result<array> admin_access_logs(const bootstrap_input& input) {
   object fields;
   if (const auto format = setting("JSONFormat"); !format.empty()) {
     auto parsed = parse_bootstrap_json(format);
-    if (!parsed)
-      return messages::failure{parsed.error().code,
-                               "Invalid AccessLogs.JSONFormat: " + parsed.error().detail};
+    if (!parsed || !parsed->is_object())
+      return array();  // as on the listeners, where the agent warns of it
     escape_format_strings(*parsed);
     fields["log_format"] = member_json("json_format", *std::move(parsed));
   } else if (const auto text = values::escape_stray_percents(setting("TextFormat"));
@@ -206,15 +205,12 @@ messages::result<std::string> make_bootstrap(const bootstrap_input& input) {
   auto config = parse_bootstrap_config(input);
   if (!config)
     return config.error();
-  auto admin_logs = admin_access_logs(input);
-  if (!admin_logs)
-    return admin_logs.error();
   bootstrap_parts parts;
   parts.resources = make_static_resources(input, *config);
   parts.stats_sinks = all_stats_sinks(*config);
   parts.stats_config = config->stats_config.value_or(object{
       {"stats_tags", stats_tags(input, config->stats_tags)}, {"use_all_default_tags", true}});
-  parts.admin_logs = *std::move(admin_logs);
+  parts.admin_logs = admin_access_logs(input);
   parts.config = *std::move(config);
   if (!parts.config.json_template.empty())
     return templated_bootstrap(input, parts);

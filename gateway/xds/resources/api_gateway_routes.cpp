@@ -11,6 +11,7 @@
 #include "gateway/xds/resources/api_gateway_rule.hpp"
 #include "gateway/xds/resources/authorization.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -79,6 +80,8 @@ std::vector<ranked_match> matches_of_route(const m::ProxyConfig& config,
   for (const auto& rule : attached.route->rules()) {
     const auto jwt = overridable_jwt(listener, rule);
     for (const auto& match : rule.matches().empty() ? everything : rule.matches()) {
+      if (!m::config_entries::match_defect(match).empty())
+        continue;
       all.push_back({rank_of_match(match), attached.problem.empty()
                                                ? rule_routes(rule, match, backends)
                                                : std::vector{closed_route(match)}});

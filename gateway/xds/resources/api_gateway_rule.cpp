@@ -10,6 +10,8 @@
 
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
+#include "messages/filter/go_regexp.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -77,6 +79,9 @@ void move_router_path(route_v3::Route& route) {
   auto& match = *route.mutable_match();
   if (match.has_safe_regex()) {
     auto pattern = match.safe_regex().regex();
+    // A \Q without its \E would swallow what is appended.
+    if (pattern.find("\\Q") != std::string::npos && m::filter::compile_go_regexp(pattern + "\\E"))
+      pattern += "\\E";
     if (pattern.ends_with('$') && !pattern.ends_with("\\$"))
       pattern.pop_back();
     add_path_pattern("(?:" + pattern + ")(?:\\?.*)?", match);
@@ -168,6 +173,15 @@ void apply_rule(const m::HttpRouteRule& rule, const m::HttpRuleMatch& match,
     rewrite_rule_path(match.path(), path, route);
 }
 
+// A rule, its service and that one's router may each be within the limit.
+void close_if_oversized(route_v3::Route& route) {
+  if (std::max(route.request_headers_to_add_size(), route.response_headers_to_add_size()) <= m::config_entries::envoy_header_additions)
+    return;
+  route.clear_request_headers_to_add();
+  route.clear_response_headers_to_add();
+  route.mutable_direct_response()->set_status(500);
+}
+
 // Envoy draws one number for a request and compares it with the share of each route that it tries.
 // Unlike weighted clusters, this leaves each service its own router, rewrite, retries and timeouts.
 void set_cumulative_share(double share, route_v3::RouteMatch& match) {
@@ -194,6 +208,7 @@ std::vector<route_v3::Route> rule_routes(const m::HttpRouteRule& rule,
     add_chain_routes(*backends.at(service.name()), chain);
     for (auto& route : *chain.mutable_routes()) {
       apply_rule(rule, match, service, route);
+      close_if_oversized(route);
       if (so_far < total)
         set_cumulative_share(static_cast<double>(so_far) / static_cast<double>(total),
                              *route.mutable_match());

@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include <re2/re2.h>
-
 #include "messages/network/ip_address.hpp"
+#include "messages/mesh/envoy_format.hpp"
 
 namespace troupe::gateway::xds::values {
 
@@ -43,22 +42,7 @@ bool is_single_line(std::string_view text) {
 }
 
 std::string escape_stray_percents(std::string_view format) {
-  if (format.find('%') == std::string_view::npos)
-    return std::string(format);
-  // At least three characters, so that URL-encoded text such as %C3%A9 is no command.
-  static const re2::RE2 command(R"(%%|%[A-Z][A-Z0-9_]{2,}(?:\([^)]*\))?(?::[0-9]+)?%)");
-  std::string escaped;
-  re2::StringPiece rest(format.data(), format.size());
-  while (!rest.empty()) {
-    const char* start = rest.data();
-    if (*start == '%' && re2::RE2::Consume(&rest, command)) {
-      escaped.append(start, rest.data());
-      continue;
-    }
-    escaped.append(*start == '%' ? 2 : 1, *start);
-    rest.remove_prefix(1);
-  }
-  return escaped;
+  return messages::parse_envoy_format(format, messages::format_use::access_log).escaped;
 }
 
 }  // namespace troupe::gateway::xds::values

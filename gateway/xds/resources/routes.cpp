@@ -11,52 +11,21 @@
 #include "gateway/xds/resources/clusters.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/settings_report.hpp"
-#include "messages/filter/go_regexp.hpp"
-#include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
+#include "messages/mesh/envoy_format.hpp"
 
 namespace troupe::gateway::xds {
 
 namespace {
 
+using m::config_entries::header_defect;
+using m::config_entries::match_defect;
 using header_option = envoy::config::core::v3::HeaderValueOption;
 
 const m::ChainNode& node_of(const m::ProxyUpstream& upstream, const std::string& name) {
   const auto found = upstream.chain().nodes().find(name);
   return found == upstream.chain().nodes().end() ? m::ChainNode::default_instance() : found->second;
-}
-
-// Envoy would reject the whole route configuration for any other.
-bool can_change_header(const std::string& name, std::string_view value = {}) {
-  constexpr std::size_t longest = 16384;
-  return !name.empty() && !name.starts_with(':') && m::folded(name) != "host" &&
-         name.size() <= longest && values::is_single_line(name) && values::is_single_line(value) &&
-         values::escape_stray_percents(value).size() <= longest;
-}
-
-bool is_valid_regex(const std::string& pattern) {
-  return pattern.empty() || m::filter::compile_go_regexp(pattern).has_value();
-}
-
-// Why Envoy would reject it; empty: it would not.
-std::string route_defect(const m::ServiceRoute& route) {
-  constexpr std::size_t longest_parameter = 1024;
-  const auto& match = route.match().http();
-  if (!is_valid_regex(match.path_regex()))
-    return "its PathRegex is invalid";
-  for (const auto& header : match.header()) {
-    if (header.name().empty() || !values::is_single_line(header.name()) ||
-        !is_valid_regex(header.regex()))
-      return "its match of the header " + m::go_quote(header.name()) + " is invalid";
-  }
-  for (const auto& parameter : match.query_param()) {
-    if (parameter.name().empty() || parameter.name().size() > longest_parameter ||
-        !is_valid_regex(parameter.regex()))
-      return "its match of the query parameter " + m::go_quote(parameter.name()) + " is invalid";
-  }
-  if (!values::is_single_line(route.destination().prefix_rewrite()))
-    return "its PrefixRewrite is invalid";
-  return {};
 }
 
 void set_header_match(const m::RouteHeaderMatch& wanted, route_v3::HeaderMatcher& into) {
@@ -138,14 +107,18 @@ void set_hash_cookie(const m::HashPolicy& wanted, route_v3::RouteAction::HashPol
 }
 
 void add_header_values(const google::protobuf::Map<std::string, std::string>& wanted,
-                       header_option::HeaderAppendAction action, header_additions& additions) {
+                       header_option::HeaderAppendAction action, header_additions& additions, google::protobuf::RepeatedPtrField<std::string>& removals) {
   const std::map<std::string, std::string> sorted(wanted.begin(), wanted.end());
   for (const auto& [name, value] : sorted) {
-    if (!can_change_header(name, value))
+    if (!header_defect(name, value).empty() || additions.size() >= m::config_entries::envoy_header_additions) {
+      // The receiver must not take the sender's value for the one that was to replace it.
+      if (action == header_option::OVERWRITE_IF_EXISTS_OR_ADD && header_defect(name).empty())
+        *removals.Add() = name;
       continue;
+    }
     auto& added = *additions.Add();
     added.mutable_header()->set_key(name);
-    added.mutable_header()->set_value(values::escape_stray_percents(value));
+    added.mutable_header()->set_value(m::parse_envoy_format(value, m::format_use::header).escaped);
     added.set_append_action(action);
     added.set_keep_empty_value(value.empty());
   }
@@ -153,7 +126,7 @@ void add_header_values(const google::protobuf::Map<std::string, std::string>& wa
 
 void report_router_route(const std::string& owner, const m::ServiceRoute& route,
                          resource_set& out) {
-  if (const auto why = route_defect(route); !why.empty())
+  if (const auto why = match_defect(route); !why.empty())
     out.warn(owner + "is left out: " + why);
   if (route.match().http().case_insensitive() && !route.match().http().path_regex().empty())
     out.warn(owner + "sets CaseInsensitive, which does not apply to PathRegex; use (?i)");
@@ -167,7 +140,7 @@ void add_chain_routes(const m::ProxyUpstream& upstream, route_v3::VirtualHost& h
   const auto& start = upstream.chain().start_node();
   const auto& routes = node_of(upstream, start).routes();
   for (const auto& route : routes) {
-    if (route_defect(route.definition()).empty())
+    if (match_defect(route.definition()).empty())
       add_router_route(upstream, route, *host.add_routes());
   }
   if (!routes.empty())
@@ -241,26 +214,18 @@ void set_retry_policy(const m::RouteDestination& wanted, route_v3::RouteAction& 
 
 void add_header_changes(const m::HeaderModifiers& wanted, header_additions& additions,
                         google::protobuf::RepeatedPtrField<std::string>& removals) {
-  add_header_values(wanted.add(), header_option::APPEND_IF_EXISTS_OR_ADD, additions);
-  add_header_values(wanted.set(), header_option::OVERWRITE_IF_EXISTS_OR_ADD, additions);
+  add_header_values(wanted.add(), header_option::APPEND_IF_EXISTS_OR_ADD, additions, removals);
+  add_header_values(wanted.set(), header_option::OVERWRITE_IF_EXISTS_OR_ADD, additions, removals);
   for (const auto& name : wanted.remove()) {
-    if (can_change_header(name))
+    if (header_defect(name).empty())
       *removals.Add() = name;
   }
 }
 
 void report_header_changes(const std::string& owner, const m::HeaderModifiers& wanted,
                            resource_set& out) {
-  const auto report = [&](const std::string& name, std::string_view value) {
-    if (!can_change_header(name, value))
-      out.warn(owner + "Envoy does not accept this change of the header " + m::go_quote(name));
-  };
-  for (const auto* headers : {&wanted.add(), &wanted.set()}) {
-    for (const auto& [name, value] : *headers)
-      report(name, value);
-  }
-  for (const auto& name : wanted.remove())
-    report(name, {});
+  for (const auto& why : m::config_entries::envoy_defects(wanted))
+    out.warn(owner + "a header change is left out: " + why);
 }
 
 void report_routes(const m::ProxyUpstream& upstream, resource_set& out) {

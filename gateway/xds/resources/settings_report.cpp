@@ -12,6 +12,8 @@
 #include "gateway/xds/resources/opaque_config.hpp"
 #include "gateway/xds/resources/tls_report.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
+#include "messages/mesh/client_address.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -31,6 +33,10 @@ constexpr config_key common_keys[] = {
     {"xds_fetch_timeout_ms", value_kind::number},
     {"envoy_listener_tracing_json", value_kind::text},
     {"audit_connections"},  // reported with the intentions
+    // proxy-defaults sets these for all API and ingress gateways.
+    {m::trusted_hops_key},
+    {m::proxy_protocol_key},
+    {m::use_remote_address_key},
     // `connect envoy` reads these for the bootstrap.
     {"envoy_bootstrap_json_tpl"},
     {"envoy_dogstatsd_url"},
@@ -150,6 +156,17 @@ void report_sidecar_fields(const m::ServiceProxy& proxy, resource_set& out) {
   report(!proxy.local_service_socket_path().empty(), "LocalServiceSocketPath");
 }
 
+void report_gateway_upstream(m::UpstreamSettings settings, resource_set& out) {
+  settings.clear_name();
+  settings.clear_peer();
+  settings.clear_limits();
+  settings.clear_passive_health_check();
+  if (settings.mesh_gateway().mode().empty())
+    settings.clear_mesh_gateway();
+  if (settings.ByteSizeLong() > 0)
+    out.warn("of UpstreamConfig, only Limits and PassiveHealthCheck have an effect on a gateway");
+}
+
 void report_load_balancer(const std::string& owner, const m::LoadBalancer& wanted,
                           resource_set& out) {
   constexpr std::int64_t largest_ring = 8'388'608;
@@ -172,6 +189,9 @@ void report_settings(const m::ProxyConfig& config, resource_set& out) {
   } else {
     report_keys("Config", settings, {common_keys, gateway_keys}, out);
     report_sidecar_fields(service.proxy(), out);
+    report_gateway_upstream(config.gateway_upstreams().defaults(), out);
+    for (const auto& each : config.gateway_upstreams().overrides())
+      report_gateway_upstream(each, out);
   }
   if (const auto& mode = service.proxy().mutual_tls_mode();
       !mode.empty() && mode != "strict" && mode != "permissive")
@@ -185,6 +205,8 @@ void report_settings(const m::ProxyConfig& config, resource_set& out) {
   if (const auto& logs = service.proxy().access_logs(); logs.enabled()) {
     if (const auto log = make_access_log(logs); !log)
       out.warn("AccessLogs is ignored: " + log.error().detail);
+    else if (const auto why = m::config_entries::access_log_defect(logs); !why.empty())
+      out.warn("an operator is logged as plain text: " + why);
   }
   if (service.locality().ByteSizeLong() > 0)
     out.warn("Locality has no effect on routing: instances are not prioritized by locality");

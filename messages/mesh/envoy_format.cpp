@@ -1,0 +1,185 @@
+#include "messages/mesh/envoy_format.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/util/json_util.h>
+#include <re2/re2.h>
+
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/text/utf8.hpp"
+
+namespace troupe::messages {
+
+namespace {
+
+struct format_operator {
+  std::string name;
+  std::string argument;
+  std::string length;
+};
+
+std::string operator_error(const format_operator& used);
+
+bool is_time_format(const std::string& argument) {
+  static const RE2 newline("%[-_0^#]*[1-9]*[EO]?n");
+  return !RE2::PartialMatch(argument, newline);
+}
+
+// In a header, Envoy reads ["a", "b"] as a:b.
+bool is_metadata_path(const std::string& argument) {
+  static const RE2 list(R"(\s*\[.*\]\s*)");
+  static const RE2 keys(R"(\s*\[\s*"[^"\\]+"\s*(,\s*"[^"\\]+"\s*)*\]\s*)");
+  return !RE2::FullMatch(argument, list) || RE2::FullMatch(argument, keys);
+}
+
+// The part of CEL that needs no parser. The number of operators bounds Envoy's recursion.
+bool is_simple_cel(const std::string& argument) {
+  constexpr int operators_max = 24;
+  static const RE2 literal(R"('[^'\\]*'|"[^"\\]*"|\b\d{1,18}(\.\d{1,18})?\b)");
+  static const RE2 membership(" in ");
+  static const RE2 reserved(
+      R"(\bin\b|\.(true|false|null)\b|(^|[^.\w])(as|break|const|continue|else|for|function|if|)"
+      R"(import|let|loop|package|namespace|return|var|void|while)\b)");
+  static const std::string operand =
+      R"( *[!-]?(#|\[ *#( *, *#)* *\]|[A-Za-z_]\w*(\.[A-Za-z_]\w*|\[#\])*) *)";
+  static const std::string term = fmt::format(R"({0}(([-+*/%<>]|[<>=!]=|&&|\|\|){0})*)", operand);
+  static const RE2 expression(fmt::format(R"({0}(\?{0}:{0})*)", term));
+  static const RE2 symbol(R"([<>=!]=|&&|\|\||[-+*/%<>!?.\[])");
+  auto shape = argument;
+  std::ranges::replace(shape, '#', '$');
+  RE2::GlobalReplace(&shape, literal, "#");
+  RE2::GlobalReplace(&shape, membership, " < ");
+  return RE2::FullMatch(shape, expression) && !RE2::PartialMatch(shape, reserved) &&
+         RE2::GlobalReplace(&shape, symbol, "") <= operators_max;
+}
+
+bool is_coalesced_operator(const google::protobuf::Value& item) {
+  format_operator used{item.string_value(), {}, {}};
+  for (const auto& [key, value] : item.struct_value().fields()) {
+    if (key == "command")
+      used.name = value.string_value();
+    else if (key == "param" && value.has_string_value())
+      used.argument = value.string_value();
+    else if (key == "max_length" && value.number_value() >= 1)
+      used.length = fmt::format("{}", value.number_value());
+    else
+      return false;
+  }
+  return used.name != "COALESCE" && operator_error(used).empty();
+}
+
+bool is_operator_list(const std::string& argument) {
+  // Protobuf's parser also takes single quotes, bare keys and trailing commas.
+  static const RE2 tokens(R"((\s|[][{}:]|,?\s*("[^"\\]*"|\{)|[1-9]\d*)*)");
+  google::protobuf::Struct parsed;
+  if (!RE2::FullMatch(argument, tokens) ||
+      !google::protobuf::util::JsonStringToMessage(argument, &parsed).ok())
+    return false;
+  const auto& all = (*parsed.mutable_fields())["operators"].list_value().values();
+  return !all.empty() && std::ranges::all_of(all, is_coalesced_operator);
+}
+
+struct operator_rule {
+  RE2 names;
+  RE2 argument;
+  const char* usage;
+  bool takes_length = false;
+  bool (*is_valid)(const std::string& argument) = nullptr;
+};
+
+constexpr const char* plain_operators =
+    "ACCESS_LOG_TYPE|BYTES_(RECEIVED|RETRANSMITTED|SENT)|CONNECTION_(ID|TERMINATION_DETAILS)|"
+    "CUSTOM_FLAGS|DURATION|(FILTER_CHAIN|LISTENER|ROUTE|VIRTUAL_CLUSTER)_NAME|GRPC_STATUS_NUMBER|"
+    "HOSTNAME|LOCAL_REPLY_BODY|PACKETS_RETRANSMITTED|PROTOCOL|ROUNDTRIP_DURATION|"
+    "(REQUEST|RESPONSE)_((TX_)?DURATION|HEADERS_BYTES)|RESPONSE_(CODE|FLAGS(_LONG)?|TRAILERS_BYTES)|"
+    "ROUTE_RESOLUTION_(COUNT|TIME_US)|(SPAN|STREAM|TRACE|UNIQUE)_ID|TLS_JA[34]_FINGERPRINT|"
+    // Of both connections.
+    "(DOWN|UP)STREAM_(((DECOMPRESSED_)?HEADER|WIRE)_BYTES_(RECEIVED|SENT)|DETECTED_CLOSE_TYPE|"
+    "(LOCAL|REMOTE)_(ADDRESS|PORT)|LOCAL_CLOSE_REASON|(LOCAL|PEER)_(DNS|IP|URI)_SAN|"
+    "PEER_(CERT|ISSUER|SUBJECT)|TLS_(CIPHER|GROUP|SESSION_ID|VERSION)|TRANSPORT_FAILURE_REASON)|"
+    // Of one.
+    "DOWNSTREAM_(CX_RTT|DIRECT_(LOCAL|REMOTE)_(ADDRESS|PORT)|(DIRECT_)?LOCAL_ADDRESS_ENDPOINT_ID|"
+    "HANDSHAKE_DURATION|(LOCAL|PEER)_(EMAIL|OTHERNAME)_SAN|LOCAL_SUBJECT|PEER_CHAIN_SERIALS|"
+    "PEER_(CHAIN_FINGERPRINTS|FINGERPRINT)_(1|256)|PEER_(ISSUER_FINGERPRINT_256|(ISSUER_)?SERIAL))|"
+    "UPSTREAM_(CLUSTER(_RAW)?|CONNECTION_(ID|IDS_ATTEMPTED|POOL_READY_DURATION)|HOST|PROTOCOL|"
+    "HOST(_NAME|(_NAME)?S_ATTEMPTED)(_WITHOUT_PORT)?|REMOTE_ADDRESS_ENDPOINT_ID|"
+    "REQUEST_ATTEMPT_COUNT|SERVER_NAME)";
+
+const operator_rule* find_operator_rule(const std::string& name) {
+  static const operator_rule rules[] = {
+      {plain_operators, "", "no argument"},
+      {"REQ|RESP|TRAILER|REQUEST_HEADER|RESPONSE_(HEADER|TRAILER)|STREAM_INFO_REQ",
+       R"(:?[-!#$%&'*+.^`|~\w]+(\?(:?[-!#$%&'*+.^`|~\w]+)?)?)", "(HEADER) or (HEADER?OTHER)", true},
+      {"(DOWNSTREAM(_DIRECT)?|UPSTREAM)_(LOCAL|REMOTE)_ADDRESS_WITHOUT_PORT|RESPONSE_CODE_DETAILS",
+       ".*", "an argument of one line"},
+      {"(START|EMIT)_TIME(_LOCAL)?|(DOWN|UP)STREAM_PEER_CERT_V_(START|END)", ".*",
+       "a time format without %n", false, is_time_format},
+      {"ENVIRONMENT|QUERY_PARAM", ".+", "(NAME)", true},
+      {"DYNAMIC_METADATA", ".+", "(NAMESPACE:KEY)", true, is_metadata_path},
+      {"(CLUSTER|UPSTREAM)_METADATA", ".+", "(NAMESPACE:KEY)", false, is_metadata_path},
+      {"METADATA", "(DYNAMIC|CLUSTER|ROUTE|(UPSTREAM|VIRTUAL)_HOST|LISTENER(_FILTER_CHAIN)?)(:.*)?",
+       "(TYPE:NAMESPACE:KEY)", true},
+      {"(UPSTREAM_)?FILTER_STATE", "[^:]+(:(PLAIN|TYPED|FIELD:[^:].*)?)?",
+       "(KEY), (KEY:PLAIN), (KEY:TYPED) or (KEY:FIELD:NAME)", true},
+      {"COMMON_DURATION", "[^:]*:[^:]*(:[mun]s)?", "(START:END) or (START:END:ms|us|ns)"},
+      {"GRPC_STATUS", "(CAMEL_STRING|SNAKE_STRING|NUMBER)?", "(CAMEL_STRING|SNAKE_STRING|NUMBER)"},
+      {"PATH", "(WQ|NQ)?(:(ORIG|PATH|ORIG_OR_PATH)?)?", "(WQ|NQ:ORIG|PATH|ORIG_OR_PATH)", true},
+      {"QUERY_PARAMS", "(ORIG|DECODED)?", "(ORIG|DECODED)", true},
+      {"REQUESTED_SERVER_NAME", "(SNI_ONLY|SNI_FIRST|HOST_FIRST)?(:(ORIG|HOST|ORIG_OR_HOST)?)?",
+       "(SNI_ONLY|SNI_FIRST|HOST_FIRST:ORIG|HOST|ORIG_OR_HOST)"},
+      {"(TYPED_)?CEL", ".+", "attributes and literals with at most 24 operators", true,
+       is_simple_cel},
+      {"COALESCE", ".+", R"(({"operators": [...]}) with valid operators)", true, is_operator_list}};
+  const auto* found = std::ranges::find_if(
+      rules, [&](const operator_rule& rule) { return RE2::FullMatch(name, rule.names); });
+  return found == std::end(rules) ? nullptr : found;
+}
+
+std::string operator_error(const format_operator& used) {
+  static const RE2 length(R"(\d{0,18})");
+  const auto* rule = find_operator_rule(used.name);
+  if (rule == nullptr)
+    return "is not a command operator of Envoy; write %% for a literal %";
+  if (!RE2::FullMatch(used.argument, rule->argument) ||
+      used.argument.find_first_of(std::string_view("\0\r\n", 3)) != std::string::npos ||
+      (rule->is_valid != nullptr && !rule->is_valid(used.argument)))
+    return fmt::format("is invalid: {} takes {}", used.name, rule->usage);
+  if (!used.length.empty() && !rule->takes_length)
+    return fmt::format("is invalid: {} takes no length", used.name);
+  return RE2::FullMatch(used.length, length) ? "" : "has an invalid length";
+}
+
+}  // namespace
+
+envoy_format parse_envoy_format(std::string_view format, format_use use) {
+  constexpr std::size_t quoted_bytes_max = 80;
+  // At least three characters, so that URL-encoded text such as %C3%A9 is no operator. One search
+  // for each match keeps the time linear.
+  static const RE2 command(R"((%%|%([A-Z][A-Z0-9_]{2,})(?:\(([^)]*)\))?(?::([0-9]+))?%))");
+  envoy_format out;
+  const auto append_text = [&out](std::string_view text) {
+    for (const char c : text)
+      out.escaped.append(c == '%' ? 2 : 1, c);
+  };
+  re2::StringPiece rest(format.data(), format.size());
+  const char* text = rest.data();
+  std::string whole;
+  format_operator used;
+  while (RE2::FindAndConsume(&rest, command, &whole, &used.name, &used.argument, &used.length)) {
+    if (use == format_use::header && used.name == "PER_REQUEST_STATE" && used.length.empty())
+      used = {"FILTER_STATE", used.argument + ":PLAIN", {}};
+    if (const auto why = used.name.empty() ? "" : operator_error(used); why.empty()) {
+      append_text({text, rest.data() - whole.size()});
+      out.escaped += whole;
+      text = rest.data();
+    } else if (out.error.empty()) {
+      out.error = go_quote(utf8_front(whole, quoted_bytes_max)) + " " + why;
+    }
+  }
+  append_text({text, format.data() + format.size()});
+  return out;
+}
+
+}  // namespace troupe::messages
