@@ -15,6 +15,8 @@
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
+#include "gateway/xds/resources/edge_listeners.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -94,6 +96,7 @@ m::JwtRequirement all_jwt_providers_of(const bound_listener& bound) {
 // Where routes require tokens, no spelling of a protected path may reach an open route.
 void set_edge_http_rules(const m::ProxyConfig& config, bool has_jwt, http_manager& manager) {
   set_request_normalization(config, manager);
+  set_forwarded_headers(config, manager);
   manager.mutable_normalize_path()->set_value(true);
   if (!has_jwt)
     return;
@@ -102,19 +105,11 @@ void set_edge_http_rules(const m::ProxyConfig& config, bool has_jwt, http_manage
     manager.set_path_with_escaped_slashes_action(http_manager::UNESCAPE_AND_REDIRECT);
 }
 
-void report_header_filters(const m::HttpRoute& route, resource_set& out) {
-  const auto owner = "http-route " + m::go_quote(route.name()) + ": ";
-  const auto report = [&](const auto& scope) {
-    for (const auto* filters : {&scope.filters().headers(), &scope.response_filters().headers()}) {
-      for (const auto& filter : *filters)
-        report_header_changes(owner, filter, out);
-    }
-  };
-  for (const auto& rule : route.rules()) {
-    report(rule);
-    for (const auto& service : rule.services())
-      report(service);
-  }
+void report_route_defects(const m::HttpRoute& route, resource_set& out) {
+  m::ConfigEntry entry;
+  *entry.mutable_http_route() = route;
+  for (const auto& why : m::config_entries::envoy_defects(entry))
+    out.warn("http-route " + m::go_quote(route.name()) + ": a part is left out: " + why);
 }
 
 class api_gateway_resources {
@@ -131,7 +126,7 @@ class api_gateway_resources {
       backends_.emplace(upstream.name(), &upstream);
     }
     for (const auto& route : config_.api_gateway().http_routes())
-      report_header_filters(route, out_);
+      report_route_defects(route, out_);
     const auto binding = m::config_entries::bind_routes(
         config_, [this](const std::string& service) { return backend_protocol(service); });
     for (const auto& [route, conditions] : binding.routes) {
@@ -178,7 +173,7 @@ class api_gateway_resources {
       return added;
     }
     for (const auto& host : bind_hosts_of(config_, out_)) {
-      auto listener = make_listener(config_, wanted.protocol(), host, port, false);
+      auto listener = make_edge_listener(config_, wanted.protocol(), host, port, out_);
       *listener.add_filter_chains() = chain;
       add_listener(listener, out_);
     }

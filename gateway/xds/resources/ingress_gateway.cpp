@@ -18,6 +18,7 @@
 #include "messages/ca/ingress_names.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
+#include "gateway/xds/resources/edge_listeners.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -120,6 +121,7 @@ class ingress_chains {
       return manager.error();
     // Routes match the path that the service's intentions will see.
     set_request_normalization(config_, *manager);
+    set_forwarded_headers(config_, *manager);
     auto& chain = chains_.emplace_back();
     if (auto set = set_tls(sds, chain); !set)
       return set;
@@ -163,6 +165,8 @@ class ingress_chains {
     auto& host = *routes.add_virtual_hosts();
     host.set_name(service.name());
     host.mutable_domains()->Assign(domains.begin(), domains.end());
+    for (const auto* headers : {&service.request_headers(), &service.response_headers()})
+      report_header_changes("service " + m::go_quote(service.name()) + ": ", *headers, out_);
     change_headers(service.request_headers(), service.response_headers(), host);
     add_chain_routes(*upstreams_.at(service.name()), host);
     if (!host.routes().empty())
@@ -254,7 +258,7 @@ m::result<void> add_ingress_listeners(const m::ProxyConfig& config,
     return chains.error();
   const auto& name = wanted.protocol() == "tcp" ? wanted.services(0).name() : wanted.protocol();
   for (const auto& address : bind_hosts_of(config, out)) {
-    auto listener = make_listener(config, name, address, static_cast<int>(wanted.port()), false);
+    auto listener = make_edge_listener(config, name, address, static_cast<int>(wanted.port()), out);
     listener.mutable_filter_chains()->Assign(chains->begin(), chains->end());
     if (std::ranges::any_of(*chains, &listener_v3::FilterChain::has_filter_chain_match))
       add_listener_filter("envoy.filters.listener.tls_inspector",
