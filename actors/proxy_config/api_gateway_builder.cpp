@@ -10,6 +10,7 @@
 #include "actors/proxy_config/missing_input.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
 #include "messages/config_entry/route_binding.hpp"
+#include "messages/mesh/central_config.hpp"
 
 namespace troupe::actors::proxy_config {
 
@@ -19,7 +20,7 @@ namespace {
 class route_backends {
  public:
   route_backends(const upstream_origin& origin, const m::ProxyConfig& previous,
-                 const m::NodeService& gateway, watch_source& watches)
+                 const m::ProxyConfig& gateway, watch_source& watches)
       : origin_(origin), previous_(previous), gateway_(gateway), watches_(watches) {}
 
   // Replaces each route that is not ready by its previous version, if any. False: there was one.
@@ -66,9 +67,8 @@ class route_backends {
     auto& upstream = slot->second;
     if (!is_new)
       return upstream.has_value();
-    m::Upstream definition;
-    definition.set_destination_name(service);
-    *definition.mutable_mesh_gateway() = gateway_.proxy().mesh_gateway();
+    auto definition = m::gateway_upstream(gateway_.gateway_upstreams(), service);
+    *definition.mutable_mesh_gateway() = gateway_.service().proxy().mesh_gateway();
     build_upstream(definition, origin_, watches_, upstream.emplace());
     const auto& before = previous_.upstreams();
     const auto kept = std::ranges::find(before, service, &m::ProxyUpstream::name);
@@ -83,7 +83,7 @@ class route_backends {
 
   const upstream_origin& origin_;
   const m::ProxyConfig& previous_;
-  const m::NodeService& gateway_;
+  const m::ProxyConfig& gateway_;
   watch_source& watches_;
   std::map<std::string, std::optional<m::ProxyUpstream>> built_;  // unset: still being looked up
   std::set<std::string> used_;
@@ -105,7 +105,7 @@ std::optional<m::failure> add_api_gateway_inputs(const agent_facts& agent,
 
   const auto& before = previous != nullptr ? *previous : m::ProxyConfig::default_instance();
   const upstream_origin origin{agent.datacenter, agent.node, config.trust_domain()};
-  route_backends backends(origin, before, config.service(), watches);
+  route_backends backends(origin, before, config, watches);
   auto& own = *config.mutable_api_gateway();
   const bool has_http =
       backends.keep_ready(*own.mutable_http_routes(), before.api_gateway().http_routes());

@@ -90,6 +90,22 @@ std::optional<m::failure> add_sidecar_inputs(const agent_facts& agent,
   return missing.why();
 }
 
+// Fails only for the first configuration, so that it never delays a deny.
+std::optional<m::failure> add_gateway_upstreams(const m::ProxyConfig* previous, watch_source& watches, m::ProxyConfig& config) {
+  if (!config.service().kind().ends_with("-gateway"))
+    return std::nullopt;
+  missing_input missing;
+  const auto* found = missing.unless_absent(watch_entry("service-defaults", config.service().service(), watches), "its service-defaults");
+  auto& own = *config.mutable_gateway_upstreams();
+  if (found != nullptr && !found->entries().empty())
+    own = found->entries(0).service_defaults().upstream_config();
+  if (previous == nullptr)
+    return missing.why();
+  if (missing.has_unknown())
+    own = previous->gateway_upstreams();
+  return std::nullopt;
+}
+
 // Why the first configuration is incomplete, or a gateway's entry unknown.
 std::optional<m::failure> add_for_kind(const agent_facts& agent, const m::ProxyConfig* previous,
                                        watch_source& watches, m::ProxyConfig& config) {
@@ -142,12 +158,15 @@ m::result<m::ProxyConfig> build_config(const m::NodeService& proxy, const agent_
   if (missing && missing->code == m::errc::forbidden)
     return *missing;
   // Also while something is missing, so that all lookups run at the same time.
+  const auto without_limits = add_gateway_upstreams(previous, watches, config);
   const auto incomplete = add_for_kind(agent, previous, watches, config);
   add_authz_services(agent, previous, watches, config);
   if (missing)
     return *missing;
   if (incomplete)
     return *incomplete;
+  if (without_limits)
+    return *without_limits;
   if (!add_jwt_providers(watches, config) && is_starting(previous))
     return m::failure{m::errc::unavailable, "waiting for its JWT providers"};
   return config;

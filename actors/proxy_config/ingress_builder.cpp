@@ -14,6 +14,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/mesh/central_config.hpp"
 
 namespace troupe::actors::proxy_config {
 
@@ -51,11 +52,10 @@ void expand_wildcard(const m::ProxyConfig* previous, watch_source& watches, miss
   }
 }
 
-// In the form that service-defaults gives a sidecar's upstream.
+// The entry's settings over those of the gateway's service-defaults.
 m::Upstream ingress_upstream(const m::ProxyConfig& config, const m::IngressService& service) {
   const auto& defaults = config.ingress().defaults();
-  m::Upstream upstream;
-  upstream.set_destination_name(service.name());
+  auto upstream = m::gateway_upstream(config.gateway_upstreams(), service.name());
   *upstream.mutable_mesh_gateway() = config.service().proxy().mesh_gateway();
   auto& settings = *upstream.mutable_config()->mutable_fields();
   const auto limit = [&](const char* key, std::uint32_t own, std::uint32_t general) {

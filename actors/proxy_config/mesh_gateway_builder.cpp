@@ -83,13 +83,7 @@ class gateway_routes {
   }
 
   void add_limits() {
-    const auto* found = missing_.unless_absent(
-        watch_entry("service-defaults", config_.service().service(), watches_),
-        "its service-defaults");
-    if (found == nullptr || found->entries().empty())
-      return;
-    const auto& limits = found->entries(0).service_defaults().upstream_config().defaults().limits();
-    gateway_.set_max_connections(limits.max_connections());
+    gateway_.set_max_connections(config_.gateway_upstreams().defaults().limits().max_connections());
   }
 
   void add_datacenters() {

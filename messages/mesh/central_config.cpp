@@ -1,6 +1,8 @@
 #include "messages/mesh/central_config.hpp"
 
 #include <algorithm>
+#include <algorithm>
+#include <cstdint>
 #include <map>
 #include <google/protobuf/util/message_differencer.h>
 #include <set>
@@ -305,6 +307,32 @@ NodeService merge_central_config(NodeService service, const ServiceConfigEntries
   if (proxy.mode() == "transparent")
     upstreams.add_unregistered(proxy);
   return service;
+}
+
+Upstream gateway_upstream(const UpstreamConfiguration& central, const std::string& service, const std::string& peer) {
+  const auto* limits = &central.defaults().limits();
+  const auto* check = &central.defaults().passive_health_check();
+  for (const auto& each : central.overrides()) {
+    if (folded(each.name()) != folded(service) || folded(each.peer()) != folded(peer))
+      continue;
+    limits = each.has_limits() ? &each.limits() : limits;
+    check = each.has_passive_health_check() ? &each.passive_health_check() : check;
+  }
+  // 0 is the default, as in an ingress-gateway entry.
+  Struct counts;
+  const auto put_count = [&counts](const char* key, std::int64_t count) {
+    put_positive(counts, key, std::min<std::int64_t>(count, INT32_MAX));
+  };
+  put_count("MaxConnections", limits->max_connections());
+  put_count("MaxPendingRequests", limits->max_pending_requests());
+  put_count("MaxConcurrentRequests", limits->max_concurrent_requests());
+  Upstream upstream;
+  upstream.set_destination_name(service);
+  if (!counts.fields().empty())
+    *(*upstream.mutable_config()->mutable_fields())["limits"].mutable_struct_value() = std::move(counts);
+  if (check->ByteSizeLong() > 0)
+    put_message(*upstream.mutable_config(), "passive_health_check", *check);
+  return upstream;
 }
 
 }  // namespace troupe::messages

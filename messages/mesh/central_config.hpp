@@ -10,6 +10,7 @@
 namespace troupe::messages {
 
 class ServiceConfigEntries;  // NOLINT(readability-identifier-naming)
+class UpstreamConfiguration;  // NOLINT(readability-identifier-naming)
 
 // The key of Proxy.Config that asks the agent to run the proxy. Never taken from an entry.
 inline constexpr const char* hosted_key = "hosted";
@@ -22,5 +23,9 @@ ServiceConfigQuery central_config_query(const NodeService& service);
 
 // What the registration sets wins. Without entries that apply, the result equals `service`.
 NodeService merge_central_config(NodeService service, const ServiceConfigEntries& central);
+
+// A gateway registers no upstreams. This one has the limits and the passive health check that the
+// gateway's service-defaults has for the service.
+Upstream gateway_upstream(const UpstreamConfiguration& central, const std::string& service, const std::string& peer = {});
 
 }  // namespace troupe::messages

@@ -13,6 +13,7 @@
 #include "gateway/xds/resources/listeners.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/mesh/central_config.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -28,10 +29,7 @@ void add_gateway_target(const m::ProxyConfig& config, const std::string& name,
   if (target.connect_timeout() <= 0)
     cluster.mutable_connect_timeout()->set_seconds(2);
   set_gateway_options(config, target, cluster, out);
-  cluster.mutable_outlier_detection();
-  if (const auto limit = config.mesh_gateway().max_connections(); limit > 0)
-    cluster.mutable_circuit_breakers()->add_thresholds()->mutable_max_connections()->set_value(
-        static_cast<std::uint32_t>(std::min<std::int64_t>(limit, UINT32_MAX)));
+  set_upstream_limits(m::gateway_upstream(config.gateway_upstreams(), target.service(), target.peer().peer()), cluster);
   // A hash needs a request.
   if (const auto& policy = target.load_balancer().policy();
       policy != "ring_hash" && policy != "maglev")

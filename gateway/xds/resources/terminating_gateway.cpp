@@ -18,6 +18,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/extensions/extension.hpp"
+#include "messages/mesh/central_config.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -147,7 +148,7 @@ class linked_service {
         !added)
       return added;
     auto cluster = make_gateway_cluster(config_, name, target, protocol, out_);
-    cluster.mutable_outlier_detection();
+    set_upstream_limits(m::gateway_upstream(config_.gateway_upstreams(), link_.name()), cluster);
     set_load_balancer(service_.resolver().load_balancer(), cluster);
     if (!link_.ca_file().empty())
       originate_tls(link_, protocol, cluster);

@@ -30,6 +30,7 @@ class given_inputs final : public watch_source {
   given_inputs() {
     set<m::CaRoots>("roots", "trust_domain: 't.consul' roots { root_cert: 'root' }");
     set<m::ConfigEntries>("mesh/", "");
+    set<m::ConfigEntries>("service-defaults/own", "");
     grant("own");
   }
 
@@ -299,7 +300,6 @@ TEST(remote_targets, a_peer_names_only_its_own_services_and_claims_no_address) {
 
 TEST(mesh_gateway_inputs, no_route_leads_back_to_a_local_gateway) {
   given_inputs inputs;
-  inputs.set<m::ConfigEntries>("service-defaults/own", "");
   inputs.set<m::Datacenters>("DatacentersQuery", "names: ['dc1', 'dc2', 'dc3']");
   inputs.set<m::ServiceHealth>("gateways/dc1", gateway_at("near", "near.wan"));
   inputs.set<m::ServiceHealth>(
@@ -332,7 +332,6 @@ TEST(mesh_gateway_inputs, no_route_leads_back_to_a_local_gateway) {
 
 TEST(mesh_gateway_inputs, a_datacenter_that_the_servers_forget_keeps_its_gateways) {
   given_inputs inputs;
-  inputs.set<m::ConfigEntries>("service-defaults/own", "");
   inputs.set<m::Datacenters>("DatacentersQuery", "names: ['dc1', 'dc2', 'dc3']");
   inputs.set<m::ServiceHealth>("gateways/dc1", "");
   inputs.set<m::ServiceHealth>("gateways/dc2", gateway_at("far", "far.wan"));
