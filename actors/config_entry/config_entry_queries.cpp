@@ -54,7 +54,7 @@ std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& tx
                                              const messages::filter::expression&, acl_view& view,
                                              messages::ConfigEntries& out) {
   const auto rows_left = txn.rows_left();
-  const auto index = request.has_page()
+  auto index = request.has_page()
                          ? storage::read_config_entries(txn, request.page(), out)
                          : storage::read_config_entries(txn, request.kind(), request.name(), out);
   const auto stored = out.entries_size();
@@ -68,6 +68,7 @@ std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& tx
     storage::api_gateway_reader gateways(txn);
     for (auto& entry : *out.mutable_entries())
       gateways.add_status(entry);
+    index = std::max(index, gateways.catalog_index());
   }
   const auto filter =
       config_entries::entry_filter::compile(request.kind(), request.options().filter());

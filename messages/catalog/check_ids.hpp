@@ -1,6 +1,7 @@
 // The checks that mean something to the datacenter itself.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace troupe::messages {
@@ -13,6 +14,11 @@ inline constexpr std::string_view service_maintenance_prefix = "_service_mainten
 
 constexpr bool is_maintenance(std::string_view check_id) {
   return check_id == node_maintenance_id || check_id.starts_with(service_maintenance_prefix);
+}
+
+// Written by the xDS server, past the agent's registry: see config_entry/proxy_rejections.hpp.
+inline std::string xds_rejection_id(const std::string& service_id) {
+  return "_xds_rejection:" + service_id;
 }
 
 }  // namespace troupe::messages

@@ -12,6 +12,7 @@
 #include "messages/config_entry/kinds/certificates.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/config_entry/proxy_rejections.hpp"
 
 namespace troupe::messages::config_entries {
 
@@ -25,6 +26,10 @@ EntryCondition make_condition(const char* type, bool holds, const char* reason,
   condition.set_reason(reason);
   condition.set_message(std::move(message));
   return condition;
+}
+
+EntryCondition rejected_condition(std::string_view rejection) {
+  return make_condition("Programmed", false, "RejectedByProxy", fmt::format("an instance of the gateway rejected the {}", rejection));
 }
 
 template <class Route>
@@ -83,8 +88,8 @@ std::vector<const Route*> oldest_first(const google::protobuf::RepeatedPtrField<
 
 class route_binder {
  public:
-  route_binder(const ProxyConfig& config, const chain_protocol& protocol_of)
-      : config_(config), gateway_(config.api_gateway().gateway()), protocol_of_(protocol_of) {}
+  route_binder(const ProxyConfig& config, const chain_protocol& protocol_of, std::string_view rejections)
+      : config_(config), gateway_(config.api_gateway().gateway()), protocol_of_(protocol_of), rejections_(rejections) {}
 
   gateway_binding bind() && {
     *out_.status.add_conditions() =
@@ -94,8 +99,11 @@ class route_binder {
     const auto tcp_routes = oldest_first(config_.api_gateway().tcp_routes());
     for (const auto* route : tcp_routes)
       attach(*route);
-    for (auto& bound : out_.listeners)
+    for (auto& bound : out_.listeners) {
       find_conflict(bound);
+      if (const auto why = rejection_for(*bound.listener, rejections_); !why.empty())
+        add_listener_condition(bound, rejected_condition(why));
+    }
     for (const auto* route : tcp_routes)
       report(*route);
     for (const auto* route : oldest_first(config_.api_gateway().http_routes())) {
@@ -252,21 +260,30 @@ class route_binder {
   void report(const Route& route) {
     auto& conditions = out_.routes[{route.kind(), route.name()}];
     for (const auto& parent : route.parents()) {
-      if (is_this_gateway(parent))
-        *conditions.emplace_back(bound_condition(route, parent)).mutable_resource() = parent;
+      if (!is_this_gateway(parent))
+        continue;
+      *conditions.emplace_back(bound_condition(route, parent)).mutable_resource() = parent;
+      for (const auto& bound : out_.listeners) {
+        const auto why = rejection_for(*bound.listener, rejections_);
+        if (why.empty() || !is_section(parent, bound) || !obstacle(route, bound).empty())
+          continue;
+        auto& resource = *conditions.emplace_back(rejected_condition(why)).mutable_resource();
+        (resource = parent).set_section_name(bound.listener->name());
+      }
     }
   }
 
   const ProxyConfig& config_;
   const ApiGateway& gateway_;
   const chain_protocol& protocol_of_;
+  std::string_view rejections_;
   gateway_binding out_;
 };
 
 }  // namespace
 
-gateway_binding bind_routes(const ProxyConfig& config, const chain_protocol& protocol_of) {
-  return route_binder(config, protocol_of).bind();
+gateway_binding bind_routes(const ProxyConfig& config, const chain_protocol& protocol_of, std::string_view rejections) {
+  return route_binder(config, protocol_of, rejections).bind();
 }
 
 void add_gateway_entries(const google::protobuf::RepeatedPtrField<ConfigEntry>& entries,
@@ -300,6 +317,10 @@ EntryCondition missing_gateway_condition(const EntryReference& parent) {
   auto condition = make_condition("Bound", false, "GatewayNotFound", "gateway was not found");
   *condition.mutable_resource() = parent;
   return condition;
+}
+
+EntryCondition left_out_condition(const std::string& defect) {
+  return make_condition("PartiallyInvalid", true, "UnsupportedValue", "a part is left out: " + defect);
 }
 
 std::vector<std::string> backends_of(const HttpRoute& route) {

@@ -34,12 +34,12 @@ struct bound_listener {
 struct gateway_binding {
   std::vector<bound_listener> listeners;
   EntryStatus status;
-  // A route's Bound condition for each reference to this gateway, by kind and name.
+  // A route's conditions for each reference to this gateway, by kind and name.
   std::map<std::pair<std::string, std::string>, std::vector<EntryCondition>> routes;
 };
 
-// Of `config` only api_gateway and jwt_providers count.
-gateway_binding bind_routes(const ProxyConfig& config, const chain_protocol& protocol_of);
+// Of `config` only api_gateway and jwt_providers count. `rejections`: see proxy_rejections.hpp.
+gateway_binding bind_routes(const ProxyConfig& config, const chain_protocol& protocol_of, std::string_view rejections = {});
 // Files the entries of an ApiGatewayEntries under those two.
 void add_gateway_entries(const google::protobuf::RepeatedPtrField<ConfigEntry>& entries,
                          ProxyConfig& config);
@@ -48,6 +48,7 @@ void add_gateway_entries(const google::protobuf::RepeatedPtrField<ConfigEntry>& 
 EntryCondition accepted_condition(const HttpRoute& route, const chain_protocol& protocol_of);
 EntryCondition accepted_condition(const TcpRoute& route, const chain_protocol& protocol_of);
 EntryCondition missing_gateway_condition(const EntryReference& parent);
+EntryCondition left_out_condition(const std::string& defect);
 
 // Sorted, each once.
 std::vector<std::string> backends_of(const HttpRoute& route);

@@ -10,6 +10,11 @@
 #include "messages/config_entry/kinds/jwt_provider.hpp"
 #include "storage/config_entry/entry_links.hpp"
 #include "storage/config_entry/tables.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
+#include "messages/catalog/check_ids.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "storage/catalog/read_catalog.hpp"
+#include "storage/catalog/tables.hpp"
 
 namespace troupe::storage {
 
@@ -89,12 +94,38 @@ config_entries::chain_protocol api_gateway_reader::protocols() {
     query.set_service(service);
     const auto chain = config_entries::compile_chain(
         query, "",
-        [this](std::string_view kind, const std::string& name) { return find(kind, name); });
+        [&](std::string_view kind, const std::string& name) {
+          auto entry = find(kind, name);
+          if (entry && (entry->has_service_router() || entry->has_service_splitter())) {
+            for (const auto& why : config_entries::envoy_defects(*entry))
+              chain_defects_[service].insert(std::string(kind) + " " + messages::go_quote(name) + ": " + why);
+          }
+          return entry;
+        });
     using protocol = messages::result<std::string>;
     return protocols_
         .emplace(service, chain ? protocol(chain->protocol()) : protocol(chain.error()))
         .first->second;
   };
+}
+
+// Not those of a failed agent, which cannot withdraw them.
+std::string api_gateway_reader::read_rejections(const std::string& gateway) {
+  messages::ServiceSelection selection;
+  selection.set_service(gateway);
+  messages::ServiceHealth found;
+  catalog_index_ = std::max(catalog_index_, read_service_health(txn_, selection, found));
+  topics_.insert(topics::service(gateway));
+  std::string lines;
+  for (const auto& instance : found.instances()) {
+    const auto& checks = instance.checks();
+    const auto id = &messages::HealthCheck::check_id;
+    const auto agent = std::ranges::find(checks, messages::serf_health_id, id);
+    const auto report = std::ranges::find(checks, messages::xds_rejection_id(instance.service().id()), id);
+    if (report != checks.end() && (agent == checks.end() || agent->status() != "critical"))
+      lines += report->output();
+  }
+  return lines;
 }
 
 const api_gateway_reader::bound_gateway& api_gateway_reader::bound(const std::string& gateway) {
@@ -104,7 +135,7 @@ const api_gateway_reader::bound_gateway& api_gateway_reader::bound(const std::st
     entry_list entries;
     read_entries(gateway, entries);
     config_entries::add_gateway_entries(entries, found.config);
-    found.binding = config_entries::bind_routes(found.config, protocols());
+    found.binding = config_entries::bind_routes(found.config, protocols(), read_rejections(gateway));
   }
   return found;
 }
@@ -124,6 +155,14 @@ void api_gateway_reader::add_route_status(Route& route) {
   }
 }
 
+void api_gateway_reader::add_defects(messages::ConfigEntry& route) {
+  auto defects = config_entries::envoy_defects(route);
+  for (const auto& service : config_entries::backends_of(route.http_route()))
+    defects.insert(chain_defects_[service].begin(), chain_defects_[service].end());
+  if (!defects.empty())
+    *route.mutable_http_route()->mutable_status()->add_conditions() = config_entries::left_out_condition(*defects.begin());
+}
+
 void api_gateway_reader::add_status(messages::ConfigEntry& entry) {
   if (entry.has_http_route())
     add_route_status(*entry.mutable_http_route());
@@ -132,12 +171,14 @@ void api_gateway_reader::add_status(messages::ConfigEntry& entry) {
   else if (entry.has_api_gateway())
     *entry.mutable_api_gateway()->mutable_status() =
         bound(entry.api_gateway().name()).binding.status;
+  if (entry.has_http_route())
+    add_defects(entry);
 }
 
 std::vector<std::string> api_gateway_reader::topics() const {
   // It may have been stopped before it looked everything up.
   if (txn_.rows_left() == 0)
-    return {topics::config_entries};
+    return {topics::config_entries, topics::checks};
   return {topics_.begin(), topics_.end()};
 }
 

@@ -1,6 +1,7 @@
 // The entries of API gateways, and the status of gateways and routes, which is never stored.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -29,6 +30,8 @@ class api_gateway_reader {
 
   // Of all that it has looked up, whether that exists or not.
   std::vector<std::string> topics() const;
+  // Of the gateways' instances, whose rejections a status shows.
+  std::uint64_t catalog_index() const { return catalog_index_; }
 
  private:
   struct bound_gateway {
@@ -38,6 +41,8 @@ class api_gateway_reader {
 
   std::optional<messages::ConfigEntry> find(std::string_view kind, const std::string& name);
   messages::config_entries::chain_protocol protocols();
+  std::string read_rejections(const std::string& gateway);
+  void add_defects(messages::ConfigEntry& route);
   const bound_gateway& bound(const std::string& gateway);
   template <class Route>
   void add_route_status(Route& route);
@@ -46,6 +51,8 @@ class api_gateway_reader {
   std::set<std::string> topics_;
   std::map<std::string, messages::result<std::string>> protocols_;
   std::map<std::string, bound_gateway> gateways_;
+  std::map<std::string, std::set<std::string>> chain_defects_;  // of the services in protocols_
+  std::uint64_t catalog_index_ = 0;
 };
 
 }  // namespace troupe::storage

@@ -25,6 +25,9 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/proxyless.hpp"
 #include "messages/text/ascii.hpp"
+#include "gateway/xds/ads/rejection_reports.hpp"
+#include "actors/telemetry/log.hpp"
+#include "actors/rpc/writes.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -176,8 +179,28 @@ class ads final : public actors::io_actor<ads_handle> {
       advance(id);
     for (const auto id : std::exchange(waiting_, {}))
       flush(id);
-    if (had_streams)
+    report_rejections();
+    if (had_streams || !reports_.is_empty())
       once(is_tick_due_, ads_tick_interval, &ads::on_tick);
+  }
+
+  void report_rejections() {
+    for (const auto& [id, entry] : streams_) {
+      if (entry.stream.is_admitted() && entry.stream.kind() == "api-gateway")
+        reports_.observe(entry.stream.status(needs_.node, now()), entry.token);
+    }
+    for (auto& [instance, write] : reports_.take_writes(now())) {
+      const auto finish = [this, of = instance](const m::result<void>& outcome) {
+        if (!outcome)
+          actors::log::debug("xds: cannot update the status of {:?}: {:?}", of.second, outcome.error().detail);
+        reports_.on_written(of, outcome, now());
+      };
+      request(needs_.router, caf::infinite, std::move(write))
+          .then([finish](const m::CommandResult& done) {
+                  finish(done.error().empty() ? m::result<void>() : m::failure{m::errc::failed, done.error()});
+                },
+                [finish](const caf::error& why) { finish(actors::unless_outage(actors::from_caf(why))); });
+    }
   }
 
   // A catalog proxy can use any server. If none has a leader, it keeps its configuration.
@@ -516,6 +539,7 @@ class ads final : public actors::io_actor<ads_handle> {
   ads_needs needs_;
   actors::access_control::subscription access_changes_;
   resource_pool pool_;
+  rejection_reports reports_;
   catalog_records catalog_{ads_tickets};
   std::map<stream_id, served> streams_;
   std::unordered_map<std::string, token_use> tokens_;
