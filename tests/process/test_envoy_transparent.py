@@ -5,17 +5,16 @@ import http.client
 import json
 import shutil
 import socket
-import ssl
 import subprocess
 
 import pytest
 
 from support.access import DENY, token_for
 from support.agent import wait_for
-from support.certificates import certificate
 from support.envoy_mesh import Web, xds_agent
-from support.mesh_traffic import HOST, Application, Mesh, api, dial, entry, greeting, intentions
+from support.mesh_traffic import HOST, api, dial, entry, greeting, intentions
 from support.ports import free_port
+from support.transparent import builtin, leads_to, serve_tls, unmeshed, virtual_ip
 
 SOURCE = "127.77.0.2"
 
@@ -59,32 +58,6 @@ def answered(address, port, host):
             connection.request("GET", "/", headers={"Host": host})
             return json.loads(connection.getresponse().read())["app"]
     return None
-
-
-def leads_to(application, probe, *arguments):
-    wanted = application and application.id
-    wait_for(lambda: probe(*arguments) == wanted, seconds=30, what=f"{arguments} leading to {wanted}")
-
-
-def virtual_ip(agent, name):
-    def tagged():
-        sidecars = api(agent, "GET", f"catalog/service/{name}-sidecar-proxy")
-        return [each["ServiceTaggedAddresses"]["consul-virtual"]["Address"] for each in sidecars]
-
-    return wait_for(tagged, what="a virtual IP")[0]
-
-
-def unmeshed(envoys, name, handler=None):
-    envoys.applications.append(Application(name))
-    if handler:
-        envoys.applications[-1].RequestHandlerClass = handler
-    return envoys.applications[-1]
-
-
-def builtin(envoys, agent, name, **more):
-    application = envoys.service(agent, name, start=False, **more)
-    Mesh.sidecar(envoys, agent, application)
-    return application
 
 
 def transparent(port):
@@ -132,18 +105,9 @@ def test_intentions_imply_upstreams(agents, envoys, outbound_port):
 
 def test_destinations_behind_a_terminating_gateway(agents, envoys, outbound_port, tmp_path):
     agent = xds_agent(agents)
-    (tmp_path / "pki").mkdir()
-    own = certificate(tmp_path / "pki", "vault", "subjectAltName=DNS:localhost")
-    server, client = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH), ssl.create_default_context(cafile=own.file)
-    server.load_cert_chain(own.file, own.key)
     queue, site, rest, vault, legacy = (unmeshed(envoys, name) for name in ("queue", "site", "rest", "vault", "legacy"))
     site.RequestHandlerClass = rest.RequestHandlerClass = Web
-
-    class Secure(vault.RequestHandlerClass):
-        def setup(self):
-            self.request = server.wrap_socket(self.request, server_side=True)
-
-    vault.RequestHandlerClass = Secure
+    tls = serve_tls(vault, tmp_path / "pki")
     for application, protocol, address in (
         (queue, "tcp", HOST),
         (rest, "http", HOST),
@@ -156,9 +120,6 @@ def test_destinations_behind_a_terminating_gateway(agents, envoys, outbound_port
     entry(agent, "terminating-gateway", "exit", Services=[{"Name": "*"}, {"Name": "legacy"}])
     envoys.gateway(agent, "terminating", "exit")
     envoys.service(agent, "front", proxy=transparent(outbound_port))
-
-    def tls(connection):
-        return client.wrap_socket(connection, server_hostname="localhost")
 
     # Nothing listens on this address, so only a match by name leads anywhere.
     leads_to(site, answered, "127.77.3.1", site.port, f"localhost:{site.port}")

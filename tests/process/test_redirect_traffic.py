@@ -3,49 +3,25 @@
 import contextlib
 import ctypes
 import os
-import shutil
 import socket
 import subprocess
 import threading
 
 import pytest
 
-from faults.namespaces import network
 from support.agent import BINARY, wait_for
 from support.command import command
 from support.envoy_mesh import ENVOY, fetch, grpc_ports
 from support.mesh_traffic import api, greeting, wait_for_ca
+from support.transparent import PEER, PEER6, POD, POD6, PROGRAMS, PROXY_UID, linked_networks, path_with
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="namespaces and other users need root")
-
-PROGRAMS = {"iptables": ["iptables-save", "iptables-restore", "ip6tables-save", "ip6tables-restore"], "nft": ["nft"]}
-POD, PEER, POD6, PEER6 = "10.9.0.2", "10.9.0.1", "fd09::2", "fd09::1"
-PROXY_UID = 4321
-
-
-def path_with(folder, programs):
-    folder.mkdir()
-    for name in programs:
-        found = shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin:/sbin")
-        if not found:
-            pytest.skip(f"needs {name}")
-        (folder / name).symlink_to(found)
-    return str(folder)
 
 
 @pytest.fixture
 def networks():
-    """An application's namespace, and that of its only peer."""
-    pod, peer = network(), network()
-    pod.run("ip", "link", "add", "eth0", "type", "veth", "peer", "name", "eth0", "netns", peer.path)
-    for side, address, address6 in ((pod, POD, POD6), (peer, PEER, PEER6)):
-        side.run("ip", "address", "add", f"{address}/24", "dev", "eth0")
-        side.run("ip", "address", "add", f"{address6}/64", "dev", "eth0", "nodad")
-        side.run("ip", "link", "set", "eth0", "up")
-    pod.run("ip", "route", "add", "default", "via", PEER)
-    yield pod, peer
-    pod.close()
-    peer.close()
+    with linked_networks() as both:
+        yield both
 
 
 @contextlib.contextmanager

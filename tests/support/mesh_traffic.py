@@ -32,11 +32,11 @@ class _Greeter(socketserver.BaseRequestHandler):
 class Application(socketserver.ThreadingTCPServer):
     daemon_threads, block_on_close, allow_reuse_address, request_queue_size = True, False, True, 128
 
-    def __init__(self, service_id):
+    def __init__(self, service_id, host=HOST):
         self.id, self.port, self.public, self.hits = service_id, free_port(), free_port(), 0
         self.to = {}  # local port by upstream name
         self.proxy = None
-        super().__init__((HOST, self.port), _Greeter)
+        super().__init__((host, self.port), _Greeter)
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
 
 
