@@ -19,7 +19,7 @@ from support.agent import wait_for
 from support.certificates import CA, certificate
 from support.failures import has_failed
 from support.held_response import HeldResponse
-from support.mesh_proxy import HOST, TIMEOUT, is_reset, listens, read_to_end
+from support.mesh_proxy import HOST, TIMEOUT, is_reset, listens, passes, read_to_end, register_gateway
 from support.mesh_proxy import mesh as new_mesh
 from support.mesh_traffic import wait_for_ca
 from support.peering import export, peer, read, wait_for_state
@@ -76,19 +76,6 @@ def start_gateway(mesh, *flags):
     gateway = mesh.proxy("-gateway=mesh", "-register", f"-address={HOST}:{lan}", f"-wan-address={HOST}:{wan}", *flags).ready()
     gateway.lan, gateway.wan = lan, wan
     return gateway
-
-
-def register_gateway(mesh, id, **config):
-    """Without a check, so it is healthy at once."""
-    port = free_port()
-    body = {"Kind": "mesh-gateway", "Name": "mesh-gateway", "ID": id, "Address": HOST, "Port": port, "Proxy": {"Config": config}}
-    mesh.put("/v1/agent/service/register", {**body, "TaggedAddresses": {"wan": {"Address": HOST, "Port": port}}})
-    return port
-
-
-def passes(sender, receiver):
-    sender.sendall(b"x")
-    return receiver.recv(1) == b"x"
 
 
 def attempt(mesh, caller, *destinations):
@@ -396,6 +383,44 @@ def test_a_peer_gets_in_only_as_itself_and_while_the_service_is_exported(agents,
 
     export(west.agent, "east", "another", headers=west.headers)
     assert is_reset(client) and west.is_refused(back, signed("east", as_peer))
+
+
+@pytest.mark.safety
+def test_each_hop_ends_the_connections_of_a_withdrawn_export_or_peering(agents, meshes):
+    """`kept` and `dropped` have no sidecar, so only a gateway can end their connections."""
+    east, west = (meshes(wait_for_ca(start_server(agents, name))) for name in ("east", "west"))
+    back, kept, dropped = west.service().start(), west.service(), west.service()
+    far = register_gateway(west, "far")
+    export(west.agent, "east", back.name, kept.name, dropped.name)
+    peer(east.agent, west.agent)
+    near = register_gateway(east, "near")
+    wait_for(lambda: len(routed_names(east, "near")) == 3, what="the imports")
+    exporting, _ = (each.proxy("-gateway=mesh").ready() for each in (west, east))
+    of_sidecar = reach(east, east.caller(back, upstream={"DestinationPeer": "west"}), back)
+
+    def hello(service):
+        return client_hello(f"{service.name}.default.default.east.external.{trust_domain(west)}")
+
+    def connect(port, service):
+        with socket.create_server((HOST, service.port)) as listener:
+            listener.settimeout(TIMEOUT)
+            client = east.dial(port)
+            client.sendall(hello(service))
+            server = west.keep(listener.accept()[0])
+        assert passes(server, client)
+        return server, client
+
+    of_importer, of_exporter = connect(near, kept), connect(far, dropped)
+    west.put("/v1/agent/service/deregister/" + kept.id)
+    wait_for(lambda: len(routed_names(east, "near")) == 2, what="the end of the imported route")
+    wait_for(lambda: is_turned_away(west, far, hello(kept)) and exporting.metric("gateway_failures", cause="no_route"))
+    export(west.agent, "east", back.name, kept.name)
+    assert is_reset(of_exporter[1]) and passes(*of_importer) and passes(*of_sidecar)
+
+    west.agent.kill()  # so only the importer hears of it
+    assert east.agent.request("DELETE", "/v1/peering/west").status == 200
+    assert is_reset(of_importer[1]) and is_reset(of_sidecar[0])
+    west.agent.start()
 
 
 def with_root(root, **more):

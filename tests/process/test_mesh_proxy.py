@@ -17,7 +17,7 @@ from support.agent import BINARY, wait_for
 from support.agent import agent as start_agent
 from support.certificates import CA, DAY, certificate
 from support.failures import has_failed
-from support.mesh_proxy import HOST, TIMEOUT, is_reset, listens, read_to_end, unique
+from support.mesh_proxy import HOST, TIMEOUT, is_reset, listens, passes, read_to_end, unique
 from support.mesh_proxy import mesh as new_mesh
 from support.ports import free_port
 
@@ -61,11 +61,6 @@ def mesh(meshes, shared_agent):
 def pair(mesh):
     back = mesh.service().start()
     return mesh.caller(back), back
-
-
-def passes(sender, receiver):
-    sender.sendall(b"x")
-    return receiver.recv(1) == b"x"
 
 
 def reset(connection):
@@ -477,6 +472,32 @@ def test_sigterm_drains(mesh, ending):
         back.proxy.process.send_signal(signal.SIGINT)
     assert back.proxy.process.wait(TIMEOUT) == 0
     assert ending == "closed" or all(map(is_reset, ends))
+
+
+def test_a_stopping_application_can_still_call_its_upstreams(mesh):
+    back = mesh.service().start()
+    front = mesh.caller(back, "-drain-timeout=1h")
+    request = mesh.dial_tls(front, mesh.tls_context("web")), front.accept()
+    front.proxy.process.terminate()
+    wait_for(lambda: not listens(front.port), what="the public listener to close")
+    front.register(Config={"idle_timeout_ms": "soon"})
+    front.proxy.wait_for_log("idle_timeout_ms must be")
+    call = mesh.connect(front, back)
+    assert passes(*call) and not listens(front.port) and front.proxy.get("/ready") == (503, "draining\n")
+    for end in request + call:
+        end.close()
+    assert front.proxy.process.wait(TIMEOUT) == 0
+
+
+def test_a_service_without_a_port_has_a_healthy_sidecar(mesh):
+    back, name, public, upstream = mesh.service().start(), unique("job"), free_port(), free_port()
+    sidecar = {"Port": public, "Proxy": {"Upstreams": [{"DestinationName": back.name, "LocalBindPort": upstream}]}}
+    mesh.put("/v1/agent/service/register", {"Name": name, "Connect": {"SidecarService": sidecar}})
+    proxy = mesh.proxy("-sidecar-for=" + name).ready()
+    assert passes(mesh.dial(upstream), back.accept())
+    mesh.keep(mesh.tls_context("web").wrap_socket(mesh.dial(public)))
+    proxy.wait_for_log("the service has no port")
+    wait_for(lambda: mesh.get(f"/v1/health/connect/{name}?passing"), seconds=30, what="its checks")
 
 
 def test_metrics_and_the_access_log_describe_a_connection(mesh, tmp_path):

@@ -42,6 +42,19 @@ def listens(port):
         return probe.connect_ex((HOST, port)) == 0
 
 
+def register_gateway(mesh, id, **config):
+    """Without a check, so it is healthy at once."""
+    port = free_port()
+    body = {"Kind": "mesh-gateway", "Name": "mesh-gateway", "ID": id, "Address": HOST, "Port": port, "Proxy": {"Config": config}}
+    mesh.put("/v1/agent/service/register", {**body, "TaggedAddresses": {"wan": {"Address": HOST, "Port": port}}})
+    return port
+
+
+def passes(sender, receiver):
+    sender.sendall(b"x")
+    return receiver.recv(1) == b"x"
+
+
 class proxy:
     def __init__(self, agent, folder, *flags, under=(), environment=None, metrics_port=None):
         self.metrics_port = metrics_port or free_port()
