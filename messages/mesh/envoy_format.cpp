@@ -151,34 +151,51 @@ std::string operator_error(const format_operator& used) {
   return RE2::FullMatch(used.length, length) ? "" : "has an invalid length";
 }
 
+// The size of the operator that `text` starts with; 0: there is none. `close` is its first ')'.
+std::size_t read_operator(std::string_view text, std::size_t close, format_operator& into) {
+  // At least three characters, so that URL-encoded text such as %C3%A9 is no operator.
+  static const RE2 head("%([A-Z][A-Z0-9_]{2,})");
+  static const RE2 tail("(?::([0-9]{1,32}))?%");
+  re2::StringPiece rest(text.data(), text.size());
+  if (!RE2::Consume(&rest, head, &into.name))
+    return 0;
+  std::string_view argument;
+  if (const auto open = 1 + into.name.size(); close < text.size() && text[open] == '(') {
+    argument = text.substr(open + 1, close - open - 1);
+    rest.remove_prefix(argument.size() + 2);
+  }
+  if (!RE2::Consume(&rest, tail, &into.length))
+    return 0;
+  into.argument = argument;
+  return text.size() - rest.size();
+}
+
 }  // namespace
 
 envoy_format parse_envoy_format(std::string_view format, format_use use) {
-  constexpr std::size_t quoted_bytes_max = 80;
-  // At least three characters, so that URL-encoded text such as %C3%A9 is no operator. One search
-  // for each match keeps the time linear.
-  static const RE2 command(R"((%%|%([A-Z][A-Z0-9_]{2,})(?:\(([^)]*)\))?(?::([0-9]+))?%))");
+  constexpr std::size_t quoted_bytes = 80;
   envoy_format out;
-  const auto append_text = [&out](std::string_view text) {
-    for (const char c : text)
-      out.escaped.append(c == '%' ? 2 : 1, c);
-  };
-  re2::StringPiece rest(format.data(), format.size());
-  const char* text = rest.data();
-  std::string whole;
-  format_operator used;
-  while (RE2::FindAndConsume(&rest, command, &whole, &used.name, &used.argument, &used.length)) {
+  auto close = format.find(')');  // a search for each operator would take quadratic time
+  for (std::size_t at = 0; at < format.size();) {
+    if (close < at)
+      close = format.find(')', at);
+    const auto rest = format.substr(at);
+    format_operator used;
+    const auto size = rest.front() == '%' ? read_operator(rest, close - at, used) : 0;
+    if (size == 0) {
+      out.escaped.append(rest.front() == '%' ? 2 : 1, rest.front());
+      at += rest.starts_with("%%") ? 2 : 1;
+      continue;
+    }
     if (use == format_use::header && used.name == "PER_REQUEST_STATE" && used.length.empty())
       used = {"FILTER_STATE", used.argument + ":PLAIN", {}};
-    if (const auto why = used.name.empty() ? "" : operator_error(used); why.empty()) {
-      append_text({text, rest.data() - whole.size()});
-      out.escaped += whole;
-      text = rest.data();
-    } else if (out.error.empty()) {
-      out.error = go_quote(utf8_front(whole, quoted_bytes_max)) + " " + why;
-    }
+    const auto why = operator_error(used);
+    for (const char c : rest.substr(0, size))
+      out.escaped.append(c == '%' && !why.empty() ? 2 : 1, c);
+    if (!why.empty() && out.error.empty())
+      out.error = go_quote(utf8_front(rest, std::min(size, quoted_bytes))) + " " + why;
+    at += size;
   }
-  append_text({text, format.data() + format.size()});
   return out;
 }
 
