@@ -14,7 +14,7 @@ namespace troupe::actors::mesh_proxy {
 
 namespace {
 
-constexpr std::size_t exposed_head_bytes = 16'384;
+constexpr std::size_t exposed_head_bytes_max = 16'384;
 
 // Removes and returns what precedes the separator.
 std::string_view cut_at(std::string_view& text, std::string_view separator) {
@@ -79,9 +79,9 @@ std::vector<exposed_path> read_exposed_paths(const messages::ProxyConfig& config
 
 exposed_request read_exposed_request(std::string_view input, std::string_view path) {
   constexpr std::string_view bad_request = "400 Bad Request";
-  const auto end = input.substr(0, exposed_head_bytes).find("\r\n\r\n");
+  const auto end = input.substr(0, exposed_head_bytes_max).find("\r\n\r\n");
   if (end == std::string_view::npos)
-    return {.status = input.size() < exposed_head_bytes ? "" : "431 Request Header Fields Too Large"};
+    return {.status = input.size() < exposed_head_bytes_max ? "" : "431 Request Header Fields Too Large"};
   auto head = input.substr(0, end);
   const auto request_line = cut_at(head, "\r\n");
   auto version = request_line;
