@@ -126,7 +126,7 @@ def test_it_execs_envoy_which_serves_metrics_with_consuls_labels(agents, envoys,
     served_by(front.to["back"], back)
     assert os.path.samefile(f"/proc/{process.pid}/exe", ENVOY)
     arguments = pathlib.Path(f"/proc/{process.pid}/cmdline").read_text().split("\0")
-    assert ROOT not in "".join(arguments) and "--disable-hot-restart" in arguments
+    assert ROOT not in "".join(arguments) and "--disable-hot-restart --drain-time-s 30" in " ".join(arguments)
     assert os.readlink(f"/proc/{process.pid}/fd/{arguments[2].removeprefix('/dev/fd/')}").startswith("/memfd:")
 
     def secure(port, path):

@@ -248,9 +248,11 @@ def test_terminating_gateway(agents, envoys, tmp_path):
     assert secret.hits == 0
     warned(agent, "it is left out: Permission denied")
 
-    with opened(front.to["legacy"]) as connection:
+    with opened(small.to["legacy"]) as denied:
         intentions(agent, "legacy", {"small": "deny"})
         refused(small.to["legacy"], legacy)
+        wait_for(lambda: not echoes(denied), seconds=30, what="the end of the denied connection")
+    with opened(front.to["legacy"]) as connection:
         permissions = [{"Action": "deny", "HTTP": {"PathPrefix": "/admin"}}, {"Action": "allow", "HTTP": {"PathPrefix": "/"}}]
         entry(agent, "service-intentions", "api", Sources=[{"Name": "front", "Permissions": permissions}])
         answered_with(403, front.to["api"], "/x/../admin")

@@ -54,8 +54,9 @@ def test_both_ends_check_identities_also_with_the_built_in_proxy(envoys, agents)
 
 
 @pytest.mark.safety
-def test_a_new_root_or_intention_replaces_no_listener_and_ends_no_connection(envoys, agents):
+def test_a_new_root_or_allow_replaces_no_listener_and_ends_no_connection(envoys, agents):
     agent = xds_agent(agents)
+    intentions(agent, "back", {"late": "deny"})
     back, front = envoys.service(agent, "back"), envoys.service(agent, "front", ["back"])
     served_by(front.to["back"], back)
     observer = envoys.identity(agent, "observer")
@@ -65,8 +66,8 @@ def test_a_new_root_or_intention_replaces_no_listener_and_ends_no_connection(env
         api(agent, "PUT", "connect/ca/configuration", {"Provider": "consul", "Config": {"PrivateKeyType": "ec", "PrivateKeyBits": 384}})
         for each, certificate in zip((back, front), before, strict=True):
             wait_for(lambda e=each, c=certificate: dial(e.public, observer)[1] not in (c, b""), seconds=60, every=0.1, what="a new leaf")
-        intentions(agent, "back", {"observer": "deny"})
-        wait_for(lambda: dial(back.public, observer)[0] is None, what="the deny")
+        intentions(agent, "back", {"late": "allow"})
+        wait_for(lambda: dial(back.public, envoys.identity(agent, "late"))[0], what="the allow")
         assert echoes(old)
     for name in ("back", "front"):
         assert envoys.stat(name, r"listener_(modified|removed|in_place_updated)|cluster_(modified|removed)") == 0

@@ -263,6 +263,7 @@ def test_between_peers(agents, envoys):
             wait_for(lambda a=application, old=old: leaf_serial(envoys, a) != old, seconds=60, every=0.2, what="a new leaf")
             more()
         assert echoes(lasting)
+    assert envoys.stat("back", r"listener_(modified|removed|in_place_updated)") == 0
 
     # A source without Peer is about local services only.
     sources(west, "back", ("front", "", "allow"), ("*", "", "allow"), ("*", "east", "deny"))
@@ -276,7 +277,6 @@ def test_between_peers(agents, envoys):
     export(west, "east", "outside", headers=AS_ROOT)
     refused(port, back)
     wait_for(lambda: dial(back.public, as_front)[0] is None, seconds=30, what="the end of the trust")
-    assert envoys.stat("back", r"listener_(modified|removed|in_place_updated)") == 0
 
 
 def request_as(port, identity, headers=""):

@@ -246,9 +246,11 @@ def test_envoy_follows_a_lost_leader_a_restart_a_restore_and_a_revocation(agents
         next(each for each in dc1.servers if address.endswith(f":{each.ports['server']}")).kill()
         set_intention("deny")
         refused(port, back)
+        wait_for(lambda: not echoes(old), seconds=30, what="the end of the denied connection")
         wait_for(lambda: ask(client, "PUT", "/v1/snapshot", ROOT, snapshot).status == 200, seconds=60, what="the restore")
         served_by(port, back)
 
+    with opened(port) as old:
         with steady_traffic(port):
             for server in dc1.servers:
                 server.kill()

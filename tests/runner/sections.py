@@ -19,7 +19,7 @@ SECURED = "client_agent joining operator health_checks sessions"
 USE_PROGRAMS = "every_message fleet overload"
 QUICK = "start blocking sessions client_agent health_checks config_entries write_permissions acl_commands dns_queries joining"
 SLOW_UNIT_TESTS = r"clusters_under_faults|simulation_gossip_test|gossip_member_(pool|serf)_test"
-SEEDED = "read_properties data_integrity every_input every_message"
+SEEDED = "read_properties envoy_properties data_integrity every_input every_message"
 LONG_RUNS = {"PROPERTY_STEPS": "800", "INPUT_SECONDS": "300", "DAY_SECONDS": "300", "CHAOS_RUNS": "30", "CHAOS_SECONDS": "120"}
 SIMULATED_CLUSTERS = 5000
 
