@@ -73,8 +73,11 @@ void rule<m::Propose>::redirect(m::Propose& request, const router::router_state&
     return;
   visit_kind(request.command(), [&]<class Payload>(const Payload& payload) {
     if constexpr (requires { &command_rule<Payload>::is_for_the_primary; }) {
-      if (command_rule<Payload>::is_for_the_primary(payload, router))
+      if (command_rule<Payload>::is_for_the_primary(payload, router)) {
         request.mutable_context()->set_datacenter(primary);
+        if (primary != router.needs().datacenter)
+          request.set_origin_datacenter(router.needs().datacenter);
+      }
     }
   });
 }

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -19,9 +18,8 @@
 #include "messages/config_entry/kinds.hpp"
 #include "messages/config_entry/kinds/jwt_provider.hpp"
 #include "messages/config_entry/kinds/service_intentions.hpp"
-#include "messages/config_entry/named_peers.hpp"
 #include "messages/limit_reached.hpp"
-#include "messages/peering/names.hpp"
+#include "actors/config_entry/entry_review.hpp"
 #include "messages/extensions/extension.hpp"
 
 namespace troupe::actors {
@@ -75,29 +73,49 @@ bool is_servers_own_write(const m::RequestContext& context) {
   return !context.token_only() && (context.this_node() || context.other_node().server());
 }
 
-// No peering can have these names. Earlier releases stored them, and such an entry must stay
-// editable, so the write is refused only if it adds one.
-void propose_unless_peers_are_new(const m::Propose& request, const m::ConfigEntry& entry,
-                                  std::set<std::string> invalid, router::router_state& router) {
-  auto query = as_this_node<m::ConfigEntriesQuery>();
-  query.set_kind(m::config_entries::kind_of(entry));
-  query.set_name(m::config_entries::name_of(entry));
-  auto promise = router.make_response_promise();
-  router.request(router.needs().state_reader, caf::infinite, std::move(query))
+m::ConfigEntrySet& entry_set_in(m::Command& command) {
+  return command.has_config_entry_set() ? *command.mutable_config_entry_set()
+                                        : *command.mutable_newer_config_entry_set();
+}
+
+// The writer asked for no check-and-set, so it would take `false` for a success.
+void propose_if_unchanged(m::Propose write, std::int64_t index, caf::response_promise promise,
+                          router::router_state& router) {
+  auto& command = *write.mutable_command();
+  if (command.has_config_entry_delete())
+    command.mutable_config_entry_delete()->set_cas(index);
+  else
+    entry_set_in(command).set_cas(index);
+  router.request(router.needs().raft_peer, caf::infinite, std::move(write))
       .then(
-          [promise, write = request, invalid = std::move(invalid),
-           raft = router.needs().raft_peer](const m::ConfigEntries& stored) mutable {
-            for (const auto& before : stored.entries()) {
-              for (const auto& peer : m::config_entries::peers_named_in(before))
-                invalid.erase(peer);
-            }
-            if (invalid.empty())
-              promise.delegate(caf::actor_cast<caf::actor>(raft), std::move(write));
-            else
-              promise.deliver(
-                  to_caf({m::errc::failed, m::peering::invalid_peer_name_error(*invalid.begin())}));
+          [promise](m::CommandResult& result) mutable {
+            if (!result.done() && result.error().empty())
+              result.set_error("the config entry was modified concurrently; try again");
+            promise.deliver(std::move(result));
           },
           [promise](const caf::error& why) mutable { promise.deliver(why); });
+}
+
+// False: it needs no review. Neither does a bootstrap entry: refusing it would drop its denies too.
+bool propose_after_review(const m::Propose& request, m::EntryReviewQuery query, router::router_state& router) {
+  if (is_servers_own_write(request.context()) || !reads::needs_entry_review(query.kind(), query.entry()))
+    return false;
+  const auto& origin = request.origin_datacenter();
+  query.set_datacenter(router.needs().datacenter);
+  query.set_origin_datacenter(origin.empty() ? query.datacenter() : origin);
+  auto promise = router.make_response_promise();
+  router.request(router.needs().state_reader, caf::infinite, as_this_node(std::move(query)))
+      .then(
+          [promise, write = request, &router](const m::EntryReview& review) mutable {
+            if (!review.refusal().empty())
+              promise.deliver(to_caf({m::errc::failed, review.refusal()}));
+            else if (review.has_cas())
+              propose_if_unchanged(std::move(write), review.cas(), promise, router);
+            else
+              promise.delegate(caf::actor_cast<caf::actor>(router.needs().raft_peer), std::move(write));
+          },
+          [promise](const caf::error& why) mutable { promise.deliver(why); });
+  return true;
 }
 
 // Runs on the leader. Only a secondary server's own write may go unchecked: replication copies a
@@ -170,9 +188,7 @@ bool command_rule<m::ConfigEntrySet>::is_for_the_primary(const m::ConfigEntrySet
 }
 
 bool command_rule<m::ConfigEntrySet>::route(m::Propose& request, router::router_state& router) {
-  auto& command = *request.mutable_command();
-  auto& set = command.has_config_entry_set() ? *command.mutable_config_entry_set()
-                                             : *command.mutable_newer_config_entry_set();
+  auto& set = entry_set_in(*request.mutable_command());
   require_checks(set, request.context(), router);
   // Replication must copy whatever an earlier release has stored.
   if (!set.check_chains())
@@ -185,13 +201,12 @@ bool command_rule<m::ConfigEntrySet>::route(m::Propose& request, router::router_
     router.fail(m::failure{m::errc::failed, std::move(why)});
     return true;
   }
-  auto invalid = m::config_entries::peers_named_in(set.entry());
-  std::erase_if(invalid, m::peering::is_valid_peer_name);
-  // A bootstrap entry is written as it is: refusing it would drop its denies too.
-  if (invalid.empty() || is_servers_own_write(request.context()))
-    return false;
-  propose_unless_peers_are_new(request, set.entry(), std::move(invalid), router);
-  return true;
+  m::EntryReviewQuery query;
+  query.set_kind(m::config_entries::kind_of(set.entry()));
+  query.set_name(m::config_entries::name_of(set.entry()));
+  *query.mutable_entry() = set.entry();
+  query.set_uses_cas(set.has_cas());
+  return propose_after_review(request, std::move(query), router);
 }
 
 m::result<void> command_rule<m::ConfigEntryDelete>::permit(const m::ConfigEntryDelete& command,
@@ -208,9 +223,13 @@ bool command_rule<m::ConfigEntryDelete>::is_for_the_primary(
 }
 
 bool command_rule<m::ConfigEntryDelete>::route(m::Propose& request, router::router_state& router) {
-  require_checks(*request.mutable_command()->mutable_config_entry_delete(), request.context(),
-                 router);
-  return false;
+  auto& removal = *request.mutable_command()->mutable_config_entry_delete();
+  require_checks(removal, request.context(), router);
+  m::EntryReviewQuery query;
+  query.set_kind(removal.kind());
+  query.set_name(removal.name());
+  query.set_uses_cas(removal.has_cas());
+  return propose_after_review(request, std::move(query), router);
 }
 
 }  // namespace troupe::actors

@@ -13,6 +13,7 @@ namespace troupe::actors {
 
 template <>
 struct rule<m::ConfigEntriesQuery> : answered<m::ConfigEntries, answerer::state_reader> {
+  static void redirect(m::ConfigEntriesQuery& request, const router::router_state& router);
   static m::result<void> permit(const m::ConfigEntriesQuery& request, const asking& who);
   static bool varies_by_caller(const m::ConfigEntriesQuery& request) {
     return request.name().empty();
@@ -45,14 +46,21 @@ struct rule<m::ApiGatewayQuery> : answered<m::ApiGatewayEntries, answerer::state
   static m::result<void> permit(const m::ApiGatewayQuery& request, const asking& who);
 };
 
+template <>
+struct rule<m::EntryReviewQuery> : answered<m::EntryReview, answerer::state_reader>,
+                                   needs<resource::acl, access::write> {};
+
 using config_entry_requests =
     request_list<m::ConfigEntriesQuery, m::DiscoveryChainQuery, m::ExportedServicesQuery,
-                 m::ServiceConfigQuery, m::GatewayServicesQuery, m::ApiGatewayQuery>;
+                 m::ServiceConfigQuery, m::GatewayServicesQuery, m::ApiGatewayQuery, m::EntryReviewQuery>;
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::ConfigEntries& answer);
 bool leave_visible(const caller& who, m::GatewayServices& answer);
 // A caller that may ask for these may see all of them.
+inline bool leave_visible(const caller& /*who*/, m::EntryReview& /*answer*/) {
+  return false;
+}
 inline bool leave_visible(const caller& /*who*/, m::DiscoveryChains& /*answer*/) {
   return false;
 }

@@ -5,9 +5,16 @@
 #include "actors/config_entry/gateway_services_query.hpp"
 #include "actors/config_entry/requests.hpp"
 #include "actors/config_entry/service_config_query.hpp"
+#include "actors/config_entry/entry_review.hpp"
 #include "actors/rpc/request_types.hpp"
 
 namespace troupe::actors {
+
+void rule<m::ConfigEntriesQuery>::redirect(m::ConfigEntriesQuery& request, const router::router_state& router) {
+  const auto& primary = router.needs().primary_datacenter;
+  if (request.from_primary() && !router.is_client() && !primary.empty() && !router.is_elsewhere(request.context()))
+    request.mutable_context()->set_datacenter(primary);
+}
 
 // A list shows what may be seen.
 m::result<void> rule<m::ConfigEntriesQuery>::permit(const m::ConfigEntriesQuery& request,

@@ -13,6 +13,7 @@
 #include "storage/config_entry/tables.hpp"
 #include "storage/intention/read_intention.hpp"
 #include "storage/intention/tables.hpp"
+#include "storage/peering/read_peering.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::actors::reads {
@@ -112,7 +113,8 @@ std::uint64_t query<m::IntentionCheckQuery>::run(const read_transaction& txn,
   const auto parts = m::intentions::split_source_text(request.source());
   const auto source = parts.first;
   const auto peer = parts.second;
-  out.set_allowed(
+  // Nothing is exported to an ambiguous peer, so proxies refuse all its callers.
+  out.set_allowed(!storage::is_ambiguous_peer(txn, peer) &&
       m::intentions::decide(rules, source, request.by_default().allowed(), peer).is_allowed);
   if (request.explain()) {
     keep_if(rules, [&](const auto& each) { return m::intentions::applies_to(each, source, peer); });

@@ -21,6 +21,7 @@ void balancer::update(const google::protobuf::Map<std::string, messages::ProxyTa
       made.spiffe_ids.push_back(other);
     if (given.has_peer())
       made.peer_trust_domain = given.peer().trust_domain();
+    made.peer_name = given.peer().peer();
     made.connect_timeout = std::chrono::nanoseconds(given.connect_timeout());
     made.is_gateway = !given.mesh_gateway().empty();
     add_weights(given.endpoints(), 1, made);
@@ -149,6 +150,7 @@ std::optional<endpoint_choice> balancer::pick(const std::string& id, const dial_
                          .sni = from.sni,
                          .spiffe_ids = from.spiffe_ids,
                          .peer_trust_domain = from.peer_trust_domain,
+                         .peer_name = from.peer_name,
                          .connect_timeout = from.connect_timeout,
                          .is_gateway = from.is_gateway,
                          .probe = std::move(probe)};

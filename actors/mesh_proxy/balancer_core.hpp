@@ -25,6 +25,7 @@ struct endpoint_choice {
   std::string sni;
   std::vector<std::string> spiffe_ids;
   std::optional<std::string> peer_trust_domain;  // unset: it is in this cluster
+  std::string peer_name;
   std::chrono::nanoseconds connect_timeout{0};
   bool is_gateway = false;
   // Set if this attempt probes an ejected endpoint. While it exists, no other one does.
@@ -88,6 +89,7 @@ class balancer {
     std::string sni;
     std::vector<std::string> spiffe_ids;
     std::optional<std::string> peer_trust_domain;
+    std::string peer_name;
     std::chrono::nanoseconds connect_timeout{0};
     bool is_gateway = false;
     std::map<endpoint_key, endpoint> endpoints;  // the healthy ones

@@ -47,12 +47,15 @@ class mesh_tls_context {
     std::set<std::string> fingerprints;
   };
 
+  // Null: it is not trusted.
+  const trust_domain* domain_of(const service_identity& identity) const;
+
   // Each says why it fails.
   std::string load_leaf(const messages::LeafCertificate& leaf);
   std::string load_roots(const messages::ProxyConfig& config, tls_role role);
 
   std::shared_ptr<SSL_CTX> native_;
-  std::map<std::string, trust_domain> domains_;             // by name, in lower case
+  std::map<std::string, trust_domain> domains_;             // by "domain" or "domain/dc"
   std::map<std::string, session_pointer> client_sessions_;  // by peer
   std::int64_t leaf_expiry_unix_s_ = 0;
 };

@@ -195,9 +195,18 @@ std::string mesh_tls_context::load_roots(const messages::ProxyConfig& config, tl
   if (own.fingerprints.empty())
     return "there is no CA root";
   domains_.emplace(messages::folded(config.trust_domain()), std::move(own));
-  for (const auto& [name, bundle] : peers_of(config, role))
-    domains_.emplace(messages::folded(bundle->trust_domain()), read_domain(name, bundle->roots()));
+  for (const auto& [name, bundle] : peers_of(config, role)) {
+    const auto scope = bundle->datacenter_only() ? "/" + bundle->datacenter() : std::string();
+    domains_.emplace(messages::folded(bundle->trust_domain()) + scope, read_domain(name, bundle->roots()));
+  }
   return {};
+}
+
+const mesh_tls_context::trust_domain* mesh_tls_context::domain_of(const service_identity& identity) const {
+  auto found = domains_.find(identity.trust_domain);
+  if (found == domains_.end())
+    found = domains_.find(identity.trust_domain + "/" + identity.datacenter);
+  return found == domains_.end() ? nullptr : &found->second;
 }
 
 }  // namespace troupe::actors::mesh_proxy

@@ -203,7 +203,7 @@ int mesh_tls_session::verify_chain(X509_STORE_CTX* store, void* /*unused*/) {
   }
   // No other root takes part in building the chain, whatever intermediates the peer has sent.
   X509_STORE_CTX_set0_trusted_stack(store,
-                                    self.context_->domains_.at(claimed->trust_domain).roots.get());
+                                    self.context_->domain_of(*claimed)->roots.get());
   if (X509_verify_cert(store) != 1) {
     self.error_ = std::string("the peer's certificate is not trusted: ") +
                   X509_verify_cert_error_string(X509_STORE_CTX_get_error(store));
@@ -227,9 +227,9 @@ int mesh_tls_session::verify_chain(X509_STORE_CTX* store, void* /*unused*/) {
 std::optional<service_identity> mesh_tls_session::check_uri(const std::string& uri,
                                                             const mesh_tls_context& by) {
   auto identity = parse_service_identity(uri);
-  const auto domain = identity ? by.domains_.find(identity->trust_domain) : by.domains_.end();
+  const auto* domain = identity ? by.domain_of(*identity) : nullptr;
   const bool is_client = !session_key_.empty();
-  const bool is_of_peer = domain != by.domains_.end() && !domain->second.peer.empty();
+  const bool is_of_peer = domain != nullptr && !domain->peer.empty();
   // A peer names the IDs of its services itself, so they must not lead into another trust domain.
   const auto is_in_expected_domain = [&] {
     return expected_peer_domain_ ? is_of_peer && identity->is_in(*expected_peer_domain_)
@@ -239,14 +239,14 @@ std::optional<service_identity> mesh_tls_session::check_uri(const std::string& u
   std::string fault;
   if (!identity || (is_of_peer && uri.size() > spiffe_id_bytes)) {
     fault = "which is not a service";
-  } else if (domain == by.domains_.end() || (is_client && !is_in_expected_domain())) {
+  } else if (domain == nullptr || (is_client && !is_in_expected_domain())) {
     fault = is_client ? "which is in another trust domain"
                       : "which is in another trust domain, and not in that of a peer that this "
                         "service is exported to";
   } else if (is_client && std::ranges::none_of(expected_uris_, is_it)) {
     fault = "not for " + messages::go_quote(expected_uris_.empty() ? "" : expected_uris_.front());
   } else {
-    identity->peer = domain->second.peer;
+    identity->peer = domain->peer;
     return identity;
   }
   error_ = "the peer's certificate is for " + messages::go_quote(uri.substr(0, 512)) + ", " + fault;
@@ -260,8 +260,7 @@ std::optional<service_identity> mesh_tls_session::authenticate(const mesh_tls_co
     return std::nullopt;
   }
   auto identity = check_uri(verified.uri, current);
-  if (identity && !current.domains_.at(identity->trust_domain)
-                       .fingerprints.contains(verified.root_fingerprint)) {
+  if (identity && !current.domain_of(*identity)->fingerprints.contains(verified.root_fingerprint)) {
     error_ = "the root of the peer's certificate is no longer trusted";
     return std::nullopt;
   }

@@ -81,7 +81,7 @@ struct proxy_state {
   google::protobuf::RepeatedPtrField<messages::Intention> intentions;
   bool default_allow = false;
   std::map<std::string, std::string> exported_to;  // peers' trust domains, by name
-  std::set<std::string> imported_from;  // trust domains of the upstreams' peers
+  std::set<std::pair<std::string, std::string>> imported_from;  // peers, with their trust domains
   event_loop::time_point unreachable_until;  // the local service
   bool accepts_inbound = false;
   std::map<std::string, std::shared_ptr<upstream_state>> upstreams;  // by listener address

@@ -24,12 +24,12 @@ const std::string& represented_by(const messages::NodeService& proxy) {
 }
 
 // A peer that no upstream leads to is dropped too: the end of its peering would go unnoticed.
-std::set<std::string> imported_trust_domains(const messages::ProxyConfig& config) {
-  std::set<std::string> all;
+auto imported_trust_domains(const messages::ProxyConfig& config) {
+  std::set<std::pair<std::string, std::string>> all;
   for (const auto& upstream : config.upstreams()) {
     for (const auto& [id, target] : upstream.targets()) {
       if (!target.peer().roots().empty())
-        all.insert(target.peer().trust_domain());
+        all.emplace(target.peer().peer(), target.peer().trust_domain());
     }
   }
   return all;

@@ -25,6 +25,7 @@ void upstream_connection::dial_next() {
     return give_up("refused", "the TLS configuration is unusable");
   while ((endpoint_ = upstream_->endpoints.next(plan_, steady_now()))) {
     peer_trust_domain_ = endpoint_->peer_trust_domain;
+    peer_name_ = endpoint_->peer_name;
     repeats_left_ = endpoint_->is_gateway ? balancer::attempts_per_target - 1 : 0;
     if (!authorize() || dial())
       return;
@@ -58,7 +59,7 @@ bool upstream_connection::dial() {
 }
 
 bool upstream_connection::authorize() {
-  if (!peer_trust_domain_ || state_.imported_from.contains(*peer_trust_domain_))
+  if (!peer_trust_domain_ || state_.imported_from.contains({peer_name_, *peer_trust_domain_}))
     return true;
   abort("denied", "its peering is deleted, or no upstream leads to that peer any more");
   return false;

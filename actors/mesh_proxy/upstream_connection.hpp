@@ -38,6 +38,7 @@ class upstream_connection final : public proxy_connection {
   std::optional<endpoint_choice> endpoint_;
   retry_hint hint_;
   std::optional<std::string> peer_trust_domain_;
+  std::string peer_name_;
   std::string last_error_;
   std::size_t failed_attempts_ = 0;
   std::size_t repeats_left_ = 0;  // at this gateway

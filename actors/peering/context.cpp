@@ -8,6 +8,8 @@
 #include "messages/peering/limits.hpp"
 #include "messages/peering/names.hpp"
 #include "storage/ca/read_authority.hpp"
+#include "messages/peering/mesh_trust.hpp"
+#include "storage/peering/read_peering.hpp"
 #include "storage/catalog/read_catalog.hpp"
 
 namespace troupe::actors::peering {
@@ -81,6 +83,14 @@ std::string listener_of(const storage::read_transaction& txn, const std::string&
       return server.lan;
   }
   return {};
+}
+
+// After a failed read, the state machine refuses the second peering.
+bool has_federated_peering(const peering_context& context, const m::PeerIdentity& peer) {
+  const auto all = context.read(storage::read_peerings);
+  return all && std::ranges::any_of(*all, [&](const m::Peering& each) {
+    return m::peering::is_federated_with(each, peer);
+  });
 }
 
 }  // namespace troupe::actors::peering

@@ -10,11 +10,13 @@
 #include "actors/peering/identity.hpp"
 #include "actors/peering/sync_session.hpp"
 #include "actors/runtime/name_lookup.hpp"
+#include "messages/peering/peering_api.pb.h"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::actors::peering {
 
 using done_handler = std::function<void(const m::result<void>&)>;
+using namesakes_handler = std::function<void(const m::result<m::PeerNamesakes>&)>;
 
 struct local_server {
   std::string id;
@@ -32,10 +34,13 @@ struct peering_context {
   local_server self;
   sync_factory make_session;
   std::function<std::string()> new_uuid;
-  // Both call back later, and never after the actor has exited.
+  // These four never call back after the actor has exited.
   std::function<void(m::PeeringWrite, done_handler)> propose;
   // Waits until the local state has every committed write.
   std::function<void(done_handler)> catch_up;
+  // In the primary datacenter.
+  std::function<void(const m::PeerNameReport&, namesakes_handler)> find_namesakes;
+  std::function<void(const m::PeerNameReport&, done_handler)> claim_names;
   // Names with an ESTABLISH in flight. News from their former connection must not overtake it.
   std::set<std::string> establishing = {};
 
@@ -58,5 +63,8 @@ m::PeerIdentity own_identity(const storage::read_transaction& txn, const local_s
 
 // The LAN address of a server's peering listener; empty: unknown.
 std::string listener_of(const storage::read_transaction& txn, const std::string& server_id);
+
+// Whether another datacenter of its federation is peered already.
+bool has_federated_peering(const peering_context& context, const m::PeerIdentity& peer);
 
 }  // namespace troupe::actors::peering

@@ -35,7 +35,8 @@ void refuse(frame_connection& from, m::PeerGoodbye why) {
 }
 
 m::PeerGoodbye goodbye_for(const m::failure& why) {
-  return goodbye(why.code == m::errc::failed ? m::PeerGoodbye::FAILED : m::PeerGoodbye::RETRY,
+  const bool is_final = why.code == m::errc::failed || why.code == m::errc::conflict;
+  return goodbye(is_final ? m::PeerGoodbye::FAILED : m::PeerGoodbye::RETRY,
                  m::text_of(why));
 }
 
@@ -175,6 +176,7 @@ void peer_acceptor::redeem(const connection& from, const m::PeerHello& hello, m:
   write.set_verb(m::PeeringWrite::REDEEM);
   write.set_at(unix_now_ns());
   write.mutable_peering()->set_id(hello.peering_id());
+  write.mutable_peering()->set_datacenter_only(has_federated_peering(context_, *peer));
   *write.mutable_peering()->mutable_peer() = *std::move(peer);
   write.mutable_secrets()->set_token_hash(sha256_digest_of(hello.token_secret()));
   write.mutable_secrets()->set_stream_hash(sha256_digest_of(hello.stream_secret()));

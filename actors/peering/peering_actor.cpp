@@ -29,6 +29,8 @@ constexpr std::chrono::milliseconds tick_interval{100};
 constexpr std::chrono::seconds metrics_interval{5};
 // Of an establish request's time, to store the peering in.
 constexpr std::chrono::seconds commit_margin{2};
+// A new peering may wait for two reports, and its request should outlast them to name the cause.
+constexpr std::chrono::milliseconds primary_timeout{4000};
 
 class peering_state final : public io_actor<peering_actor> {
  public:
@@ -43,6 +45,8 @@ class peering_state final : public io_actor<peering_actor> {
         [this](m::PeeringEstablishRequest& request) { return on_establish(request); },
         [this](const m::PeeringDeleteRequest& request) { return on_delete(request); },
         [this](m::PeeringList& list) { return on_list(list); },
+        // From the node.
+ [this](const caf::actor& router) { router_ = router; },
         // From the raft_peer.
         [this](const m::LeadershipChanged& change) { on_leadership(change); },
         // From the state machine.
@@ -57,6 +61,7 @@ class peering_state final : public io_actor<peering_actor> {
     running_.reset();
     metrics_.show({}, 0);
     needs_ = {};
+    router_ = nullptr;
   }
 
  private:
@@ -70,7 +75,9 @@ class peering_state final : public io_actor<peering_actor> {
                   self.needs_.make_session,
                   self.needs_.new_uuid,
                   std::bind_front(&peering_state::propose, &self),
-                  std::bind_front(&peering_state::catch_up, &self)},
+                  std::bind_front(&peering_state::catch_up, &self),
+std::bind_front(&peering_state::find_namesakes, &self),
+std::bind_front(&peering_state::claim_names, &self)},
           service(context) {}
 
     name_lookup names;
@@ -186,6 +193,42 @@ class peering_state final : public io_actor<peering_actor> {
               [this, handler](const caf::error& why) { resume(handler, from_caf(why)); });
   }
 
+  void find_namesakes(const m::PeerNameReport& report, const namesakes_handler& handler) {
+    m::PeerNamesQuery query;
+    *query.mutable_names() = report;
+    ask_primary<m::PeerNamesakes>(std::move(query), handler);
+  }
+
+  void claim_names(const m::PeerNameReport& report, const done_handler& handler) {
+    m::Propose proposal;
+    auto& write = *proposal.mutable_command()->mutable_peering();
+    write.set_verb(m::PeeringWrite::CLAIM_NAMES);
+    *write.mutable_names() = report;
+    ask_primary<m::CommandResult>(std::move(proposal), [handler](const auto& done) {
+      handler(done ? m::result<void>() : done.error());
+    });
+  }
+
+  template <class Response, class Request>
+  void ask_primary(Request message, const std::function<void(const m::result<Response>&)>& handler) {
+    if (!router_)
+      return handler(m::failure{m::errc::unavailable, "this server is starting"});
+    auto& context = *message.mutable_context();
+    context.set_this_node(true);
+    context.set_patience_ms(primary_timeout.count());
+    if (needs_.self.is_secondary) {
+      context.set_datacenter(needs_.primary_datacenter);
+      context.set_agent_token(needs_.replication_token());
+    }
+    const auto respond = [this, handler](const m::result<Response>& outcome) {
+      handler(outcome);
+      keep_ticking();
+    };
+    request(router_, caf::infinite, std::move(message))
+        .then([respond](const Response& response) { respond(response); },
+              [respond](const caf::error& why) { respond(from_caf(why)); });
+  }
+
   void resume(const done_handler& handler, const m::result<void>& outcome) {
     handler(outcome);
     keep_ticking();
@@ -228,6 +271,7 @@ class peering_state final : public io_actor<peering_actor> {
   peering_service& service() { return running_->service; }
 
   peering_needs needs_;
+  caf::actor router_;
   std::unique_ptr<running> running_;  // null: it has exited
   peering_metrics metrics_;
   link_time metrics_at_ = {};

@@ -21,6 +21,8 @@ struct peering_needs {
   state_reader_actor reader;
   sync_factory make_session;
   std::function<std::string()> new_uuid;
+  std::string primary_datacenter;
+  std::function<std::string()> replication_token;
   // The actor sets it while it runs. The listener, on the same thread, offers it every connection.
   // Null if peering is disabled.
   std::shared_ptr<net::socket_claim> claim;

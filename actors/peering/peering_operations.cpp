@@ -14,7 +14,7 @@
 #include "actors/telemetry/log.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/peering/limits.hpp"
-#include "messages/peering/names.hpp"
+#include "messages/peering/mesh_trust.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/base64.hpp"
 #include "storage/peering/read_peering.hpp"
@@ -39,6 +39,12 @@ std::string random_secret() {
   return m::to_base64url({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
+// Keeps the name reserved until the operation has ended.
+template <class Handler>
+Handler holding(const name_reservation& name, const Handler& done) {
+  return [name, done](const auto& outcome) { done(outcome); };
+}
+
 // The state machine checks the same, but by then the token is spent.
 m::result<void> check_establishable(const std::vector<m::Peering>& all, const std::string& name,
                                     const m::PeerIdentity& issuer) {
@@ -48,7 +54,7 @@ m::result<void> check_establishable(const std::vector<m::Peering>& all, const st
     const bool is_same_cluster = m::folded(each.peer().trust_domain()) == domain;
     const bool is_established = m::peering::is_established(each);
     if (each.name() != name) {
-      if (is_same_cluster && is_established)
+      if (is_same_cluster && is_established && !m::peering::is_federated_with(each, issuer))
         return refused(fmt::format("that cluster is already peered as \"{}\"", each.name()));
       continue;
     }
@@ -60,7 +66,8 @@ m::result<void> check_establishable(const std::vector<m::Peering>& all, const st
           "cannot establish peering \"{}\": this cluster generated a token under that name; "
           "delete the peering first, or use another name",
           name));
-    if (is_established && !is_same_cluster)
+    const bool has_moved = each.datacenter_only() && each.peer().datacenter() != issuer.datacenter();
+    if (is_established && (!is_same_cluster || has_moved))
       return refused(fmt::format("peering \"{}\" is with another cluster; delete it first", name));
   }
   if (!exists && all.size() >= m::peering::peerings_max)
@@ -173,14 +180,18 @@ class peering_operations::redemption : public std::enable_shared_from_this<redem
   bool is_committing_ = false;
 };
 
-peering_operations::peering_operations(peering_context& context) : context_(context) {}
+peering_operations::peering_operations(peering_context& context, name_reporter& names) : context_(context), names_(names) {}
 
 peering_operations::~peering_operations() = default;
 
 void peering_operations::generate_token(m::PeeringTokenRequest request, token_handler done) {
   with_identity([this, request = std::move(request),
                  done = std::move(done)](const m::result<m::PeerIdentity>& own) {
-    own ? issue_token(request, *own, done) : done(own.error());
+    if (!own)
+      return done(own.error());
+    names_.reserve(request.peer_name(), [this, request, own, done](const auto& name) {
+      name ? issue_token(request, *own, holding(*name, done)) : done(name.error());
+    });
   });
 }
 
@@ -229,9 +240,15 @@ void peering_operations::establish(m::PeeringEstablishRequest request, link_time
   m::PeeringWrite probe;
   probe.set_verb(m::PeeringWrite::PURGE);
   probe.mutable_peering()->set_id(context_.new_uuid());
+  if (const auto token = decode_token(request.peering_token()))
+    probe.mutable_peering()->set_datacenter_only(has_federated_peering(context_, token->issuer));
   context_.propose(std::move(probe), [this, request = std::move(request), deadline,
                                       done = std::move(done)](const m::result<void>& stored) {
-    stored ? redeem(request, deadline, done) : done(stored);
+    if (!stored)
+      return done(stored);
+    names_.reserve(request.peer_name(), [this, request, deadline, done](const auto& name) {
+      name ? redeem(request, deadline, holding(*name, done)) : done(name.error());
+    });
   });
 }
 
@@ -276,6 +293,7 @@ m::result<m::PeeringWrite> peering_operations::plan_establishing(
   peering.set_name(name);
   *peering.mutable_meta() = request.meta();
   *peering.mutable_peer() = *peer;
+  peering.set_datacenter_only(has_federated_peering(context_, *peer));
   *peering.mutable_manual_server_addresses() = token.manual_addresses;
   write.mutable_secrets()->set_stream_secret(random_secret());
   return write;

@@ -11,6 +11,7 @@
 
 #include "actors/peering/context.hpp"
 #include "actors/peering/link_core.hpp"
+#include "actors/peering/name_reporter.hpp"
 #include "messages/peering/peering_api.pb.h"
 
 namespace troupe::actors::peering {
@@ -19,7 +20,7 @@ class peering_operations {
  public:
   using token_handler = std::function<void(m::result<std::string>)>;
 
-  explicit peering_operations(peering_context& context);
+  peering_operations(peering_context& context, name_reporter& names);
   ~peering_operations();
   peering_operations(const peering_operations&) = delete;
   peering_operations& operator=(const peering_operations&) = delete;
@@ -50,6 +51,7 @@ class peering_operations {
                                                const m::PeerIdentity& own) const;
 
   peering_context& context_;
+  name_reporter& names_;
   std::vector<ca_waiter> awaiting_ca_;
   std::map<std::string, std::shared_ptr<redemption>> redemptions_;  // by peer name
 };

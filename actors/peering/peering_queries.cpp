@@ -15,6 +15,10 @@
 #include "storage/config_entry/topics.hpp"
 #include "storage/peering/read_peering.hpp"
 #include "storage/peering/tables.hpp"
+#include <fmt/format.h>
+#include "storage/peering/name_claims.hpp"
+#include "actors/config_entry/entry_review.hpp"
+#include "storage/catalog/read_overview.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::actors::reads {
@@ -35,17 +39,26 @@ std::vector<std::string> exported_to(const messages::ResolvedExports& exports,
   return names;
 }
 
-// By peer. An importer expects the certificate of the name that was exported.
-std::map<std::string, std::string> misspelt_exports(const storage::read_transaction& txn,
-                                                    const messages::ResolvedExports& exports) {
+// An importer expects the certificate of the name that was exported.
+std::string export_problem(const storage::read_transaction& txn, const std::string& service,
+                           const std::string& datacenter) {
+  const auto registered = storage::connect_spelling(txn, service);
+  if (registered && *registered != service)
+    return "the exported " + messages::spelling_mismatch(service, *registered);
+  return stored_export_fault(txn, service, datacenter);
+}
+
+// The first of each peer.
+std::map<std::string, std::string> export_problems(const storage::read_transaction& txn,
+                                                   const messages::ResolvedExports& exports) {
+  const auto datacenter = storage::own_datacenter(txn);
   std::map<std::string, std::string> problems;
   for (const auto& each : exports.services()) {
-    const auto registered = storage::connect_spelling(txn, each.service());
-    if (!registered || *registered == each.service())
+    const auto problem = export_problem(txn, each.service(), datacenter);
+    if (problem.empty())
       continue;
     for (const auto& peer : each.consumers().peers())
-      problems.try_emplace(
-          peer, "the exported " + messages::spelling_mismatch(each.service(), *registered));
+      problems.try_emplace(peer, problem);
   }
   return problems;
 }
@@ -95,6 +108,11 @@ messages::PeeringInfo describe_peering(const messages::Peering& row) {
     status.set_problem(
         "the peer has this cluster's trust domain: service discovery works, but mesh traffic "
         "between the clusters is refused");
+  if (row.problem().empty() && messages::peering::is_ambiguous(row))
+    status.set_problem(fmt::format(
+        "the name is ambiguous: datacenter {} has or had a peering of this name too, so no export, "
+        "allow or resolver applies to it. Peer again under another name",
+        fmt::join(row.namesakes(), ", ")));
   return info;
 }
 
@@ -112,13 +130,13 @@ std::uint64_t query<messages::PeeringsQuery>::run(const storage::read_transactio
   messages::ResolvedExports exports;
   if (std::ranges::any_of(rows, messages::peering::is_established))
     storage::read_exported_services(txn, exports);
-  auto misspelt = misspelt_exports(txn, exports);
+  auto problems = export_problems(txn, exports);
   for (const auto& row : rows) {
     auto& status = *(*out.add_peerings() = describe_peering(row)).mutable_stream_status();
     if (!messages::peering::is_established(row))
       continue;
     if (status.problem().empty())
-      status.set_problem(misspelt[row.name()]);
+      status.set_problem(problems[row.name()]);
     status.set_roots_expire(last_root_expiry(txn, row.peer()));
     for (auto& name : storage::read_imported_names(txn, row.id()))
       status.add_imported_services(std::move(name));
@@ -153,6 +171,20 @@ watch_interest query<messages::PeerExportsQuery>::interest(
   return {.topics = {storage::topics::peerings, storage::topics::services,
                      storage::topics::config_entries},
           .prefixes = {}};
+}
+
+std::uint64_t query<messages::PeerNamesQuery>::run(const storage::read_transaction& txn,
+    const messages::PeerNamesQuery& request, const messages::filter::expression& /*filter*/, messages::PeerNamesakes& out) {
+  const auto plan = storage::plan_name_claims(txn, request.names());
+  out.set_is_recorded(plan.rows.empty());
+  for (const auto& [name, datacenters] : plan.namesakes) {
+    for (const auto& datacenter : datacenters) {
+      auto& added = *out.add_namesakes();
+      added.set_name(name);
+      added.set_datacenter(datacenter);
+    }
+  }
+  return storage::peerings_index(txn);
 }
 
 }  // namespace troupe::actors::reads

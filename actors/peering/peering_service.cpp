@@ -16,7 +16,8 @@ namespace troupe::actors::peering {
 
 peering_service::peering_service(peering_context& context)
     : context_(context),
-      operations_(context),
+      names_(context),
+ operations_(context, names_),
       acceptor_(context,
                 [this](const std::string& id, std::shared_ptr<frame_connection> connection) {
                   on_admitted(id, std::move(connection));
@@ -71,6 +72,8 @@ peering_service::stored_peerings peering_service::read_stored(
 
 void peering_service::reload() {
   auto found = context_.read([this](const auto& txn) {
+    if (const auto index = storage::peerings_index(txn); std::exchange(reported_index_, index) != index)
+      names_.report_soon();
     auto all = read_stored(txn);
     auto own = all.empty() ? m::PeerIdentity() : own_identity(txn, context_.self);
     stored_notices notices;
@@ -197,6 +200,7 @@ void peering_service::advance() {
   acceptor_.advance();
   if (!leads())
     return;
+  names_.advance();
   notices_.advance();
   for (const auto& [id, session] : sessions_)
     session->advance();
@@ -204,7 +208,7 @@ void peering_service::advance() {
 
 bool peering_service::is_idle() const {
   return !needs_reload_ && operations_.is_idle() && acceptor_.is_idle() &&
-         (!leads_ || (is_current_ && stored_.empty() && notices_.is_idle()));
+         (!leads_ || (is_current_ && stored_.empty() && notices_.is_idle() && names_.is_idle()));
 }
 
 void peering_service::describe(m::PeeringList& list) const {

@@ -50,6 +50,7 @@ class peering_service {
   void propose_once(m::PeeringWrite write);
 
   peering_context& context_;
+  name_reporter names_;
   peering_operations operations_;
   peer_acceptor acceptor_;
   leader_relays relays_;
@@ -58,6 +59,7 @@ class peering_service {
   m::PeerIdentity own_;
   std::map<std::string, std::shared_ptr<peer_session>> sessions_;  // by peering ID
   std::set<std::string> proposing_;                                // peering IDs
+  std::uint64_t reported_index_ = 1;  // of the peerings; 1: there never was one
   bool needs_reload_ = true;
   bool leads_ = false;
   bool is_current_ = false;  // the state has all writes of earlier leaders

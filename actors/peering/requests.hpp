@@ -52,13 +52,23 @@ template <>
 struct rule<m::PeerExportsQuery> : answered<m::PeerExports, answerer::state_reader>,
                                    shows_what_may_be_seen {};
 
+// An older leader must get this, which it refuses, before a CLAIM_NAMES.
+template <>
+struct rule<m::PeerNamesQuery> : answered<m::PeerNamesakes, answerer::state_reader>,
+                                 needs<resource::operator_, access::read> {
+  static bool is_for_the_leader(const m::PeerNamesQuery& /*request*/) { return true; }
+};
+
 using peering_requests =
     request_list<m::PeeringTokenRequest, m::PeeringEstablishRequest, m::PeeringDeleteRequest,
-                 m::PeeringsQuery, m::PeerExportsQuery>;
+                 m::PeeringsQuery, m::PeerExportsQuery, m::PeerNamesQuery>;
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::PeerExports& answer);
 // A caller that may ask for these may see all of them.
+inline bool leave_visible(const caller& /*who*/, m::PeerNamesakes& /*answer*/) {
+  return false;
+}
 inline bool leave_visible(const caller& /*who*/, m::PeeringList& /*answer*/) {
   return false;
 }

@@ -1,6 +1,5 @@
 #include "actors/proxy_config/mesh_exports.hpp"
 
-#include <array>
 #include <string_view>
 #include <utility>
 
@@ -20,8 +19,6 @@ namespace troupe::actors::reads {
 namespace {
 
 constexpr const char* exports_kind = "exported-services";
-constexpr std::array<const char*, 3> chain_kinds{"service-resolver", "service-splitter",
-                                                 "service-router"};
 
 }  // namespace
 
@@ -41,7 +38,7 @@ mesh_exports::mesh_exports(const storage::read_transaction& txn)
       entries_.find(exports_kind, std::string(messages::config_entries::default_name));
   for (const auto& service : entry.exported_services().services()) {
     for (const auto& consumer : service.consumers()) {
-      if (auto peer = messages::folded(consumer.peer()); peerings_.contains(peer))
+      if (auto peer = messages::folded(consumer.peer()); peerings_.contains(peer) && !messages::peering::is_ambiguous(peerings_.at(peer)))
         (service.name() == "*" ? of_wildcard_ : named_[messages::folded(service.name())])
             .insert(std::move(peer));
     }
@@ -96,22 +93,10 @@ std::vector<export_split> mesh_exports::splits_of(const std::string& service,
 }
 
 std::set<std::string> mesh_exports::sources_of(const std::string& service) const {
-  std::set<std::string> found{messages::folded(service)};
+  auto found = storage::services_leading_to(txn_, service);
   if (!storage::has_entry_links(txn_)) {
     for (const auto& [name, peers] : named_)
       found.insert(name);
-    return found;
-  }
-  for (std::vector<std::string> open{service}; !open.empty();) {
-    const auto name = std::move(open.back());
-    open.pop_back();
-    for (const auto* kind : chain_kinds) {
-      const auto prefix = storage::config_link_table::to(name, kind);
-      for (auto rows = txn_.scan<storage::config_link_table>(prefix); rows.next();) {
-        if (const auto [source, is_new] = found.emplace(rows.key().substr(prefix.size())); is_new)
-          open.push_back(*source);
-      }
-    }
   }
   return found;
 }
@@ -121,7 +106,7 @@ std::vector<std::string> mesh_exports::topics() const {
                                storage::topics::config_entries_of(exports_kind)};
   if (is_empty())
     return all;
-  for (const auto* kind : chain_kinds)
+  for (const auto* kind : storage::chain_entry_kinds)
     all.push_back(storage::topics::config_entries_of(kind));
   all.push_back(storage::topics::config_entries_of("service-defaults"));  // ExternalSNI
   return all;

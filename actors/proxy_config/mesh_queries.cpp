@@ -155,6 +155,7 @@ void add_bundle(const read_transaction& txn, const m::Peering& peering, m::PeerT
   bundle.set_peer(peering.name());
   bundle.set_trust_domain(peering.peer().trust_domain());
   bundle.set_datacenter(peering.peer().datacenter());
+  bundle.set_datacenter_only(peering.datacenter_only());
   *bundle.mutable_roots() = peering.peer().roots();
 }
 
@@ -306,8 +307,10 @@ std::uint64_t query<m::PeerTrustQuery>::run(const read_transaction& txn,
     return std::max(index, storage::largest_index(txn, {storage::index_names::config_entries}));
   }
   if (const auto peering = storage::read_peering(txn, request.peer());
-      peering && m::peering::is_trusted_in_mesh(*peering))
+      peering && m::peering::is_trusted_in_mesh(*peering)) {
     add_bundle(txn, *peering, out);
+    out.set_is_ambiguous(m::peering::is_ambiguous(*peering));
+  }
   return index;
 }
 

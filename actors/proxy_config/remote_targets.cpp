@@ -59,6 +59,12 @@ void use_gateways_of(const std::string& datacenter, bool is_reachable,
     set_problem(out, m::error_reason::no_mesh_gateway, datacenter + " has no mesh gateway");
 }
 
+watched<m::PeerTrustBundles> watch_peer_trust(const std::string& peer, watch_source& watches) {
+  m::PeerTrustQuery query;
+  query.set_peer(peer);
+  return watches.get<m::PeerTrustBundles>(std::move(query));
+}
+
 // Empty: it can be followed.
 std::string mode_problem(const std::string& mode, const upstream_origin& origin) {
   if (origin.is_proxyless)
@@ -113,9 +119,7 @@ void build_peer_target(const std::string& mode, const upstream_origin& origin,
   if (!out.problem().empty())
     return;
   const auto peer = out.peer().peer();
-  m::PeerTrustQuery trust_query;
-  trust_query.set_peer(peer);
-  const auto* trust = require_named(out, watches.get<m::PeerTrustBundles>(std::move(trust_query)),
+  const auto* trust = require_named(out, watch_peer_trust(peer, watches),
                                     "the roots of its peer");
   std::optional<watched<m::ServiceHealth>> health;
   if (instances == nullptr) {
@@ -148,6 +152,17 @@ void build_peer_target(const std::string& mode, const upstream_origin& origin,
     use_gateways_of(origin.datacenter, true, origin, watches, out);
 }
 
+void build_chain_peer_target(const std::string& mode, const upstream_origin& origin,
+                             watch_source& watches, m::ProxyTarget& out) {
+  const auto peer = out.peer().peer();
+  m::ProxyTarget unreported;  // build_peer_target() reports a failed lookup
+  const auto* trust = require_for(unreported, watch_peer_trust(peer, watches), "its peer");
+  if (trust == nullptr || !trust->is_ambiguous())
+    return build_peer_target(mode, origin, nullptr, watches, out);
+  set_problem(out, m::error_reason::no_peering,
+              "the peer name " + m::go_quote(peer) + " is ambiguous: see `troupe peering read`");
+}
+
 void add_imported_instances(const instance_list& instances, m::ProxyTarget& out) {
   const auto trust_domain = m::folded(out.peer().trust_domain());
   std::set<std::string> ids;
@@ -158,7 +173,7 @@ void add_imported_instances(const instance_list& instances, m::ProxyTarget& out)
       continue;
     for (const auto& id : meta.spiffe_id()) {
       const auto parsed = parse_service_spiffe_id(id);
-      if (parsed && m::folded(parsed->trust_domain) == trust_domain)
+      if (parsed && m::folded(parsed->trust_domain) == trust_domain && (!out.peer().datacenter_only() || parsed->datacenter == out.peer().datacenter()))
         ids.insert(id);
     }
     if (usable.empty()) {

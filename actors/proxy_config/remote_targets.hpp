@@ -25,4 +25,8 @@ void build_peer_target(const std::string& mode, const upstream_origin& origin,
 // names are not in the trust domain of out.peer(): a peer cannot lead a proxy to anybody else.
 void add_imported_instances(const instance_list& instances, m::ProxyTarget& out);
 
+// build_peer_target() for a peer that a config entry names. An ambiguous name leads nowhere.
+void build_chain_peer_target(const std::string& mode, const upstream_origin& origin,
+                             watch_source& watches, m::ProxyTarget& out);
+
 }  // namespace troupe::actors::proxy_config

@@ -127,7 +127,7 @@ void build_target(const m::ChainTarget& target, const upstream_origin& origin,
   out.set_connect_timeout(target.connect_timeout());
   if (!target.peer().empty()) {
     out.mutable_peer()->set_peer(target.peer());
-    return build_peer_target(mode, origin, nullptr, watches, out);
+    return build_chain_peer_target(mode, origin, watches, out);
   }
   out.set_spiffe_id(format_service_spiffe_id(origin.trust_domain, out.datacenter(), out.service()));
   const auto instances = mesh_instances(target, watches);

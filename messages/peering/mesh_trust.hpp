@@ -3,6 +3,8 @@
 
 #include <string_view>
 
+#include <algorithm>
+#include "messages/text/ascii.hpp"
 #include "messages/peering/names.hpp"
 
 namespace troupe::messages::peering {
@@ -24,6 +26,18 @@ inline bool is_suspended(const Peering& peering) {
 inline bool is_trusted_in_mesh(const Peering& peering) {
   return is_established(peering) && !is_suspended(peering) &&
          !has_substitute_trust_domain(peering.peer());
+}
+
+inline bool has_trust_domain_of(const Peering& peering, const PeerIdentity& peer) {
+  return is_established(peering) &&
+         folded(peering.peer().trust_domain()) == folded(peer.trust_domain());
+}
+
+// Whether `peer` is another datacenter of the federation that `peering` is with.
+inline bool is_federated_with(const Peering& peering, const PeerIdentity& peer) {
+  return has_trust_domain_of(peering, peer) &&
+         folded(peering.peer().datacenter()) != folded(peer.datacenter()) &&
+         std::ranges::find_first_of(peer.roots(), peering.peer().roots()) != peer.roots().end();
 }
 
 }  // namespace troupe::messages::peering

@@ -50,4 +50,9 @@ inline bool is_established(const Peering& peering) {
          peering.state() == Peering::FAILING;
 }
 
+// Config entries are replicated, so those with this name may be meant for another cluster.
+inline bool is_ambiguous(const Peering& peering) {
+  return !peering.namesakes().empty();
+}
+
 }  // namespace troupe::messages::peering

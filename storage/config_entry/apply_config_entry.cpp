@@ -17,8 +17,6 @@ using messages::CommandResult;
 using messages::ConfigEntry;
 namespace config_entries = messages::config_entries;
 
-namespace {
-
 // The index stays that of the whole table, as in Consul.
 void touch_config_entries(apply_context& batch, std::string_view kind, std::string_view name) {
   batch.bump(index_names::config_entries);
@@ -26,6 +24,8 @@ void touch_config_entries(apply_context& batch, std::string_view kind, std::stri
   batch.touch(topics::config_entries_of(kind));
   batch.touch(topics::config_entry(kind, name));
 }
+
+namespace {
 
 // A wildcard is no service, but 0.10.0 gave a resolver of that name an address.
 bool has_virtual_ip(const ConfigEntry& entry) {

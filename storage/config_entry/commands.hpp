@@ -9,6 +9,9 @@
 
 namespace troupe::storage {
 
+// Wakes the readers of an entry.
+void touch_config_entries(apply_context& batch, std::string_view kind, std::string_view name);
+
 // With `check_chains`, both refuse a change that conflicts with other entries.
 messages::CommandResult apply_config_entry_set(apply_context& batch,
                                                messages::ConfigEntrySet command);

@@ -49,6 +49,21 @@ bool has_entry_links(const transaction& txn) {
   return txn.contains<config_link_table>(config_link_table::complete());
 }
 
+std::set<std::string> services_leading_to(const transaction& txn, const std::string& service) {
+  std::set<std::string> found{folded(service)};
+  for (std::vector<std::string> open{service}; !open.empty();) {
+    const auto name = std::move(open.back());
+    open.pop_back();
+    for (const auto* kind : chain_entry_kinds) {
+      for (auto& source : key_suffixes<config_link_table>(txn, config_link_table::to(name, kind))) {
+        if (found.insert(source).second)
+          open.push_back(std::move(source));
+      }
+    }
+  }
+  return found;
+}
+
 messages::result<void> check_entry_change(write_transaction& txn,
                                           const config_entries::entry_change& change) {
   if (!has_entry_links(txn))

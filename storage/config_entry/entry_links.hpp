@@ -4,12 +4,20 @@
 #include <optional>
 
 #include "messages/config_entry/entry_conflicts.hpp"
+#include <array>
+#include <set>
+#include <string>
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::storage {
 
+inline constexpr std::array chain_entry_kinds{"service-resolver", "service-splitter", "service-router"};
+
 // Entries of 0.10.0 have no links, so the first checked write builds the index.
 bool has_entry_links(const transaction& txn);
+
+// In lower case: the service, and those whose chains may lead to it.
+std::set<std::string> services_leading_to(const transaction& txn, const std::string& service);
 
 // Builds the index if there is none, and writes nothing else.
 messages::result<void> check_entry_change(write_transaction& txn,

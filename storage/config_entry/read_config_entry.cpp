@@ -9,6 +9,8 @@
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/tables.hpp"
+#include "storage/peering/read_peering.hpp"
+#include "messages/peering/names.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::storage {
@@ -84,11 +86,17 @@ std::uint64_t read_exported_services(const read_transaction& txn, messages::Reso
                           config_entries::default_name, found);
   if (found.entries().empty())
     return index;
+  std::set<std::string> ambiguous;
+  for (const auto& peering : read_peerings(txn)) {
+    if (messages::peering::is_ambiguous(peering))
+      ambiguous.insert(peering.name());
+  }
   std::map<std::string, std::set<std::string>> peers;
   for (const auto& exported : found.entries(0).exported_services().services()) {
     std::set<std::string> consumers;
     for (const auto& each : exported.consumers())
       consumers.insert(folded(each.peer()));
+    std::erase_if(consumers, [&](const auto& peer) { return ambiguous.contains(peer); });
     if (exported.name() != "*") {
       peers[exported.name()].merge(consumers);
       continue;
@@ -97,7 +105,7 @@ std::uint64_t read_exported_services(const read_transaction& txn, messages::Reso
       peers[name].insert(consumers.begin(), consumers.end());
   }
   for (const auto& [name, consumers] : peers) {
-    if (config_entries::is_never_exported(name))
+    if (config_entries::is_never_exported(name) || consumers.empty())
       continue;
     auto& row = *out.add_services();
     row.set_service(name);

@@ -21,6 +21,8 @@
 #include "storage/peering/commands.hpp"
 #include "storage/peering/read_peering.hpp"
 #include "storage/peering/tables.hpp"
+#include "storage/peering/name_claims.hpp"
+#include "storage/config_entry/commands.hpp"
 #include "storage/timeline/timeline_rows.hpp"
 
 namespace troupe::storage {
@@ -87,9 +89,12 @@ std::string check_peer_identity(const PeerIdentity& peer) {
 
 // The peer may see this error, so it does not name the other peering.
 std::string check_trust_domain(const transaction& txn, const Peering& row,
-                               const PeerIdentity& peer) {
+                               const Peering& wanted) {
+  const auto& peer = wanted.peer();
   const auto domain = folded(peer.trust_domain());
   if (is_established(row)) {
+    if (row.datacenter_only() && peer.datacenter() != row.peer().datacenter())
+      return "the peering is with the datacenter " + row.peer().datacenter();
     if (peer.trust_domain() == row.peer().trust_domain())
       return {};
     return fmt::format(
@@ -101,15 +106,15 @@ std::string check_trust_domain(const transaction& txn, const Peering& row,
   if (own && folded(own->cluster_id()) + ".consul" == domain)
     return "the peer has this cluster's own trust domain " + domain;
   for (const auto& other : read_peerings(txn)) {
-    if (is_established(other) && folded(other.peer().trust_domain()) == domain)
+    if (bounds::has_trust_domain_of(other, peer) && !(wanted.datacenter_only() && bounds::is_federated_with(other, peer)))
       return "the trust domain " + domain + " already belongs to another peering";
   }
   return {};
 }
 
-std::string check_peer(const transaction& txn, const Peering& row, const PeerIdentity& peer) {
-  auto why = check_peer_identity(peer);
-  return why.empty() ? check_trust_domain(txn, row, peer) : why;
+std::string check_peer(const transaction& txn, const Peering& row, const Peering& wanted) {
+  auto why = check_peer_identity(wanted.peer());
+  return why.empty() ? check_trust_domain(txn, row, wanted) : why;
 }
 
 std::string check_new_peering(const transaction& txn, const Peering& wanted) {
@@ -229,13 +234,26 @@ void forget_former_peer(apply_context& batch, Peering& row) {
   if (row.state() == Peering::TERMINATED)
     purge_imports(batch, row, std::numeric_limits<std::size_t>::max());
   row.clear_peer();
+  row.clear_datacenter_only();
   row.clear_problem();
+}
+
+// It lasts when one of them is deleted, whose callers must not become those of another.
+void limit_to_datacenters(apply_context& batch, Peering& row, const PeerIdentity& peer) {
+  for (auto& other : read_peerings(batch.txn())) {
+    if (!bounds::has_trust_domain_of(other, peer))
+      continue;
+    row.set_datacenter_only(true);
+    other.set_datacenter_only(true);
+    put_peering(batch, std::move(other));
+  }
 }
 
 // ACTIVE and FAILING describe the connection and the age of the imports, so they stay.
 void establish_with(apply_context& batch, Peering row, const PeerIdentity& peer) {
   if (!is_established(row)) {
     forget_former_peer(batch, row);
+    limit_to_datacenters(batch, row, peer);
     row.set_state(Peering::ESTABLISHING);
   }
   *row.mutable_peer() = peer;
@@ -286,7 +304,7 @@ CommandResult redeem_peering_token(apply_context& batch, const PeeringWrite& com
     return invalid("the token was already used, or a newer one has replaced it");
   if (is_unused && stored.token_expires_at() != 0 && command.at() >= stored.token_expires_at())
     return invalid("the token has expired");
-  if (auto why = check_peer(batch.txn(), *row, peer); !why.empty())
+  if (auto why = check_peer(batch.txn(), *row, command.peering()); !why.empty())
     return refused(std::move(why));
   if (is_unused) {
     PeeringSecrets secrets;
@@ -304,7 +322,7 @@ CommandResult establish_peering(apply_context& batch, const PeeringWrite& comman
   auto row = peering_to_write(batch.txn(), wanted, true);
   if (!row)
     return refused(row.error().detail);
-  for (const auto& why : {check_peer(batch.txn(), *row, wanted.peer()),
+  for (const auto& why : {check_peer(batch.txn(), *row, wanted),
                           check_peer_addresses(wanted.manual_server_addresses())}) {
     if (!why.empty())
       return refused(why);
@@ -317,9 +335,10 @@ CommandResult establish_peering(apply_context& batch, const PeeringWrite& comman
   return done();
 }
 
-CommandResult update_peer(apply_context& batch, Peering row, PeerIdentity peer) {
-  if (auto why = check_peer(batch.txn(), row, peer); !why.empty())
+CommandResult update_peer(apply_context& batch, Peering row, const Peering& wanted) {
+  if (auto why = check_peer(batch.txn(), row, wanted); !why.empty())
     return refused(std::move(why));
+  auto peer = wanted.peer();
   if (peer.peering_id().empty())
     peer.set_peering_id(row.peer().peering_id());
   *row.mutable_peer() = std::move(peer);
@@ -354,7 +373,7 @@ CommandResult write_established(apply_context& batch, PeeringWrite& command) {
   if (command.verb() == PeeringWrite::IMPORT)
     return apply_imports(batch, *row, *command.mutable_changes());
   if (command.verb() == PeeringWrite::UPDATE_PEER)
-    return update_peer(batch, *std::move(row), command.peering().peer());
+    return update_peer(batch, *std::move(row), command.peering());
   return set_peering_state(batch, *std::move(row), command.peering());
 }
 
@@ -411,6 +430,15 @@ CommandResult purge_peering(apply_context& batch, const std::string& id) {
   return done();
 }
 
+CommandResult set_namesakes(apply_context& batch, const Peering& wanted) {
+  if (auto row = read_peering_by_id(batch.txn(), wanted.id())) {
+    *row->mutable_namesakes() = wanted.namesakes();
+    put_peering(batch, *std::move(row));
+    touch_config_entries(batch, "exported-services", "default");  // its meaning has changed
+  }
+  return done();
+}
+
 }  // namespace
 
 CommandResult command_traits<PeeringWrite>::apply(apply_context& batch, PeeringWrite& command) {
@@ -431,6 +459,11 @@ CommandResult command_traits<PeeringWrite>::apply(apply_context& batch, PeeringW
       return terminate_peering(batch, command);
     case PeeringWrite::PURGE:
       return purge_peering(batch, command.peering().id());
+    case PeeringWrite::CLAIM_NAMES:
+      apply_name_claims(batch.txn(), command.names());
+      return done();
+    case PeeringWrite::SET_NAMESAKES:
+      return set_namesakes(batch, command.peering());
     default:
       return refused("the peering write has no operation");
   }

@@ -1,5 +1,6 @@
 #include "storage/peering/read_peering.hpp"
 
+#include "messages/peering/names.hpp"
 #include "storage/peering/tables.hpp"
 
 namespace troupe::storage {
@@ -25,6 +26,11 @@ messages::PeeringSecrets read_peering_secrets(const transaction& txn, std::strin
     return {};
   return txn.get<peering_secrets_table>(peering_secrets_table::key(id))
       .value_or(messages::PeeringSecrets());
+}
+
+bool is_ambiguous_peer(const transaction& txn, std::string_view name) {
+  const auto row = name.empty() ? std::nullopt : read_peering(txn, name);
+  return row && messages::peering::is_ambiguous(*row);
 }
 
 std::uint64_t peerings_index(const transaction& txn) {

@@ -20,6 +20,7 @@ std::vector<messages::Peering> read_peerings(const transaction& txn);  // by nam
 // Empty if it has none.
 messages::PeeringSecrets read_peering_secrets(const transaction& txn, std::string_view id);
 std::uint64_t peerings_index(const transaction& txn);
+bool is_ambiguous_peer(const transaction& txn, std::string_view name);
 // The removed peerings whose acceptor has not been told yet. Their topic is topics::peerings.
 std::vector<messages::Peering> read_deletion_notices(const transaction& txn);
 

@@ -19,6 +19,9 @@ struct peering_table {
   static constexpr unsigned feature_level = 7;
   using value = messages::Peering;
   static std::string key(std::string_view peer) { return folded(peer); }
+  static unsigned feature_level_of(const value& row) {
+    return row.datacenter_only() || !row.namesakes().empty() ? 8 : feature_level;
+  }
 };
 
 struct peering_secrets_table {
@@ -56,7 +59,7 @@ struct imported_instance_table {
   static std::string of_peering(std::string_view peering_id) { return key_prefix({peering_id}); }
 };
 
-// Secondary indexes, each peering's counts for the import limits, and deletion notices.
+// Secondary indexes, each peering's counts for the import limits, deletion notices and peer names.
 struct import_index_table {
   static constexpr const char* name = "import_indexes";
   static constexpr std::size_t slot = 53;
@@ -70,6 +73,9 @@ struct import_index_table {
     return composite_key({"notices", peering_id});
   }
   static std::string notices() { return key_prefix({"notices"}); }
+  // The registry of name_claims.hpp. Leaders refill it, so a restore into 0.11.0 may ignore it.
+  static std::string claims() { return key_prefix({"claims"}); }
+  static std::string claims_to(std::string_view peer) { return key_prefix({"claims", peer}); }
   // Services, instances and bytes, each as a number_key().
   static std::string counts_of(std::string_view peering_id) {
     return composite_key({peering_id, "counts"});

@@ -12,6 +12,7 @@
 #include "storage/ca/read_authority.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
+#include "storage/peering/read_peering.hpp"
 #include "storage/config_entry/tables.hpp"
 
 namespace troupe::actors::peering {
@@ -107,9 +108,11 @@ messages::result<bool> catalog_export::advance(const storage::read_transaction& 
 }
 
 void catalog_export::read_exports(sync_time now) {
-  const auto entry =
+  auto entry =
       txn_->get<config_entry_table>(config_entry_table::key("exported-services", "default"))
           .value_or(messages::ConfigEntry());
+  if (storage::is_ambiguous_peer(*txn_, peer_))
+    entry.Clear();
   const auto before = std::exchange(named_, {});
   const bool had_wildcard = std::exchange(has_wildcard_, false);
   for (const auto& service : entry.exported_services().services()) {

@@ -36,6 +36,8 @@ void node::parts::start_peering() {
                                                         .raft_peer = raft.peer,
                                                         .datacenter = config.datacenter}),
        .new_uuid = random_uuid,
+       .primary_datacenter = config.primary_datacenter,
+ .replication_token = [own = tokens] { return own->get(actors::agent_token::replication); },
        .claim = peering_claim}));
 }
 

@@ -383,6 +383,7 @@ void node::parts::start_federator() {
 
 void node::parts::start_replicators() {
   namespace replication = actors::replication;
+  caf::anon_send(peering, caf::actor_cast<caf::actor>(own_routers.front()));
   const auto between = [this](const std::string& source, const std::string& destination) {
     return replication::replicator_needs{
         .source = source,

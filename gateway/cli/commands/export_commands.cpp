@@ -40,10 +40,10 @@ std::vector<std::string> names_in(const std::vector<std::string>& given) {
   return all;
 }
 
-// What is exported now; nothing yet if there is no such entry.
+// From the primary datacenter, whose index the write must present. Empty if there is no entry.
 messages::result<ExportedServices> find_exports(const api_client& client) {
   const auto answer =
-      client.expect("GET", "/v1/config/exported-services/default", {}, {}, {200, 404});
+      client.expect("GET", "/v1/config/exported-services/default", {{"primary", ""}}, {}, {200, 404});
   if (!answer)
     return answer.error();
   ExportedServices exports;

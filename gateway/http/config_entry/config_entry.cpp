@@ -58,6 +58,7 @@ result<m::ConfigEntriesQuery> query_of(const api_request& http) {
     return filter.error();
   query->set_kind(std::string(kind));
   query->set_name(std::string(name));
+  query->set_from_primary(http.has("primary"));
   return query;
 }
 

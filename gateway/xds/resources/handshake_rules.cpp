@@ -39,9 +39,9 @@ std::string literal_pattern(std::string_view text) {
 }
 
 // Up to the service's name. RE2 does not count a literal after ^ in the size of a program.
-std::string id_pattern(const std::string& trust_domain) {
-  return (trust_domain.empty() ? "" : "^" + literal_pattern("spiffe://" + trust_domain + "/")) +
-         "[!-~]*/svc/";
+std::string id_pattern(const trusted_domain& domain) {
+  return (domain.name.empty() ? "" : "^" + literal_pattern(domain.id_prefix())) +
+         (domain.datacenter_only ? "svc/" : "[!-~]*/svc/");
 }
 
 std::string pattern_in_any_case(std::string_view text) {
@@ -111,7 +111,7 @@ class other_names {
 };
 
 void admit_all_but(const std::set<std::string>& denied, protected_service service,
-                   const std::string& trust_domain, identity_matchers& into, resource_set& out) {
+                   const trusted_domain& domain, identity_matchers& into, resource_set& out) {
   std::set<std::string> spellings;
   for (const auto& name : denied) {
     for (const auto& spelling : spellings_in_certificates(name)) {
@@ -124,7 +124,7 @@ void admit_all_but(const std::set<std::string>& denied, protected_service servic
                         name, service.name, longest_excluded_name));
     }
   }
-  other_names::add({spellings.begin(), spellings.end()}, id_pattern(trust_domain), into);
+  other_names::add({spellings.begin(), spellings.end()}, id_pattern(domain), into);
 }
 
 void admit_name(const std::string& name, const trusted_domain& domain, identity_matchers& into) {
@@ -133,7 +133,7 @@ void admit_name(const std::string& name, const trusted_domain& domain, identity_
     if (domain.name.empty())
       matcher.set_suffix("/svc/" + spelling);
     else if (spelling.size() <= longest_excluded_name)
-      matcher.mutable_safe_regex()->set_regex(id_pattern(domain.name) + literal_pattern(spelling));
+      matcher.mutable_safe_regex()->set_regex(id_pattern(domain) + literal_pattern(spelling));
     else  // too long for a pattern, so only from that domain's own datacenter
       matcher.set_exact(fmt::format("spiffe://{}/ns/default/dc/{}/svc/{}", domain.name,
                                     domain.datacenter, spelling));
@@ -160,7 +160,7 @@ identity_matchers admitted_of(const m::ProxyConfig& config, protected_service se
       admit_name(name, domain, matchers);
   }
   if (admits_others)
-    admit_all_but(denied, service, domain.name, matchers, out);
+    admit_all_but(denied, service, domain, matchers, out);
   return matchers;
 }
 

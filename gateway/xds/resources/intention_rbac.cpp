@@ -32,13 +32,13 @@ void require_mesh_service(const std::string& trust_domain, Principal::Set& all) 
 
 // A principal matches any SAN, and the subject too, all of which a peer's CA chooses freely. The
 // first URI alone decides which roots Envoy verifies a certificate with.
-void require_issuer(const std::string& trust_domain, rbac_v3::Policy& policy) {
+void require_issuer(const trusted_domain& domain, rbac_v3::Policy& policy) {
   auto& call = *policy.mutable_condition()->mutable_call_expr();
   call.set_function("startsWith");
   auto& first_uri = *call.mutable_target()->mutable_select_expr();
   first_uri.mutable_operand()->mutable_ident_expr()->set_name("connection");
   first_uri.set_field("uri_san_peer_certificate");
-  call.add_args()->mutable_const_expr()->set_string_value("spiffe://" + trust_domain + "/");
+  call.add_args()->mutable_const_expr()->set_string_value(domain.id_prefix());
 }
 
 void add_source_name(const std::string& name, bool in_any_case, Principal::Set& any) {
@@ -146,7 +146,7 @@ class policy_writer {
       local.set_ignore_case(true);
     }
     auto& policy = (*rules_.mutable_policies())[is_local ? name : name + "-peer-" + domain_.peer];
-    require_issuer(domain_.name, policy);
+    require_issuer(domain_, policy);
     *policy.add_principals()->mutable_and_ids() = std::move(callers);
     *policy.add_permissions() = std::move(allowed);
   }
@@ -183,7 +183,7 @@ rbac_v3::RBAC intention_rbac(const m::ProxyConfig& config, protected_service ser
     policy_writer writer(config, scope, domain, rules);
     writer.add_all(service.intentions);
     if (admitted != nullptr)
-      (*admitted->mutable_domains())[domain.name] = writer.admitted();
+      (*admitted->mutable_domains())[domain.peer.empty() ? domain.name : domain.name + "/" + domain.peer] = writer.admitted();
   }
   return rules;
 }

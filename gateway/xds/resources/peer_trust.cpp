@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "messages/ca/parts.hpp"
+#include <set>
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
@@ -14,6 +15,18 @@ bool is_domain_name(const std::string& name) {
   return !name.empty() && std::ranges::all_of(name, [](char c) {
     return m::is_alphanumeric(c) || c == '-' || c == '.' || c == '_';
   });
+}
+
+// Envoy has one set of roots for a trust domain. A root that only one of its peers has sent would
+// let that peer pose as the others.
+m::PeerTrustBundle with_common_roots(m::PeerTrustBundle peer, const peer_list& all) {
+  auto& roots = *peer.mutable_roots();
+  for (const auto& other : all) {
+    const auto is_unshared = [&](const auto& root) { return std::ranges::count(other.roots(), root) == 0; };
+    if (other.datacenter_only() && m::folded(other.trust_domain()) == m::folded(peer.trust_domain()))
+      roots.erase(std::remove_if(roots.begin(), roots.end(), is_unshared), roots.end());
+  }
+  return peer;
 }
 
 }  // namespace
@@ -34,12 +47,12 @@ std::vector<trusted_domain> trusted_domains(const m::ProxyConfig& config, const 
     all.front().roots += root.ends_with('\n') ? root : root + '\n';
   for (const auto& peer : peers) {
     const bool is_taken = std::ranges::any_of(all, [&](const trusted_domain& each) {
-      return m::folded(each.name) == m::folded(peer.trust_domain());
+      return m::folded(each.name) == m::folded(peer.trust_domain()) && !(each.datacenter_only && peer.datacenter_only());
     });
     if (is_taken || peer.peer().empty() || !is_domain_name(peer.trust_domain()))
       continue;
-    if (auto roots = peer_roots(peer); !roots.empty())
-      all.push_back({peer.peer(), peer.trust_domain(), peer.datacenter(), std::move(roots)});
+    if (auto roots = peer_roots(with_common_roots(peer, peers)); !roots.empty())
+      all.push_back({peer.peer(), peer.trust_domain(), peer.datacenter(), std::move(roots), peer.datacenter_only()});
   }
   return all;
 }
@@ -52,7 +65,10 @@ void trust_callers_of(
     return;
   }
   envoy::extensions::transport_sockets::tls::v3::SPIFFECertValidatorConfig validator;
+  std::set<std::string> names;
   for (const auto& domain : domains) {
+    if (!names.insert(domain.name).second)
+      continue;
     auto& added = *validator.add_trust_domains();
     added.set_name(domain.name);
     added.mutable_trust_bundle()->set_inline_string(domain.roots);

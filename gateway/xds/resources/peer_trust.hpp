@@ -16,12 +16,18 @@ struct trusted_domain {
   std::string name;
   std::string datacenter;
   std::string roots;  // PEM
+  bool datacenter_only = false;
+
+  // What the SPIFFE IDs of its services start with.
+  std::string id_prefix() const {
+    return "spiffe://" + name + "/" + (datacenter_only ? "ns/default/dc/" + datacenter + "/" : "");
+  }
 };
 
 // Encoded anew, without those that cannot be read: Envoy would reject the whole secret.
 std::string peer_roots(const m::PeerTrustBundle& peer);
 
-// This cluster's first. Leaves out a peer without usable roots or a trust domain of its own.
+// This cluster's first. Leaves out a peer without usable roots or SPIFFE IDs of its own.
 std::vector<trusted_domain> trusted_domains(const m::ProxyConfig& config, const peer_list& peers);
 
 // Each root counts only for the SPIFFE IDs of its own domain.
