@@ -261,7 +261,7 @@ upstream_settings read_upstream(const messages::ProxyConfig& config, int index, 
   made.idle_timeout = proxy.inbound.idle_timeout;
   config_reader lenient(definition.config(), prefix + "Config.", warnings);
   lenient.timeout("connect_timeout_ms", made.connect_timeout);
-  made.ejection = read_ejection({lenient.object("passive_health_check"), prefix + "Config.passive_health_check.", into.warnings});
+  made.ejection = read_ejection({lenient.object("passive_health_check"), prefix + "Config.passive_health_check.", warnings});
   if (const auto idle = lenient.number("idle_timeout_ms"))
     made.idle_timeout = std::chrono::milliseconds(*idle);
 
