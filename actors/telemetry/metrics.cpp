@@ -71,11 +71,18 @@ double metric_sums::deviation() const {
 // -- counters ---------------------------------------------------------------------
 
 void counter_metric::add(double amount) {
+  add_batch(1, amount);
+}
+
+void counter_metric::add_batch(std::uint64_t count, double sum) {
+  if (count == 0)
+    return;
+  const auto amount = sum / static_cast<double>(count);
   if (!std::isfinite(amount))
     return;
-  count_.fetch_add(1, relaxed);
-  sum_.fetch_add(amount, relaxed);
-  sum_of_squares_.fetch_add(amount * amount, relaxed);
+  count_.fetch_add(count, relaxed);
+  sum_.fetch_add(sum, relaxed);
+  sum_of_squares_.fetch_add(sum * amount, relaxed);
   improve(min_, amount, std::less<>{});
   improve(max_, amount, std::greater<>{});
 }

@@ -61,6 +61,8 @@ class counter_metric {
  public:
   void add() { ones_.fetch_add(1, std::memory_order_relaxed); }
   void add(double amount);
+  // As `count` calls with equal amounts.
+  void add_batch(std::uint64_t count, double sum);
 
  private:
   friend class metrics_registry;

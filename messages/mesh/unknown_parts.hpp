@@ -38,6 +38,17 @@ inline void keep_last_known(const ProxyUpstream& before, ProxyUpstream& upstream
     keep_last_known(before.targets(), *upstream.mutable_targets());
 }
 
+inline void keep_last_known(const ProxyConfig& before, ProxyConfig& config) {
+  for (auto& upstream : *config.mutable_upstreams()) {
+    const auto old = std::ranges::find(before.upstreams(), upstream.name(), &ProxyUpstream::name);
+    if (old != before.upstreams().end())
+      keep_last_known(*old, upstream);
+  }
+  if (config.has_mesh_gateway())
+    keep_last_known(before.mesh_gateway().targets(),
+                    *config.mutable_mesh_gateway()->mutable_targets());
+}
+
 inline bool has_unknown_parts(const ProxyConfig& config) {
   using std::ranges::any_of;
   const auto in = [](const proxy_targets& targets) {

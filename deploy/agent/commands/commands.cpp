@@ -66,7 +66,7 @@ void greet(const node& running, const terminal& with) {
   with.out("\n==> Log data will now stream in as it occurs:\n\n");
 }
 
-enum class shutdown_kind : std::uint8_t { stop, leave_on_signal, leave_on_request };
+enum class shutdown_kind : std::uint8_t { stop, stop_for_restart, leave_on_signal, leave_on_request };
 
 shutdown_kind wait_for_the_end(node& running, signals& requests) {
   using enum shutdown_kind;
@@ -88,6 +88,12 @@ shutdown_kind wait_for_the_end(node& running, signals& requests) {
       case request_to_agent::interrupt:
         return config.skip_leave_on_interrupt ? stop : leave_on_signal;
       case request_to_agent::terminate:
+        // Leaving would take the instances behind them out of the catalog.
+        if (!config.server && !config.source.has_leave_on_terminate() &&
+            running.has_lasting_sidecars()) {
+          actors::log::info("agent: not leaving the cluster, as hosted sidecars keep running");
+          return stop_for_restart;
+        }
         return config.leave_on_terminate ? leave_on_signal : stop;
     }
   }
@@ -101,10 +107,10 @@ messages::failure stopped_without_leaving() {
 int shut_down(node& running, shutdown_kind kind, std::promise<messages::result<void>>& outcome) {
   tell_stopping();
   signals::force_the_end_if_asked_again();
-  if (kind == shutdown_kind::stop) {
+  if (kind == shutdown_kind::stop || kind == shutdown_kind::stop_for_restart) {
     outcome.set_value(stopped_without_leaving());
     running.drain();
-    return 1;
+    return kind == shutdown_kind::stop ? 1 : 0;
   }
   const auto left = running.leave();
   outcome.set_value(left);
@@ -240,6 +246,7 @@ std::vector<command> commands() {
        "Checks configuration files and directories as the agent does at startup, without starting "
        "it. Pass the complete configuration. Exits with 1 if it is invalid.",
        "$0 validate /etc/troupe", validate},
+      sidecar_host_command(),
   };
   for (auto& group : {secure_commands(), snapshot_commands(), debug_commands(), data_dir_commands(),
                       proxy_commands(), migrate_commands()})

@@ -15,5 +15,6 @@ std::vector<gateway::cli::command> debug_commands();     // and another
 std::vector<gateway::cli::command> data_dir_commands();
 std::vector<gateway::cli::command> proxy_commands();
 std::vector<gateway::cli::command> migrate_commands();
+gateway::cli::command sidecar_host_command();
 
 }  // namespace troupe::agent

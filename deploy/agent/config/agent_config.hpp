@@ -327,6 +327,7 @@ struct agent_config {
   bool connect_enabled = true;
   bool hosted_sidecars = true;
   bool hosted_sidecars_from_api = true;
+  duration hosted_sidecars_timeout = std::chrono::minutes{5};
   bool central_service_config = true;
   std::vector<std::shared_ptr<const messages::ConfigEntry>> bootstrap_entries;
   std::string connect_cluster_id;  // a UUID; empty: a new one

@@ -113,6 +113,11 @@ messages::result<void> take_mesh(const messages::Config& from, agent_config& to)
   take(from.connect().has_hosted_sidecars(), from.connect().hosted_sidecars(), to.hosted_sidecars);
   take(from.connect().has_hosted_sidecars_from_api(), from.connect().hosted_sidecars_from_api(),
        to.hosted_sidecars_from_api);
+  take_time(from.connect().has_hosted_sidecars_timeout(), from.connect().hosted_sidecars_timeout(),
+            to.hosted_sidecars_timeout);
+  if (to.hosted_sidecars_timeout.count() < 0)
+    return messages::failure{messages::errc::bad_request,
+                             "connect.hosted_sidecars_timeout cannot be negative"};
   take(from.has_enable_central_service_config(), from.enable_central_service_config(),
        to.central_service_config);
   if (const auto given = given_sidecar_ports(from); !is_port_range(given))

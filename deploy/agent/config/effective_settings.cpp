@@ -354,6 +354,7 @@ void put_mesh(const agent_config& config, setting_values& to) {
   to.put("connect.enabled", config.connect_enabled);
   to.put("connect.hosted_sidecars", config.hosted_sidecars);
   to.put("connect.hosted_sidecars_from_api", config.hosted_sidecars_from_api);
+  to.put("connect.hosted_sidecars_timeout", config.hosted_sidecars_timeout);
   to.put("enable_central_service_config", config.central_service_config);
   const auto& policy = config.default_intention_policy;
   to.put("default_intention_policy", !policy.empty()      ? policy

@@ -5,7 +5,9 @@
 
 #include <caf/send.hpp>
 
-#include "actors/mesh_proxy/hosted_sidecars_actor.hpp"
+#include "actors/telemetry/log.hpp"
+#include "actors/mesh_proxy/host/host_directory.hpp"
+#include "actors/mesh_proxy/host/hosted_sidecars_actor.hpp"
 #include "actors/proxy_config/proxy_configs_actor.hpp"
 #include "actors/runtime/outside.hpp"
 #include "deploy/agent/node/node_parts.hpp"
@@ -20,6 +22,24 @@ std::optional<bool> configured_default_allow(const agent_config& config) {
   if (!config.server)
     return std::nullopt;
   return !config.acl.enabled || config.acl.default_policy == "allow";
+}
+
+// As the main process of a container, the agent takes all others with it.
+bool ends_its_container() {
+  const auto init = ::getppid() == 1 ? storage::read_small_file("/proc/1/comm") : "";
+  return ::getpid() == 1 || init == "tini\n" || init == "docker-init\n" || init == "dumb-init\n";
+}
+
+std::chrono::milliseconds orphan_timeout_of(const agent_config& config) {
+  if (config.dev || config.data_dir.empty())
+    return {};
+  return std::chrono::duration_cast<std::chrono::milliseconds>(config.hosted_sidecars_timeout);
+}
+
+void end_sidecar_hosts(const std::filesystem::path& data_dir, bool keeps_configurations) {
+  const actors::mesh_proxy::host_directory hosts(data_dir);
+  if (const auto ended = keeps_configurations ? hosts.stop_hosts() : hosts.clear(); !ended)
+    actors::log::error("connect: cannot stop the hosted sidecars: {}", ended.error().detail);
 }
 
 }  // namespace
@@ -56,7 +76,10 @@ void node::parts::start_mesh() {
     sidecar_thread->start();
     started.hosted = caf::actor_cast<caf::actor>(actors::mesh_proxy::spawn_hosted_sidecars(
         *system, *sidecar_thread,
-        {.configs = configs, .router = routers.front(), .cache = cache, .access = access}));
+        {.configs = configs, .router = routers.front(), .cache = cache, .access = access, .registry = registry,
+ .data_dir = directory->path(), .orphan_timeout = orphan_timeout_of(config), .status = &hosting}));
+  } else {
+    end_sidecar_hosts(directory->path(), false);
   }
   mesh->store(std::make_shared<const mesh_actors>(std::move(started)));
 }
@@ -69,6 +92,19 @@ void node::parts::end_mesh() {
   if (ending->hosted)
     caf::anon_send_exit(ending->hosted, caf::exit_reason::user_shutdown);
   caf::anon_send_exit(ending->configs, caf::exit_reason::user_shutdown);
+}
+
+// After the actors have ended.
+void node::parts::release_sidecar_hosts() {
+  if (!std::exchange(sidecar_thread, nullptr))
+    return;
+  if (is_leaving || orphan_timeout_of(config).count() == 0)
+    end_sidecar_hosts(directory->path(), true);
+}
+
+bool node::has_lasting_sidecars() const {
+  return parts_->hosting.has_sidecars && orphan_timeout_of(config()).count() > 0 &&
+         !ends_its_container();
 }
 
 }  // namespace troupe::agent

@@ -96,7 +96,7 @@ void node::parts::stop() {
     each->stop();
   if (control_thread)
     control_thread->stop();
-  sidecar_thread.reset();
+  release_sidecar_hosts();
   raft_threads.reset();
   watches.reset();
   jobs.reset();

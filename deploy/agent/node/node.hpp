@@ -46,6 +46,8 @@ class node {
   const std::string& id() const;
   const agent_config& config() const;
   bool gossip_is_encrypted() const;
+  // It hosts sidecars that keep running if it stops without leaving.
+  bool has_lasting_sidecars() const;
 
  private:
   struct parts;

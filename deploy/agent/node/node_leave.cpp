@@ -42,6 +42,7 @@ std::optional<raft_departure> node::parts::departure() const {
 }
 
 void node::drain() {
+  parts_->hosting.is_agent_stopping = true;
   const auto departure = parts_->departure();
   if (!departure)
     return;
@@ -69,6 +70,7 @@ void node::drain() {
 }
 
 messages::result<void> node::leave() {
+  parts_->is_leaving = true;
   parts_->watches->end();  // what they would see from here on is this node's end
   drain();                 // first: agents close their connections to a member that has left
   const auto departure = parts_->departure();

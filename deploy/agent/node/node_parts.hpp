@@ -148,6 +148,8 @@ struct node::parts {
   actors::local_registry_actor registry;
   std::shared_ptr<const actors::published_services> services;
   shared_mesh_actors mesh = std::make_shared<actors::latest<mesh_actors>>();
+  actors::mesh_proxy::hosting_status hosting;
+  bool is_leaving = false;
   actors::agent_self_actor self;
   actors::leader_duties_actor duties;
   actors::node_actor keeper;
@@ -191,6 +193,7 @@ struct node::parts {
   void start_leaves();
   void start_mesh();
   void end_mesh();
+  void release_sidecar_hosts();
   void start_restorer();
   messages::result<void> start_self();
   messages::result<void> give_telemetry(actors::agent_self_needs& needs);

@@ -1,0 +1,225 @@
+#include "actors/mesh_proxy/host/config_store.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <limits>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "actors/runtime/canonical_bytes.hpp"
+#include "actors/runtime/digest.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/runtime/text_file.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/text/hex.hpp"
+#include "storage/data_dir/data_directory.hpp"
+
+namespace troupe::actors::mesh_proxy {
+
+namespace {
+
+constexpr std::int64_t removal_wait_ticks = 3;
+constexpr std::int64_t store_delay_ticks = 10;  // to coalesce changes, and after a failure
+constexpr auto last_store_tick = std::numeric_limits<std::int64_t>::max();
+
+// Covers what decides who may connect to whom.
+std::string policy_digest(const messages::ProxyConfig& config) {
+  messages::ProxyConfig policy;
+  *policy.mutable_service() = config.service();
+  *policy.mutable_intentions() = config.intentions();
+  policy.set_default_allow(config.default_allow());
+  *policy.mutable_roots() = config.roots();
+  *policy.mutable_peers() = config.peers();
+  *policy.mutable_mesh() = config.mesh();
+  *policy.mutable_mesh_gateway()->mutable_routes() = config.mesh_gateway().routes();
+  for (const auto& upstream : config.upstreams()) {
+    auto& targets = *policy.add_upstreams()->mutable_targets();
+    for (const auto& [id, target] : upstream.targets())
+      *targets[id].mutable_peer() = target.peer();
+  }
+  return sha256_digest_of(canonical_bytes(policy));
+}
+
+// Which port leads where. Without servers a record lacks its central configuration, so that is
+// left out.
+std::string wiring_of(const messages::NodeService& record) {
+  const auto& proxy = record.proxy();
+  auto text = fmt::format("{} {:?} {:?} {} {:?} {:?} {}", record.kind(), record.service(),
+                          record.address(), record.port(), proxy.destination_service_name(),
+                          proxy.local_service_address(), proxy.local_service_port());
+  for (auto upstream : proxy.upstreams()) {
+    upstream.clear_config();
+    upstream.clear_mesh_gateway();
+    if (!upstream.centrally_configured())
+      text += canonical_bytes(upstream);
+  }
+  return text;
+}
+
+}  // namespace
+
+config_store::config_store(host_directory directory,
+                           std::function<void(std::function<void()>)> post)
+    : directory_(std::move(directory)),
+      worker_(side_threads::purpose::disk,
+              [post = std::move(post), alive = std::weak_ptr(alive_)](std::function<void()> done) {
+                post([alive, done = std::move(done)] {
+                  if (!alive.expired())
+                    done();
+                });
+              }) {
+  if (const auto files = directory_.files(".config"))
+    std::ranges::for_each(*files, std::bind_front(&config_store::load, this));
+  else
+    log::error("connect: cannot read stored sidecar configurations: {}", files.error().detail);
+  if (const auto unfinished = directory_.files(".tmp"))
+    std::ranges::for_each(*unfinished, [](const auto& file) { ::unlink(file.c_str()); });
+}
+
+config_store::~config_store() {
+  worker_.stop();
+  ticks_ = last_store_tick;
+  while (const auto job = take_job()) {
+    if (const auto done = perform(*job); !done)
+      log::error("connect: cannot store sidecar configurations: {}", done.error().detail);
+  }
+}
+
+void config_store::load(const std::filesystem::path& file) {
+  const auto bytes = read_file(file);
+  const auto body = bytes && bytes->size() > SHA256_DIGEST_LENGTH
+                        ? bytes->substr(SHA256_DIGEST_LENGTH)
+                        : std::string();
+  messages::StoredSidecar stored;
+  if (!bytes || !bytes->starts_with(sha256_digest_of(body)) || !stored.ParseFromString(body) ||
+      file != file_of(stored.config().service().id())) {
+    log::error("connect: discarding the stored sidecar configuration {}: {}", file.string(),
+               bytes ? "it is damaged" : bytes.error().detail);
+    ::unlink(file.c_str());
+    return;
+  }
+  const auto config = std::make_shared<messages::ProxyConfig>(std::move(*stored.mutable_config()));
+  config->set_age(config->age() +
+                  std::max<std::int64_t>(1, unix_now_ns() - stored.stored_unix_ns()));
+  entries_[config->service().id()] = {policy_digest(*config), stored.token_digest(), config};
+  untaken_.insert(config->service().id());
+}
+
+std::filesystem::path config_store::file_of(const std::string& id) const {
+  return directory_.path() / (messages::to_hex(sha256_digest_of(id)) + ".config");
+}
+
+config_store::config_ptr config_store::take(const messages::NodeService& proxy,
+                                            const std::string& token) {
+  if (untaken_.erase(proxy.id()) == 0)
+    return nullptr;
+  const auto& [policy, token_digest, config] = entries_.at(proxy.id());
+  const bool has_expired = config->has_leaf() && config->leaf().valid_before() < unix_now_ns();
+  if (!has_expired && token_digest == sha256_digest_of(token) &&
+      wiring_of(config->service()) == wiring_of(proxy))
+    return config;
+  log::warn("connect: discarding the stored configuration of the sidecar {:?}: {}", proxy.id(),
+            has_expired ? "its certificate has expired" : "its registration or token has changed");
+  remove(proxy.id());
+  return nullptr;
+}
+
+void config_store::remove_untaken() {
+  for (const auto& id : std::exchange(untaken_, {}))
+    remove(id);
+}
+
+// Removing a file works on a full disk, and takes one fsync for any number of sidecars.
+void config_store::save(const config_ptr& config, const std::string& token,
+                        std::function<void()> may_apply) {
+  const auto& id = config->service().id();
+  auto& saved = entries_[id];
+  const auto before = std::exchange(saved, {policy_digest(*config), sha256_digest_of(token), config});
+  if (before.config && before.policy != saved.policy)
+    removals_.insert(id);
+  if (before.policy != saved.policy || before.token_digest != saved.token_digest)
+    writes_[id] = ticks_;
+  touch(id);
+  run_next();
+  if (removals_.contains(id) || (job_ && job_->removed.contains(id)))
+    waiters_.emplace(ticks_ + removal_wait_ticks, std::move(may_apply));
+  else
+    may_apply();
+}
+
+void config_store::touch(const std::string& id) {
+  if (entries_.contains(id))
+    writes_.try_emplace(id, ticks_ + store_delay_ticks);
+}
+
+void config_store::remove(const std::string& id) {
+  if (entries_.erase(id) == 0)
+    return;
+  untaken_.erase(id);
+  writes_.erase(id);
+  removals_.insert(id);
+  run_next();
+}
+
+void config_store::tick() {
+  release_waiters(++ticks_);
+  run_next();
+}
+
+void config_store::run_next() {
+  if (job_ || ticks_ < retry_at_)
+    return;
+  job_ = take_job();
+  if (job_)
+    worker_.run([this] { job_->outcome = perform(*job_); }, [this] { finish(); });
+}
+
+std::optional<config_store::disk_job> config_store::take_job() {
+  if (!removals_.empty())
+    return disk_job{.removed = std::exchange(removals_, {})};
+  const auto next = std::ranges::min_element(writes_, {}, &decltype(writes_)::value_type::second);
+  if (next == writes_.end() || next->second > ticks_)
+    return std::nullopt;
+  const auto id = writes_.extract(next).key();
+  messages::StoredSidecar stored;
+  *stored.mutable_config() = *entries_.at(id).config;
+  stored.set_token_digest(entries_.at(id).token_digest);
+  stored.set_stored_unix_ns(unix_now_ns());
+  return disk_job{.written = id, .content = stored.SerializeAsString()};
+}
+
+messages::result<void> config_store::perform(const disk_job& job) const {
+  if (auto made = directory_.create(); !made)
+    return made;
+  if (job.removed.empty())
+    return storage::write_durably(file_of(job.written), sha256_digest_of(job.content) + job.content);
+  for (const auto& id : job.removed) {
+    if (const auto file = file_of(id); ::unlink(file.c_str()) != 0 && errno != ENOENT)
+      return storage::file_failure(errno, "removing", file);
+  }
+  return storage::sync_directory(directory_.path());
+}
+
+void config_store::finish() {
+  auto job = *std::exchange(job_, std::nullopt);
+  if (!std::exchange(has_failed_, !job.outcome) && !job.outcome)
+    log::error("connect: cannot store sidecar configurations; retrying: {}",
+               job.outcome.error().detail);
+  if (!job.outcome && job.removed.empty()) {
+    touch(job.written);
+  } else if (!job.outcome) {
+    removals_.merge(job.removed);
+    retry_at_ = ticks_ + 1;
+  }
+  if (removals_.empty())
+    release_waiters(last_store_tick);
+  run_next();
+}
+
+void config_store::release_waiters(std::int64_t until) {
+  while (!waiters_.empty() && waiters_.begin()->first <= until)
+    waiters_.extract(waiters_.begin()).mapped()();
+}
+
+}  // namespace troupe::actors::mesh_proxy

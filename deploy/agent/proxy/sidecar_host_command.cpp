@@ -1,0 +1,65 @@
+// troupe connect sidecar-host
+#include <fmt/core.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+
+#include "actors/mesh_proxy/host/host_process.hpp"
+#include "actors/telemetry/limit_metrics.hpp"
+#include "deploy/agent/commands/commands.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+int stop_sidecar_hosts(const actors::mesh_proxy::host_directory& directory,
+                       const gateway::cli::terminal& with) {
+  std::error_code error;
+  if (!std::filesystem::exists(directory.data_dir() / "lock", error)) {
+    with.err(fmt::format("Error reading {}: {}\n", directory.data_dir().string(),
+                         error ? error.message() : "not an agent's data directory"));
+    return 1;
+  }
+  const auto stopped = directory.clear();
+  if (!stopped) {
+    with.err("Error stopping the hosted sidecars: " + stopped.error().detail + "\n");
+    return 1;
+  }
+  with.out(fmt::format("Sidecar hosts stopped: {}\n", *stopped));
+  return 0;
+}
+
+int run_sidecar_host_command(const gateway::cli::command& self,
+                             const std::vector<std::string>& args,
+                             const gateway::cli::terminal& with) {
+  std::string data_dir;
+  bool stops = false;
+  messages::go_flags flags;
+  flags.add("data-dir", &data_dir, "The agent's data directory. Required.")
+      .add("stop", &stops, "Stop the hosted sidecars and delete their stored configurations.");
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (data_dir.empty() || !flags.rest().empty())
+    return wrong_words(self, flags, "Needs -data-dir and no other arguments.", with);
+  const actors::mesh_proxy::host_directory directory(data_dir);
+  if (stops)
+    return stop_sidecar_hosts(directory, with);
+  if (struct stat input{}; ::fstat(STDIN_FILENO, &input) != 0 || !S_ISSOCK(input.st_mode))
+    return wrong_words(self, flags, "Only an agent runs this command without -stop.", with);
+  ::prctl(PR_SET_NAME, "troupe-sidecars");
+  ::umask(S_IRWXG | S_IRWXO);
+  actors::export_limit_metrics();
+  actors::mesh_proxy::run_sidecar_host(directory, storage::owned_descriptor(STDIN_FILENO));
+  return 0;
+}
+
+}  // namespace
+
+gateway::cli::command sidecar_host_command() {
+  return {"connect sidecar-host", "Stop the process that runs hosted sidecars", "[options]",
+          "An agent starts this process for its hosted sidecars, and it keeps running while the "
+          "agent restarts. -stop ends it at once, which resets its connections and frees its "
+          "ports. Stop the agent first, or it starts another one.",
+          "$0 connect sidecar-host -stop -data-dir=/var/lib/troupe", run_sidecar_host_command};
+}
+
+}  // namespace troupe::agent
