@@ -46,6 +46,17 @@ TEST(draining_clusters, they_stay_for_the_drain_time_and_are_bounded) {
   EXPECT_TRUE(back.has(resource_type::cluster, "c198"));
 }
 
+TEST(draining_clusters, a_gateway_keeps_only_those_of_a_removed_extension) {
+  auto previous = routed_to("old");
+  previous.of(resource_type::extension)["extension.authz"] = {"calls opa", {}};
+  previous.of(resource_type::cluster)["opa"] = {"bytes", {}};
+  resource_pool pool;
+  auto next = routed_to("new");
+  draining_clusters().carry_over(resource_store(previous, pool), next, {}, true);
+  EXPECT_TRUE(next.has(resource_type::cluster, "opa"));
+  EXPECT_FALSE(next.has(resource_type::cluster, "old"));
+}
+
 TEST(draining_clusters, a_listener_without_a_successor_keeps_none) {
   draining_clusters draining;
   resource_pool pool;

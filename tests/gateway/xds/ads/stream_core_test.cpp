@@ -178,7 +178,7 @@ TEST_F(stream_core_test, a_missing_ack_delays_no_deny_and_nothing_else_for_long)
   EXPECT_FALSE(core.is_waiting());
 }
 
-TEST_F(stream_core_test, a_rejected_resource_is_isolated_and_not_sent_again) {
+TEST_F(stream_core_test, a_rejected_resource_is_isolated_and_keeps_the_clusters) {
   start();
   put(listener, "in", "deny");
   put(listener, "bad", "1");
@@ -188,7 +188,6 @@ TEST_F(stream_core_test, a_rejected_resource_is_isolated_and_not_sent_again) {
   acknowledge(listener, "invalid");
   EXPECT_EQ(sent(), texts{"listener in"});
   acknowledge(listener);
-  now += 1h;
   EXPECT_EQ(sent(), texts());
   ASSERT_EQ(core.take_new_rejections().size(), 1);
   EXPECT_EQ(core.rejections().at(0).name, "bad");
@@ -203,6 +202,36 @@ TEST_F(stream_core_test, a_rejected_resource_is_isolated_and_not_sent_again) {
   acknowledge(listener);
   EXPECT_EQ(sent(), texts{"cluster -db"});
   EXPECT_TRUE(core.rejections().empty());
+}
+
+TEST_F(stream_core_test, a_rejected_resource_is_retried_with_backoff_and_reported_once) {
+  for (const auto variant : {protocol_variant::delta, protocol_variant::sotw}) {
+    core = stream_core(variant);
+    put(listener, "in", "1");
+    request(listener);
+    for (const auto delay : {1s, 2s, 4s, 8s, 16s, 30s, 30s}) {
+      EXPECT_EQ(sent(), texts{"listener in"});
+      acknowledge(listener, "in use");
+      EXPECT_EQ(sent(), texts());
+      now += delay - 1ms;
+      EXPECT_EQ(sent(), texts());
+      now += 1ms;
+    }
+    EXPECT_EQ(sent(), texts{"listener in"});
+    EXPECT_TRUE(core.has_rejections());
+    acknowledge(listener);
+    EXPECT_TRUE(core.is_in_sync());
+    EXPECT_EQ(core.take_new_rejections().size(), 1);
+  }
+}
+
+TEST_F(stream_core_test, a_new_filter_chain_waits_for_its_intentions) {
+  start();
+  put(extension, "rbac", "deny");
+  put(listener, "in", "2");
+  EXPECT_EQ(sent(), texts{"extension rbac"});
+  acknowledge(extension);
+  EXPECT_EQ(sent(), texts{"listener in"});
 }
 
 TEST_F(stream_core_test, a_reconnected_client_gets_only_the_difference) {
