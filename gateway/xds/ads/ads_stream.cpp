@@ -185,9 +185,8 @@ void ads_stream::apply(const messages::ProxyConfig& config, resource_pool& pool,
     built.problem = "its inbound listeners are removed: " + built.problem;
   }
   set_problem(std::move(built.problem), true);
-  // What a gateway no longer offers must be unreachable at once.
-  if (!is_gateway_ && !client_.is_proxyless)
-    draining_.carry_over(core_.store(), built.resources, now);
+  if (!client_.is_proxyless)
+    draining_.carry_over(core_.store(), built.resources, now, is_gateway_);
   if (core_.is_in_sync() && !core_.store().is_partial())
     generations_.forget_removed();
   generations_.set_admitted(std::move(built.resources.admitted()));

@@ -52,6 +52,12 @@ std::string draining_routes(const resource_store& previous, const resource_set& 
         bytes += routes->bytes;
     }
   }
+  return bytes;
+}
+
+// The same for Envoy extensions, such as ext-authz.
+std::string removed_extensions(const resource_store& previous, const resource_set& next) {
+  std::string bytes;
   for (const auto& filter : previous.of(resource_type::extension)) {
     if (filter->name.starts_with(envoy_extension_prefix) &&
         !next.has(resource_type::extension, filter->name))
@@ -65,7 +71,7 @@ std::string draining_routes(const resource_store& previous, const resource_set& 
 // A custom listener may name a cluster in any field, so its bytes are searched. A false match only
 // delays a removal.
 void draining_clusters::keep_orphans(const resource_store& previous, const resource_set& next,
-                                     time_point now) {
+                                     time_point now, bool is_gateway) {
   std::vector<resource_ptr> gone;
   for (const auto& each : previous.of(resource_type::cluster)) {
     if (!next.has(resource_type::cluster, each->name) &&
@@ -74,7 +80,10 @@ void draining_clusters::keep_orphans(const resource_store& previous, const resou
   }
   if (gone.empty())
     return;
-  auto users = draining_routes(previous, next);
+  auto users = removed_extensions(previous, next);
+  // What a gateway no longer offers must be unreachable at once.
+  if (!is_gateway)
+    users += draining_routes(previous, next);
   const auto is_used = [&users](const resource_ptr& each) {
     return users.find(each->name) != std::string::npos;
   };
@@ -95,11 +104,11 @@ void draining_clusters::keep_orphans(const resource_store& previous, const resou
 }
 
 void draining_clusters::carry_over(const resource_store& previous, resource_set& next,
-                                   time_point now) {
+                                   time_point now, bool is_gateway) {
   std::erase_if(kept_, [&next](const kept_cluster& each) {
     return next.has(resource_type::cluster, each.cluster->name);
   });
-  keep_orphans(previous, next, now);
+  keep_orphans(previous, next, now, is_gateway);
   while (kept_.size() > draining_clusters_max) {
     messages::limit_reached<"draining_clusters_max">();
     kept_.pop_front();
