@@ -17,6 +17,7 @@
 #include "messages/extensions/authz_rules.hpp"
 #include "messages/extensions/extension.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/envoy/tcp_proxy.pb.h"
 
 namespace troupe::gateway::xds {
 
@@ -86,6 +87,18 @@ int insert_position(const m::AuthzArguments::InsertOptions& wanted,
   }
   out.warn("ext-authz runs last where there is no filter " + m::go_quote(wanted.filter_name()));
   return last;
+}
+
+// Envoy checks a connection at its first byte. A client that sends none must not hear the server.
+void connect_after_check(listener_v3::Filter& last) {
+  namespace tcp_v3 = envoy::extensions::filters::network::tcp_proxy::v3;
+  constexpr std::uint32_t early_bytes = 16384;
+  tcp_v3::TcpProxy proxy;
+  if (!last.typed_config().UnpackTo(&proxy))
+    return;
+  proxy.set_upstream_connect_mode(tcp_v3::ON_DOWNSTREAM_DATA);
+  proxy.mutable_max_early_data_bytes()->set_value(early_bytes);
+  pack(proxy, *last.mutable_typed_config());
 }
 
 // The extensions for one side of a proxy.
@@ -161,6 +174,7 @@ class extension_filters {
       if (settings.has_grpc_service()) {
         insert(each, each.name + ".tcp", network_authz_filter(settings, each.cluster.name),
                *chain.mutable_filters());
+        connect_after_check(*chain.mutable_filters()->rbegin());
         continue;
       }
       const bool closes = each.wanted.is_required || settings.has_http_service();
