@@ -328,4 +328,6 @@ def test_jwt_defaults_overrides_and_route_filters(agents, envoys, tmp_path):
     denied = [status(mixed, path) for path in ("/admin/x", "//admin/x", "/x/../admin/x", "/%61dmin/x")]
     denied += [status(mixed, "/admin/x", role="user", team="red"), status(strict, "/"), status(strict, "/", role="user", team="red")]
     denied += [status(strict, "/", role="admin", team="blue"), status(strict, "/admin/x", role="admin", team="red")]
-    assert set(denied) <= {401, 403} and web.hits == before, denied
+    assert denied == [401] * 4 + [403, 401, 403, 403, 403] and web.hits == before
+    assert status(strict, "/", role="user", team="blue", exp=1) == 401
+    assert call(strict).headers["www-authenticate"].startswith("Bearer")

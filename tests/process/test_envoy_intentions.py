@@ -147,11 +147,12 @@ def test_tokens_are_verified_by_the_provider_that_an_intention_names(agents, env
 
     intentions(agent, "back", {"front": "allow"})
     reaches(port, back)
-    before = listener_changes(envoys, "back")
     forwarding = {"HeaderName": "x-claims"}
     provider("main", local(key), Audiences=["back"], Forwarding=forwarding, CacheConfig={"Size": 10})
     entry(agent, "service-intentions", "back", JWT=of("main"), Sources=[{"Name": "front", "Action": "allow"}])
-    answered_with(403, port)
+    answered_with(401, port)
+    before = listener_changes(envoys, "back")
+    assert call(port).headers["www-authenticate"] == 'Bearer realm="mesh"'
     received = reaches(port, back, headers={**bearer(sub="ann"), "x-claims": "forged"}).received
     assert "authorization" not in received
     assert json.loads(base64.urlsafe_b64decode(received["x-claims"] + "=="))["sub"] == "ann"
@@ -163,7 +164,25 @@ def test_tokens_are_verified_by_the_provider_that_an_intention_names(agents, env
         bearer(exp=int(time.time()) - 45),
         {"Authorization": "Bearer x"},
     ):
-        assert call(port, headers=wrong).status == 403, wrong
+        reply = call(port, headers=wrong)
+        assert reply.status == 401 and 'error="invalid_token"' in reply.headers["www-authenticate"], wrong
+
+    permit(
+        agent,
+        deny(PathPrefix="/never"),
+        allow(of("main", ("verified", True), ("locked", "false")), PathPrefix="/admin/users"),
+        allow(of("main"), PathRegex="/v[0-9]", Methods=["PUT"]),
+        allow(PathPrefix="/"),
+    )
+    reaches(port, back)
+    answered_with(403, port, "/never")
+    spellings = ("/admin/users", "//admin/users", "/admin//users", "/admin%2fusers", "/x/..%2Fadmin%5Cusers")
+    assert statuses(port, *spellings) == [401] * 5
+    assert statuses(port, *spellings, headers=bearer(verified=True, locked=False)) == [200] * 5
+    assert statuses(port, *spellings, headers=bearer(verified=False, locked=False)) == [403] * 5
+    assert call(port, "/admin/users", headers=bearer(verified=True)).status == 403
+    assert call(port, "//v1", "PUT").status == 401
+    assert call(port, "/open//a%2Fb").path == "/open//a%2Fb"
 
     # All have one issuer. `twin` accepts the tokens of `main` too, `other` has another key.
     provider("twin", local(key))
@@ -178,12 +197,13 @@ def test_tokens_are_verified_by_the_provider_that_an_intention_names(agents, env
         *(allow(of(name), PathPrefix=f"/{name}") for name in ("twin", "other", "placed")),
         allow(PathPrefix="/"),
     )
+    answered_with(401, port, "/placed")
     assert "x-claims" not in reaches(port, back, headers={"x-claims": "forged"}).received
     reaches(port, back, "/other", headers=bearer(other_key))
     paths = ("/admin", "/twin", "/other", "/placed")
-    assert statuses(port, *paths) == [403] * 4
-    assert statuses(port, *paths, headers=bearer(perms={"role": "admin"})) == [200, 200, 403, 403]
-    assert statuses(port, *paths, headers=bearer(other_key, perms={"role": "admin"})) == [403, 403, 200, 403]
+    assert statuses(port, *paths) == [401] * 4
+    assert statuses(port, *paths, headers=bearer(perms={"role": "admin"})) == [200, 200, 401, 401]
+    assert statuses(port, *paths, headers=bearer(other_key, perms={"role": "admin"})) == [401, 401, 200, 401]
     assert call(port, "/admin", headers=bearer(perms={"role": "user"}, role="admin")).status == 403
     received = call(port, "/admin", headers=bearer(perms={"role": ["user", "admin"]})).received
     assert "x-claims" in received and "authorization" not in received
@@ -210,11 +230,11 @@ def test_tokens_are_verified_by_the_provider_that_an_intention_names(agents, env
         permit(agent, *(allow(of(name), PathPrefix=f"/{name}") for name in ("remote", "stranger", "misnamed")))
         answered_with(403, port)
         reaches(port, back, "/remote", headers=bearer(other_key))
-        assert statuses(port, "/stranger", "/misnamed", headers=bearer(other_key)) == [403, 403]
+        assert statuses(port, "/stranger", "/misnamed", headers=bearer(other_key)) == [401, 401]
         for name, cause in (("stranger", "error"), ("misnamed", "san")):
             assert int(envoys.admin("back", f"/stats?filter=jwks_cluster_{name}.ssl.fail_verify_{cause}").split()[1]) > 0
         provider("remote", local(key))
-        answered_with(403, port, "/remote", headers=bearer(other_key))
+        answered_with(401, port, "/remote", headers=bearer(other_key))
         reaches(port, back, "/remote", headers=bearer())
     finally:
         server.close()
@@ -228,7 +248,7 @@ def test_a_key_file_that_envoy_lacks_delays_no_deny(agents, envoys, tmp_path):
     reaches(port, back)
     entry(agent, "jwt-provider", "lost", JSONWebKeySet={"Local": {"Filename": str(tmp_path / "missing.json")}})
     permit(agent, allow({"Providers": [{"Name": "lost"}]}, PathPrefix="/token"))
-    answered_with(403, port, "/token")
+    answered_with(401, port, "/token")
     wait_for(lambda: "missing.json" in envoys.log_of(back), what="Envoy's rejection")
     reaches(port, back)
     permit(agent, allow({"Providers": [{"Name": "lost"}]}, PathPrefix="/token"), deny(PathPrefix="/"))

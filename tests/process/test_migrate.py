@@ -103,7 +103,8 @@ def test_check_reports_blockers_and_what_it_could_not_read(consul, tmp_path):
 
     lua = {"Name": "builtin/lua", "Arguments": {"Listener": "inbound", "Script": "-- secret"}}
     records = [
-        config_entry("service-defaults", Name="guarded", EnvoyExtensions=[lua], Meta={"Peer": "no reference"}),
+        config_entry("service-defaults", Name="guarded", EnvoyExtensions=[{**lua, "Name": "builtin/wasm"}], Meta={"Peer": "no reference"}),
+        config_entry("service-defaults", Name="scripted", EnvoyExtensions=[lua]),
         config_entry("service-resolver", Name="far", Redirect={"Service": "db", "Peer": "other"}),
         (27, {"Name": "iam", "Type": "aws-iam"}),
     ]

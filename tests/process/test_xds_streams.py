@@ -299,12 +299,12 @@ def test_lasting_warnings_are_logged_and_protective_extensions_are_refused(agent
     wait_for(lambda: all(each in agent.log_text() for each in lasting), seconds=30, what="the warnings")
     assert "accepts no token" not in agent.log_text() and "waiting for its discovery chain" not in agent.log_text()
 
-    for name, arguments, is_accepted in [
-        ("lua", {"Listener": "inbound"}, False),
-        ("wasm", {}, False),
-        ("ext-authz", {"ListenerType": "outbound"}, False),
-        ("lua", {"Listener": "outbound", "ProxyType": "api-gateway"}, False),
-        ("lua", {"listener": "outbound"}, True),
+    for name, arguments, cause in [
+        ("lua", {"Listener": "inbound"}, "Script is required"),
+        ("wasm", {}, "is not supported"),
+        ("ext-authz", {"ListenerType": "outbound"}, "either GrpcService or HttpService"),
+        ("lua", {"Listener": "outbound", "ProxyType": "api-gateway"}, "Script is required"),
+        ("lua", {"listener": "outbound", "script": "function envoy_on_request() end"}, None),
     ]:
         extensions = {"EnvoyExtensions": [{"Name": f"builtin/{name}", "Arguments": arguments}]}
         record = proxy_record("x", 1007, **extensions)
@@ -315,4 +315,4 @@ def test_lasting_warnings_are_logged_and_protective_extensions_are_refused(agent
             ("catalog/register", {"Node": "pod", "Address": HOST, "Service": {"Service": "x-proxy", **record}}),
         ]:
             response = ask(agent, "PUT", f"/v1/{path}", ROOT, body)
-            assert response.status == 200 if is_accepted else f"builtin/{name} is not supported" in response.text, (path, response.text)
+            assert cause in response.text if cause else response.status == 200, (path, response.text)

@@ -49,7 +49,10 @@ std::string filters_of(const m::ProxyConfig& config, const std::string& name, re
 TEST(authorization, the_listener_does_not_depend_on_intentions_and_services_share_no_filter) {
   resource_set without;
   resource_set with;
-  EXPECT_EQ(filters_of({}, "db", without), filters_of(config_requiring("okta"), "db", with));
+  auto plain = config_requiring("okta");
+  plain.mutable_intentions(0)->clear_jwt();
+  EXPECT_EQ(filters_of({}, "db", without), filters_of(plain, "db", without));
+  EXPECT_EQ(filters_of(config_requiring("other"), "db", with), filters_of(config_requiring("okta"), "db", with));
   EXPECT_THAT(with.warnings(), Contains(HasSubstr("jwt-provider okta accepts no token")));
   EXPECT_THAT(with.warnings(), Contains(HasSubstr("deny all connections")));
   EXPECT_TRUE(without.warnings().empty());
@@ -97,7 +100,7 @@ TEST(authorization, a_route_needs_all_of_its_requirements) {
   ASSERT_TRUE(add_jwt_filters({}, token_of("p"), manager, out));
   envoy::extensions::filters::http::rbac::v3::RBACPerRoute settings;
   ASSERT_TRUE(
-      route.typed_per_filter_config().at(manager.http_filters(1).name()).UnpackTo(&settings));
+      route.typed_per_filter_config().at(manager.http_filters(2).name()).UnpackTo(&settings));
   rbac_model::request given;
   given.metadata[verified_key("q") + "/alg/"] = "RS256";
   EXPECT_FALSE(rbac_model::allows(settings.rbac().rules(), given));
