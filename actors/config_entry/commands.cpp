@@ -20,7 +20,6 @@
 #include "messages/config_entry/kinds/service_intentions.hpp"
 #include "messages/limit_reached.hpp"
 #include "actors/config_entry/entry_review.hpp"
-#include "messages/extensions/extension.hpp"
 
 namespace troupe::actors {
 
@@ -129,14 +128,6 @@ void require_checks(Command& command, const m::RequestContext& context,
     command.set_check_chains(true);
 }
 
-// Stricter than check(), which must pass what an earlier release has stored or bootstrapped.
-std::string validate_new_extensions(const m::ConfigEntry& entry) {
-  const auto& own = entry.service_defaults();
-  return entry.has_service_defaults()
-             ? m::extensions::validate_new(own.envoy_extensions(), own.name())
-             : m::extensions::validate_new(entry.proxy_defaults().envoy_extensions(), {});
-}
-
 }  // namespace
 
 m::result<void> authorize_entry(const caller& who, const std::string& kind, const std::string& name,
@@ -195,10 +186,6 @@ bool command_rule<m::ConfigEntrySet>::route(m::Propose& request, router::router_
     return false;
   if (const auto fits = check_chain_size(set.entry()); !fits) {
     router.fail(fits.error());
-    return true;
-  }
-  if (auto why = validate_new_extensions(set.entry()); !why.empty() && !is_servers_own_write(request.context())) {
-    router.fail(m::failure{m::errc::failed, std::move(why)});
     return true;
   }
   m::EntryReviewQuery query;

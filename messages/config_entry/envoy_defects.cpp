@@ -12,6 +12,7 @@
 #include "messages/mesh/client_address.hpp"
 #include "messages/mesh/envoy_format.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::messages::config_entries {
 
@@ -115,11 +116,13 @@ class defect_finder {
     visit_counts(entry.upstream_config().defaults().limits());
     for (const auto& upstream : entry.upstream_config().overrides())
       visit_counts(upstream.limits());
+    visit_extensions(entry.envoy_extensions(), entry.name());
   }
 
   void visit(const ProxyDefaults& entry) {
     all_.insert(access_log_defect(entry.access_logs()));
     all_.merge(read_client_address(entry.config()).errors);
+    visit_extensions(entry.envoy_extensions(), {});
   }
 
  private:
@@ -173,6 +176,11 @@ class defect_finder {
       else if (!seen.insert(folded(host)).second)
         all_.insert("the host " + go_quote(folded(host)) + " occurs twice on one listener");
     }
+  }
+
+  void visit_extensions(const extensions::extension_list& all, const std::string& service) {
+    for (const auto& each : all)
+      all_.insert(extensions::mistake_in(extensions::read_extension(each), service));
   }
 
   void visit_sni(const std::string& field, const std::string& name) {

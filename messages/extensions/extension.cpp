@@ -71,7 +71,9 @@ std::string guard_defect(const extension& one) {
          (one.is_required ? ", and it is Required" : ", and it may be meant to deny requests");
 }
 
-std::string any_mistake(const extension& one, const std::string& service) {
+}  // namespace
+
+std::string mistake_in(const extension& one, const std::string& service) {
   if (!one.is_supported())
     return {};
   if (one.checks_with(service))
@@ -81,8 +83,6 @@ std::string any_mistake(const extension& one, const std::string& service) {
   const auto why = check_lua_script(one.script);
   return why.empty() ? "" : one.name + ": Script: " + why;
 }
-
-}  // namespace
 
 bool extension::is_for(const std::string& kind) const {
   return proxy_type == kind || !is_proxy_or_gateway(proxy_type) || (is_required && !defect.empty());
@@ -130,20 +130,15 @@ std::string validate_guards(const extension_list& all) {
   });
 }
 
-std::string validate_new(const extension_list& all, const std::string& service) {
-  const auto mistake = [&](const extension& one) { return any_mistake(one, service); };
-  return first_error({validate_guards(all), first_invalid(all, mistake)});
-}
-
 std::string validate_registered(const NodeService& service) {
   const auto& all = service.proxy().envoy_extensions();
-  const auto other_type = [&](const extension& one) {
-    return one.proxy_type == service.kind() || !(one.is_supported() || one.name == "builtin/wasm")
-               ? std::string()
-               : fmt::format("its ProxyType is {}, but the service's Kind is {}",
-                             go_quote(one.proxy_type), go_quote(service.kind()));
+  const auto mistake = [&](const extension& one) {
+    if (one.proxy_type != service.kind() && (one.is_supported() || one.name == "builtin/wasm"))
+      return fmt::format("its ProxyType is {}, but the service's Kind is {}",
+                         go_quote(one.proxy_type), go_quote(service.kind()));
+    return mistake_in(one, service.proxy().destination_service_name());
   };
-  return first_error({validate_new(all, service.proxy().destination_service_name()), first_invalid(all, other_type)});
+  return first_error({validate_guards(all), first_invalid(all, mistake)});
 }
 
 std::vector<std::string> extension_refusals(const NodeService& service, side listeners) {

@@ -37,12 +37,12 @@ struct extension {
 
 extension read_extension(const EnvoyExtension& written);
 
-// Each returns why the list is refused; empty: it is valid.
-// Refuses guards that cannot be applied. It passes whatever an earlier release accepted.
+// Each returns why it is refused; empty: it is valid.
+// Only guards that cannot be applied, so it passes whatever an earlier release accepted.
 std::string validate_guards(const extension_list& all);
-// Also refuses every other mistake in an extension that troupe supports.
-// `service` is the one that they are for, if any.
-std::string validate_new(const extension_list& all, const std::string& service);
+// For new writes: any mistake in a supported extension of `service`, or of all services for "".
+std::string mistake_in(const extension& one, const std::string& service);
+// Both.
 std::string validate_registered(const NodeService& service);
 
 // For a data plane other than Envoy: why these listeners must stay closed.

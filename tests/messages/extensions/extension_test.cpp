@@ -64,7 +64,7 @@ TEST(envoy_extensions, what_an_earlier_release_accepted_still_replicates) {
            {R"(Script = "x" } EnvoyVersion = ">1")", "EnvoyVersion are not supported"}}) {
     const auto all = list_with(R"(Name = "builtin/lua", Arguments { Listener = "outbound" )" + rest);
     EXPECT_EQ(validate_guards(all), "");
-    EXPECT_THAT(validate_new(all, "web"), HasSubstr(cause));
+    EXPECT_THAT(mistake_in(read_extension(all[0]), "web"), HasSubstr(cause));
   }
 }
 
