@@ -19,6 +19,7 @@
 #include "storage/config_entry/entry_links.hpp"
 #include "storage/config_entry/tables.hpp"
 #include "storage/peering/name_claims.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::actors::reads {
@@ -31,6 +32,16 @@ using messages::config_entries::chain_redirects;
 using storage::config_entry_table;
 
 constexpr std::string_view reviewed_exports_kind = "exported-services";
+
+// What earlier releases stored, and this one refuses.
+std::set<std::string> entry_defects(const m::ConfigEntry& entry) {
+  auto all = m::config_entries::envoy_defects(entry);
+  for (const auto& peer : m::config_entries::peers_named_in(entry)) {
+    if (!m::peering::is_valid_peer_name(peer))
+      all.insert(m::peering::invalid_peer_name_error(peer));
+  }
+  return all;
+}
 
 bool has_chain_entry(const storage::transaction& txn, const std::string& service) {
   return std::ranges::any_of(storage::chain_entry_kinds, [&](const char* kind) {
@@ -100,7 +111,7 @@ class entry_review {
       : txn_(txn), write_(write), before_(txn), after_(txn, &write), peers_(storage::read_peer_datacenters(txn)) {}
 
   void run(m::EntryReview& out) {
-    for (const auto check : {&entry_review::invalid_peer, &entry_review::foreign_export, &entry_review::broken_export}) {
+    for (const auto check : {&entry_review::new_defect, &entry_review::foreign_export, &entry_review::broken_export}) {
       if (out.refusal().empty())
         out.set_refusal((this->*check)());
     }
@@ -122,11 +133,11 @@ class entry_review {
     return !datacenters_of(peer).contains(write_.origin_datacenter());
   }
 
-  std::string invalid_peer() {
-    const auto known = m::config_entries::peers_named_in(stored());
-    for (const auto& peer : m::config_entries::peers_named_in(write_.entry())) {
-      if (!m::peering::is_valid_peer_name(peer) && !known.contains(peer))
-        return m::peering::invalid_peer_name_error(peer);
+  std::string new_defect() {
+    const auto known = entry_defects(stored());
+    for (const auto& defect : entry_defects(write_.entry())) {
+      if (!known.contains(defect))
+        return defect;
     }
     return {};
   }
@@ -220,7 +231,7 @@ class entry_review {
 bool needs_entry_review(const std::string& kind, const m::ConfigEntry& entry) {
   const auto& chain = storage::chain_entry_kinds;
   return kind == reviewed_exports_kind || std::find(chain.begin(), chain.end(), kind) != chain.end() ||
-         !std::ranges::all_of(m::config_entries::peers_named_in(entry), m::peering::is_valid_peer_name);
+         !entry_defects(entry).empty();
 }
 
 std::string stored_export_fault(const storage::transaction& txn, const std::string& service,

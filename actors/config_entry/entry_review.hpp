@@ -1,4 +1,4 @@
-// Reviews what a write of a config entry means for peers. It runs before the log, because it depends
+// Reviews a write of a config entry against those stored. It runs before the log, because it depends
 // on the datacenters of the leader and the writer, and because 0.11.0 would apply such writes.
 #pragma once
 

@@ -111,7 +111,7 @@ messages::PeeringInfo describe_peering(const messages::Peering& row) {
   if (row.problem().empty() && messages::peering::is_ambiguous(row))
     status.set_problem(fmt::format(
         "the name is ambiguous: datacenter {} has or had a peering of this name too, so no export, "
-        "allow or resolver applies to it. Peer again under another name",
+        "allow or resolver applies to it. Delete it and peer under another name",
         fmt::join(row.namesakes(), ", ")));
   return info;
 }

@@ -347,7 +347,7 @@ def test_a_secondary_datacenter_peers_but_not_with_its_primary(agents):
     peer(east, secondary)
     wait_for(lambda: imported(east, "dc2"), what="an import by the replicated entry")
     assert not read(primary, "east")
-    assert "already peered" in refusal(east, generate_token(primary, "east"), "dc1")
+    assert "already peered" in refusal(east, generate_token(secondary, "again"), "again")
 
 
 def test_settings_that_turn_peering_off(agents):

@@ -11,6 +11,8 @@
 #include "storage/data_dir/owned_descriptor.hpp"
 #include "storage/peering/imported_catalog.hpp"
 #include "storage/peering/read_peering.hpp"
+#include "storage/peering/name_claims.hpp"
+#include "storage/log_command.hpp"
 #include "tests/storage/replica.hpp"
 
 namespace troupe::storage::tests::peering_cases {
@@ -161,6 +163,41 @@ class peering : public testing::Test {
   const temporary_directory folder;
   replica store{folder.path() / "a"};
 };
+
+TEST_F(peering, a_trust_domain_is_shared_only_by_datacenters_with_a_common_root) {
+  apply(establish("east", "far"));
+  auto second = establish("west", "far");
+  row_in(second).mutable_peer()->set_datacenter("dc2");
+  expect_refused(second, "another peering");  // as 0.11.0 has logged it
+  row_in(second).set_datacenter_only(true);
+  EXPECT_EQ(needed_vocabulary(second), 8U);
+  auto other = second;
+  row_in(other).mutable_peer()->set_roots(0, "its own");
+  expect_refused(other, "another peering");
+  other = second;
+  row_in(other).mutable_peer()->clear_datacenter();
+  expect_refused(other, "another peering");
+  apply(second);
+  expect_refused(other, "is with the datacenter dc2");
+}
+
+TEST_F(peering, an_unused_token_does_not_make_an_established_namesake_ambiguous) {
+  const auto has_namesake = [&](const char* datacenter, bool is_used) {
+    auto command = write(PeeringWrite::CLAIM_NAMES, "");
+    auto& report = *command.mutable_peering()->mutable_names();
+    report.set_datacenter(datacenter);
+    is_used ? report.add_used("east") : report.add_pending("east");
+    apply(command);
+    const auto plan = plan_name_claims(store.read(), report);
+    EXPECT_THAT(plan.rows, IsEmpty());
+    return plan.namesakes.contains("east");
+  };
+  EXPECT_FALSE(has_namesake("dc2", false));
+  EXPECT_FALSE(has_namesake("dc1", true));
+  EXPECT_TRUE(has_namesake("dc2", false));
+  EXPECT_TRUE(has_namesake("dc2", true));
+  EXPECT_TRUE(has_namesake("dc1", true));
+}
 
 TEST_F(peering, a_token_works_once_and_until_it_expires) {
   apply(issue("east", "first"));
