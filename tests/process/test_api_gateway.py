@@ -13,6 +13,7 @@ import pytest
 
 from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import wait_for
+from support.api_gateway import PARENTS, http_mesh, reasons, rule, start_gateway
 from support.certificates import certificate
 from support.envoy_mesh import Web, answered_with, call, reaches, xds_agent
 from support.identity_provider import signing_key
@@ -21,16 +22,10 @@ from support.ports import free_port
 from support.replication import wait_for_state
 from support.sites import site, wan_address
 
-PARENTS = [{"Name": "edge"}]
-
 
 def write(agent, hcl):
     done = run(agent, "config write", "-", input=hcl)
     assert done.returncode == 0, done.stderr
-
-
-def reasons(agent, path):
-    return [condition["Reason"] for condition in api(agent, "GET", f"config/{path}")["Status"]["Conditions"]]
 
 
 def pair_for(tmp_path, host, **more):
@@ -41,23 +36,6 @@ def pair_for(tmp_path, host, **more):
 def write_pair(agent, name, pair):
     text = f"Certificate = <<EOF\n{pair.file.read_text()}EOF\nPrivateKey = <<EOF\n{pair.key.read_text()}EOF\n"
     write(agent, f'Kind = "inline-certificate"\nName = "{name}"\n{text}')
-
-
-def start_gateway(agent, envoys):
-    """With the least privileges that a gateway runs on."""
-    policy = {"TemplateName": "builtin/api-gateway", "TemplateVariables": {"Name": "edge"}}
-    envoys.gateway(agent, "api", "edge", token=made(agent, "token", TemplatedPolicies=[policy])["SecretID"])
-
-
-def http_mesh(agents):
-    agent = xds_agent(agents, config=DENY)
-    entry(agent, "proxy-defaults", "global", Config={"protocol": "http"})
-    intentions(agent, "*", {"edge": "allow"})
-    return agent
-
-
-def rule(prefix, service, **filters):
-    return {"Matches": [{"Path": {"Match": "prefix", "Value": prefix}}], "Services": [{"Name": service}], "Filters": filters}
 
 
 def test_status_follows_other_entries_and_is_never_stored(agents):

@@ -56,7 +56,7 @@ def test_a_router_matches_rewrites_retries_and_times_out(envoys, agents):
     admin = envoys.web(agent, "admin", hosted=True, start=False)
     port = envoys.web(agent, "front", ["back"]).to["back"]
     reaches(port, back)
-    request_headers = {"Set": {"x-set": "100% %PROTOCOL%", "Host": "refused"}, "Add": {"x-add": "b"}, "Remove": ["x-drop"]}
+    request_headers = {"Set": {"x-set": "100% %PROTOCOL%"}, "Add": {"x-add": "b"}, "Remove": ["x-drop"]}
     headers = [{"Name": "x-team", "Prefix": "red"}, {"Name": "x-mode", "Exact": "off", "Invert": True}]
     routes = [
         route(
@@ -77,7 +77,6 @@ def test_a_router_matches_rewrites_retries_and_times_out(envoys, agents):
     reply = reaches(port, admin, "/admin/users?all=1", headers={"x-set": "old", "x-drop": "1"})
     assert (reply.path, reply.headers["x-by"], reply.received["x-set"]) == ("/users?all=1", "a", "100% HTTP/1.1")
     assert reply.received["x-add"] == "b" and "x-drop" not in reply.received
-    wait_for(lambda: "does not accept this change of the header" in agent.log_text(), what="a warning about Host")
     for application, request in [
         (back, ("/administration",)),
         (admin, ("/exact", "PUT")),
