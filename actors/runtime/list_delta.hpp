@@ -39,4 +39,24 @@ struct row_range {
 // Ordered by `to`, and with no more rows than `base` has. Takes linear time.
 std::vector<row_range> common_rows(const row_fingerprints& base, const row_fingerprints& next);
 
+// Walks a delta's list in order: keep(from, count) for rows of the base, and add(row) for each one
+// that was sent. False: its messages::CopiedRows do not fit.
+bool walk_delta(const auto& copies, std::size_t base_rows, const split_list& sent, auto keep,
+                auto add) {
+  std::size_t kept = 0;
+  std::size_t added = 0;
+  for (const auto& copy : copies) {
+    while (kept + added < copy.to() && added < sent.rows.size())
+      add(sent.rows[added++]);
+    const std::size_t count = copy.count();
+    if (kept + added != copy.to() || copy.from() + count > base_rows || kept + count > base_rows)
+      return false;
+    keep(copy.from(), count);
+    kept += count;
+  }
+  while (added < sent.rows.size())
+    add(sent.rows[added++]);
+  return true;
+}
+
 }  // namespace troupe::actors

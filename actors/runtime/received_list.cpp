@@ -1,6 +1,5 @@
 #include "actors/runtime/received_list.hpp"
 
-#include <algorithm>
 #include <atomic>
 #include <utility>
 
@@ -23,31 +22,6 @@ struct counted_list final : received_list {
   }
   ~counted_list() { received_bytes_total -= bytes; }
 };
-
-// Puts the base's rows in their places, and leaves one empty for each row that was sent.
-bool place_copies(const messages::EncodedAnswer& encoded, const received_list& base,
-                  std::size_t rows_sent, received_list& list) {
-  const auto& known = base.rows.rows;
-  std::size_t copied = 0;
-  for (const auto& copy : encoded.copies())
-    copied += copy.count();
-  if (copied > known.size())
-    return false;
-  auto& rows = list.rows.rows;
-  rows.resize(copied + rows_sent);
-  list.row_digests.resize(rows.size());
-  std::size_t end = 0;
-  for (const auto& copy : encoded.copies()) {
-    const std::size_t count = copy.count();
-    if (copy.to() < end || copy.to() + count > rows.size() || copy.from() + count > known.size())
-      return false;
-    end = copy.to() + count;
-    std::copy_n(known.begin() + copy.from(), count, rows.begin() + copy.to());
-    std::copy_n(base.row_digests.begin() + copy.from(), count,
-                list.row_digests.begin() + copy.to());
-  }
-  return true;
-}
 
 // A server that does not know the base sends its rows again.
 void reuse_equal_rows(const received_list& base, received_list& list) {
@@ -93,16 +67,25 @@ received_list_ptr decode_list(const messages::EncodedAnswer& encoded,
   const received_list none;
   const auto& known = base != nullptr && base->rows.field == field ? *base : none;
   received_list list;
-  if (!sent || !place_copies(encoded, known, sent->rows.size(), list))
+  if (!sent)
     return nullptr;
   auto& rows = list.rows.rows;
+  rows.reserve(sent->rows.size() + (encoded.copies().empty() ? 0 : known.row_digests.size()));
+  list.row_digests.reserve(rows.capacity());
   std::vector<std::size_t> places;  // of the rows that were sent
-  for (std::size_t at = 0; at < rows.size(); ++at) {
-    if (!rows[at]) {
-      list.row_digests[at] = digest_of_row(sent->rows[places.size()]);
-      places.push_back(at);
-    }
-  }
+  const auto keep = [&](std::size_t from, std::size_t count) {
+    const auto* row = known.rows.rows.data() + from;
+    const auto* digest = known.row_digests.data() + from;
+    rows.insert(rows.end(), row, row + count);
+    list.row_digests.insert(list.row_digests.end(), digest, digest + count);
+  };
+  const auto add = [&](std::string_view row) {
+    places.push_back(rows.size());
+    rows.emplace_back();
+    list.row_digests.push_back(digest_of_row(row));
+  };
+  if (!walk_delta(encoded.copies(), known.row_digests.size(), *sent, keep, add))
+    return nullptr;
   list.rows.field = field;
   list.digest = list_digest(field, sent->head, list.row_digests);
   list.head = parsed_like(response_type, sent->head);

@@ -3,15 +3,12 @@
 #include <algorithm>
 #include <optional>
 
+#include "messages/text/ascii.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::gateway::dns {
 
 namespace {
-
-char lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
 
 bool ends_with(name_labels labels, name_labels end) {
   return labels.size() >= end.size() &&
@@ -29,7 +26,7 @@ std::string joined(name_labels labels) {
 }
 
 std::optional<std::uint8_t> hex_digit(char c) {
-  c = lower(c);
+  c = messages::folded_letter(c);
   if (c >= '0' && c <= '9')
     return static_cast<std::uint8_t>(c - '0');
   if (c >= 'a' && c <= 'f')
@@ -260,7 +257,7 @@ asked_name read_inside(name_labels labels) {
 }
 
 bool same_label(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, {}, lower, lower);
+  return std::ranges::equal(a, b, {}, messages::folded_letter, messages::folded_letter);
 }
 
 asked_name read_asked_name(name_labels labels,

@@ -34,7 +34,7 @@ constexpr const char* servers_service = "consul";
 
 void append_lower(std::string& to, std::string_view text) {
   for (const char c : text)
-    to += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    to += messages::folded_letter(c);
 }
 
 // What the rows of this question are kept under: all that ask() looks at.

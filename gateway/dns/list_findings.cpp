@@ -83,27 +83,18 @@ std::optional<findings> found_in_list(const messages::EncodedAnswer& encoded, co
   if (!sent || !head.ParseFromString(sent->head))
     return std::nullopt;
   list_assembly list(known, rules);
-  auto next = sent->rows.begin();
-  const auto add_until = [&](std::size_t size) {
-    for (; next != sent->rows.end() && list.digests().size() < size; ++next) {
-      messages::CheckServiceNode row;
-      if (row.ParseFromArray(next->data(), static_cast<int>(next->size())))
-        list.add(std::move(row), actors::digest_of_row(*next));
-    }
-  };
-  std::size_t copied = 0;
-  for (const auto& copy : encoded.copies()) {
-    const auto end = std::size_t{copy.from()} + copy.count();
-    copied += copy.count();
-    if (std::max(end, copied) > digests_in(known).size())
-      return std::nullopt;
-    add_until(copy.to());
-    for (std::size_t at = copy.from(); at < end; ++at)
+  const auto keep = [&list](std::size_t from, std::size_t count) {
+    for (auto at = from; at < from + count; ++at)
       list.keep(at);
-  }
-  add_until(SIZE_MAX);
-  // This also reveals a row that is missing or out of place.
-  if (actors::list_digest(field, sent->head, list.digests()) != encoded.digest())
+  };
+  const auto add = [&list](std::string_view bytes) {
+    messages::CheckServiceNode row;
+    if (row.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+      list.add(std::move(row), actors::digest_of_row(bytes));
+  };
+  // The digest also reveals a row that could not be parsed.
+  if (!actors::walk_delta(encoded.copies(), digests_in(known).size(), *sent, keep, add) ||
+      actors::list_digest(field, sent->head, list.digests()) != encoded.digest())
     return std::nullopt;
   return list.finish(head, encoded.digest());
 }

@@ -193,9 +193,7 @@ bool has_tags(const google::protobuf::RepeatedPtrField<std::string>& tags,
   if (folded_tags.size() <= linear_search_max) {
     return std::ranges::all_of(folded_tags, [&](const std::string& wanted) {
       return std::ranges::any_of(tags, [&](const std::string& tag) {
-        return std::ranges::equal(tag, wanted, [](char own, char lower) {
-          return (own >= 'A' && own <= 'Z' ? own - 'A' + 'a' : own) == lower;
-        });
+        return std::ranges::equal(tag, wanted, {}, messages::folded_letter);
       });
     });
   }
