@@ -81,7 +81,8 @@ exposed_request read_exposed_request(std::string_view input, std::string_view pa
   constexpr std::string_view bad_request = "400 Bad Request";
   const auto end = input.substr(0, exposed_head_bytes_max).find("\r\n\r\n");
   if (end == std::string_view::npos)
-    return {.status = input.size() < exposed_head_bytes_max ? "" : "431 Request Header Fields Too Large"};
+    return {.status =
+                input.size() < exposed_head_bytes_max ? "" : "431 Request Header Fields Too Large"};
   auto head = input.substr(0, end);
   const auto request_line = cut_at(head, "\r\n");
   auto version = request_line;

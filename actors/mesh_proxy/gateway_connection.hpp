@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "actors/net/client_hello_core.hpp"
 #include "actors/mesh_proxy/proxy_connection.hpp"
+#include "actors/net/client_hello_core.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -39,7 +39,7 @@ class gateway_connection final : public proxy_connection {
   void leave_target();
 
   std::optional<net::client_hello_reader> hello_{std::in_place};  // until it relays
-  std::optional<std::size_t> hello_hash_;                    // while it dials
+  std::optional<std::size_t> hello_hash_;                         // while it dials
   dial_plan plan_;
   event_loop::time_point routed_at_;
   std::optional<endpoint_choice> endpoint_;

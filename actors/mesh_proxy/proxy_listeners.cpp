@@ -25,8 +25,7 @@ constexpr rlim_t reserved_descriptors = 48;
 std::size_t connections_by_descriptors() {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
-  const auto reserve =
-      std::min(reserved_descriptors, limit.rlim_cur / 2);
+  const auto reserve = std::min(reserved_descriptors, limit.rlim_cur / 2);
   return (limit.rlim_cur - reserve) / 2;
 }
 

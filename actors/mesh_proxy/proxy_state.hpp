@@ -80,9 +80,9 @@ struct proxy_state {
   std::shared_ptr<mesh_tls_context> client_tls;
   google::protobuf::RepeatedPtrField<messages::Intention> intentions;
   bool default_allow = false;
-  std::map<std::string, std::string> exported_to;  // peers' trust domains, by name
+  std::map<std::string, std::string> exported_to;               // peers' trust domains, by name
   std::set<std::pair<std::string, std::string>> imported_from;  // peers, with their trust domains
-  event_loop::time_point unreachable_until;  // the local service
+  event_loop::time_point unreachable_until;                     // the local service
   bool accepts_inbound = false;
   std::map<std::string, std::shared_ptr<upstream_state>> upstreams;  // by listener address
   gateway_state gateway;
@@ -99,7 +99,7 @@ struct proxy_state {
   // Each connection is in one of them, oldest first.
   connection_list handshaking;  // inbound and not admitted, or a gateway's without a route
   connection_list inbound;
-  connection_list outbound;  // to upstreams, or through a gateway
+  connection_list outbound;    // to upstreams, or through a gateway
   connection_list redirected;  // without a route yet, or passed through
   std::function<void()> on_connection_end;
 };

@@ -6,9 +6,9 @@
 
 #include "actors/mesh_proxy/config_reader.hpp"
 #include "actors/mesh_proxy/gateway_binds_core.hpp"
+#include "messages/extensions/extension.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/nearest_word.hpp"
-#include "messages/extensions/extension.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -36,7 +36,9 @@ void warn_of_misspelled_keys(const Struct& config, const std::string& prefix,
                                                       "local_connect_timeout_ms",
                                                       "local_idle_timeout_ms",
                                                       "local_request_timeout_ms",
-                                                      "max_inbound_connections", "passive_health_check", "unacknowledged_timeout_ms"};
+                                                      "max_inbound_connections",
+                                                      "passive_health_check",
+                                                      "unacknowledged_timeout_ms"};
   for (const auto& [key, value] : config.fields()) {
     const auto is_it = [folded = folded_key(key)](std::string_view each) {
       return folded_key(each) == folded;
@@ -178,8 +180,8 @@ void warn_of_upstream(const messages::ProxyUpstream& upstream, const std::string
   }
 }
 
-void add_upstream(const messages::ProxyConfig& config, int index, bool is_hosted, bool is_transparent,
-                  proxy_settings& into) {
+void add_upstream(const messages::ProxyConfig& config, int index, bool is_hosted,
+                  bool is_transparent, proxy_settings& into) {
   const auto& definition = config.upstreams(index).definition();
   if (definition.local_bind_port() == 0 && definition.local_bind_socket_path().empty()) {
     std::string why;
@@ -188,7 +190,8 @@ void add_upstream(const messages::ProxyConfig& config, int index, bool is_hosted
     else if (!definition.centrally_configured())
       why = "no LocalBindPort or LocalBindSocketPath, so no listener";
     if (!why.empty())
-      into.warnings.push_back(fmt::format("upstream {}: {}", go_quote(config.upstreams(index).name()), why));
+      into.warnings.push_back(
+          fmt::format("upstream {}: {}", go_quote(config.upstreams(index).name()), why));
     return;
   }
   auto made = read_upstream(config, index, into, into.warnings);
@@ -235,21 +238,25 @@ void warn_of_gateway(const messages::ProxyConfig& config, std::vector<std::strin
   }
 }
 
-void warn_of_proxy(const messages::ServiceProxy& proxy, bool is_transparent, std::vector<std::string>& warnings) {
+void warn_of_proxy(const messages::ServiceProxy& proxy, bool is_transparent,
+                   std::vector<std::string>& warnings) {
   warn_of_envoy_keys(proxy.config(), "", warnings);
   warn_of_misspelled_keys(proxy.config(), "", warnings);
   if (!is_transparent && proxy.mode() == "transparent")
-    warnings.emplace_back("only explicit upstreams are served: transparent mode needs `connect proxy -transparent` in the application's own network namespace");
+    warnings.emplace_back(
+        "only explicit upstreams are served: transparent mode needs `connect proxy -transparent` "
+        "in the application's own network namespace");
   if (!is_transparent && (proxy.expose().checks() || !proxy.expose().paths().empty()))
-    warnings.emplace_back("Expose paths need Envoy or `connect proxy -transparent`; none is exposed");
+    warnings.emplace_back(
+        "Expose paths need Envoy or `connect proxy -transparent`; none is exposed");
   if (proxy.mutual_tls_mode() == "permissive")
     warnings.emplace_back("permissive mTLS needs Envoy; the public listener stays strict");
 }
 
 }  // namespace
 
-upstream_settings read_upstream(const messages::ProxyConfig& config, int index, const proxy_settings& proxy,
-                   std::vector<std::string>& warnings) {
+upstream_settings read_upstream(const messages::ProxyConfig& config, int index,
+                                const proxy_settings& proxy, std::vector<std::string>& warnings) {
   const auto& upstream = config.upstreams(index);
   const auto& definition = upstream.definition();
   const auto prefix = fmt::format("upstream {}: ", go_quote(upstream.name()));
@@ -261,7 +268,8 @@ upstream_settings read_upstream(const messages::ProxyConfig& config, int index, 
   made.idle_timeout = proxy.inbound.idle_timeout;
   config_reader lenient(definition.config(), prefix + "Config.", warnings);
   lenient.timeout("connect_timeout_ms", made.connect_timeout);
-  made.ejection = read_ejection({lenient.object("passive_health_check"), prefix + "Config.passive_health_check.", warnings});
+  made.ejection = read_ejection(
+      {lenient.object("passive_health_check"), prefix + "Config.passive_health_check.", warnings});
   if (const auto idle = lenient.number("idle_timeout_ms"))
     made.idle_timeout = std::chrono::milliseconds(*idle);
 
@@ -282,7 +290,8 @@ upstream_settings read_upstream(const messages::ProxyConfig& config, int index, 
   return made;
 }
 
-proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted, bool is_transparent) {
+proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted,
+                             bool is_transparent) {
   const auto& proxy = config.service().proxy();
   proxy_settings made;
   made.inbound = read_inbound(config.service(), is_hosted, made.warnings);

@@ -57,9 +57,11 @@ struct proxy_settings {
   std::vector<std::string> warnings;
 };
 
-proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted, bool is_transparent = false);
+proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted,
+                             bool is_transparent = false);
 // All but its listener's address.
-upstream_settings read_upstream(const messages::ProxyConfig& config, int index, const proxy_settings& proxy, std::vector<std::string>& warnings);
+upstream_settings read_upstream(const messages::ProxyConfig& config, int index,
+                                const proxy_settings& proxy, std::vector<std::string>& warnings);
 
 // "host:port", "[::1]:port" or ":port".
 std::optional<socket_address> parse_socket_address(std::string_view text);

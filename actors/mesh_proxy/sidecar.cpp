@@ -99,8 +99,16 @@ class sidecar::impl {
 sidecar::impl::impl(boost::asio::io_context& context, sidecar_options options)
     : options_(std::move(options)),
       state_(event_loop::of(context), random_seed()),
-      drain_timer_(*state_.loop, [this] { close_for_good(); abort_all("shutdown"); }),
-      suspension_timer_(*state_.loop, [this] { listeners_.close(); abort_all("refused"); }),
+      drain_timer_(*state_.loop,
+                   [this] {
+                     close_for_good();
+                     abort_all("shutdown");
+                   }),
+      suspension_timer_(*state_.loop,
+                        [this] {
+                          listeners_.close();
+                          abort_all("refused");
+                        }),
       age_timer_(*state_.loop, [this] { report_age(); }),
       quiet_timer_(*state_.loop, [this] { on_quiet(); }) {
   state_.name = options_.name;
@@ -118,11 +126,11 @@ sidecar::impl::~impl() {
 
 void sidecar::impl::apply(messages::ProxyConfig config) {
   suspension_timer_.cancel();
-    const bool has_unknown = messages::has_unknown_parts(config);
-    if (config.partial() && options_.is_transparent)
-      keep_implied_upstreams(applied_, config);
-    if (has_unknown)
-      messages::keep_last_known(applied_, config);
+  const bool has_unknown = messages::has_unknown_parts(config);
+  if (config.partial() && options_.is_transparent)
+    keep_implied_upstreams(applied_, config);
+  if (has_unknown)
+    messages::keep_last_known(applied_, config);
   if (!is_draining_) {
     closed_because_.clear();
     apply_identity(config.service());

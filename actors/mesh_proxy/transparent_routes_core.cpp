@@ -81,9 +81,11 @@ transparent_route transparent_routes::find(const socket_address& original,
     return {route_kind::unknown};
   // It could be for that destination, to which the gateway may add TLS.
   if (name.empty() && host_header_ports_.contains(port))
-    return {.detail = "a destination on this port is matched by the Host header, which needs Envoy"};
+    return {.detail =
+                "a destination on this port is matched by the Host header, which needs Envoy"};
   if (messages::is_assigned_range(bytes))
-    return {.detail = "no upstream has this virtual IP; check the intentions and the proxy's token"};
+    return {.detail =
+                "no upstream has this virtual IP; check the intentions and the proxy's token"};
   if (!allows_passthrough_)
     return {.detail = "it is outside the mesh, and MeshDestinationsOnly is set"};
   return {route_kind::passthrough};

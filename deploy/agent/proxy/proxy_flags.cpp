@@ -213,7 +213,8 @@ messages::result<proxy_plan> plan_proxy(const proxy_flags& given,
   made.drain_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(given.drain_timeout);
   made.access_log = given.access_log;
   if (given.is_transparent && (!given.gateway.empty() || made.subject.described))
-    return bad_proxy_flags("-transparent needs a registered sidecar: use -sidecar-for or -proxy-id");
+    return bad_proxy_flags(
+        "-transparent needs a registered sidecar: use -sidecar-for or -proxy-id");
   made.is_transparent = given.is_transparent;
   if (!given.metrics_address.empty()) {
     auto address = address_flag("metrics-addr", given.metrics_address);

@@ -155,7 +155,7 @@ void proxy_process::apply(messages::ProxyConfig config) {
     sidecar_.emplace(data_, mesh::sidecar_options{.name = config.service().id(),
                                                   .report = report,
                                                   .is_transparent = plan_.is_transparent,
-.access_log = plan_.access_log});
+                                                  .access_log = plan_.access_log});
   }
   if (!plan_.metrics_address)
     serve_status(mesh::read_settings(config, false).metrics_bind);

@@ -8,17 +8,17 @@
 #include <fmt/core.h>
 
 #include "gateway/xds/resources/authorization.hpp"
-#include "messages/mesh/destination_names.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/gateway_addresses.hpp"
 #include "gateway/xds/resources/listeners.hpp"
 #include "gateway/xds/resources/routes.hpp"
 #include "gateway/xds/resources/settings_report.hpp"
 #include "gateway/xds/resources/tls.hpp"
-#include "messages/go_compat/go_quote.hpp"
-#include "messages/text/ascii.hpp"
 #include "messages/extensions/extension.hpp"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/central_config.hpp"
+#include "messages/mesh/destination_names.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
 

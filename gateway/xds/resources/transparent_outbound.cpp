@@ -12,7 +12,6 @@
 #include <fmt/core.h>
 
 #include "gateway/xds/resources/clusters.hpp"
-#include "messages/mesh/destination_names.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/listeners.hpp"
 #include "gateway/xds/resources/routes.hpp"
@@ -20,6 +19,7 @@
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/ca/ingress_names.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/mesh/destination_names.hpp"
 #include "messages/network/ip_address.hpp"
 
 namespace troupe::gateway::xds {

@@ -56,7 +56,9 @@ TEST(proxy_settings, reads_a_passive_health_check) {
     return settings_with(R"("Config":{})", R"("Config":{"passive_health_check":{)" + fields + "}}");
   };
   for (const std::string time : {R"("30s")", "30000000000", R"("30000000000")"}) {
-    const auto made = with(R"("MaxFailures":3,"max_ejection_percent":50,"EnforcingConsecutive5xx":0,"BaseEjectionTime":)" + time);
+    const auto made = with(
+        R"("MaxFailures":3,"max_ejection_percent":50,"EnforcingConsecutive5xx":0,"BaseEjectionTime":)" +
+        time);
     const auto& policy = made.upstreams.at(0).ejection;
     EXPECT_EQ(policy.base_time, milliseconds(30'000));
     EXPECT_EQ(policy.failures, 3);
@@ -64,7 +66,8 @@ TEST(proxy_settings, reads_a_passive_health_check) {
     EXPECT_EQ(policy.enforced_percent, 0);
   }
   for (const std::string time : {"30", "true", R"("-1s")", "1e300"})
-    EXPECT_THAT(with(R"("base_ejection_time":)" + time).warnings, Contains(HasSubstr("base_ejection_time must be a duration")));
+    EXPECT_THAT(with(R"("base_ejection_time":)" + time).warnings,
+                Contains(HasSubstr("base_ejection_time must be a duration")));
 }
 
 TEST(proxy_settings, a_mistyped_timeout_keeps_its_default) {
@@ -103,10 +106,9 @@ TEST(proxy_settings, refuses_protection_that_needs_envoy) {
 }
 
 TEST(proxy_settings, warns_of_other_features_that_need_envoy) {
-  for (const char* proxy :
-       {R"("Expose":{"Checks":true})", R"("MutualTLSMode":"permissive")",
-        R"("Config":{"envoy_statsd_url":"x"})",
-        R"("EnvoyExtensions":[{"Name":"builtin/otel-access-logging"}])"}) {
+  for (const char* proxy : {R"("Expose":{"Checks":true})", R"("MutualTLSMode":"permissive")",
+                            R"("Config":{"envoy_statsd_url":"x"})",
+                            R"("EnvoyExtensions":[{"Name":"builtin/otel-access-logging"}])"}) {
     const auto made = settings_with(proxy);
     EXPECT_EQ(made.inbound.refusal, "") << proxy;
     EXPECT_THAT(made.warnings, testing::ElementsAre(HasSubstr("Envoy"))) << proxy;
