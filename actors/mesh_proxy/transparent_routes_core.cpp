@@ -14,7 +14,7 @@ namespace troupe::actors::mesh_proxy {
 // The agent has given each virtual or direct address to one upstream.
 transparent_routes::transparent_routes(const messages::ProxyConfig& config,
                                        std::vector<std::string>& warnings)
-    : is_complete_(!config.partial()),
+    : is_complete_(!config.partial() && config.service().proxy().mode() == "transparent"),
       allows_passthrough_(!config.mesh().transparent_proxy().mesh_destinations_only()) {
   const auto add = [this](const std::string& address, transparent_route route) {
     by_address_.try_emplace({messages::ip_address_bytes(address), 0}, std::move(route));

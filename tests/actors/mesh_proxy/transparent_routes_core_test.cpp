@@ -11,7 +11,7 @@ namespace {
 class transparent_routing : public testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_TRUE(messages::from_json(R"({"Upstreams":[
+    ASSERT_TRUE(messages::from_json(R"({"Service":{"Proxy":{"Mode":"transparent"}},"Upstreams":[
         {"Name":"db","VirtualAddresses":["240.0.0.1"],
          "Targets":{"v1":{"DialedDirectly":[{"Address":"10.0.0.1"}]}}},
         {"Name":"cache","VirtualAddresses":["240.0.0.2"],"Definition":{"CentrallyConfigured":true}},
@@ -58,10 +58,13 @@ TEST_F(transparent_routing, nothing_passes_through_while_addresses_are_unknown) 
     EXPECT_EQ(kind_of("10.0.0.9", 443, "other.example"), route_kind::unknown);
     EXPECT_EQ(kind_of("240.0.0.1", 22), route_kind::service);
   }
+  config.Clear();
+  EXPECT_EQ(kind_of("10.0.0.1", 22), route_kind::unknown) << "no other mode has the addresses";
 }
 
 TEST_F(transparent_routing, keeps_its_routes_while_the_implied_upstreams_are_unknown) {
-  const auto before = std::exchange(config, {});
+  const auto before = config;
+  config.clear_upstreams();
   config.add_upstreams()->set_name("db");
   keep_implied_upstreams(before, config);
   EXPECT_EQ(kind_of("240.0.0.1", 22), route_kind::service);
