@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/config_entry/entry_review.hpp"
 #include "actors/config_entry/requests.hpp"
 #include "actors/intention/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
@@ -19,7 +20,6 @@
 #include "messages/config_entry/kinds/jwt_provider.hpp"
 #include "messages/config_entry/kinds/service_intentions.hpp"
 #include "messages/limit_reached.hpp"
-#include "actors/config_entry/entry_review.hpp"
 
 namespace troupe::actors {
 
@@ -96,8 +96,10 @@ void propose_if_unchanged(m::Propose write, std::int64_t index, caf::response_pr
 }
 
 // False: it needs no review. Neither does a bootstrap entry: refusing it would drop its denies too.
-bool propose_after_review(const m::Propose& request, m::EntryReviewQuery query, router::router_state& router) {
-  if (is_servers_own_write(request.context()) || !reads::needs_entry_review(query.kind(), query.entry()))
+bool propose_after_review(const m::Propose& request, m::EntryReviewQuery query,
+                          router::router_state& router) {
+  if (is_servers_own_write(request.context()) ||
+      !reads::needs_entry_review(query.kind(), query.entry()))
     return false;
   const auto& origin = request.origin_datacenter();
   query.set_datacenter(router.needs().datacenter);
@@ -111,7 +113,8 @@ bool propose_after_review(const m::Propose& request, m::EntryReviewQuery query, 
             else if (review.has_cas())
               propose_if_unchanged(std::move(write), review.cas(), promise, router);
             else
-              promise.delegate(caf::actor_cast<caf::actor>(router.needs().raft_peer), std::move(write));
+              promise.delegate(caf::actor_cast<caf::actor>(router.needs().raft_peer),
+                               std::move(write));
           },
           [promise](const caf::error& why) mutable { promise.deliver(why); });
   return true;

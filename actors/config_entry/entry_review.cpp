@@ -12,6 +12,7 @@
 #include "actors/proxy_config/upstream_builder.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/discovery_chain.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
 #include "messages/config_entry/named_peers.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/peering/names.hpp"
@@ -19,10 +20,11 @@
 #include "storage/config_entry/entry_links.hpp"
 #include "storage/config_entry/tables.hpp"
 #include "storage/peering/name_claims.hpp"
-#include "messages/config_entry/envoy_defects.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::actors::reads {
+
+namespace m = messages;
 
 namespace {
 
@@ -54,7 +56,8 @@ class export_view {
  public:
   explicit export_view(const storage::transaction& txn, const m::EntryReviewQuery* write = nullptr)
       : entries_([&txn, write](std::string_view kind, const std::string& name) {
-          if (write != nullptr && kind == write->kind() && m::folded(name) == m::folded(write->name()))
+          if (write != nullptr && kind == write->kind() &&
+              m::folded(name) == m::folded(write->name()))
             return write->has_entry() ? std::optional(write->entry()) : std::nullopt;
           return txn.get<config_entry_table>(config_entry_table::key(kind, name));
         }) {}
@@ -72,7 +75,8 @@ class export_view {
     return all;
   }
 
-  // A failover to a peer is no fault: clusters that fail over to each other both export the service.
+  // A failover to a peer is no fault: clusters that fail over to each other both export the
+  // service.
   std::string fault(const std::string& service, const std::string& datacenter, bool with_failover) {
     m::DiscoveryChainQuery query;
     query.set_service(service);
@@ -81,8 +85,9 @@ class export_view {
     if (!chain)  // the state machine refuses that
       return {};
     const auto text = [&](const char* what, const std::string& to) {
-      return fmt::format("peer exported service {} contains {} to {}: a peer's connections cannot leave {}",
-                         go_quote(service), what, go_quote(to), datacenter);
+      return fmt::format(
+          "peer exported service {} contains {} to {}: a peer's connections cannot leave {}",
+          go_quote(service), what, go_quote(to), datacenter);
     };
     m::ProxyUpstream upstream;
     proxy_config::add_default_splits(*chain, upstream);
@@ -92,7 +97,8 @@ class export_view {
         if (!target.peer().empty() && at == 0)
           return text("cross-peer resolver redirect", target.peer());
         if (target.peer().empty() && target.datacenter() != datacenter)
-          return text(at == 0 ? "cross-datacenter resolver redirect" : "cross-datacenter failover", target.datacenter());
+          return text(at == 0 ? "cross-datacenter resolver redirect" : "cross-datacenter failover",
+                      target.datacenter());
       }
     }
     return {};
@@ -108,10 +114,15 @@ class export_view {
 class entry_review {
  public:
   entry_review(const storage::transaction& txn, const m::EntryReviewQuery& write)
-      : txn_(txn), write_(write), before_(txn), after_(txn, &write), peers_(storage::read_peer_datacenters(txn)) {}
+      : txn_(txn),
+        write_(write),
+        before_(txn),
+        after_(txn, &write),
+        peers_(storage::read_peer_datacenters(txn)) {}
 
   void run(m::EntryReview& out) {
-    for (const auto check : {&entry_review::new_defect, &entry_review::foreign_export, &entry_review::broken_export}) {
+    for (const auto check :
+         {&entry_review::new_defect, &entry_review::foreign_export, &entry_review::broken_export}) {
       if (out.refusal().empty())
         out.set_refusal((this->*check)());
     }
@@ -149,15 +160,17 @@ class entry_review {
     for (const auto& [service, peer] : before) {
       if (!write_.uses_cas() && !after.contains({service, peer}) && is_foreign(peer))
         return fmt::format(
-            "this would remove the export of {} to {}, a peer of datacenter {}: federated datacenters share this entry. "
+            "this would remove the export of {} to {}, a peer of datacenter {}: federated "
+            "datacenters share this entry. "
             "Keep that export, or use check-and-set or `troupe services export`",
             go_quote(service), go_quote(peer), *datacenters_of(peer).begin());
     }
     const bool is_from_secondary = write_.origin_datacenter() != write_.datacenter();
     for (const auto& [service, peer] : after) {
       if (is_from_secondary && !before.contains({service, peer}) && is_foreign(peer))
-        return fmt::format("{} is a peer of datacenter {}: export {} there or in the primary datacenter",
-                           go_quote(peer), *datacenters_of(peer).begin(), go_quote(service));
+        return fmt::format(
+            "{} is a peer of datacenter {}: export {} there or in the primary datacenter",
+            go_quote(peer), *datacenters_of(peer).begin(), go_quote(service));
     }
     return {};
   }
@@ -186,7 +199,8 @@ class entry_review {
   // A mere alias for a remote service must not conflict with "*". Only the local catalog is known.
   bool is_meant_by_wildcard(const std::string& service, const std::string& datacenter) const {
     using by_name = storage::service_by_name_table;
-    return datacenter != write_.datacenter() || txn_.scan<by_name>(by_name::of_name(service)).next() ||
+    return datacenter != write_.datacenter() ||
+           txn_.scan<by_name>(by_name::of_name(service)).next() ||
            (!is_of_exports() && has_chain_entry(txn_, service));
   }
 
@@ -201,7 +215,8 @@ class entry_review {
           after[service].insert(datacenter);
       }
       for (const auto& datacenter : after[service]) {
-        const bool was_exported = before[service].contains(datacenter) || before["*"].contains(datacenter);
+        const bool was_exported =
+            before[service].contains(datacenter) || before["*"].contains(datacenter);
         if (auto why = new_fault(service, datacenter, was_exported); !why.empty())
           return why;
       }
@@ -210,10 +225,12 @@ class entry_review {
   }
 
   // A stored failover does not excuse a new redirect.
-  std::string new_fault(const std::string& service, const std::string& datacenter, bool was_exported) {
+  std::string new_fault(const std::string& service, const std::string& datacenter,
+                        bool was_exported) {
     for (const bool with_failover : {false, true}) {
       auto why = after_.fault(service, datacenter, with_failover);
-      if (!why.empty() && (!was_exported || before_.fault(service, datacenter, with_failover).empty()))
+      if (!why.empty() &&
+          (!was_exported || before_.fault(service, datacenter, with_failover).empty()))
         return why;
     }
     return {};
@@ -230,7 +247,8 @@ class entry_review {
 
 bool needs_entry_review(const std::string& kind, const m::ConfigEntry& entry) {
   const auto& chain = storage::chain_entry_kinds;
-  return kind == reviewed_exports_kind || std::find(chain.begin(), chain.end(), kind) != chain.end() ||
+  return kind == reviewed_exports_kind ||
+         std::find(chain.begin(), chain.end(), kind) != chain.end() ||
          !entry_defects(entry).empty();
 }
 
@@ -240,7 +258,9 @@ std::string stored_export_fault(const storage::transaction& txn, const std::stri
 }
 
 std::uint64_t query<m::EntryReviewQuery>::run(const storage::read_transaction& txn,
-    const m::EntryReviewQuery& request, const m::filter::expression& /*filter*/, m::EntryReview& out) {
+                                              const m::EntryReviewQuery& request,
+                                              const m::filter::expression& /*filter*/,
+                                              m::EntryReview& out) {
   entry_review(txn, request).run(out);
   return storage::largest_index(txn, {storage::index_names::config_entries});
 }

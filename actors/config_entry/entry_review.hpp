@@ -1,5 +1,6 @@
-// Reviews a write of a config entry against those stored. It runs before the log, because it depends
-// on the datacenters of the leader and the writer, and because 0.11.0 would apply such writes.
+// Reviews a write of a config entry against those stored. It runs before the log, because it
+// depends on the datacenters of the leader and the writer, and because 0.11.0 would apply such
+// writes.
 #pragma once
 
 #include <string>
@@ -18,9 +19,11 @@ std::string stored_export_fault(const storage::transaction& txn, const std::stri
 template <>
 struct query<messages::EntryReviewQuery> {
   static const google::protobuf::Descriptor* filter_root() { return nullptr; }
-  static std::uint64_t run(const storage::read_transaction& txn, const messages::EntryReviewQuery& request,
+  static std::uint64_t run(const storage::read_transaction& txn,
+                           const messages::EntryReviewQuery& request,
                            const messages::filter::expression& filter, messages::EntryReview& out);
-  static watch_interest interest(const storage::read_transaction& /*txn*/, const messages::EntryReviewQuery& /*request*/) {
+  static watch_interest interest(const storage::read_transaction& /*txn*/,
+                                 const messages::EntryReviewQuery& /*request*/) {
     return {};
   }
 };

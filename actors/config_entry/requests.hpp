@@ -52,7 +52,8 @@ struct rule<m::EntryReviewQuery> : answered<m::EntryReview, answerer::state_read
 
 using config_entry_requests =
     request_list<m::ConfigEntriesQuery, m::DiscoveryChainQuery, m::ExportedServicesQuery,
-                 m::ServiceConfigQuery, m::GatewayServicesQuery, m::ApiGatewayQuery, m::EntryReviewQuery>;
+                 m::ServiceConfigQuery, m::GatewayServicesQuery, m::ApiGatewayQuery,
+                 m::EntryReviewQuery>;
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::ConfigEntries& answer);

@@ -2,17 +2,19 @@
 #include "actors/config_entry/api_gateway_query.hpp"
 #include "actors/config_entry/commands.hpp"
 #include "actors/config_entry/config_entry_queries.hpp"
+#include "actors/config_entry/entry_review.hpp"
 #include "actors/config_entry/gateway_services_query.hpp"
 #include "actors/config_entry/requests.hpp"
 #include "actors/config_entry/service_config_query.hpp"
-#include "actors/config_entry/entry_review.hpp"
 #include "actors/rpc/request_types.hpp"
 
 namespace troupe::actors {
 
-void rule<m::ConfigEntriesQuery>::redirect(m::ConfigEntriesQuery& request, const router::router_state& router) {
+void rule<m::ConfigEntriesQuery>::redirect(m::ConfigEntriesQuery& request,
+                                           const router::router_state& router) {
   const auto& primary = router.needs().primary_datacenter;
-  if (request.from_primary() && !router.is_client() && !primary.empty() && !router.is_elsewhere(request.context()))
+  if (request.from_primary() && !router.is_client() && !primary.empty() &&
+      !router.is_elsewhere(request.context()))
     request.mutable_context()->set_datacenter(primary);
 }
 

@@ -114,7 +114,8 @@ std::uint64_t query<m::IntentionCheckQuery>::run(const read_transaction& txn,
   const auto source = parts.first;
   const auto peer = parts.second;
   // Nothing is exported to an ambiguous peer, so proxies refuse all its callers.
-  out.set_allowed(!storage::is_ambiguous_peer(txn, peer) &&
+  out.set_allowed(
+      !storage::is_ambiguous_peer(txn, peer) &&
       m::intentions::decide(rules, source, request.by_default().allowed(), peer).is_allowed);
   if (request.explain()) {
     keep_if(rules, [&](const auto& each) { return m::intentions::applies_to(each, source, peer); });

@@ -118,7 +118,8 @@ messages::result<std::shared_ptr<mesh_tls_context>> mesh_tls_context::make(
   auto made = std::make_shared<mesh_tls_context>();
   auto* native = SSL_CTX_new(is_server ? TLS_server_method() : TLS_client_method());
   made->native_ = {native, SSL_CTX_free};
-  if (native == nullptr || !mesh_tls_session::add_resumption_extension(native) || !mesh_tls_session::add_retry_extension(native))
+  if (native == nullptr || !mesh_tls_session::add_resumption_extension(native) ||
+      !mesh_tls_session::add_retry_extension(native))
     return messages::failure{messages::errc::failed, take_openssl_error()};
   SSL_CTX_set_options(native, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_clear_options(native, SSL_OP_ENABLE_MIDDLEBOX_COMPAT);
@@ -197,12 +198,14 @@ std::string mesh_tls_context::load_roots(const messages::ProxyConfig& config, tl
   domains_.emplace(messages::folded(config.trust_domain()), std::move(own));
   for (const auto& [name, bundle] : peers_of(config, role)) {
     const auto scope = bundle->datacenter_only() ? "/" + bundle->datacenter() : std::string();
-    domains_.emplace(messages::folded(bundle->trust_domain()) + scope, read_domain(name, bundle->roots()));
+    domains_.emplace(messages::folded(bundle->trust_domain()) + scope,
+                     read_domain(name, bundle->roots()));
   }
   return {};
 }
 
-const mesh_tls_context::trust_domain* mesh_tls_context::domain_of(const service_identity& identity) const {
+const mesh_tls_context::trust_domain* mesh_tls_context::domain_of(
+    const service_identity& identity) const {
   auto found = domains_.find(identity.trust_domain);
   if (found == domains_.end())
     found = domains_.find(identity.trust_domain + "/" + identity.datacenter);

@@ -17,7 +17,8 @@ namespace {
 constexpr std::int64_t session_lifetime_s = 3'600;
 constexpr std::size_t client_sessions_max = 1'024;
 constexpr unsigned resumption_extension = 0xff74;  // from the range for private use
-constexpr unsigned hello_and_response = SSL_EXT_CLIENT_HELLO | SSL_EXT_TLS1_2_SERVER_HELLO | SSL_EXT_TLS1_3_ENCRYPTED_EXTENSIONS;
+constexpr unsigned hello_and_response =
+    SSL_EXT_CLIENT_HELLO | SSL_EXT_TLS1_2_SERVER_HELLO | SSL_EXT_TLS1_3_ENCRYPTED_EXTENSIONS;
 constexpr std::size_t spiffe_id_bytes = 2'048;  // the standard's limit; a peer's CA signs anything
 
 // What a full handshake has verified. It stays with the session, for those that resume it.
@@ -149,8 +150,8 @@ bool mesh_tls_session::add_resumption_extension(SSL_CTX* native) {
     static_cast<mesh_tls_session*>(SSL_get_app_data(ssl))->peer_authorizes_resumption_ = true;
     return 1;
   };
-  return SSL_CTX_add_custom_ext(native, resumption_extension,
-                                hello_and_response, add, nullptr, nullptr, parse, nullptr) == 1;
+  return SSL_CTX_add_custom_ext(native, resumption_extension, hello_and_response, add, nullptr,
+                                nullptr, parse, nullptr) == 1;
 }
 
 bool mesh_tls_session::add_retry_extension(SSL_CTX* native) {
@@ -202,8 +203,7 @@ int mesh_tls_session::verify_chain(X509_STORE_CTX* store, void* /*unused*/) {
     return 0;
   }
   // No other root takes part in building the chain, whatever intermediates the peer has sent.
-  X509_STORE_CTX_set0_trusted_stack(store,
-                                    self.context_->domain_of(*claimed)->roots.get());
+  X509_STORE_CTX_set0_trusted_stack(store, self.context_->domain_of(*claimed)->roots.get());
   if (X509_verify_cert(store) != 1) {
     self.error_ = std::string("the peer's certificate is not trusted: ") +
                   X509_verify_cert_error_string(X509_STORE_CTX_get_error(store));

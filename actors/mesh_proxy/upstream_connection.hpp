@@ -1,5 +1,6 @@
 // From an upstream listener: tries endpoints until one proves the expected identity. What the
-// application then sends is repeated elsewhere only if that sidecar reports its service unreachable.
+// application then sends is repeated elsewhere only if that sidecar reports its service
+// unreachable.
 #pragma once
 
 #include <memory>

@@ -6,11 +6,11 @@
 
 #include "messages/network/host_port.hpp"
 #include "messages/peering/limits.hpp"
+#include "messages/peering/mesh_trust.hpp"
 #include "messages/peering/names.hpp"
 #include "storage/ca/read_authority.hpp"
-#include "messages/peering/mesh_trust.hpp"
-#include "storage/peering/read_peering.hpp"
 #include "storage/catalog/read_catalog.hpp"
+#include "storage/peering/read_peering.hpp"
 
 namespace troupe::actors::peering {
 
@@ -89,8 +89,8 @@ std::string listener_of(const storage::read_transaction& txn, const std::string&
 bool has_federated_peering(const peering_context& context, const m::PeerIdentity& peer) {
   const auto all = context.read(storage::read_peerings);
   return all && std::ranges::any_of(*all, [&](const m::Peering& each) {
-    return m::peering::is_federated_with(each, peer);
-  });
+           return m::peering::is_federated_with(each, peer);
+         });
 }
 
 }  // namespace troupe::actors::peering

@@ -16,8 +16,8 @@ using peering_actor =
                      // Adds the figures of the open connections.
                      caf::replies_to<m::PeeringList>::with<m::PeeringList>,
                      // A router, which starts after this actor.
- caf::reacts_to<caf::actor>,
- caf::reacts_to<m::LeadershipChanged>, caf::reacts_to<m::ChangeSet>>;
+                     caf::reacts_to<caf::actor>, caf::reacts_to<m::LeadershipChanged>,
+                     caf::reacts_to<m::ChangeSet>>;
 
 // Its key in the actor system's registry, where routers find it unless peering is disabled.
 inline constexpr auto peering_actor_name = caf::atom("peering");

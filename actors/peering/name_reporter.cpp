@@ -31,7 +31,8 @@ std::vector<std::string> namesakes_in(const m::PeerNamesakes& found, const std::
 
 // Until the primary's upgrade is finalized, names are unchecked as in 0.11.0.
 bool lacks_name_registry(const m::failure& why) {
-  return why.code == m::errc::unknown_request || why.reason == m::error_reason::upgrade_not_finalized;
+  return why.code == m::errc::unknown_request ||
+         why.reason == m::error_reason::upgrade_not_finalized;
 }
 
 m::result<name_reservation> reservation_by(const m::result<m::PeerNamesakes>& found,
@@ -44,9 +45,11 @@ m::result<name_reservation> reservation_by(const m::result<m::PeerNamesakes>& fo
     return name;
   return m::failure{
       m::errc::failed,
-      fmt::format("the peer name \"{}\" belongs to datacenter {}, which shares its config entries "
-                  "with this one: use another name, or delete that peering and remove the name from "
-                  "all config entries", *name, fmt::join(others, ", "))};
+      fmt::format(
+          "the peer name \"{}\" belongs to datacenter {}, which shares its config entries "
+          "with this one: use another name, or delete that peering and remove the name from "
+          "all config entries",
+          *name, fmt::join(others, ", "))};
 }
 
 void log_namesakes(const m::Peering& peering, const m::result<void>& stored) {
@@ -93,8 +96,8 @@ void name_reporter::begin() {
   due_ = steady_now() + name_report_interval;
   asking_ = std::exchange(waiting_, {});
   context_.catch_up([this](const m::result<void>& done) {
-    const auto report = done ? context_.read([this](const auto& txn) { return read_report(txn); })
-                             : done.error();
+    const auto report =
+        done ? context_.read([this](const auto& txn) { return read_report(txn); }) : done.error();
     report ? ask(*report) : finish({}, report.error());
   });
 }
@@ -128,13 +131,17 @@ void name_reporter::ask(const m::PeerNameReport& report) {
   });
 }
 
-void name_reporter::finish(const m::PeerNameReport& report, const m::result<m::PeerNamesakes>& found) {
+void name_reporter::finish(const m::PeerNameReport& report,
+                           const m::result<m::PeerNamesakes>& found) {
   static log_limit limit;
   if (found)
     store(*found);
   else if (found.error().code == m::errc::forbidden && limit.may_tell())
-    log::warn("peering: cannot check the peer names: the agent token \"replication\" needs operator:write");
-  is_idle_ = found && due_ != link_time() && report.used().empty() && report.pending().empty() && report.wanted().empty();
+    log::warn(
+        "peering: cannot check the peer names: the agent token \"replication\" needs "
+        "operator:write");
+  is_idle_ = found && due_ != link_time() && report.used().empty() && report.pending().empty() &&
+             report.wanted().empty();
   for (const auto& each : std::exchange(asking_, {}))
     each.then(reservation_by(found, each.name));
   is_reporting_ = false;
@@ -142,7 +149,8 @@ void name_reporter::finish(const m::PeerNameReport& report, const m::result<m::P
     begin();
 }
 
-// A mark lasts while local entries have the name: they may lag, or the primary may have been restored.
+// A mark lasts while local entries have the name: they may lag, or the primary may have been
+// restored.
 void name_reporter::store(const m::PeerNamesakes& found) {
   const auto changed = context_.read([&](const auto& txn) {
     std::vector<m::Peering> rows;

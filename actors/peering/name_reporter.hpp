@@ -1,5 +1,5 @@
-// Reports a datacenter's peer names to the primary's registry (storage/peering/name_claims.hpp), and
-// stores in each peering whether it has a namesake. Only new names need the primary to respond.
+// Reports a datacenter's peer names to the primary's registry (storage/peering/name_claims.hpp),
+// and stores in each peering whether it has a namesake. Only new names need the primary to respond.
 #pragma once
 
 #include <functional>

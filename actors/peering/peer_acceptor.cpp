@@ -36,8 +36,7 @@ void refuse(frame_connection& from, m::PeerGoodbye why) {
 
 m::PeerGoodbye goodbye_for(const m::failure& why) {
   const bool is_final = why.code == m::errc::failed || why.code == m::errc::conflict;
-  return goodbye(is_final ? m::PeerGoodbye::FAILED : m::PeerGoodbye::RETRY,
-                 m::text_of(why));
+  return goodbye(is_final ? m::PeerGoodbye::FAILED : m::PeerGoodbye::RETRY, m::text_of(why));
 }
 
 }  // namespace

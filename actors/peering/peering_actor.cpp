@@ -46,7 +46,7 @@ class peering_state final : public io_actor<peering_actor> {
         [this](const m::PeeringDeleteRequest& request) { return on_delete(request); },
         [this](m::PeeringList& list) { return on_list(list); },
         // From the node.
- [this](const caf::actor& router) { router_ = router; },
+        [this](const caf::actor& router) { router_ = router; },
         // From the raft_peer.
         [this](const m::LeadershipChanged& change) { on_leadership(change); },
         // From the state machine.
@@ -76,8 +76,8 @@ class peering_state final : public io_actor<peering_actor> {
                   self.needs_.new_uuid,
                   std::bind_front(&peering_state::propose, &self),
                   std::bind_front(&peering_state::catch_up, &self),
-std::bind_front(&peering_state::find_namesakes, &self),
-std::bind_front(&peering_state::claim_names, &self)},
+                  std::bind_front(&peering_state::find_namesakes, &self),
+                  std::bind_front(&peering_state::claim_names, &self)},
           service(context) {}
 
     name_lookup names;
@@ -210,7 +210,8 @@ std::bind_front(&peering_state::claim_names, &self)},
   }
 
   template <class Response, class Request>
-  void ask_primary(Request message, const std::function<void(const m::result<Response>&)>& handler) {
+  void ask_primary(Request message,
+                   const std::function<void(const m::result<Response>&)>& handler) {
     if (!router_)
       return handler(m::failure{m::errc::unavailable, "this server is starting"});
     auto& context = *message.mutable_context();

@@ -66,7 +66,8 @@ m::result<void> check_establishable(const std::vector<m::Peering>& all, const st
           "cannot establish peering \"{}\": this cluster generated a token under that name; "
           "delete the peering first, or use another name",
           name));
-    const bool has_moved = each.datacenter_only() && each.peer().datacenter() != issuer.datacenter();
+    const bool has_moved =
+        each.datacenter_only() && each.peer().datacenter() != issuer.datacenter();
     if (is_established && (!is_same_cluster || has_moved))
       return refused(fmt::format("peering \"{}\" is with another cluster; delete it first", name));
   }
@@ -180,7 +181,8 @@ class peering_operations::redemption : public std::enable_shared_from_this<redem
   bool is_committing_ = false;
 };
 
-peering_operations::peering_operations(peering_context& context, name_reporter& names) : context_(context), names_(names) {}
+peering_operations::peering_operations(peering_context& context, name_reporter& names)
+    : context_(context), names_(names) {}
 
 peering_operations::~peering_operations() = default;
 

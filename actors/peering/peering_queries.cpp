@@ -5,20 +5,21 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
+
+#include "actors/config_entry/entry_review.hpp"
 #include "messages/ca/parts.hpp"
 #include "messages/mesh/service_spelling.hpp"
 #include "messages/peering/mesh_trust.hpp"
 #include "messages/peering/names.hpp"
 #include "storage/catalog/connect_spelling.hpp"
+#include "storage/catalog/read_overview.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/read_config_entry.hpp"
 #include "storage/config_entry/topics.hpp"
+#include "storage/peering/name_claims.hpp"
 #include "storage/peering/read_peering.hpp"
 #include "storage/peering/tables.hpp"
-#include <fmt/format.h>
-#include "storage/peering/name_claims.hpp"
-#include "actors/config_entry/entry_review.hpp"
-#include "storage/catalog/read_overview.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::actors::reads {
@@ -174,7 +175,9 @@ watch_interest query<messages::PeerExportsQuery>::interest(
 }
 
 std::uint64_t query<messages::PeerNamesQuery>::run(const storage::read_transaction& txn,
-    const messages::PeerNamesQuery& request, const messages::filter::expression& /*filter*/, messages::PeerNamesakes& out) {
+                                                   const messages::PeerNamesQuery& request,
+                                                   const messages::filter::expression& /*filter*/,
+                                                   messages::PeerNamesakes& out) {
   const auto plan = storage::plan_name_claims(txn, request.names());
   out.set_is_recorded(plan.rows.empty());
   for (const auto& [name, datacenters] : plan.namesakes) {

@@ -29,9 +29,12 @@ struct query<messages::PeerExportsQuery> {
 template <>
 struct query<messages::PeerNamesQuery> {
   static const google::protobuf::Descriptor* filter_root() { return nullptr; }
-  static std::uint64_t run(const storage::read_transaction& txn, const messages::PeerNamesQuery& request,
-                           const messages::filter::expression& filter, messages::PeerNamesakes& out);
-  static watch_interest interest(const storage::read_transaction& /*txn*/, const messages::PeerNamesQuery& /*request*/) {
+  static std::uint64_t run(const storage::read_transaction& txn,
+                           const messages::PeerNamesQuery& request,
+                           const messages::filter::expression& filter,
+                           messages::PeerNamesakes& out);
+  static watch_interest interest(const storage::read_transaction& /*txn*/,
+                                 const messages::PeerNamesQuery& /*request*/) {
     return {};
   }
 };

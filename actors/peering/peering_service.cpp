@@ -17,7 +17,7 @@ namespace troupe::actors::peering {
 peering_service::peering_service(peering_context& context)
     : context_(context),
       names_(context),
- operations_(context, names_),
+      operations_(context, names_),
       acceptor_(context,
                 [this](const std::string& id, std::shared_ptr<frame_connection> connection) {
                   on_admitted(id, std::move(connection));
@@ -72,7 +72,8 @@ peering_service::stored_peerings peering_service::read_stored(
 
 void peering_service::reload() {
   auto found = context_.read([this](const auto& txn) {
-    if (const auto index = storage::peerings_index(txn); std::exchange(reported_index_, index) != index)
+    if (const auto index = storage::peerings_index(txn);
+        std::exchange(reported_index_, index) != index)
       names_.report_soon();
     auto all = read_stored(txn);
     auto own = all.empty() ? m::PeerIdentity() : own_identity(txn, context_.self);

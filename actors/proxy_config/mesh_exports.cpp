@@ -38,7 +38,8 @@ mesh_exports::mesh_exports(const storage::read_transaction& txn)
       entries_.find(exports_kind, std::string(messages::config_entries::default_name));
   for (const auto& service : entry.exported_services().services()) {
     for (const auto& consumer : service.consumers()) {
-      if (auto peer = messages::folded(consumer.peer()); peerings_.contains(peer) && !messages::peering::is_ambiguous(peerings_.at(peer)))
+      if (auto peer = messages::folded(consumer.peer());
+          peerings_.contains(peer) && !messages::peering::is_ambiguous(peerings_.at(peer)))
         (service.name() == "*" ? of_wildcard_ : named_[messages::folded(service.name())])
             .insert(std::move(peer));
     }

@@ -119,8 +119,7 @@ void build_peer_target(const std::string& mode, const upstream_origin& origin,
   if (!out.problem().empty())
     return;
   const auto peer = out.peer().peer();
-  const auto* trust = require_named(out, watch_peer_trust(peer, watches),
-                                    "the roots of its peer");
+  const auto* trust = require_named(out, watch_peer_trust(peer, watches), "the roots of its peer");
   std::optional<watched<m::ServiceHealth>> health;
   if (instances == nullptr) {
     m::ServiceHealthQuery query;
@@ -173,7 +172,8 @@ void add_imported_instances(const instance_list& instances, m::ProxyTarget& out)
       continue;
     for (const auto& id : meta.spiffe_id()) {
       const auto parsed = parse_service_spiffe_id(id);
-      if (parsed && m::folded(parsed->trust_domain) == trust_domain && (!out.peer().datacenter_only() || parsed->datacenter == out.peer().datacenter()))
+      if (parsed && m::folded(parsed->trust_domain) == trust_domain &&
+          (!out.peer().datacenter_only() || parsed->datacenter == out.peer().datacenter()))
         ids.insert(id);
     }
     if (usable.empty()) {

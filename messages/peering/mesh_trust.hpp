@@ -1,11 +1,11 @@
 // Which peerings count in the mesh: their roots are trusted, and gateways route their SNIs.
 #pragma once
 
+#include <algorithm>
 #include <string_view>
 
-#include <algorithm>
-#include "messages/text/ascii.hpp"
 #include "messages/peering/names.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::messages::peering {
 

@@ -1,17 +1,18 @@
 // The index from a service to the config entries that lead to it, and the checks that use it.
 #pragma once
 
-#include <optional>
-
-#include "messages/config_entry/entry_conflicts.hpp"
 #include <array>
+#include <optional>
 #include <set>
 #include <string>
+
+#include "messages/config_entry/entry_conflicts.hpp"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::storage {
 
-inline constexpr std::array chain_entry_kinds{"service-resolver", "service-splitter", "service-router"};
+inline constexpr std::array chain_entry_kinds{"service-resolver", "service-splitter",
+                                              "service-router"};
 
 // Entries of 0.10.0 have no links, so the first checked write builds the index.
 bool has_entry_links(const transaction& txn);

@@ -6,11 +6,11 @@
 
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/kinds/exported_services.hpp"
+#include "messages/peering/names.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/tables.hpp"
 #include "storage/peering/read_peering.hpp"
-#include "messages/peering/names.hpp"
 #include "storage/read_indexes.hpp"
 
 namespace troupe::storage {

@@ -17,12 +17,12 @@
 #include "messages/peering/names.hpp"
 #include "messages/text/utf8.hpp"
 #include "storage/ca/tables.hpp"
+#include "storage/config_entry/commands.hpp"
 #include "storage/peering/apply_imports.hpp"
 #include "storage/peering/commands.hpp"
+#include "storage/peering/name_claims.hpp"
 #include "storage/peering/read_peering.hpp"
 #include "storage/peering/tables.hpp"
-#include "storage/peering/name_claims.hpp"
-#include "storage/config_entry/commands.hpp"
 #include "storage/timeline/timeline_rows.hpp"
 
 namespace troupe::storage {
@@ -88,8 +88,7 @@ std::string check_peer_identity(const PeerIdentity& peer) {
 }
 
 // The peer may see this error, so it does not name the other peering.
-std::string check_trust_domain(const transaction& txn, const Peering& row,
-                               const Peering& wanted) {
+std::string check_trust_domain(const transaction& txn, const Peering& row, const Peering& wanted) {
   const auto& peer = wanted.peer();
   const auto domain = folded(peer.trust_domain());
   if (is_established(row)) {
@@ -106,7 +105,8 @@ std::string check_trust_domain(const transaction& txn, const Peering& row,
   if (own && folded(own->cluster_id()) + ".consul" == domain)
     return "the peer has this cluster's own trust domain " + domain;
   for (const auto& other : read_peerings(txn)) {
-    if (bounds::has_trust_domain_of(other, peer) && !(wanted.datacenter_only() && bounds::is_federated_with(other, peer)))
+    if (bounds::has_trust_domain_of(other, peer) &&
+        !(wanted.datacenter_only() && bounds::is_federated_with(other, peer)))
       return "the trust domain " + domain + " already belongs to another peering";
   }
   return {};

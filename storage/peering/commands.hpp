@@ -11,7 +11,9 @@ namespace troupe::storage {
 template <>
 struct command_traits<messages::PeeringWrite> {
   static unsigned feature_level(const messages::PeeringWrite& command) {
-    return command.verb() > messages::PeeringWrite::PURGE || command.peering().datacenter_only() ? 8 : 7;
+    return command.verb() > messages::PeeringWrite::PURGE || command.peering().datacenter_only()
+               ? 8
+               : 7;
   }
   static messages::CommandResult apply(apply_context& batch, messages::PeeringWrite& command);
   static std::string_view unknown_part(const messages::PeeringWrite& command) {

@@ -12,8 +12,8 @@
 #include "storage/ca/read_authority.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
-#include "storage/peering/read_peering.hpp"
 #include "storage/config_entry/tables.hpp"
+#include "storage/peering/read_peering.hpp"
 
 namespace troupe::actors::peering {
 

@@ -37,7 +37,7 @@ void node::parts::start_peering() {
                                                         .datacenter = config.datacenter}),
        .new_uuid = random_uuid,
        .primary_datacenter = config.primary_datacenter,
- .replication_token = [own = tokens] { return own->get(actors::agent_token::replication); },
+       .replication_token = [own = tokens] { return own->get(actors::agent_token::replication); },
        .claim = peering_claim}));
 }
 

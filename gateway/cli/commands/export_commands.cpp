@@ -42,8 +42,8 @@ std::vector<std::string> names_in(const std::vector<std::string>& given) {
 
 // From the primary datacenter, whose index the write must present. Empty if there is no entry.
 messages::result<ExportedServices> find_exports(const api_client& client) {
-  const auto answer =
-      client.expect("GET", "/v1/config/exported-services/default", {{"primary", ""}}, {}, {200, 404});
+  const auto answer = client.expect("GET", "/v1/config/exported-services/default",
+                                    {{"primary", ""}}, {}, {200, 404});
   if (!answer)
     return answer.error();
   ExportedServices exports;

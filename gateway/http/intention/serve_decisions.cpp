@@ -91,7 +91,8 @@ class authorize_flow : public std::enable_shared_from_this<authorize_flow> {
 
   void on_peers(const m::PeerTrustBundles& all) {
     for (const auto& bundle : all.bundles()) {
-      if (is_clients_domain(bundle.trust_domain()) && (!bundle.datacenter_only() || bundle.datacenter() == client_.datacenter)) {
+      if (is_clients_domain(bundle.trust_domain()) &&
+          (!bundle.datacenter_only() || bundle.datacenter() == client_.datacenter)) {
         trust_domain_ = bundle.trust_domain();
         peer_ = bundle.peer();
       }

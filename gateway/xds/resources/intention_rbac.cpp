@@ -103,7 +103,9 @@ class policy_writer {
       named.insert(named.end(), intentions.begin(), intentions.end());
     Principal::Set callers;
     exclude_sources(named, callers);
-    auto allowed = wildcard != nullptr ? allowed_by(*wildcard) : constant_rule(config_.default_allow() && scope_ != rbac_scope::challenges);
+    auto allowed = wildcard != nullptr
+                       ? allowed_by(*wildcard)
+                       : constant_rule(config_.default_allow() && scope_ != rbac_scope::challenges);
     admitted_.set_others(!is_never(allowed));
     add_policy(std::move(callers), std::move(allowed));
     if (!unconditional_.ids().empty()) {
@@ -183,7 +185,9 @@ rbac_v3::RBAC intention_rbac(const m::ProxyConfig& config, protected_service ser
     policy_writer writer(config, scope, domain, rules);
     writer.add_all(service.intentions);
     if (admitted != nullptr)
-      (*admitted->mutable_domains())[domain.peer.empty() ? domain.name : domain.name + "/" + domain.peer] = writer.admitted();
+      (*admitted->mutable_domains())[domain.peer.empty() ? domain.name
+                                                         : domain.name + "/" + domain.peer] =
+          writer.admitted();
   }
   return rules;
 }

@@ -1,10 +1,10 @@
 #include "gateway/xds/resources/peer_trust.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "messages/ca/parts.hpp"
-#include <set>
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
@@ -22,8 +22,11 @@ bool is_domain_name(const std::string& name) {
 m::PeerTrustBundle with_common_roots(m::PeerTrustBundle peer, const peer_list& all) {
   auto& roots = *peer.mutable_roots();
   for (const auto& other : all) {
-    const auto is_unshared = [&](const auto& root) { return std::ranges::count(other.roots(), root) == 0; };
-    if (other.datacenter_only() && m::folded(other.trust_domain()) == m::folded(peer.trust_domain()))
+    const auto is_unshared = [&](const auto& root) {
+      return std::ranges::count(other.roots(), root) == 0;
+    };
+    if (other.datacenter_only() &&
+        m::folded(other.trust_domain()) == m::folded(peer.trust_domain()))
       roots.erase(std::remove_if(roots.begin(), roots.end(), is_unshared), roots.end());
   }
   return peer;
@@ -47,12 +50,14 @@ std::vector<trusted_domain> trusted_domains(const m::ProxyConfig& config, const 
     all.front().roots += root.ends_with('\n') ? root : root + '\n';
   for (const auto& peer : peers) {
     const bool is_taken = std::ranges::any_of(all, [&](const trusted_domain& each) {
-      return m::folded(each.name) == m::folded(peer.trust_domain()) && !(each.datacenter_only && peer.datacenter_only());
+      return m::folded(each.name) == m::folded(peer.trust_domain()) &&
+             !(each.datacenter_only && peer.datacenter_only());
     });
     if (is_taken || peer.peer().empty() || !is_domain_name(peer.trust_domain()))
       continue;
     if (auto roots = peer_roots(with_common_roots(peer, peers)); !roots.empty())
-      all.push_back({peer.peer(), peer.trust_domain(), peer.datacenter(), std::move(roots), peer.datacenter_only()});
+      all.push_back({peer.peer(), peer.trust_domain(), peer.datacenter(), std::move(roots),
+                     peer.datacenter_only()});
   }
   return all;
 }

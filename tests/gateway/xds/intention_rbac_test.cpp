@@ -278,6 +278,30 @@ TEST(intention_rbac, many_permissions_stay_within_the_nesting_that_protobuf_pars
   EXPECT_TRUE(allows(parsed, given));
 }
 
+TEST(intention_rbac, peers_of_one_federation_are_told_apart_and_need_a_common_root) {
+  auto config = config_with(true);
+  for (const auto* datacenter : {"dc1", "dc10"}) {
+    auto& added = *config.add_peers();
+    added.set_peer(datacenter);
+    added.set_datacenter(datacenter);
+    added.set_datacenter_only(true);
+    added.set_trust_domain("far.consul");
+    added.add_roots(some_root);
+  }
+  add_intention(config, "web", "deny").set_source_peer("dc10");
+  const auto expect = [&](const char* datacenter, const char* service, bool is_allowed) {
+    const auto id = actors::format_service_spiffe_id("far.consul", datacenter, service);
+    EXPECT_EQ(allows(rules_of(config), {id}), is_allowed) << id;
+    EXPECT_EQ(admits(handshake_of(config), id), is_allowed) << id;
+  };
+  expect("dc1", "web", true);
+  expect("dc10", "web", false);
+  expect("dc10", "api", true);
+  expect("dc3", "api", false);
+  config.mutable_peers(1)->set_roots(0, "another");
+  EXPECT_FALSE(allows(rules_of(config), {"spiffe://far.consul/ns/default/dc/dc1/svc/web"}));
+}
+
 TEST(intention_rbac, each_peer_has_its_own_intentions_and_default) {
   const std::string east = "aaaaaaaa-2222-3333-4444-555555555555.consul";
   const std::string long_name(63, 'n');

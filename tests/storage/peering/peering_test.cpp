@@ -9,10 +9,10 @@
 #include "storage/archive/archive.hpp"
 #include "storage/cluster/state_hash.hpp"
 #include "storage/data_dir/owned_descriptor.hpp"
-#include "storage/peering/imported_catalog.hpp"
-#include "storage/peering/read_peering.hpp"
-#include "storage/peering/name_claims.hpp"
 #include "storage/log_command.hpp"
+#include "storage/peering/imported_catalog.hpp"
+#include "storage/peering/name_claims.hpp"
+#include "storage/peering/read_peering.hpp"
 #include "tests/storage/replica.hpp"
 
 namespace troupe::storage::tests::peering_cases {
