@@ -27,7 +27,7 @@ struct sidecar_options {
   std::string name;  // the proxy's service ID, for logs and the metric label `proxy`
   // Sends what audit mode has observed. One report is in flight at a time.
   std::function<void(messages::ConnectionsObserved, report_done)> report = {};
-  // Inside an agent: it opens no file and no Unix socket that a registration names, and
+  // Run by an agent: it opens no file and no Unix socket that a registration names, and
   // writes its access log to the agent's log.
   bool is_hosted = false;
   // The network namespace is its application's alone, so redirected connections get its identity.

@@ -45,6 +45,40 @@ def test_it_is_installed_works_and_goes(machine):
     assert machine.run("ls -d /var/lib/troupe /etc/troupe 2>/dev/null").stdout == ""
 
 
+SIDECARS = """
+services { name = "api", port = 7000, connect { sidecar_service { hosted = true } } }
+services { name = "app", connect { sidecar_service { hosted = true
+  proxy { upstreams = [{ destination_name = "api", local_bind_port = 9191 }] } } } }
+"""
+ECHO = "systemd-run --unit=echo systemd-socket-activate --listen=127.0.0.1:7000 --accept --inetd /bin/cat"
+
+
+def test_hosted_sidecars_keep_their_connections_until_the_package_is_removed(machine):
+    def keeps_a_connection(during):
+        script = f"""set -e; echoes() {{ echo x >&$1; read -t 30 -u $1; }}
+                     exec 3<>/dev/tcp/127.0.0.1/9191; echoes 3
+                     ({during}) </dev/null 3<&-
+                     echoes 3; exec 4<>/dev/tcp/127.0.0.1/9191; echoes 4"""
+        return machine.run("bash", input=script).returncode == 0
+
+    def hosts():
+        return machine.run("grep -lsx troupe-sidecars /proc/[0-9]*/comm").stdout.split()
+
+    succeeds(machine, f"{ECHO}; {installation()}", input="y\n")
+    succeeds(machine, "cat >/etc/troupe/mesh.hcl; chmod a+r /etc/troupe/mesh.hcl; systemctl restart troupe", input=SIDECARS)
+    wait_for(lambda: keeps_a_connection("true"), 60, every=0.2)
+    (first,) = hosts()
+    assert keeps_a_connection("systemctl restart troupe") and hosts() == [first]
+    assert keeps_a_connection("dpkg -i troupe_*.deb")
+    wait_for(lambda: first not in hosts(), 60, every=0.2, what="the exit of the replaced process")
+    assert keeps_a_connection("systemctl stop troupe")
+    assert "stopped: 1" in succeeds(machine, "troupe connect sidecar-host -stop -data-dir=/var/lib/troupe; systemctl start troupe")
+    wait_for(lambda: keeps_a_connection("true"), 60, every=0.2)
+    succeeds(machine, "rm /etc/troupe/mesh.hcl; apt-get remove -y troupe")
+    wait_for(lambda: not hosts(), every=0.2)
+    succeeds(machine, "systemctl stop echo; apt-get purge -y troupe")
+
+
 def test_an_installed_server_is_sealed_in_one_step(machine):
     succeeds(machine, installation(), input="y\n")
     assert "Success" in succeeds(machine, "troupe kv put a 1")

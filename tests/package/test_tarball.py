@@ -56,6 +56,7 @@ def test_it_runs_without_the_hosts_libraries(root, tmp_path):
         "addresses": {"https": "0.0.0.0", "http": "127.0.0.1 unix:///data/http.sock"},
         "unix_sockets": {"group": "web"},
         "tls": {"https": {key: f"/data/{pathlib.Path(shutil.copy(files[key], data)).name}" for key in ("cert_file", "key_file")}},
+        "services": [{"name": "web", "port": 80, "connect": {"sidecar_service": {"hosted": True}}}],
         "enable_local_script_checks": True,
         "checks": [
             {"name": "https", "http": "https://one:8501/v1/status/leader", "interval": "1s"},
@@ -74,7 +75,7 @@ def test_it_runs_without_the_hosts_libraries(root, tmp_path):
         wait_for(lambda: running.exec("consul", "kv", "put", "a", "1").returncode == 0, 30)
         assert running.output("/opt/my tools:1/bin/troupe", "kv", "get", "-http-addr=https://one:8501", "a") == "1\n"
         assert "Usage: consul" in running.exec("consul", "-help").stdout
-        assert running.output("pidof", "troupe") == "1\n"
+        assert "1" in running.output("pidof", "troupe").split()
         assert "share/completion" in running.exec("consul", "-autocomplete-install").stdout
         # What restart_process() relies on: the program's own path cannot be executed, and the command line starts with the loader.
         assert not os.access(root / "opt/my tools:1/lib/troupe.elf", os.X_OK)

@@ -242,8 +242,8 @@ def test_it_fails_over_past_gateways_and_instances_that_accept_and_close(datacen
     reach(one, front, remote, local)
     wait_for(lambda: attempt(one, front, remote) and busy.metric("gateway_failures", cause="limit"), what="a full gateway")
     assert all(passes(*one.connect(front, remote)) for _ in range(10))
-    hosted = two.agent.get("/v1/agent/metrics?format=prometheus").text
-    assert "consul_mesh_proxy_gateway_failed_attempts{" in hosted and full.proxy.metric("inbound_failures", cause="limit")
+    wait_for(lambda: "consul_mesh_proxy_gateway_failed_attempts{" in two.agent.get("/v1/agent/metrics?format=prometheus").text)
+    assert full.proxy.metric("inbound_failures", cause="limit")
     one.put(f"/v1/agent/service/maintenance/{local.id}?enable=false")
     reach(one, front, local, remote)
 

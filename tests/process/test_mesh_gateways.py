@@ -185,7 +185,7 @@ def test_between_datacenters(agents, envoys):
     api(two, "PUT", "agent/check/pass/service:far")
     served_by(front.to["back"], back)
 
-    two.kill()  # its hosted sidecars end with it
+    two.close()  # with its hosted sidecars
     wait_for(lambda: ask(one, "GET", "/v1/catalog/nodes?dc=dc2", ROOT).status != 200, seconds=30, what="the outage")
     envoys.service(one, "late", hosted=True)
     wait_for(lambda: responds_to(near.lan, f"late.default.dc1.internal.{domain}"), seconds=30, what="a route during the outage")

@@ -12,6 +12,7 @@ import time
 from support.ports import free_port
 from support.sanitizers import TIMEOUT_FACTOR
 from support.sealing import IS_WANTED, sealing
+from support.sidecar_hosts import kill_hosts
 
 BINARY = os.environ.get("TROUPE") or str(
     pathlib.Path(__file__).resolve().parents[2] / "build" / "deploy" / "agent" / "troupe")
@@ -126,4 +127,5 @@ class agent:
     def close(self):
         if self.process and self.process.poll() is None:
             self.kill()
+        kill_hosts(self.data_dir)
         shutil.rmtree(self.home, ignore_errors=True)

@@ -135,7 +135,8 @@ void config_store::save(const config_ptr& config, const std::string& token,
                         std::function<void()> may_apply) {
   const auto& id = config->service().id();
   auto& saved = entries_[id];
-  const auto before = std::exchange(saved, {policy_digest(*config), sha256_digest_of(token), config});
+  const auto before =
+      std::exchange(saved, {policy_digest(*config), sha256_digest_of(token), config});
   if (before.config && before.policy != saved.policy)
     removals_.insert(id);
   if (before.policy != saved.policy || before.token_digest != saved.token_digest)
@@ -193,7 +194,8 @@ messages::result<void> config_store::perform(const disk_job& job) const {
   if (auto made = directory_.create(); !made)
     return made;
   if (job.removed.empty())
-    return storage::write_durably(file_of(job.written), sha256_digest_of(job.content) + job.content);
+    return storage::write_durably(file_of(job.written),
+                                  sha256_digest_of(job.content) + job.content);
   for (const auto& id : job.removed) {
     if (const auto file = file_of(id); ::unlink(file.c_str()) != 0 && errno != ENOENT)
       return storage::file_failure(errno, "removing", file);

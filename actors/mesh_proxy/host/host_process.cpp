@@ -81,13 +81,13 @@ class host_process {
 
   // Only while there is none, so that no other connection displaces the agent.
   void await_agent() {
-    listener_.async_wait(boost::asio::posix::descriptor_base::wait_read,
-                         [this](const boost::system::error_code&) {
-                           if (auto socket = accept_agent(listener_.native_handle()); socket.valid())
-                             connect(std::move(socket));
-                           else
-                             await_agent();
-                         });
+    listener_.async_wait(
+        boost::asio::posix::descriptor_base::wait_read, [this](const boost::system::error_code&) {
+          if (auto socket = accept_agent(listener_.native_handle()); socket.valid())
+            connect(std::move(socket));
+          else
+            await_agent();
+        });
   }
 
   bool expects_agent() const {

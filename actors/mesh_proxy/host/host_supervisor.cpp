@@ -99,7 +99,8 @@ void host_supervisor::on_frame(host_id from, host_frame& frame, owned_descriptor
                             response.set_reported(succeeded);
                             send(from, response);
                           });
-  } else if (const auto successor = core_.successor_for(frame.id()); successor && listener.valid()) {
+  } else if (const auto successor = core_.successor_for(frame.id());
+             successor && listener.valid()) {
     send(*successor, frame, std::move(listener));
   }
   carry_out();
