@@ -66,7 +66,12 @@ void greet(const node& running, const terminal& with) {
   with.out("\n==> Log data will now stream in as it occurs:\n\n");
 }
 
-enum class shutdown_kind : std::uint8_t { stop, stop_for_restart, leave_on_signal, leave_on_request };
+enum class shutdown_kind : std::uint8_t {
+  stop,
+  stop_for_restart,
+  leave_on_signal,
+  leave_on_request
+};
 
 shutdown_kind wait_for_the_end(node& running, signals& requests) {
   using enum shutdown_kind;

@@ -5,11 +5,11 @@
 
 #include <caf/send.hpp>
 
-#include "actors/telemetry/log.hpp"
 #include "actors/mesh_proxy/host/host_directory.hpp"
 #include "actors/mesh_proxy/host/hosted_sidecars_actor.hpp"
 #include "actors/proxy_config/proxy_configs_actor.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/telemetry/log.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 
 namespace troupe::agent {
@@ -74,10 +74,16 @@ void node::parts::start_mesh() {
   if (config.hosted_sidecars) {
     sidecar_thread = std::make_unique<actors::io_thread>(*system);
     sidecar_thread->start();
-    started.hosted = caf::actor_cast<caf::actor>(actors::mesh_proxy::spawn_hosted_sidecars(
-        *system, *sidecar_thread,
-        {.configs = configs, .router = routers.front(), .cache = cache, .access = access, .registry = registry,
- .data_dir = directory->path(), .orphan_timeout = orphan_timeout_of(config), .status = &hosting}));
+    started.hosted = caf::actor_cast<caf::actor>(
+        actors::mesh_proxy::spawn_hosted_sidecars(*system, *sidecar_thread,
+                                                  {.configs = configs,
+                                                   .router = routers.front(),
+                                                   .cache = cache,
+                                                   .access = access,
+                                                   .registry = registry,
+                                                   .data_dir = directory->path(),
+                                                   .orphan_timeout = orphan_timeout_of(config),
+                                                   .status = &hosting}));
   } else {
     end_sidecar_hosts(directory->path(), false);
   }

@@ -55,11 +55,14 @@ int run_sidecar_host_command(const gateway::cli::command& self,
 }  // namespace
 
 gateway::cli::command sidecar_host_command() {
-  return {"connect sidecar-host", "Stop the process that runs hosted sidecars", "[options]",
+  return {"connect sidecar-host",
+          "Stop the process that runs hosted sidecars",
+          "[options]",
           "An agent starts this process for its hosted sidecars, and it keeps running while the "
           "agent restarts. -stop ends it at once, which resets its connections and frees its "
           "ports. Stop the agent first, or it starts another one.",
-          "$0 connect sidecar-host -stop -data-dir=/var/lib/troupe", run_sidecar_host_command};
+          "$0 connect sidecar-host -stop -data-dir=/var/lib/troupe",
+          run_sidecar_host_command};
 }
 
 }  // namespace troupe::agent
