@@ -247,7 +247,8 @@ void proxy_connection::relay_to_local() {
 void proxy_connection::relay_to_remote() {
   auto& buffer = state_.loop->buffers.received;
   for (int reads = 0; from_local_ == flow::open && from_remote_ != flow::truncated &&
-                      remote_.pending_bytes() == 0 && !remote_.is_broken() && unconfirmed_.size() < unconfirmed_pause_bytes;
+                      remote_.pending_bytes() == 0 && !remote_.is_broken() &&
+                      unconfirmed_.size() < unconfirmed_pause_bytes;
        ++reads) {
     if (reads == reads_per_turn)
       return local_.yield();

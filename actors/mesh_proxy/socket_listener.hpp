@@ -22,7 +22,8 @@ class socket_listener final : private event_watcher {
   using inherited = std::function<int(const std::string& address)>;
 
   // `label` begins its log lines.
-  socket_listener(event_loop& loop, socket_address address, std::string label, accepted on_accept, inherited inherit = {});
+  socket_listener(event_loop& loop, socket_address address, std::string label, accepted on_accept,
+                  inherited inherit = {});
   ~socket_listener();
   socket_listener(const socket_listener&) = delete;
   socket_listener& operator=(const socket_listener&) = delete;

@@ -221,7 +221,8 @@ bool socket_stream::check_delivery(std::chrono::milliseconds timeout) {
       ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
     return true;
   // Window probes can be two minutes apart, so one that is lost proves nothing.
-  const bool is_unanswered = info.tcpi_probes > 1 ||
+  const bool is_unanswered =
+      info.tcpi_probes > 1 ||
       (info.tcpi_retransmits > 0 && info.tcpi_last_data_sent < info.tcpi_last_ack_recv);
   if (!is_unanswered)
     return false;

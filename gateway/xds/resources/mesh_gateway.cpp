@@ -12,8 +12,8 @@
 #include "gateway/xds/resources/gateway_addresses.hpp"
 #include "gateway/xds/resources/listeners.hpp"
 #include "messages/go_compat/go_quote.hpp"
-#include "messages/text/ascii.hpp"
 #include "messages/mesh/central_config.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -29,7 +29,9 @@ void add_gateway_target(const m::ProxyConfig& config, const std::string& name,
   if (target.connect_timeout() <= 0)
     cluster.mutable_connect_timeout()->set_seconds(2);
   set_gateway_options(config, target, cluster, out);
-  set_upstream_limits(m::gateway_upstream(config.gateway_upstreams(), target.service(), target.peer().peer()), cluster);
+  set_upstream_limits(
+      m::gateway_upstream(config.gateway_upstreams(), target.service(), target.peer().peer()),
+      cluster);
   // A hash needs a request.
   if (const auto& policy = target.load_balancer().policy();
       policy != "ring_hash" && policy != "maglev")

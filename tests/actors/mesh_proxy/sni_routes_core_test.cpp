@@ -32,8 +32,9 @@ TEST(sni_routes, only_the_end_of_an_export_or_a_peering_withdraws_a_name) {
     config.add_peered_snis(sni);
   sni_routes routes;
   routes.update(config);
-  for (const char* name : {"routed.p.external.own", "db.p.external.own", "a.b.q.external.own",
-                           "db.me.external.other", "db.dc1.internal.own", "db.external.internal.own"})
+  for (const char* name :
+       {"routed.p.external.own", "db.p.external.own", "a.b.q.external.own", "db.me.external.other",
+        "db.dc1.internal.own", "db.external.internal.own"})
     EXPECT_FALSE(routes.is_withdrawn(name)) << name;
   for (const char* name : {"web.p.external.own", "db.me.external.gone", "db.internal.external.own"})
     EXPECT_TRUE(routes.is_withdrawn(name)) << name;
