@@ -16,6 +16,7 @@ import sys
 
 from faults import namespaces
 from support.agent import BINARY, wait_for
+from support.sidecar_hosts import kill_hosts
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DOCS = ROOT / "deploy" / "docs"
@@ -140,6 +141,7 @@ class Host:
         for each in self.processes:
             each.kill()
             each.wait()
+        kill_hosts(self.data, "/var/lib/troupe")
 
 
 class Reader:

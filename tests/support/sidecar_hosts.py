@@ -14,13 +14,13 @@ def is_host(pid, data_dir):
         return False
 
 
-def hosts_of(data_dir):
-    return {int(each.stem) for each in pathlib.Path(data_dir).glob("sidecars/*.sock") if is_host(each.stem, data_dir)}
+def hosts_of(data_dir, mounted_at=None):
+    return {int(each.stem) for each in pathlib.Path(data_dir).glob("sidecars/*.sock") if is_host(each.stem, mounted_at or data_dir)}
 
 
-def kill_hosts(data_dir):
+def kill_hosts(data_dir, mounted_at=None):
     """Returns once their ports are free."""
-    for pid in hosts_of(data_dir):
+    for pid in hosts_of(data_dir, mounted_at):
         with contextlib.suppress(ProcessLookupError), open(os.pidfd_open(pid), "rb", buffering=0) as process:
             os.kill(pid, signal.SIGKILL)
             exited = select.poll()
