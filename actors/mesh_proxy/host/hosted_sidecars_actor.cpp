@@ -79,6 +79,8 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     std::string token;
     std::string version;
     std::uint64_t ticket = 0;  // of the open query; a response to any other one is outdated
+    // Its record lacks the central settings, so a configuration would take them from the sidecar.
+    bool is_paused = false;
     std::string last_error;
     std::optional<std::string> reported_problem;
     config_store::config_ptr stored;  // until it has another configuration
@@ -94,7 +96,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       const auto& kind = changed.service().kind();
       if ((kind == "connect-proxy" || kind == "mesh-gateway") && m::is_hosted(changed.service()) &&
           changed.refusal().empty())
-        run(changed.service(), presented_token(changed.caller()));
+        run(changed);
       else
         stop(changed.service().id());
     }
@@ -107,7 +109,9 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     schedule_tick();
   }
 
-  void run(const m::NodeService& record, const std::string& token) {
+  void run(const m::LocalProxy& proxy) {
+    const auto& record = proxy.service();
+    const std::string token = presented_token(proxy.caller());
     const auto& id = record.id();
     const bool is_new = !running_.contains(id) || running_.at(id).drains_until;
     auto& entry = running_[id];
@@ -120,7 +124,8 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     entry.record = record;
     entry.reported_problem.reset();
     report_health(id);
-    if (std::exchange(entry.token, token) != token || is_new)
+    const bool was_paused = std::exchange(entry.is_paused, proxy.lacks_central_config());
+    if (std::exchange(entry.token, token) != token || is_new || was_paused != entry.is_paused)
       poll(id);
   }
 
@@ -203,6 +208,8 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       return;
     auto& entry = found->second;
     cancel(entry);
+    if (entry.is_paused && !entry.drains_until)
+      return on_failure(id, entry.ticket, {m::errc::unavailable, "waiting for a server"});
     entry.ticket = ++last_ticket_;
     const auto ask = [this, id, ticket = entry.ticket] { ask_for_config(id, ticket); };
     if (!needs_.access || !needs_.access->needs_resolution(entry.token))
