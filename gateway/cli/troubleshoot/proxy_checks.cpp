@@ -132,6 +132,17 @@ void check_without_stream(const messages::ProxyConfig& config, diagnosis& to) {
     check_built_in_settings(config, to);
 }
 
+// The agent has this check only while there is a problem.
+void check_ports(const api_client& client, const std::string& id, diagnosis& to) {
+  const auto answer = client.expect("GET", "/v1/agent/checks", {{"filter", "Type == proxy"}});
+  if (!answer)
+    return to.skip("Port conflicts: " + excerpt(answer.error().detail), "Run this again.");
+  const auto problem = text_at(object_at(object_of(answer->body), "_proxy:" + id), "Notes");
+  if (!problem.empty())
+    to.fail("The agent marks the proxy critical: " + excerpt(problem),
+            "Correct what it names. If a port is taken, register another.");
+}
+
 void check_leaf(const messages::ProxyConfig& config, diagnosis& to) {
   namespace certificates = messages::certificates;
   if (config.leaf().cert_pem().empty())  // a terminating gateway presents those of its services
@@ -170,6 +181,7 @@ messages::result<messages::ProxyConfig> read_proxy_config(const api_client& clie
 
 void check_proxy(const api_client& client, const messages::ProxyConfig& config, diagnosis& to) {
   const auto& id = config.service().id();
+  check_ports(client, id, to);
   // An agent without a gRPC listener may not have the route.
   const auto answer =
       client.expect("GET", "/v1/agent/connect/xds", {{"proxy", id}}, {}, {200, 404});

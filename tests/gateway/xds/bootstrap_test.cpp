@@ -80,7 +80,20 @@ TEST(bootstrap, tags_take_names_apart) {
   EXPECT_THAT(tags_of("http.upstream.db.default.default.dc1.rbac.allowed"),
               IsSupersetOf({Pair("consul.upstream.service", "db"),
                             Pair("consul.upstream.datacenter", "dc1")}));
+  const std::string uuid = "11111111-2222-3333-4444-555555555555";
+  EXPECT_THAT(tags_of("cluster.v1.default.default.dc1.internal." + uuid + ".consul.version"),
+              IsSupersetOf({Pair("consul.service_subset", "v1"), Pair("consul.service", "default"),
+                            Pair("consul.trust_domain", uuid.c_str())}));
   EXPECT_TRUE(tags_of("cluster.local_app.upstream_rq_total").empty());
+}
+
+TEST(bootstrap, each_tag_has_the_prefix_by_which_envoy_skips_other_metrics) {
+  const auto tags = at(input_with(), "/stats_config/stats_tags");
+  for (const auto& tag : tags.as_array()) {
+    if (const auto* regex = tag.as_object().if_contains("regex")) {
+      EXPECT_TRUE(RE2::PartialMatch(regex->as_string().c_str(), R"(^\^\w+\\\.)")) << *regex;
+    }
+  }
 }
 
 TEST(bootstrap, converts_sinks_and_durations) {
