@@ -16,15 +16,21 @@ struct name_part {
   std::string_view tag;
   std::string_view value;  // a regular expression
   std::string_view separator;
-  bool is_optional = false;
+  std::string_view quantifier = {};  // of an optional part
 };
 
 // [HASH~][SUBSET.]SERVICE.default.DATACENTER.internal.TRUST-DOMAIN.consul
+// Envoy runs each tag's std::regex on every metric of every cluster, and that allocates at each
+// choice, such as one more character of a loop. So the usual name matches first, and a UUID without
+// a loop.
 constexpr name_part cluster_name_parts[] = {
-    {"custom_hash", "[^.]+", "~", true}, {"service_subset", "[^.~]+", "\\.", true},
-    {"service", "[^.~]+", "\\."},        {"namespace", "default", "\\."},
-    {"datacenter", "[^.]+", "\\."},      {"routing_type", "internal", "\\."},
-    {"trust_domain", "[^.]+", "\\."},
+    {"custom_hash", "[^.]+", "~", "??"},
+    {"service_subset", "[^.~]+?", "\\.", "??"},
+    {"service", "[^.~]+?", "\\."},
+    {"namespace", "default", "\\."},
+    {"datacenter", "[^.]+?", "\\."},
+    {"routing_type", "internal", "\\."},
+    {"trust_domain", "(?:........-....-....-....-............|[^.]+)", "\\."},
 };
 constexpr std::size_t cluster_datacenter_part = 4;
 constexpr std::size_t cluster_last_part = std::size(cluster_name_parts) - 1;
@@ -32,8 +38,8 @@ constexpr std::size_t cluster_last_part = std::size(cluster_name_parts) - 1;
 // An upstream listener's stat prefix: upstream.SERVICE[.default[.default]].DATACENTER
 constexpr name_part upstream_name_parts[] = {
     {"service", "[^.]+", "\\."},
-    {"namespace", "default", "\\.", true},
-    {"partition", "default", "\\.", true},
+    {"namespace", "default", "\\.", "?"},
+    {"partition", "default", "\\.", "?"},
     {"datacenter", "[^.]+", "\\."},
 };
 
@@ -45,7 +51,7 @@ std::string capturing(std::span<const name_part> parts, std::size_t first, std::
     const auto& part = parts[i];
     if (i == first && first != last)
       pattern += '(';
-    if (part.is_optional)
+    if (!part.quantifier.empty())
       pattern += "(?:";
     if (i == first && first == last)
       pattern += '(';
@@ -53,8 +59,8 @@ std::string capturing(std::span<const name_part> parts, std::size_t first, std::
     if (i == last)
       pattern += ')';
     pattern += part.separator;
-    if (part.is_optional)
-      pattern += ")?";
+    if (!part.quantifier.empty())
+      pattern.append(")").append(part.quantifier);
   }
   return pattern;
 }
@@ -72,11 +78,12 @@ void add_cluster_tags(boost::json::array& tags, const std::string& prefix) {
   add("full_target", 0, cluster_last_part);
 }
 
-void add_upstream_tags(boost::json::array& tags) {
+// Envoy skips a regex for other metrics only if it starts with a literal word.
+void add_upstream_tags(boost::json::array& tags, const std::string& filter) {
   for (std::size_t i = 0; i < std::size(upstream_name_parts); ++i)
     tags.push_back(boost::json::object{
         {"tag_name", "consul.upstream." + std::string(upstream_name_parts[i].tag)},
-        {"regex", R"(^(?:tcp|http)\.upstream\.()" + capturing(upstream_name_parts, i, i) + ')'}});
+        {"regex", "^" + filter + R"(\.upstream\.()" + capturing(upstream_name_parts, i, i) + ')'}});
 }
 
 }  // namespace
@@ -84,7 +91,7 @@ void add_upstream_tags(boost::json::array& tags) {
 boost::json::array stats_tags(const bootstrap_input& input,
                               const std::vector<std::string>& configured) {
   boost::json::array tags;
-  std::set<std::string> names;  // Envoy refuses a name twice
+  std::set<std::string> names;  // the first value of a name wins
   const auto add_fixed = [&](const std::string& name, const std::string& value) {
     if (names.insert(name).second)
       tags.push_back(boost::json::object{{"tag_name", name}, {"fixed_value", value}});
@@ -95,7 +102,8 @@ boost::json::array stats_tags(const bootstrap_input& input,
               equals == std::string::npos ? "1" : tag.substr(equals + 1));
   }
   add_cluster_tags(tags, "consul.destination.");
-  add_upstream_tags(tags);
+  add_upstream_tags(tags, "tcp");
+  add_upstream_tags(tags, "http");
   if (!input.omit_deprecated_tags)
     add_cluster_tags(tags, "consul.");
   add_fixed("local_cluster", input.service);
