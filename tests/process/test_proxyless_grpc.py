@@ -98,16 +98,22 @@ def test_a_client_follows_health_and_the_discovery_chain(agents, ends):
     routes = [
         {"Match": {"HTTP": {"PathExact": "/test.Echo/Old"}}, "Destination": retried},
         {"Match": {"HTTP": {"Header": [{"Name": "x-spare", "Exact": "yes"}]}}, "Destination": {"Service": "spare"}},
+        {"Match": {"HTTP": {"Header": [{"Name": "X-Old", "Exact": "yes"}]}}, "Destination": retried},
+        {"Match": {"HTTP": {"Methods": ["GET", "PUT"]}}, "Destination": {"Service": "spare"}},
+        {"Match": {"HTTP": {"PathExact": "/test.Echo/Post", "Methods": ["POST"]}}, "Destination": retried},
+        {"Match": {"HTTP": {"PathExact": "/test.Echo/Any", "Methods": ["GET", "post"]}}, "Destination": retried},
         {"Match": {"HTTP": {"PathPrefix": "/test.Hidden/"}}, "Destination": {"Service": "hidden", "PrefixRewrite": "/"}},
     ]
     entry(agent, "service-router", "api", Routes=routes)
-    reaches(channel, "one", method="/test.Echo/Old")
+    for method in ("Old", "Post", "Any"):
+        reaches(channel, "one", method=f"/test.Echo/{method}")
+    reaches(channel, "one", metadata=[("x-old", "yes")])
     reaches(channel, "three", metadata=[("x-spare", "yes")])
     assert respondent(channel, "/test.Hidden/Who").startswith("UNAVAILABLE")
     [status] = wait_for(lambda: [each for each in streams_of(agent, "caller-of-api") if each["InSync"]])
     assert status["Client"].startswith("gRPC") and any("PrefixRewrite" in each for each in status["Warnings"])
 
-    hashed = {"Policy": "ring_hash", "HashPolicies": [{"Field": "header", "FieldValue": "x-spare"}]}
+    hashed = {"Policy": "ring_hash", "HashPolicies": [{"Field": "header", "FieldValue": "X-Spare"}]}
     entry(agent, "service-resolver", "spare", LoadBalancer=hashed)
     serve(ends, agent, "spare", "five")
     spare = channel_to(ends, agent, "spare", token["SecretID"])

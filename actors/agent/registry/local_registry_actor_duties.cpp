@@ -41,10 +41,13 @@ service_plan_context local_registry_state::plan_context(definition_origin origin
   return {.node = settings_.node.node(),
           .rules = needs_.rules,
           .origin = origin,
-          .sidecar_port = [this](const std::string& id) { return state_->sidecar_port(id, ports_->claimed_ports()); },
+          .sidecar_port =
+              [this](const std::string& id) {
+                return state_->sidecar_port(id, ports_->claimed_ports());
+              },
           .sidecar_ports = settings_.sidecar_ports,
           .hosted_sidecars = settings_.hosted_sidecars,
-.hosted_sidecars_from_api = settings_.hosted_sidecars_from_api};
+          .hosted_sidecars_from_api = settings_.hosted_sidecars_from_api};
 }
 
 m::result<void> local_registry_state::check_write_allowed(const m::RequestContext& asked,
@@ -185,7 +188,8 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
   const auto& id = check.shown.check_id();
   stop_prober(id);
   const bool sends_probes = check.shown.type() != "ttl" && !state_->aliases().contains(id);
-  if (m::is_maintenance(id) || check.shown.type() == problem_check_type || (sends_probes && settings_.awaits_listeners))
+  if (m::is_maintenance(id) || check.shown.type() == problem_check_type ||
+      (sends_probes && settings_.awaits_listeners))
     return;
   // Before the prober's own clock starts, or its expiry of a TTL would be dropped as too early.
   const auto started = now();

@@ -14,8 +14,10 @@ namespace {
 void drop_hosting(m::NodeService& service) {
   if (!m::is_hosted(service))
     return;
-  log::warn("agent: Proxy is not hosted, as connect.hosted_sidecars or hosted_sidecars_from_api is false: service={}",
-            service.id());
+  log::warn(
+      "agent: Proxy is not hosted, as connect.hosted_sidecars or hosted_sidecars_from_api is "
+      "false: service={}",
+      service.id());
   service.mutable_proxy()->mutable_config()->mutable_fields()->erase(m::hosted_key);
 }
 

@@ -160,7 +160,8 @@ std::map<std::string, int> local_registry_state::assign_sidecar_ports(
       if (!has_automatic_port(parent) || assigned.contains(id) ||
           kept_ports_.sidecars().contains(id) != had_port)
         continue;
-      assigned[id] = state_->sidecar_port(id, reserved, had_port ? kept_ports_.sidecars().at(id) : 0);
+      assigned[id] =
+          state_->sidecar_port(id, reserved, had_port ? kept_ports_.sidecars().at(id) : 0);
       reserved.insert(assigned[id]);
     }
   }

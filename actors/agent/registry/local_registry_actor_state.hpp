@@ -272,7 +272,7 @@ class local_registry_state {
   std::optional<port_owners> ports_;
   m::KeptPorts kept_ports_;
   std::map<std::string, std::string> sidecar_problems_;  // as the hosted ones report them
-  std::set<std::string> with_problem_;  // services that have the check of a problem
+  std::set<std::string> with_problem_;             // services that have the check of a problem
   std::set<std::string> unreported_;               // proxies that may differ from `reported_`
   std::map<std::string, m::LocalProxy> reported_;  // to on_proxies
   std::map<std::string, m::RequestContext> sync_contexts_;  // by proxy: what the catalog accepted

@@ -531,7 +531,8 @@ std::vector<std::string> local_state::to_be_reaped(time_point now) const {
   return {services.begin(), services.end()};
 }
 
-int local_state::sidecar_port(const std::string& sidecar_id, std::set<int> taken, int preferred) const {
+int local_state::sidecar_port(const std::string& sidecar_id, std::set<int> taken,
+                              int preferred) const {
   const auto [min, max] = options_.sidecar_ports;
   if (min < 1)
     return 0;

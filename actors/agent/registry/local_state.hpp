@@ -194,8 +194,10 @@ class local_state {
   messages::AgentServiceHealth health_of(const messages::NodeService& service) const;
   // Services with a check that has been critical for longer than it may be.
   std::vector<std::string> to_be_reaped(time_point now) const;
-  // The port the sidecar has, else `preferred` or the lowest, if no service has it and it is not `taken`; 0: none is left.
-  int sidecar_port(const std::string& sidecar_id, std::set<int> taken = {}, int preferred = 0) const;
+  // The port the sidecar has, else `preferred` or the lowest, if no service has it and it is not
+  // `taken`; 0: none is left.
+  int sidecar_port(const std::string& sidecar_id, std::set<int> taken = {},
+                   int preferred = 0) const;
   // tick() is due then; max(): never.
   time_point next_deadline() const;
 

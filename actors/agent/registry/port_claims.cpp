@@ -77,16 +77,18 @@ port_claimant claimant_of(const messages::NodeService& service,
                                      : service.service(),
                      .is_hosted = messages::is_hosted(service)};
   auto& claims = made.claims;
+  const bool is_of_nomad = service.id().starts_with("_nomad-");
   if (messages::is_proxy_or_gateway(service.kind())) {
     claims = proxy_claims(service);
     const bool has_own_namespace =
-        service.id().starts_with("_nomad-") || (!claims.empty() && !is_local(claims.front().host));
+        is_of_nomad || (!claims.empty() && !is_local(claims.front().host));
     if (has_own_namespace && !made.is_hosted)
       claims = {{port_use::listener, service.address(), service.port()}};
   } else {
-    claims.push_back({port_use::service, service.address(), service.port()});
+    const auto use = is_of_nomad ? port_use::task : port_use::service;
+    claims.push_back({use, service.address(), service.port()});
     for (const auto& named : service.ports())
-      claims.push_back({port_use::service, service.address(), named.port()});
+      claims.push_back({use, service.address(), named.port()});
   }
   std::erase_if(claims, [](const port_claim& claim) { return claim.port <= 0; });
   // A hosted listener keeps trying until the host has its address.
@@ -104,7 +106,7 @@ bool takes_port(claim_by one, claim_by other) {
   if (one.owner.identity == other.owner.identity)
     return false;
   // An external service often has the same port as the upstream listener that leads to it.
-  if (other.claim.use == port_use::service)
+  if (other.claim.use != port_use::target)
     return !is_host_name(other.claim.host);
   return !one.owner.is_from_file || !other.owner.is_from_file;
 }

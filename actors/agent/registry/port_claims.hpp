@@ -15,6 +15,7 @@ namespace troupe::actors {
 enum class port_use : std::uint8_t {
   listener,  // of a proxy, or of the agent
   service,   // as registered: the application may listen on further addresses
+  task,      // a service of Nomad, whose loopback address may be its own
   target,    // where a sidecar forwards inbound connections
 };
 

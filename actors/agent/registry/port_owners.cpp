@@ -95,10 +95,11 @@ void judge_claims(const claim_queue& claims, const Handler& on_conflict) {
 
 std::string port_conflict::text(bool names_owner) const {
   const auto service = names_owner ? "service " + messages::go_quote(owner) : "another service";
-  return fmt::format("cannot {} {}: the port belongs to {}",
-                     claim.use == port_use::target ? "forward to" : "listen on",
-                     messages::go_quote(messages::host_port(claim.host, std::to_string(claim.port))),
-                     owner.empty() ? "the agent" : service);
+  return fmt::format(
+      "cannot {} {}: the port belongs to {}",
+      claim.use == port_use::target ? "forward to" : "listen on",
+      messages::go_quote(messages::host_port(claim.host, std::to_string(claim.port))),
+      owner.empty() ? "the agent" : service);
 }
 
 port_owners::port_owners(std::vector<port_claim> agent_listeners, queue_map queues)
@@ -132,7 +133,8 @@ bool port_owners::decide(const id_test& is_incomplete) {
     std::set<std::string_view> present;
     for (const auto& each : by_port[port])
       present.insert(*each.id);
-    std::erase_if(queue, [&](const auto& id) { return !present.contains(id) && !is_incomplete(id); });
+    std::erase_if(queue,
+                  [&](const auto& id) { return !present.contains(id) && !is_incomplete(id); });
   }
   conflicts_.clear();
   for (const auto& [port, claims] : by_port) {
@@ -153,7 +155,8 @@ bool port_owners::decide(const id_test& is_incomplete) {
 
 std::optional<port_conflict> port_owners::conflict_of(const claimants& added) const {
   std::optional<port_conflict> found;
-  if (std::ranges::none_of(added, [this](const auto& each) { return concerns_hosted(each.second); }))
+  if (std::ranges::none_of(added,
+                           [this](const auto& each) { return concerns_hosted(each.second); }))
     return found;
   for (const auto& [port, claims] : queue_claims(claimants_, added, queues_)) {
     judge_claims(claims, [&](const queued_claim& loser, const queued_claim& winner) {
@@ -172,7 +175,7 @@ std::set<int> port_owners::claimed_ports() const {
   std::set<int> ports;
   for (const auto& [id, claimant] : claimants_) {
     for (const auto& claim : claimant.claims)
- ports.insert(claim.port);
+      ports.insert(claim.port);
   }
   return ports;
 }

@@ -21,7 +21,7 @@ struct port_conflict {
 
 class port_owners {
  public:
-  using claimants = std::map<std::string, port_claimant>;   // by service ID
+  using claimants = std::map<std::string, port_claimant>;     // by service ID
   using conflict_map = std::map<std::string, port_conflict>;  // by the ID of the loser
   using queue_map = std::map<int, std::vector<std::string>>;  // by port: IDs, the earliest first
   using id_test = std::function<bool(const std::string& id)>;

@@ -227,7 +227,8 @@ const std::string& string_field(const google::protobuf::Struct& document, const 
 registry_store::registry_store(const fs::path& data_dir)
     : services_(data_dir / "services"),
       checks_(data_dir / "checks"),
-      states_(data_dir / "checks" / "state"), ports_(data_dir / "ports.json") {}
+      states_(data_dir / "checks" / "state"),
+      ports_(data_dir / "ports.json") {}
 
 result<registry_store> registry_store::open(const fs::path& data_dir) {
   registry_store store(data_dir);

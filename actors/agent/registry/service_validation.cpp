@@ -14,7 +14,8 @@
 #include "messages/catalog/service_ports.hpp"
 #include "messages/catalog/tag_limit.hpp"
 #include "messages/command.pb.h"
-#include "messages/config_entry/kinds/setting_rules.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
+#include "messages/extensions/extension.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
@@ -154,7 +155,9 @@ result<void> validate_hosting(const NodeService& service, const service_plan_con
   if (!context.hosted_sidecars)
     return refused("This agent does not host proxies: connect.hosted_sidecars is false");
   if (!context.hosted_sidecars_from_api && context.origin == definition_origin::api)
-    return refused("This agent hosts only the proxies in its configuration files: connect.hosted_sidecars_from_api is false");
+    return refused(
+        "This agent hosts only the proxies in its configuration files: "
+        "connect.hosted_sidecars_from_api is false");
   if (uses_unix_socket(service))
     return refused(
         "A hosted proxy cannot use Unix socket paths: the agent would open them with its own "
@@ -303,15 +306,16 @@ result<void> validate_support(const ServiceDefinition& d, planned_service& plann
                               const service_plan_context& context) {
   const auto& service = planned.service;
   const auto named = "service " + messages::go_quote(service.id());
-  const auto extensions =
-      messages::config_entries::settings::validate_registered_extensions(service);
+  const auto extensions = messages::extensions::validate_registered(service);
+  const auto defect = messages::config_entries::registration_defect(service.proxy());
   const std::pair<result<void>, std::string> findings[] = {
       {messages::check_ports(d.port(), d.ports()),
        named + " uses port " + std::to_string(service.port())},
       {messages::check_tag_count(service), named + " keeps them, but slows the servers down"},
       {validate_catalog_size("Service", service.id(), service.ByteSizeLong()), may_stay_local},
       {extensions.empty() ? result<void>() : refused(extensions),
-       named + " gets no inbound listener"}};
+       named + " gets no inbound listener if it depends on the extension"},
+      {defect.empty() ? result<void>() : refused(defect), named + " runs without that value"}};
   for (const auto& [valid, consequence] : findings) {
     if (auto accepted = refuse_or_warn(valid, consequence, context, planned.warnings); !accepted)
       return accepted;

@@ -102,7 +102,8 @@ void adapt_headers_to_grpc(route_v3::RouteMatch& match) {
   for (auto& header : given) {
     header.set_name(m::folded(header.name()));
     const auto methods = "|" + header.string_match().safe_regex().regex() + "|";
-    if (header.name() != ":method" || header.invert_match() || methods.find("|POST|") == std::string::npos)
+    if (header.name() != ":method" || header.invert_match() ||
+        methods.find("|POST|") == std::string::npos)
       *match.add_headers() = std::move(header);
   }
 }
