@@ -8,6 +8,7 @@ from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import wait_for
 from support.mesh_traffic import Mesh, api, caller_of, dial, entry, intentions, refused, served_by, wait_for_ca
 from support.ports import free_port
+from support.sidecar_hosts import kill_hosts
 
 
 @pytest.fixture
@@ -46,8 +47,10 @@ def refusal(agent, service, token=ROOT):
     return response.text
 
 
-def restart(agent):
+def restart(agent, reboot=False):
     agent.stop()
+    if reboot:
+        kill_hosts(agent.data_dir)
     agent.start()
     wait_for_ca(agent)
 
@@ -77,9 +80,10 @@ def test_an_upstream_port_keeps_its_owner(agents, mesh, files):
     api(agent, "PUT", "agent/check/deregister/_proxy:batch-sidecar-proxy")
     api(agent, "PUT", "agent/service/register", web)
     losers_are(agent, "batch")
-    restart(agent)
-    losers_are(agent, "batch")
-    served_by(port, proddb)
+    for reboot in (False, True):
+        restart(agent, reboot)
+        losers_are(agent, "batch")
+        served_by(port, proddb)
     assert not dial(batch["connect"]["sidecar_service"]["port"], mesh.identity(agent, "web"))[1]
     assert testdb.hits == 0
 

@@ -93,6 +93,7 @@ void local_registry_state::on_central_config(const std::string& id, bool is_chan
   const bool is_released = state_->is_held(id) && !central_->blocks_sync(id);
   if (is_released) {
     state_->hold_service(id, false);
+    unreported_.insert(id);
     for (auto& waiter : change_waiters_) {
       if (waiter.held.erase(id) != 0)
         waiter.round = rounds_ + 1;
@@ -126,6 +127,7 @@ m::LocalProxy local_registry_state::local_proxy(const std::string& id) const {
   exposed_->add_paths(*proxy.mutable_service());
   if (const auto lost = ports_->conflicts().find(id); lost != ports_->conflicts().end())
     proxy.set_refusal(lost->second.text(true));
+  proxy.set_lacks_central_config(central_->blocks_sync(id));
   const auto candidates = contexts_for(state_->credential_of(id));
   *proxy.mutable_caller() = candidates.front();
   const auto accepted = sync_contexts_.find(id);
