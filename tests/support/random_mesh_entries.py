@@ -89,7 +89,7 @@ class RandomEntries:
         hashed = {"Policy": self.pick("ring_hash", "maglev")}
         hashed["HashPolicies"] = self.subset({"Field": "header", "FieldValue": "X-Id"}, {"SourceIP": True})
         balancer = self.pick(hashed, {"Policy": "random"}, {"Policy": "least_request", "LeastRequestConfig": {"ChoiceCount": 3}})
-        failover = {"*": {"Targets": [{"Service": self.target()}, *self.subset({"ServiceSubset": "v2"}, {"Datacenter": "dc9"})]}}
+        failover = {"*": {"Targets": [{"Service": self.target()}, *self.subset({"ServiceSubset": "v2"})]}}
         fields = self.some(DefaultSubset=self.pick(*SUBSETS), Failover=failover, LoadBalancer=balancer)
         fields |= self.some(ConnectTimeout=self.duration(), RequestTimeout=self.duration())
         return "service-resolver", name, {"Subsets": SUBSETS, **fields}

@@ -77,7 +77,8 @@ messages::failure exec_envoy(const std::string& binary, const std::string& boots
   if (std::ranges::none_of(arguments, configures_hot_restart))
     words.emplace_back("--disable-hot-restart");
   // A denied caller keeps its open connections this long. Envoy's default is 10 minutes.
-  if (std::ranges::none_of(arguments, [](const auto& each) { return each.starts_with("--drain-time-s"); }))
+  if (std::ranges::none_of(arguments,
+                           [](const auto& each) { return each.starts_with("--drain-time-s"); }))
     words.insert(words.end(), {"--drain-time-s", "30"});
   words.insert(words.end(), arguments.begin(), arguments.end());
   return replace_process(words);

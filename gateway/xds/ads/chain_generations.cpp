@@ -4,6 +4,7 @@
 #include <set>
 
 #include "gateway/xds/resources/listeners.hpp"
+#include "messages/envoy/tcp_proxy.pb.h"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
@@ -36,6 +37,12 @@ bool loses_caller(const m::AdmittedCallers& before, const m::AdmittedCallers& af
   });
 }
 
+void for_each_chain_of(listener_v3::Listener& listener, const auto& change) {
+  std::ranges::for_each(*listener.mutable_filter_chains(), change);
+  if (listener.has_default_filter_chain())
+    change(*listener.mutable_default_filter_chain());
+}
+
 // Empty: the chain enforces no intentions.
 std::string intention_filter_of(const listener_v3::FilterChain& chain,
                                 const resource_set::callers_by_filter& admitted) {
@@ -53,6 +60,22 @@ std::string intention_filter_of(const listener_v3::FilterChain& chain,
   return {};
 }
 
+std::string without_connect_attempts(const std::string& bytes) {
+  listener_v3::Listener listener;
+  if (!listener.ParseFromString(bytes))
+    return bytes;
+  for_each_chain_of(listener, [](listener_v3::FilterChain& chain) {
+    for (auto& filter : *chain.mutable_filters()) {
+      envoy::extensions::filters::network::tcp_proxy::v3::TcpProxy proxy;
+      if (!filter.typed_config().UnpackTo(&proxy))
+        continue;
+      proxy.clear_max_connect_attempts();
+      pack(proxy, *filter.mutable_typed_config());
+    }
+  });
+  return serialized(listener);
+}
+
 }  // namespace
 
 bool chain_generations::on_request(const discovery_request& request) {
@@ -60,7 +83,8 @@ bool chain_generations::on_request(const discovery_request& request) {
     // Concatenated messages parse as their union.
     had_notes_ = !request.notes.empty() && known_.ParseFromString(request.notes);
     stamped_ = known_;
-    return !admitted_.empty();
+    inherited_listeners_.insert(request.initial_versions.begin(), request.initial_versions.end());
+    return true;
   }
   if (request.type != resource_type::extension || std::exchange(has_filter_request_, true))
     return false;
@@ -72,21 +96,36 @@ void chain_generations::stamp(resource_set& resources) {
   if (!has_listener_request_)
     return;
   stamped_.Clear();
-  if (admitted_.empty())
-    return;
   for (auto& [name, listener] : resources.of(resource_type::listener))
     stamp_listener(name, listener, resources);
   std::erase_if(inherited_filters_,
                 [this](const auto& each) { return admitted_.contains(each.first); });
 }
 
+// An upgrade of the agent must not close TCP connections, so the new setting waits for a new Envoy.
+bool chain_generations::keep_old_form(const std::string& name, resource& listener) {
+  const bool is_old = std::ranges::count(known_.old_listeners(), name) > 0;
+  const auto inherited = inherited_listeners_.find(name);
+  if (!is_old && inherited == inherited_listeners_.end())
+    return false;
+  auto bytes = without_connect_attempts(listener.bytes);
+  if (!is_old && (bytes == listener.bytes || version_of(bytes) != inherited->second))
+    return false;
+  if (!is_old)
+    known_.add_old_listeners(name);
+  listener.bytes = std::move(bytes);
+  return true;
+}
+
 void chain_generations::stamp_listener(const std::string& name, resource& listener,
                                        const resource_set& resources) {
+  m::AdmissionRecord record;
+  if (keep_old_form(name, listener))
+    record.add_old_listeners(name);
   listener_v3::Listener parsed;
   if (!parsed.ParseFromString(listener.bytes))
     return;
-  m::AdmissionRecord record;
-  const auto stamp_chain = [&](listener_v3::FilterChain& chain) {
+  for_each_chain_of(parsed, [&](listener_v3::FilterChain& chain) {
     const auto filter =
         chain.has_transport_socket() ? intention_filter_of(chain, admitted_) : std::string();
     if (filter.empty())
@@ -99,13 +138,9 @@ void chain_generations::stamp_listener(const std::string& name, resource& listen
       auto& own = (*chain.mutable_metadata()->mutable_filter_metadata())["troupe"];
       (*own.mutable_fields())["generation"].set_number_value(generation);
     }
-  };
-  std::ranges::for_each(*parsed.mutable_filter_chains(), stamp_chain);
-  if (parsed.has_default_filter_chain())
-    stamp_chain(*parsed.mutable_default_filter_chain());
-  if (record.filters().empty())
-    return;
-  listener.bytes = serialized(parsed);
+  });
+  if (!record.filters().empty())
+    listener.bytes = serialized(parsed);
   listener.note = serialized(record);
   stamped_.MergeFrom(record);
 }

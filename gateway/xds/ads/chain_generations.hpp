@@ -5,9 +5,9 @@
 // the chains as they are unless a caller was removed in between.
 #pragma once
 
-#include <utility>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "gateway/xds/ads/discovery_messages.hpp"
 
@@ -24,6 +24,7 @@ class chain_generations {
   void forget_removed() { known_ = stamped_; }
 
  private:
+  bool keep_old_form(const std::string& name, resource& listener);
   void stamp_listener(const std::string& name, resource& listener, const resource_set& resources);
   const messages::AdmittedCallers& advance(const std::string& key, const std::string& filter,
                                            const resource_set& resources);
@@ -31,8 +32,9 @@ class chain_generations {
   resource_set::callers_by_filter admitted_;
   messages::AdmissionRecord known_;
   messages::AdmissionRecord stamped_;
-  // Agents before 0.12 wrote no notes. These versions show whether the intentions have changed.
+  // Agents before 0.12 wrote no notes. These versions show what has changed since.
   std::map<std::string, std::string> inherited_filters_;
+  std::map<std::string, std::string> inherited_listeners_;
   bool has_listener_request_ = false;
   bool has_filter_request_ = false;
   bool had_notes_ = false;

@@ -41,7 +41,8 @@ std::string without_node(std::string_view bytes, std::uint32_t node_field) {
     google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
                                               static_cast<int>(bytes.size()));
     int size = 0;
-    if (in.ReadTag() != (field << 3 | length_delimited) || !in.ReadVarintSizeAsInt(&size) || !in.Skip(size))
+    if (in.ReadTag() != (field << 3 | length_delimited) || !in.ReadVarintSizeAsInt(&size) ||
+        !in.Skip(size))
       continue;
     const auto end = static_cast<std::size_t>(in.CurrentPosition());
     if (field != node_field)
@@ -93,7 +94,8 @@ std::string with_note(const std::string& version, const std::string& note) {
 
 std::string note_of(std::string_view version) {
   const auto mark = version.find('~');
-  auto note = messages::from_base64url(mark == std::string_view::npos ? "" : version.substr(mark + 1));
+  auto note =
+      messages::from_base64url(mark == std::string_view::npos ? "" : version.substr(mark + 1));
   return note ? *std::move(note) : std::string();
 }
 

@@ -20,7 +20,8 @@ class draining_clusters {
   static constexpr std::size_t draining_clusters_max = 64;
 
   // Adds them to `next`, which replaces `previous`.
-  void carry_over(const resource_store& previous, resource_set& next, time_point now, bool is_gateway = false);
+  void carry_over(const resource_store& previous, resource_set& next, time_point now,
+                  bool is_gateway = false);
   // Their endpoints are no longer updated.
   void add_endpoints(resource_set::by_name& to) const;
   bool is_empty() const { return kept_.empty(); }
@@ -34,7 +35,8 @@ class draining_clusters {
     time_point until;
   };
 
-  void keep_orphans(const resource_store& previous, const resource_set& next, time_point now, bool is_gateway);
+  void keep_orphans(const resource_store& previous, const resource_set& next, time_point now,
+                    bool is_gateway);
 
   std::deque<kept_cluster> kept_;  // oldest first
 };

@@ -63,12 +63,13 @@ resource_ptr resource_pool::share(const std::string& name, resource content) {
   auto& slot = by_hash_[std::hash<std::string>()(content.bytes)];
   if (auto known = slot.lock(); known && known->bytes == content.bytes && known->name == name &&
                                 known->children == content.children &&
-                                known->is_placeholder == content.is_placeholder && known->note == content.note)
+                                known->is_placeholder == content.is_placeholder &&
+                                known->note == content.note)
     return known;
   auto version = version_of(content.bytes + content.note);
-  auto added = std::make_shared<const stored_resource>(
-      stored_resource{name, std::move(version), std::move(content.bytes),
-                      std::move(content.children), content.is_placeholder, std::move(content.note)});
+  auto added = std::make_shared<const stored_resource>(stored_resource{
+      name, std::move(version), std::move(content.bytes), std::move(content.children),
+      content.is_placeholder, std::move(content.note)});
   slot = added;
   return added;
 }
@@ -111,8 +112,8 @@ resource_set resource_store::to_set() const {
   copy.set_partial(is_partial_);
   for (const auto type : all_resource_types) {
     for (const auto& each : of(type))
-      copy.of(type).emplace(each->name,
-                            resource{each->bytes, each->children, each->is_placeholder, each->note});
+      copy.of(type).emplace(
+          each->name, resource{each->bytes, each->children, each->is_placeholder, each->note});
   }
   return copy;
 }

@@ -117,7 +117,8 @@ void stream_core::on_rejected(rejection found) {
   const auto [at, is_first] = state.rejected.try_emplace(found.name);
   auto& retry = at->second;
   // A whole state has no version here, but Envoy's message names what it rejects.
-  if (const auto& version = sent ? sent->version : found.message; is_first || retry.version != version) {
+  if (const auto& version = sent ? sent->version : found.message;
+      is_first || retry.version != version) {
     retry = {.report = found, .version = version};
     new_rejections_.push_back(std::move(found));
   } else if (!retry.fallback) {
@@ -127,7 +128,8 @@ void stream_core::on_rejected(rejection found) {
   if (type != resource_type::extension || !sent)
     return;
   if (const auto bytes = key_set_fallback(sent->bytes, ++retry.attempts)) {
-    retry.fallback = std::make_shared<const stored_resource>(stored_resource{sent->name, version_of(*bytes), *bytes, {}});
+    retry.fallback = std::make_shared<const stored_resource>(
+        stored_resource{sent->name, version_of(*bytes), *bytes, {}});
     send_alone(type, sent->name);
   }
 }
@@ -230,7 +232,8 @@ void stream_core::prune(resource_type type) {
     at = is_kept ? std::next(at) : state.entries.erase(at);
   }
   std::erase_if(state.rejected, [&](const auto& each) {
-    return !is_full_state(type) && !(state.entries.contains(each.first) && store_.has(type, each.first));
+    return !is_full_state(type) &&
+           !(state.entries.contains(each.first) && store_.has(type, each.first));
   });
 }
 
@@ -283,7 +286,9 @@ void stream_core::retry_rejected(resource_type type, time_point now) {
 resource_ptr stream_core::fallback_for(resource_type type, const resource_ptr& wanted) const {
   const auto& rejected = of(type).rejected;
   const auto found = wanted ? rejected.find(wanted->name) : rejected.end();
-  return found != rejected.end() && found->second.version == wanted->version ? found->second.fallback : nullptr;
+  return found != rejected.end() && found->second.version == wanted->version
+             ? found->second.fallback
+             : nullptr;
 }
 
 stream_core::changes stream_core::changes_of(resource_type type) const {

@@ -77,8 +77,8 @@ class stream_core {
     std::string version;
     std::chrono::seconds delay = first_retry_delay;
     std::optional<time_point> due = {};
-    std::size_t attempts = 0;  // since the last delay
-    resource_ptr fallback = {};     // is sent in place of this version
+    std::size_t attempts = 0;    // since the last delay
+    resource_ptr fallback = {};  // is sent in place of this version
   };
   struct subscription {
     std::map<std::string, entry, std::less<>> entries;

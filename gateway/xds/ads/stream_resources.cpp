@@ -55,8 +55,9 @@ void remove_inbound(resource_set& resources, bool is_gateway) {
     return is_gateway || !is_outbound_listener(listener.second.bytes);
   });
   // Then requests fail on the connections that are still draining, too.
-  std::erase_if(resources.of(resource_type::extension),
-                [](const auto& filter) { return !filter.first.starts_with(envoy_extension_prefix); });
+  std::erase_if(resources.of(resource_type::extension), [](const auto& filter) {
+    return !filter.first.starts_with(envoy_extension_prefix);
+  });
   resources.set_partial(false);  // or the removals would wait
 }
 

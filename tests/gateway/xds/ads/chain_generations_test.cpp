@@ -8,6 +8,7 @@
 
 #include "gateway/xds/resources/authorization.hpp"
 #include "gateway/xds/resources/tls.hpp"
+#include "messages/envoy/tcp_proxy.pb.h"
 
 namespace troupe::gateway::xds::generation_cases {
 namespace {
@@ -48,10 +49,12 @@ resource stamped(chain_generations& generations, const std::string& sources) {
 
 TEST(chain_generations, a_chain_is_replaced_only_if_it_loses_a_caller_also_by_another_agent) {
   const std::tuple<const char*, const char*, bool> changes[] = {
-      {"+a", "+a +b", false}, {"+a", "+a -b", false}, {"+a", "+*", false}, {"-a +*", "+*", false},
-      {"-a +*", "-A +*", false}, {"+a", "+a -a", false}, {"-a +a", "", false}, {"-* +a", "", false},
-      {"+a +b", "+a", true}, {"+a", "-a +a", true}, {"+a", "+A", true}, {"+a", "-A +*", true},
-      {"+*", "-a +*", true}, {"+*", "+a", true}, {"-a +*", "-b +*", true}, {"+*", "+a -A +*", true}};
+      {"+a", "+a +b", false},  {"+a", "+a -b", false},    {"+a", "+*", false},
+      {"-a +*", "+*", false},  {"-a +*", "-A +*", false}, {"+a", "+a -a", false},
+      {"-a +a", "", false},    {"-* +a", "", false},      {"+a +b", "+a", true},
+      {"+a", "-a +a", true},   {"+a", "+A", true},        {"+a", "-A +*", true},
+      {"+*", "-a +*", true},   {"+*", "+a", true},        {"-a +*", "-b +*", true},
+      {"+*", "+a -A +*", true}};
   for (const auto& [from, to, replaces] : changes) {
     SCOPED_TRACE(std::string(from) + " => " + to);
     auto first = resumed("");
@@ -78,6 +81,33 @@ TEST(chain_generations, after_an_agent_without_notes_only_changed_intentions_rep
     const auto bytes = stamped(generations, sources).bytes;
     EXPECT_EQ(bytes == old.of(resource_type::listener).at("in").bytes, sources == "+a");
     EXPECT_EQ(stamped(generations, sources + " +b").bytes, bytes);
+  }
+}
+
+TEST(chain_generations, a_listener_of_an_older_agent_gets_no_connect_attempts) {
+  const auto listener_to = [](const std::string& cluster, bool has_attempts) {
+    envoy::extensions::filters::network::tcp_proxy::v3::TcpProxy proxy;
+    proxy.set_cluster(cluster);
+    if (has_attempts)
+      proxy.mutable_max_connect_attempts()->set_value(3);
+    listener_v3::Listener listener;
+    pack(proxy, *listener.add_filter_chains()->add_filters()->mutable_typed_config());
+    return serialized(listener);
+  };
+  for (const bool had_attempts : {false, true}) {
+    discovery_request request;
+    request.type = resource_type::listener;
+    request.initial_versions = {{"out", version_of(listener_to("db", had_attempts))}};
+    for (const auto* cluster : {"db", "changed during the next restart"}) {
+      chain_generations generations;
+      generations.on_request(request);
+      resource_set resources;
+      const auto& sent =
+          resources.of(resource_type::listener)["out"] = {listener_to(cluster, true), {}};
+      generations.stamp(resources);
+      EXPECT_EQ(sent.bytes, listener_to(cluster, had_attempts));
+      request.notes = sent.note;
+    }
   }
 }
 
