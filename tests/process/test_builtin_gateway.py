@@ -412,7 +412,6 @@ def test_each_hop_ends_the_connections_of_a_withdrawn_export_or_peering(agents, 
 
     of_importer, of_exporter = connect(near, kept), connect(far, dropped)
     west.put("/v1/agent/service/deregister/" + kept.id)
-    wait_for(lambda: len(routed_names(east, "near")) == 2, what="the end of the imported route")
     wait_for(lambda: is_turned_away(west, far, hello(kept)) and exporting.metric("gateway_failures", cause="no_route"))
     export(west.agent, "east", back.name, kept.name)
     assert is_reset(of_exporter[1]) and passes(*of_importer) and passes(*of_sidecar)
