@@ -31,7 +31,9 @@ def federation():
 
         ports, config = grpc_ports(), {"primary_datacenter": "dc1"}
         one = xds_agent(start, config=config, ports=ports)
-        yield one, xds_agent(start, "-datacenter=dc2", f"-retry-join-wan={HOST}:{ports['serf_wan']}", config=config)
+        two = xds_agent(start, "-datacenter=dc2", f"-retry-join-wan={HOST}:{ports['serf_wan']}", config=config)
+        wait_for(lambda: len({each.get("/v1/connect/ca/roots").json()["TrustDomain"] for each in (one, two)}) == 1, seconds=60)
+        yield one, two
 
 
 def mesh_of(agent, folder):
