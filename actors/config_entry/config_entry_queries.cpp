@@ -55,8 +55,8 @@ std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& tx
                                              messages::ConfigEntries& out) {
   const auto rows_left = txn.rows_left();
   auto index = request.has_page()
-                         ? storage::read_config_entries(txn, request.page(), out)
-                         : storage::read_config_entries(txn, request.kind(), request.name(), out);
+                   ? storage::read_config_entries(txn, request.page(), out)
+                   : storage::read_config_entries(txn, request.kind(), request.name(), out);
   const auto stored = out.entries_size();
   view.filter(out);
   if (request.has_page() &&

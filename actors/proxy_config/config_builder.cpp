@@ -9,8 +9,8 @@
 #include "actors/proxy_config/missing_input.hpp"
 #include "actors/proxy_config/transparent_builder.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
-#include "messages/extensions/extension.hpp"
 #include "messages/extensions/authz_rules.hpp"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::actors::proxy_config {
 
@@ -91,11 +91,13 @@ std::optional<m::failure> add_sidecar_inputs(const agent_facts& agent,
 }
 
 // Fails only for the first configuration, so that it never delays a deny.
-std::optional<m::failure> add_gateway_upstreams(const m::ProxyConfig* previous, watch_source& watches, m::ProxyConfig& config) {
+std::optional<m::failure> add_gateway_upstreams(const m::ProxyConfig* previous,
+                                                watch_source& watches, m::ProxyConfig& config) {
   if (!config.service().kind().ends_with("-gateway"))
     return std::nullopt;
   missing_input missing;
-  const auto* found = missing.unless_absent(watch_entry("service-defaults", config.service().service(), watches), "its service-defaults");
+  const auto* found = missing.unless_absent(
+      watch_entry("service-defaults", config.service().service(), watches), "its service-defaults");
   auto& own = *config.mutable_gateway_upstreams();
   if (found != nullptr && !found->entries().empty())
     own = found->entries(0).service_defaults().upstream_config();
@@ -120,7 +122,8 @@ std::optional<m::failure> add_for_kind(const agent_facts& agent, const m::ProxyC
   return add_sidecar_inputs(agent, previous, watches, config);
 }
 
-// The services that ext-authz calls are upstreams without a listener, unless they are listed anyway.
+// The services that ext-authz calls are upstreams without a listener, unless they are listed
+// anyway.
 void add_authz_services(const agent_facts& agent, const m::ProxyConfig* previous,
                         watch_source& watches, m::ProxyConfig& config) {
   for (const auto& written : config.service().proxy().envoy_extensions()) {

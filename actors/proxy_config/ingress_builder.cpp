@@ -13,8 +13,8 @@
 #include "messages/ca/ingress_names.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_codec.hpp"
-#include "messages/text/ascii.hpp"
 #include "messages/mesh/central_config.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::actors::proxy_config {
 

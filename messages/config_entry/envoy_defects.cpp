@@ -6,13 +6,13 @@
 #include <fmt/format.h>
 
 #include "messages/config_entry/definition.hpp"
+#include "messages/extensions/extension.hpp"
 #include "messages/filter/go_regexp.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/mesh/client_address.hpp"
 #include "messages/mesh/envoy_format.hpp"
 #include "messages/text/ascii.hpp"
-#include "messages/extensions/extension.hpp"
 
 namespace troupe::messages::config_entries {
 

@@ -31,7 +31,8 @@ std::string describe_rejections(const XdsStreamStatus& stream) {
   for (const auto& each : stream.rejections()) {
     if (lines.size() > output_bytes)
       return lines + "further resources: see /v1/agent/connect/xds\n";
-    auto line = each.type() + (each.name().empty() ? "" : " ") + each.name() + ": " + each.message();
+    auto line =
+        each.type() + (each.name().empty() ? "" : " ") + each.name() + ": " + each.message();
     std::ranges::replace(line, '\n', ' ');
     lines += to_valid_utf8(utf8_front(line, line_bytes)) + '\n';
   }

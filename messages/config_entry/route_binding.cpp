@@ -10,9 +10,9 @@
 #include "messages/config_entry/chain_entries.hpp"
 #include "messages/config_entry/jwt_references.hpp"
 #include "messages/config_entry/kinds/certificates.hpp"
+#include "messages/config_entry/proxy_rejections.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
-#include "messages/config_entry/proxy_rejections.hpp"
 
 namespace troupe::messages::config_entries {
 
@@ -29,7 +29,8 @@ EntryCondition make_condition(const char* type, bool holds, const char* reason,
 }
 
 EntryCondition rejected_condition(std::string_view rejection) {
-  return make_condition("Programmed", false, "RejectedByProxy", fmt::format("an instance of the gateway rejected the {}", rejection));
+  return make_condition("Programmed", false, "RejectedByProxy",
+                        fmt::format("an instance of the gateway rejected the {}", rejection));
 }
 
 template <class Route>
@@ -88,8 +89,12 @@ std::vector<const Route*> oldest_first(const google::protobuf::RepeatedPtrField<
 
 class route_binder {
  public:
-  route_binder(const ProxyConfig& config, const chain_protocol& protocol_of, std::string_view rejections)
-      : config_(config), gateway_(config.api_gateway().gateway()), protocol_of_(protocol_of), rejections_(rejections) {}
+  route_binder(const ProxyConfig& config, const chain_protocol& protocol_of,
+               std::string_view rejections)
+      : config_(config),
+        gateway_(config.api_gateway().gateway()),
+        protocol_of_(protocol_of),
+        rejections_(rejections) {}
 
   gateway_binding bind() && {
     *out_.status.add_conditions() =
@@ -282,7 +287,8 @@ class route_binder {
 
 }  // namespace
 
-gateway_binding bind_routes(const ProxyConfig& config, const chain_protocol& protocol_of, std::string_view rejections) {
+gateway_binding bind_routes(const ProxyConfig& config, const chain_protocol& protocol_of,
+                            std::string_view rejections) {
   return route_binder(config, protocol_of, rejections).bind();
 }
 
@@ -320,7 +326,8 @@ EntryCondition missing_gateway_condition(const EntryReference& parent) {
 }
 
 EntryCondition left_out_condition(const std::string& defect) {
-  return make_condition("PartiallyInvalid", true, "UnsupportedValue", "a part is left out: " + defect);
+  return make_condition("PartiallyInvalid", true, "UnsupportedValue",
+                        "a part is left out: " + defect);
 }
 
 std::vector<std::string> backends_of(const HttpRoute& route) {

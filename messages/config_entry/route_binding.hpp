@@ -39,7 +39,8 @@ struct gateway_binding {
 };
 
 // Of `config` only api_gateway and jwt_providers count. `rejections`: see proxy_rejections.hpp.
-gateway_binding bind_routes(const ProxyConfig& config, const chain_protocol& protocol_of, std::string_view rejections = {});
+gateway_binding bind_routes(const ProxyConfig& config, const chain_protocol& protocol_of,
+                            std::string_view rejections = {});
 // Files the entries of an ApiGatewayEntries under those two.
 void add_gateway_entries(const google::protobuf::RepeatedPtrField<ConfigEntry>& entries,
                          ProxyConfig& config);

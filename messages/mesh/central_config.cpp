@@ -1,14 +1,13 @@
 #include "messages/mesh/central_config.hpp"
 
 #include <algorithm>
-#include <algorithm>
 #include <cstdint>
 #include <map>
-#include <google/protobuf/util/message_differencer.h>
 #include <set>
 #include <utility>
 
 #include <google/protobuf/struct.pb.h>
+#include <google/protobuf/util/message_differencer.h>
 
 #include "messages/config_entry/service_config.pb.h"
 #include "messages/json/json_codec.hpp"
@@ -136,7 +135,8 @@ Settings layered(Settings lower, const Settings& higher) {
   return lower;
 }
 
-// None displaces another: each may enforce something. A record in the catalog may be merged already.
+// None displaces another: each may enforce something. A record in the catalog may be merged
+// already.
 void merge_extensions(ServiceProxy& proxy, const central_entries& central) {
   auto all = central.global->envoy_extensions();
   all.MergeFrom(central.own->envoy_extensions());
@@ -309,7 +309,8 @@ NodeService merge_central_config(NodeService service, const ServiceConfigEntries
   return service;
 }
 
-Upstream gateway_upstream(const UpstreamConfiguration& central, const std::string& service, const std::string& peer) {
+Upstream gateway_upstream(const UpstreamConfiguration& central, const std::string& service,
+                          const std::string& peer) {
   const auto* limits = &central.defaults().limits();
   const auto* check = &central.defaults().passive_health_check();
   for (const auto& each : central.overrides()) {
@@ -329,7 +330,8 @@ Upstream gateway_upstream(const UpstreamConfiguration& central, const std::strin
   Upstream upstream;
   upstream.set_destination_name(service);
   if (!counts.fields().empty())
-    *(*upstream.mutable_config()->mutable_fields())["limits"].mutable_struct_value() = std::move(counts);
+    *(*upstream.mutable_config()->mutable_fields())["limits"].mutable_struct_value() =
+        std::move(counts);
   if (check->ByteSizeLong() > 0)
     put_message(*upstream.mutable_config(), "passive_health_check", *check);
   return upstream;

@@ -9,7 +9,7 @@
 
 namespace troupe::messages {
 
-class ServiceConfigEntries;  // NOLINT(readability-identifier-naming)
+class ServiceConfigEntries;   // NOLINT(readability-identifier-naming)
 class UpstreamConfiguration;  // NOLINT(readability-identifier-naming)
 
 // The key of Proxy.Config that asks the agent to run the proxy. Never taken from an entry.
@@ -26,6 +26,7 @@ NodeService merge_central_config(NodeService service, const ServiceConfigEntries
 
 // A gateway registers no upstreams. This one has the limits and the passive health check that the
 // gateway's service-defaults has for the service.
-Upstream gateway_upstream(const UpstreamConfiguration& central, const std::string& service, const std::string& peer = {});
+Upstream gateway_upstream(const UpstreamConfiguration& central, const std::string& service,
+                          const std::string& peer = {});
 
 }  // namespace troupe::messages

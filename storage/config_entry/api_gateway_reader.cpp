@@ -3,18 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/catalog/check_ids.hpp"
 #include "messages/config_entry/discovery_chain.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
 #include "messages/config_entry/jwt_references.hpp"
 #include "messages/config_entry/kinds/api_gateway.hpp"
 #include "messages/config_entry/kinds/gateway_routes.hpp"
 #include "messages/config_entry/kinds/jwt_provider.hpp"
-#include "storage/config_entry/entry_links.hpp"
-#include "storage/config_entry/tables.hpp"
-#include "messages/config_entry/envoy_defects.hpp"
-#include "messages/catalog/check_ids.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "storage/catalog/read_catalog.hpp"
 #include "storage/catalog/tables.hpp"
+#include "storage/config_entry/entry_links.hpp"
+#include "storage/config_entry/tables.hpp"
 
 namespace troupe::storage {
 
@@ -93,12 +93,12 @@ config_entries::chain_protocol api_gateway_reader::protocols() {
     messages::DiscoveryChainQuery query;
     query.set_service(service);
     const auto chain = config_entries::compile_chain(
-        query, "",
-        [&](std::string_view kind, const std::string& name) {
+        query, "", [&](std::string_view kind, const std::string& name) {
           auto entry = find(kind, name);
           if (entry && (entry->has_service_router() || entry->has_service_splitter())) {
             for (const auto& why : config_entries::envoy_defects(*entry))
-              chain_defects_[service].insert(std::string(kind) + " " + messages::go_quote(name) + ": " + why);
+              chain_defects_[service].insert(std::string(kind) + " " + messages::go_quote(name) +
+                                             ": " + why);
           }
           return entry;
         });
@@ -121,7 +121,8 @@ std::string api_gateway_reader::read_rejections(const std::string& gateway) {
     const auto& checks = instance.checks();
     const auto id = &messages::HealthCheck::check_id;
     const auto agent = std::ranges::find(checks, messages::serf_health_id, id);
-    const auto report = std::ranges::find(checks, messages::xds_rejection_id(instance.service().id()), id);
+    const auto report =
+        std::ranges::find(checks, messages::xds_rejection_id(instance.service().id()), id);
     if (report != checks.end() && (agent == checks.end() || agent->status() != "critical"))
       lines += report->output();
   }
@@ -135,7 +136,8 @@ const api_gateway_reader::bound_gateway& api_gateway_reader::bound(const std::st
     entry_list entries;
     read_entries(gateway, entries);
     config_entries::add_gateway_entries(entries, found.config);
-    found.binding = config_entries::bind_routes(found.config, protocols(), read_rejections(gateway));
+    found.binding =
+        config_entries::bind_routes(found.config, protocols(), read_rejections(gateway));
   }
   return found;
 }
@@ -160,7 +162,8 @@ void api_gateway_reader::add_defects(messages::ConfigEntry& route) {
   for (const auto& service : config_entries::backends_of(route.http_route()))
     defects.insert(chain_defects_[service].begin(), chain_defects_[service].end());
   if (!defects.empty())
-    *route.mutable_http_route()->mutable_status()->add_conditions() = config_entries::left_out_condition(*defects.begin());
+    *route.mutable_http_route()->mutable_status()->add_conditions() =
+        config_entries::left_out_condition(*defects.begin());
 }
 
 void api_gateway_reader::add_status(messages::ConfigEntry& entry) {

@@ -9,8 +9,8 @@
 #include "messages/catalog/service_ports.hpp"
 #include "messages/catalog/session_checks.hpp"
 #include "messages/command.pb.h"
-#include "messages/extensions/extension.hpp"
 #include "messages/config_entry/envoy_defects.hpp"
+#include "messages/extensions/extension.hpp"
 
 namespace troupe::gateway {
 
@@ -71,8 +71,7 @@ result<m::Propose> catalog_register::parse(api_request& http) {
   if (auto bad = decode_body(http, body); !bad)
     return bad.error();
   // Here and not on the servers, so that agents still sync the registrations that they have.
-  if (auto why = m::extensions::validate_registered(body.service());
-      !why.empty())
+  if (auto why = m::extensions::validate_registered(body.service()); !why.empty())
     return m::failure{errc::bad_request, std::move(why)};
   if (auto why = m::config_entries::registration_defect(body.service().proxy()); !why.empty())
     return m::failure{errc::bad_request, std::move(why)};

@@ -14,20 +14,20 @@
 
 #include "actors/acl/requests.hpp"
 #include "actors/catalog/requests.hpp"
+#include "actors/rpc/writes.hpp"
 #include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/acl_outage.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/seen_state.hpp"
+#include "actors/telemetry/log.hpp"
 #include "gateway/xds/ads/ads_stream.hpp"
 #include "gateway/xds/ads/catalog_records.hpp"
+#include "gateway/xds/ads/rejection_reports.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/proxyless.hpp"
 #include "messages/text/ascii.hpp"
-#include "gateway/xds/ads/rejection_reports.hpp"
-#include "actors/telemetry/log.hpp"
-#include "actors/rpc/writes.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -192,14 +192,19 @@ class ads final : public actors::io_actor<ads_handle> {
     for (auto& [instance, write] : reports_.take_writes(now())) {
       const auto finish = [this, of = instance](const m::result<void>& outcome) {
         if (!outcome)
-          actors::log::debug("xds: cannot update the status of {:?}: {:?}", of.second, outcome.error().detail);
+          actors::log::debug("xds: cannot update the status of {:?}: {:?}", of.second,
+                             outcome.error().detail);
         reports_.on_written(of, outcome, now());
       };
       request(needs_.router, caf::infinite, std::move(write))
-          .then([finish](const m::CommandResult& done) {
-                  finish(done.error().empty() ? m::result<void>() : m::failure{m::errc::failed, done.error()});
-                },
-                [finish](const caf::error& why) { finish(actors::unless_outage(actors::from_caf(why))); });
+          .then(
+              [finish](const m::CommandResult& done) {
+                finish(done.error().empty() ? m::result<void>()
+                                            : m::failure{m::errc::failed, done.error()});
+              },
+              [finish](const caf::error& why) {
+                finish(actors::unless_outage(actors::from_caf(why)));
+              });
     }
   }
 

@@ -1,5 +1,5 @@
-// Keeps the rejections of API gateways in the catalog, where the servers find them for the status of
-// routes (messages/config_entry/proxy_rejections.hpp). Pure.
+// Keeps the rejections of API gateways in the catalog, where the servers find them for the status
+// of routes (messages/config_entry/proxy_rejections.hpp). Pure.
 #pragma once
 
 #include <chrono>

@@ -10,13 +10,13 @@
 #include "gateway/xds/resources/api_gateway_routes.hpp"
 #include "gateway/xds/resources/authorization.hpp"
 #include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/edge_listeners.hpp"
 #include "gateway/xds/resources/gateway_addresses.hpp"
 #include "gateway/xds/resources/listeners.hpp"
 #include "gateway/xds/resources/tls.hpp"
+#include "messages/config_entry/envoy_defects.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
-#include "gateway/xds/resources/edge_listeners.hpp"
-#include "messages/config_entry/envoy_defects.hpp"
 
 namespace troupe::gateway::xds {
 

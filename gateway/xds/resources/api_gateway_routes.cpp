@@ -10,8 +10,8 @@
 
 #include "gateway/xds/resources/api_gateway_rule.hpp"
 #include "gateway/xds/resources/authorization.hpp"
-#include "messages/text/ascii.hpp"
 #include "messages/config_entry/envoy_defects.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
 

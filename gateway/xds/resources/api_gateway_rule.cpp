@@ -9,9 +9,9 @@
 #include <re2/re2.h>
 
 #include "gateway/xds/resources/envoy_values.hpp"
-#include "messages/text/ascii.hpp"
 #include "messages/config_entry/envoy_defects.hpp"
 #include "messages/filter/go_regexp.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -175,7 +175,8 @@ void apply_rule(const m::HttpRouteRule& rule, const m::HttpRuleMatch& match,
 
 // A rule, its service and that one's router may each be within the limit.
 void close_if_oversized(route_v3::Route& route) {
-  if (std::max(route.request_headers_to_add_size(), route.response_headers_to_add_size()) <= m::config_entries::envoy_header_additions)
+  if (std::max(route.request_headers_to_add_size(), route.response_headers_to_add_size()) <=
+      m::config_entries::envoy_header_additions)
     return;
   route.clear_request_headers_to_add();
   route.clear_response_headers_to_add();

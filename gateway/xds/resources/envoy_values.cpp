@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "messages/network/ip_address.hpp"
 #include "messages/mesh/envoy_format.hpp"
+#include "messages/network/ip_address.hpp"
 
 namespace troupe::gateway::xds::values {
 

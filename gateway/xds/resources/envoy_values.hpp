@@ -26,8 +26,8 @@ bool is_http2(std::string_view protocol);
 // Envoy takes no NUL, CR or LF where it expects a header's name or value.
 bool is_single_line(std::string_view text);
 
-// Keeps %% and valid command operators such as %REQ(x-id)%, and doubles any other %, for which Envoy
-// would reject the whole resource.
+// Keeps %% and valid command operators such as %REQ(x-id)%, and doubles any other %, for which
+// Envoy would reject the whole resource.
 std::string escape_stray_percents(std::string_view format);
 
 }  // namespace troupe::gateway::xds::values

@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/edge_listeners.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/gateway_addresses.hpp"
 #include "gateway/xds/resources/listeners.hpp"
@@ -18,7 +19,6 @@
 #include "messages/ca/ingress_names.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/text/ascii.hpp"
-#include "gateway/xds/resources/edge_listeners.hpp"
 
 namespace troupe::gateway::xds {
 

@@ -11,9 +11,9 @@
 #include "gateway/xds/resources/clusters.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/settings_report.hpp"
-#include "messages/text/ascii.hpp"
 #include "messages/config_entry/envoy_defects.hpp"
 #include "messages/mesh/envoy_format.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -107,10 +107,12 @@ void set_hash_cookie(const m::HashPolicy& wanted, route_v3::RouteAction::HashPol
 }
 
 void add_header_values(const google::protobuf::Map<std::string, std::string>& wanted,
-                       header_option::HeaderAppendAction action, header_additions& additions, google::protobuf::RepeatedPtrField<std::string>& removals) {
+                       header_option::HeaderAppendAction action, header_additions& additions,
+                       google::protobuf::RepeatedPtrField<std::string>& removals) {
   const std::map<std::string, std::string> sorted(wanted.begin(), wanted.end());
   for (const auto& [name, value] : sorted) {
-    if (!header_defect(name, value).empty() || additions.size() >= m::config_entries::envoy_header_additions) {
+    if (!header_defect(name, value).empty() ||
+        additions.size() >= m::config_entries::envoy_header_additions) {
       // The receiver must not take the sender's value for the one that was to replace it.
       if (action == header_option::OVERWRITE_IF_EXISTS_OR_ADD && header_defect(name).empty())
         *removals.Add() = name;

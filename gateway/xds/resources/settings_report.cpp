@@ -11,8 +11,8 @@
 #include "gateway/xds/resources/listeners.hpp"
 #include "gateway/xds/resources/opaque_config.hpp"
 #include "gateway/xds/resources/tls_report.hpp"
-#include "messages/go_compat/go_quote.hpp"
 #include "messages/config_entry/envoy_defects.hpp"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/client_address.hpp"
 
 namespace troupe::gateway::xds {
