@@ -46,8 +46,9 @@ void expand_wildcard(const m::ProxyConfig* previous, watch_source& watches, miss
     listed.insert(m::folded(service.name()));
   for (const auto& link : links->services()) {
     const auto& name = link.service().name();
-    if (link.from_wildcard() && link.port() == listener.port() &&
-        link.protocol() == listener.protocol() && listed.insert(m::folded(name)).second)
+    // Also links by name: they may be of the entry's previous or next version.
+    if (link.port() == listener.port() && link.protocol() == listener.protocol() &&
+        listed.insert(m::folded(name)).second)
       (*services.Add() = wildcard).set_name(name);
   }
 }
