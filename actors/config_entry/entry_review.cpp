@@ -155,6 +155,8 @@ class entry_review {
 
   // A writer that uses check-and-set has seen what it replaces.
   std::string foreign_export() {
+    if (!is_of_exports())
+      return {};
     const auto before = before_.exports();
     const auto after = after_.exports();
     for (const auto& [service, peer] : before) {
@@ -188,11 +190,14 @@ class entry_review {
     return names;
   }
 
-  // Where each name, or "*", is exported.
-  std::map<std::string, std::set<std::string>> exporters(export_view& view) const {
+  // Where each of these services, and "*", is exported.
+  std::map<std::string, std::set<std::string>> exporters(
+      export_view& view, const std::set<std::string>& services) const {
     std::map<std::string, std::set<std::string>> found;
-    for (const auto& [service, peer] : view.exports())
-      found[service].merge(datacenters_of(peer));
+    for (const auto& [service, peer] : view.exports()) {
+      if (service == "*" || services.contains(service))
+        found[service].merge(datacenters_of(peer));
+    }
     return found;
   }
 
@@ -205,11 +210,12 @@ class entry_review {
   }
 
   std::string broken_export() {
-    auto before = exporters(before_);
-    auto after = exporters(after_);
+    const auto affected = affected_services();
+    auto after = exporters(after_, affected);
+    auto before = is_of_exports() ? exporters(before_, affected) : after;
     if (after.empty())
       return {};
-    for (const auto& service : affected_services()) {
+    for (const auto& service : affected) {
       for (const auto& datacenter : after["*"]) {
         if (is_meant_by_wildcard(service, datacenter))
           after[service].insert(datacenter);
