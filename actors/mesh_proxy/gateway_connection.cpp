@@ -97,16 +97,22 @@ void gateway_connection::dial_next() {
             fmt::format("{} attempts failed, the last to {}", plan_.tried.size(), last_error_));
 }
 
-std::chrono::nanoseconds gateway_connection::attempt_timeout() const {
+std::chrono::nanoseconds gateway_connection::attempt_timeout() {
   using std::chrono::nanoseconds;
   const auto of_resolver = endpoint_->connect_timeout;
   const auto own = of_resolver.count() > 0 ? of_resolver : state_.settings.inbound.connect_timeout;
+  is_hurried_ = false;
   if (!state_.gateway.endpoints.has_alternative(plan_))
     return own;
-  nanoseconds of_caller = retry_hint::decode(hello_->extension(retry_extension)).timeout;
-  if (of_caller.count() == 0)
-    of_caller = of_resolver.count() > 0 ? own : std::max<nanoseconds>(own, default_connect_timeout);
-  return std::min(own, nested_timeout(of_caller, steady_now() - routed_at_, endpoint_->is_gateway));
+  const auto within = [&, elapsed = steady_now() - routed_at_](nanoseconds of_caller) {
+    return std::min(own, nested_timeout(of_caller, elapsed, endpoint_->is_gateway));
+  };
+  const auto usual =
+      within(of_resolver.count() > 0 ? own : std::max<nanoseconds>(own, default_connect_timeout));
+  const auto hinted = retry_hint::decode(hello_->extension(retry_extension)).timeout;
+  const auto timeout = hinted.count() > 0 ? within(hinted) : usual;
+  is_hurried_ = timeout < usual;
+  return timeout;
 }
 
 bool gateway_connection::authorize() {
@@ -160,7 +166,9 @@ void gateway_connection::note_failed_attempt(const std::string& why, bool has_ti
     state_.log(log_level::warn, fmt::format("server name {}: cannot connect to {}",
                                             messages::go_quote(server_name_), last_error_));
   state_.metrics->count_failed_attempt(direction::gateway, peer_);
-  state_.gateway.endpoints.note_failure(*endpoint_, steady_now(), has_timed_out);
+  // The hint is not authenticated, so it must not eject an endpoint for other clients.
+  if (!has_timed_out || !is_hurried_)
+    state_.gateway.endpoints.note_failure(*endpoint_, steady_now(), has_timed_out);
   local_.close();
   leave_target();
 }

@@ -30,7 +30,7 @@ class gateway_connection final : public proxy_connection {
   void read_hello();
   void route();
   void dial_next();
-  std::chrono::nanoseconds attempt_timeout() const;
+  std::chrono::nanoseconds attempt_timeout();
   void await_response();
   void retry(const std::string& why, bool has_timed_out = false);
   void note_failed_attempt(const std::string& why, bool has_timed_out = false);
@@ -45,6 +45,7 @@ class gateway_connection final : public proxy_connection {
   std::optional<endpoint_choice> endpoint_;
   std::optional<std::string> target_;  // whose limit it counts against
   std::string last_error_;
+  bool is_hurried_ = false;  // the client's hint has shortened this attempt
 };
 
 }  // namespace troupe::actors::mesh_proxy

@@ -24,11 +24,9 @@ retry_hint retry_hint::decode(std::string_view bytes) {
 
 std::chrono::nanoseconds nested_timeout(std::chrono::nanoseconds of_caller,
                                         std::chrono::nanoseconds elapsed, bool is_to_gateway) {
-  // Else any client could have healthy endpoints ejected.
-  const auto total = std::max<std::chrono::nanoseconds>(of_caller, std::chrono::seconds(1));
-  if (elapsed >= total / 2)  // they may all just be slow
-    return total;
-  return total / (is_to_gateway ? 2 : 4);
+  if (elapsed >= of_caller / 2)  // they may all just be slow
+    return of_caller;
+  return of_caller / (is_to_gateway ? 2 : 4);
 }
 
 }  // namespace troupe::actors::mesh_proxy

@@ -8,6 +8,7 @@
 #include "actors/mesh_proxy/inbound_connection.hpp"
 #include "actors/mesh_proxy/proxy_listeners.hpp"
 #include "actors/runtime/outside.hpp"
+#include "messages/mesh/dialed_peers.hpp"
 #include "messages/mesh/unknown_parts.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -21,18 +22,6 @@ constexpr std::chrono::seconds shutdown_quiet_time{1};
 const std::string& represented_by(const messages::NodeService& proxy) {
   return proxy.kind() == "mesh-gateway" ? proxy.service()
                                         : proxy.proxy().destination_service_name();
-}
-
-// A peer that no upstream leads to is dropped too: the end of its peering would go unnoticed.
-auto imported_trust_domains(const messages::ProxyConfig& config) {
-  std::set<std::pair<std::string, std::string>> all;
-  for (const auto& upstream : config.upstreams()) {
-    for (const auto& [id, target] : upstream.targets()) {
-      if (!target.peer().roots().empty())
-        all.emplace(target.peer().peer(), target.peer().trust_domain());
-    }
-  }
-  return all;
 }
 
 }  // namespace
@@ -165,7 +154,7 @@ void sidecar::impl::reauthorize(const messages::ProxyConfig& config) {
   state_.exported_to.clear();
   for (const auto& bundle : config.peers())
     state_.exported_to.emplace(bundle.peer(), bundle.trust_domain());
-  state_.imported_from = imported_trust_domains(config);
+  state_.imported_from = messages::dialed_peers(config);
   state_.gateway.routes.update(config.mesh_gateway());
   for (const auto* list : {&state_.inbound, &state_.outbound}) {
     for (const auto& each : connection_list(*list))

@@ -11,6 +11,7 @@
 #include "actors/proxy_config/upstream_builder.hpp"
 #include "messages/extensions/authz_rules.hpp"
 #include "messages/extensions/extension.hpp"
+#include "messages/mesh/dialed_peers.hpp"
 
 namespace troupe::actors::proxy_config {
 
@@ -65,6 +66,26 @@ std::optional<m::failure> add_security(const std::string& service, watch_source&
   return std::nullopt;
 }
 
+// Connections outlast their route, so the proxy must still hear of the end of their peering.
+void add_former_peers(const m::ProxyConfig& previous, watch_source& watches,
+                      m::ProxyConfig& config) {
+  const auto current = m::dialed_peers(config);
+  for (const auto& [trust_domain, name] : m::dialed_peers(previous)) {
+    if (current.contains(trust_domain))
+      continue;
+    m::PeerTrustQuery query;
+    query.set_peer(name);
+    missing_input missing;
+    const auto* found = missing.require(watches.get<m::PeerTrustBundles>(query), "a peer's roots");
+    if (missing.has_unknown() || (found != nullptr && !found->bundles().empty() &&
+                                  found->bundles(0).trust_domain() == trust_domain)) {
+      auto& kept = *config.add_former_peers();
+      kept.set_peer(name);
+      kept.set_trust_domain(trust_domain);
+    }
+  }
+}
+
 std::optional<m::failure> add_sidecar_inputs(const agent_facts& agent,
                                              const m::ProxyConfig* previous, watch_source& watches,
                                              m::ProxyConfig& config) {
@@ -87,6 +108,8 @@ std::optional<m::failure> add_sidecar_inputs(const agent_facts& agent,
     return m::failure{m::errc::unavailable, "waiting for the upstreams that intentions imply"};
   if (is_starting(previous) && (config.partial() || !upstreams.is_complete()))
     config.set_awaited("the instances of its upstreams");
+  if (previous != nullptr)
+    add_former_peers(*previous, watches, config);
   return missing.why();
 }
 

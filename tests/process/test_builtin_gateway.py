@@ -5,6 +5,7 @@ import hashlib
 import json
 import os
 import re
+import signal
 import socket
 import ssl
 import struct
@@ -22,7 +23,7 @@ from support.held_response import HeldResponse
 from support.mesh_proxy import HOST, TIMEOUT, is_reset, listens, passes, read_to_end, register_gateway
 from support.mesh_proxy import mesh as new_mesh
 from support.mesh_traffic import wait_for_ca
-from support.peering import export, peer, read, wait_for_state
+from support.peering import export, own_ports, peer, read, wait_for_state
 from support.peering import server as start_server
 from support.ports import free_port
 from support.sites import site, wan_address
@@ -420,6 +421,42 @@ def test_each_hop_ends_the_connections_of_a_withdrawn_export_or_peering(agents, 
     assert east.agent.request("DELETE", "/v1/peering/west").status == 200
     assert is_reset(of_importer[1]) and is_reset(of_sidecar[0])
     west.agent.start()
+
+
+def test_only_the_end_of_a_peering_ends_the_connections_to_a_peer(agents, meshes):
+    ports = own_ports()
+    server, west = wait_for_ca(start_server(agents, "east", ports=ports)), meshes(wait_for_ca(start_server(agents, "west")))
+    east = meshes(agents("-datacenter=east", "-node=client", f"-retry-join={HOST}:{ports['serf_lan']}", server=False))
+    back, local = west.service().start(), east.service().start()
+    export(west.agent, "east", back.name)
+    peer(server, west.agent)
+    for mesh in west, east:
+        register_gateway(mesh, "gateway")
+        gateway = mesh.proxy("-gateway=mesh").ready()
+    resolver = {"Kind": "service-resolver", "Name": local.name}
+    east.put("/v1/config", resolver | {"Redirect": {"Service": back.name, "Peer": "west"}})
+    front = east.caller(local, upstream={"MeshGateway": {"Mode": "local"}})
+    ends = reach(east, front, back, local)
+
+    for each in server, east.agent:
+        each.kill()
+    for each in front.proxy, gateway:
+        each.wait_for_metric("config_current", 0)
+    east.agent.start(wait=False)
+    east.get("/v1/agent/self")
+    server.start()
+    wait_for(lambda: all(each.metric("config_current") for each in (front.proxy, gateway)), seconds=90, what="the new configuration")
+    assert passes(*ends)
+
+    west.put(f"/v1/agent/service/maintenance/{back.id}?enable=true")
+    wait_for(lambda: not attempt(east, front, back), seconds=30, what="the critical instance")
+    east.put("/v1/config", resolver)
+    reach(east, front, local)
+    assert passes(*ends)
+
+    gateway.process.send_signal(signal.SIGSTOP)  # so only the sidecar can end it
+    assert server.request("DELETE", "/v1/peering/west").status == 200
+    assert is_reset(ends[0])
 
 
 def with_root(root, **more):

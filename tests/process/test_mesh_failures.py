@@ -123,6 +123,14 @@ def test_gateways_retry_within_the_timeout_of_the_caller(near, far, mode):
     assert caller.metric("upstream_failed_attempts") == 0 and all(each.metric("gateway_failed_attempts") for each in gateways)
 
 
+@pytest.mark.safety
+def test_a_hurried_caller_ejects_nothing_at_a_gateway(near, far):
+    back = live(far)
+    black_hole(far, far.service(back.name).port)
+    port, (_, gateway) = path_to(back, near, "remote", connect_timeout_ms=2000)
+    assert spread(port, 6) == {"live": 6} and gateway.metric("gateway_failed_attempts") >= 3
+
+
 def test_one_connection_probes_an_ejected_instance(near, far):
     back = live(far)
     silent = far.keep(socket.create_server((HOST, far.service(back.name).port)))

@@ -14,11 +14,10 @@ TEST(retry_hints, have_a_fixed_encoding_that_may_grow) {
   EXPECT_EQ(retry_hint::decode(bytes.substr(0, 4)).encode(), retry_hint().encode());
 }
 
-TEST(retry_hints, timeouts_nest_and_have_a_floor) {
+TEST(retry_hints, timeouts_nest) {
   EXPECT_LT(nested_timeout(5s, 0s, true) + nested_timeout(5s, 0s, false), 4s);
   EXPECT_LT(nested_timeout(5s, 0s, false), nested_timeout(5s, 0s, true));
   EXPECT_EQ(nested_timeout(5s, 3s, false), 5s);
-  EXPECT_EQ(nested_timeout(1ms, 0s, false), 250ms);
 }
 
 }  // namespace
