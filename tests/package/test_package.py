@@ -49,6 +49,7 @@ SIDECARS = """
 services { name = "api", port = 7000, connect { sidecar_service { hosted = true } } }
 services { name = "app", connect { sidecar_service { hosted = true
   proxy { upstreams = [{ destination_name = "api", local_bind_port = 9191 }] } } } }
+watches = [{ type = "nodes", args = ["/bin/sleep", "1h"] }]
 """
 ECHO = "systemd-run --unit=echo systemd-socket-activate --listen=127.0.0.1:7000 --accept --inetd /bin/cat"
 
@@ -69,6 +70,10 @@ def test_hosted_sidecars_keep_their_connections_until_the_package_is_removed(mac
     wait_for(lambda: keeps_a_connection("true"), 60, every=0.2)
     (first,) = hosts()
     assert keeps_a_connection("systemctl restart troupe") and hosts() == [first]
+    handler = wait_for(lambda: machine.run("pidof sleep").stdout.strip(), 60, every=0.2)
+    assert keeps_a_connection("systemctl kill --kill-who=main --signal=KILL troupe")
+    wait_for(lambda: machine.run("pidof sleep").stdout.split() not in ([], [handler]), 60, every=0.2, what="the next agent's handler")
+    assert handler not in machine.run("pidof sleep").stdout.split() and hosts() == [first]
     assert keeps_a_connection("dpkg -i troupe_*.deb")
     wait_for(lambda: first not in hosts(), 60, every=0.2, what="the exit of the replaced process")
     assert keeps_a_connection("systemctl stop troupe")

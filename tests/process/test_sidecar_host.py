@@ -93,7 +93,7 @@ def test_a_restarted_agent_adopts_the_process(mesh, agents, tmp_path):
         (pid,) = hosts_of(agent.data_dir)
         os.kill(pid, signal.SIGHUP)
     assert before == {pid} and os.getsid(pid) == pid
-    assert not [each for each in pathlib.Path(f"/proc/{pid}/fd").iterdir() if each.is_file() and each.resolve().exists()]
+    assert [each.resolve().name for each in pathlib.Path(f"/proc/{pid}/fd").iterdir() if each.is_file()] == ["stderr"]
     assert "proxy back-sidecar-proxy: the public listener listens on" in agent.log_text()
 
 
@@ -129,10 +129,28 @@ def test_a_crashed_or_hung_process_is_replaced_from_a_deleted_executable(mesh, a
     back, port = pair(mesh, agent)
     for how in (signal.SIGKILL, signal.SIGSTOP):
         (pid,) = hosts_of(agent.data_dir)
+        pathlib.Path(f"/proc/{pid}/fd/2").write_text("last words")
         os.kill(pid, how)
         wait_for(lambda pid=pid: not os.path.exists(f"/proc/{pid}"), 60, every=0.1, what="its end, without a zombie")
         served_by(port, back)
     assert metric(agent, "host_failures") == 2 and "the sidecar host does not respond" in agent.log_text()
+    assert agent.log_text().count("last words") == 2
+
+
+def test_an_error_during_adoption_ends_no_process(mesh, agents):
+    agent = agents(config=DENY)
+    back, port = pair(mesh, agent)
+    with opened(port) as connection:
+        agent.kill()
+        loop = agent.data_dir / "sidecars/loop.sock"
+        loop.symlink_to(loop)
+        agent.start()
+        wait_for(lambda: "cannot adopt" in agent.log_text())
+        intentions(agent, "back", {"front": "deny"})
+        assert echoes(connection)
+        loop.unlink()
+        wait_for(lambda: not echoes(connection), 30, what="the deny")
+    refused(port, back)
 
 
 def test_a_port_that_is_taken_makes_the_sidecar_critical(mesh, agents):
@@ -194,6 +212,8 @@ def test_a_node_boots_without_servers_and_keeps_its_denies(mesh, agents):
         wait_for(lambda: not is_host(old, client.data_dir), 30, what="an upgrade without servers")
     server.start()
     wait_for(lambda: dial(damaged.public, identity)[0], 60, what="a configuration from the server")
+    intentions(server, "back", {"front": "deny"})
+    refused(port, back)
 
 
 @pytest.mark.parametrize("how", ["default", "leave_on_terminate", "no timeout", "leave"])

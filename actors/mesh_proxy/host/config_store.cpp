@@ -41,23 +41,14 @@ std::string policy_digest(const messages::ProxyConfig& config) {
   return sha256_digest_of(canonical_bytes(policy));
 }
 
-// Which port leads where. Without servers a record lacks its central configuration, so that is
-// left out.
-std::string wiring_of(const messages::NodeService& record) {
-  const auto& proxy = record.proxy();
-  auto text = fmt::format("{} {:?} {:?} {} {:?} {:?} {}", record.kind(), record.service(),
-                          record.address(), record.port(), proxy.destination_service_name(),
-                          proxy.local_service_address(), proxy.local_service_port());
-  for (auto upstream : proxy.upstreams()) {
-    upstream.clear_config();
-    upstream.clear_mesh_gateway();
-    if (!upstream.centrally_configured())
-      text += canonical_bytes(upstream);
-  }
-  return text;
-}
-
 }  // namespace
+
+std::string registration_digest(const messages::LocalProxy& proxy, const std::string& token) {
+  const auto& record = proxy.service();
+  return sha256_digest_of(fmt::format("{:?} {} {:?} {:?} {} {}", token, record.kind(),
+                                      record.service(), record.address(), record.port(),
+                                      canonical_bytes(proxy.registered())));
+}
 
 config_store::config_store(host_directory directory,
                            std::function<void(std::function<void()>)> post)
@@ -102,7 +93,7 @@ void config_store::load(const std::filesystem::path& file) {
   const auto config = std::make_shared<messages::ProxyConfig>(std::move(*stored.mutable_config()));
   config->set_age(config->age() +
                   std::max<std::int64_t>(1, unix_now_ns() - stored.stored_unix_ns()));
-  entries_[config->service().id()] = {policy_digest(*config), stored.token_digest(), config};
+  entries_[config->service().id()] = {policy_digest(*config), stored.registration_digest(), config};
   untaken_.insert(config->service().id());
 }
 
@@ -110,18 +101,17 @@ std::filesystem::path config_store::file_of(const std::string& id) const {
   return directory_.path() / (messages::to_hex(sha256_digest_of(id)) + ".config");
 }
 
-config_store::config_ptr config_store::take(const messages::NodeService& proxy,
-                                            const std::string& token) {
-  if (untaken_.erase(proxy.id()) == 0)
+config_store::config_ptr config_store::take(const std::string& id,
+                                            const std::string& registration) {
+  if (untaken_.erase(id) == 0)
     return nullptr;
-  const auto& [policy, token_digest, config] = entries_.at(proxy.id());
+  const auto& config = entries_.at(id).config;
   const bool has_expired = config->has_leaf() && config->leaf().valid_before() < unix_now_ns();
-  if (!has_expired && token_digest == sha256_digest_of(token) &&
-      wiring_of(config->service()) == wiring_of(proxy))
+  if (!has_expired && entries_.at(id).registration == registration)
     return config;
-  log::warn("connect: discarding the stored configuration of the sidecar {:?}: {}", proxy.id(),
+  log::warn("connect: discarding the stored configuration of the sidecar {:?}: {}", id,
             has_expired ? "its certificate has expired" : "its registration or token has changed");
-  remove(proxy.id());
+  remove(id);
   return nullptr;
 }
 
@@ -131,15 +121,14 @@ void config_store::remove_untaken() {
 }
 
 // Removing a file works on a full disk, and takes one fsync for any number of sidecars.
-void config_store::save(const config_ptr& config, const std::string& token,
+void config_store::save(const config_ptr& config, const std::string& registration,
                         std::function<void()> may_apply) {
   const auto& id = config->service().id();
   auto& saved = entries_[id];
-  const auto before =
-      std::exchange(saved, {policy_digest(*config), sha256_digest_of(token), config});
+  const auto before = std::exchange(saved, {policy_digest(*config), registration, config});
   if (before.config && before.policy != saved.policy)
     removals_.insert(id);
-  if (before.policy != saved.policy || before.token_digest != saved.token_digest)
+  if (before.policy != saved.policy || before.registration != saved.registration)
     writes_[id] = ticks_;
   touch(id);
   run_next();
@@ -185,7 +174,7 @@ std::optional<config_store::disk_job> config_store::take_job() {
   const auto id = writes_.extract(next).key();
   messages::StoredSidecar stored;
   *stored.mutable_config() = *entries_.at(id).config;
-  stored.set_token_digest(entries_.at(id).token_digest);
+  stored.set_registration_digest(entries_.at(id).registration);
   stored.set_stored_unix_ns(unix_now_ns());
   return disk_job{.written = id, .content = stored.SerializeAsString()};
 }

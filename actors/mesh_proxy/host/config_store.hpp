@@ -12,9 +12,13 @@
 
 #include "actors/mesh_proxy/host/host_directory.hpp"
 #include "actors/runtime/side_threads.hpp"
+#include "messages/mesh/local_proxy.pb.h"
 #include "messages/mesh/sidecar_host.pb.h"
 
 namespace troupe::actors::mesh_proxy {
+
+// A stored configuration is used only while this is the same.
+std::string registration_digest(const messages::LocalProxy& proxy, const std::string& token);
 
 class config_store {
  public:
@@ -26,13 +30,14 @@ class config_store {
   config_store(const config_store&) = delete;
   config_store& operator=(const config_store&) = delete;
 
-  // What the last run stored for this registration and token, unless it has expired; or null.
-  config_ptr take(const messages::NodeService& proxy, const std::string& token);
+  // What the last run stored for this registration, unless it has expired; or null.
+  config_ptr take(const std::string& id, const std::string& registration);
   void remove_untaken();
 
   // Calls `may_apply` once no file could undo a restriction of `config`, or after three ticks: a
   // stalled disk must not hold back a deny.
-  void save(const config_ptr& config, const std::string& token, std::function<void()> may_apply);
+  void save(const config_ptr& config, const std::string& registration,
+            std::function<void()> may_apply);
   // The saved configuration has changed in place.
   void touch(const std::string& id);
   void remove(const std::string& id);
@@ -41,7 +46,7 @@ class config_store {
  private:
   struct entry {
     std::string policy;  // a digest
-    std::string token_digest;
+    std::string registration;
     config_ptr config;
   };
   // Removes files, or writes one.

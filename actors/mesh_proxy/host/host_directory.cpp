@@ -29,8 +29,13 @@ messages::result<storage::owned_descriptor> unix_socket_at(const std::filesystem
   fmt::format("/proc/self/fd/{}/{}", directory.value(), file.filename().string())
       .copy(address.sun_path, sizeof address.sun_path - 1);
   if (!directory.valid() || !made.valid() ||
-      call(made.value(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
-    return storage::file_failure(errno, "opening", file);
+      call(made.value(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
+    const int error = errno;
+    auto why = storage::file_failure(error, "opening", file);
+    why.code =
+        error == ECONNREFUSED || error == ENOENT ? messages::errc::not_found : messages::errc::io;
+    return why;
+  }
   return made;
 }
 
@@ -100,6 +105,8 @@ messages::result<std::vector<host_connection>> host_directory::connect() const {
   std::vector<host_connection> hosts;
   for (const auto& file : *sockets) {
     auto socket = unix_socket_at(file, ::connect);
+    if (!socket && socket.error().code != messages::errc::not_found)
+      return socket.error();
     const auto peer = credentials_of_peer(socket ? socket->value() : -1);
     if (peer.uid == status.st_uid)
       hosts.push_back({*std::move(socket), peer.pid, file});

@@ -28,13 +28,15 @@ class host_directory {
   const std::filesystem::path& data_dir() const { return data_dir_; }
   std::filesystem::path path() const { return data_dir_ / "sidecars"; }
   std::filesystem::path socket_of(pid_t host) const;
+  std::filesystem::path error_file() const { return path() / "stderr"; }
 
   messages::result<void> create() const;
   messages::result<std::vector<std::filesystem::path>> files(std::string_view extension) const;
 
   // On the socket of the calling process.
   messages::result<storage::owned_descriptor> listen() const;
-  // To every running host. Removes the other sockets, so a host that cannot be reached exits.
+  // To every running host. Removes the sockets on which no process of the directory's owner
+  // listens.
   messages::result<std::vector<host_connection>> connect() const;
   // Ends every host and waits for that. Returns their number.
   messages::result<std::size_t> stop_hosts() const;

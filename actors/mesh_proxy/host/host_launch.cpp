@@ -34,7 +34,7 @@ std::vector<std::string> host_command_line(const host_directory& directory) {
 }
 
 // Returns 0 or an errno.
-int spawn_detached(std::vector<std::string> words, int input, pid_t& pid) {
+int spawn_detached(std::vector<std::string> words, int input, int errors, pid_t& pid) {
   std::vector<char*> arguments(words.size() + 1);
   for (std::size_t at = 0; at < words.size(); ++at)
     arguments[at] = words[at].data();
@@ -42,7 +42,7 @@ int spawn_detached(std::vector<std::string> words, int input, pid_t& pid) {
   ::posix_spawn_file_actions_init(&files);
   ::posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
   ::posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-  ::posix_spawn_file_actions_adddup2(&files, STDOUT_FILENO, STDERR_FILENO);
+  ::posix_spawn_file_actions_adddup2(&files, errors < 0 ? STDOUT_FILENO : errors, STDERR_FILENO);
   ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
@@ -67,8 +67,13 @@ messages::result<host_connection> launch_host(const host_directory& directory) {
     return storage::file_failure(errno, "starting", own_executable);
   storage::owned_descriptor ours(ends[0]);
   const storage::owned_descriptor theirs(ends[1]);
+  // Not the agent's own, which may be a pipe whose reader waits for its end.
+  constexpr int append = O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC;
+  const storage::owned_descriptor errors(
+      directory.create() ? ::open(directory.error_file().c_str(), append, S_IRUSR | S_IWUSR) : -1);
   pid_t pid = 0;
-  if (const int error = spawn_detached(host_command_line(directory), theirs.value(), pid))
+  if (const int error =
+          spawn_detached(host_command_line(directory), theirs.value(), errors.value(), pid))
     return storage::file_failure(error, "starting", own_executable);
   return host_connection{std::move(ours), pid, directory.socket_of(pid)};
 }

@@ -8,6 +8,7 @@
 
 #include "actors/mesh_proxy/host/host_launch.hpp"
 #include "actors/telemetry/log.hpp"
+#include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -17,11 +18,27 @@ host_supervisor::host_supervisor(boost::asio::io_context& context, host_director
       directory_(std::move(directory)),
       core_(core),
       handlers_(std::move(handlers)) {
+  log_standard_error();
+  adopt();
+}
+
+void host_supervisor::log_standard_error() const {
+  const auto text = storage::read_small_file(directory_.error_file());
+  if (text.empty())
+    return;
+  log::error("connect: a sidecar host wrote to standard error: {:?}", text);
+  std::error_code ignored;
+  std::filesystem::resize_file(directory_.error_file(), 0, ignored);
+}
+
+void host_supervisor::adopt() {
   auto found = directory_.connect();
   if (!found) {
-    log::error("connect: cannot look for running sidecar hosts: {}", found.error().detail);
+    if (std::exchange(adoption_, found.error()))
+      log::error("connect: cannot adopt the sidecar hosts; retrying: {}", found.error().detail);
     return;
   }
+  adoption_ = {};
   for (auto& each : *found)
     connect(std::move(each), false);
   carry_out();
@@ -51,6 +68,8 @@ void host_supervisor::tick() {
       log::warn("connect: the sidecar host was killed: pid={} signal={}", pid, WTERMSIG(status));
     return reaped != 0;
   });
+  if (!adoption_)
+    adopt();
   core_.tick();
   carry_out();
 }
@@ -126,6 +145,7 @@ void host_supervisor::forget(host_id ended, const std::string& fault) {
     log::error("connect: the sidecar host {}: pid={}", fault, connection.pid);
     failures_.add();
   }
+  log_standard_error();
   metrics_.forget(ended);
   core_.on_end(ended);
 }

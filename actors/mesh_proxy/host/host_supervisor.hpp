@@ -32,7 +32,9 @@ class host_supervisor {
   // After each change of the core.
   void carry_out();
   void tick();
-  bool empty() const { return processes_.empty() && unreaped_.empty(); }
+  bool empty() const { return adoption_ && processes_.empty() && unreaped_.empty(); }
+  // A failure is retried at each tick.
+  const messages::result<void>& adoption() const { return adoption_; }
 
  private:
   using host_id = supervisor_core::host_id;
@@ -41,6 +43,8 @@ class host_supervisor {
     std::shared_ptr<control_link> link;
   };
 
+  void adopt();
+  void log_standard_error() const;
   void launch();
   void connect(host_connection connection, bool is_launched);
   void on_frame(host_id from, host_frame& frame, owned_descriptor listener);
@@ -51,6 +55,7 @@ class host_supervisor {
   host_directory directory_;
   supervisor_core& core_;
   events handlers_;
+  messages::result<void> adoption_;
   metrics_importer metrics_{process_metrics()};
   std::map<host_id, process> processes_;
   std::vector<pid_t> unreaped_;

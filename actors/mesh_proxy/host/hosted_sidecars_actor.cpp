@@ -33,6 +33,7 @@ namespace {
 constexpr std::chrono::seconds hosted_drain_timeout{30};
 // For a first configuration. Then a sidecar takes the stored one, or is reported as not running.
 constexpr std::chrono::seconds hosted_start_timeout{2};
+constexpr std::chrono::seconds central_config_wait{3};
 
 host_frame::Attach agent_description(const hosted_sidecars_needs& needs) {
   host_frame::Attach agent;
@@ -79,8 +80,9 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     std::string token;
     std::string version;
     std::uint64_t ticket = 0;  // of the open query; a response to any other one is outdated
-    // Its record lacks the central settings, so a configuration would take them from the sidecar.
-    bool is_paused = false;
+    std::string registration;
+    bool lacks_central_config = false;
+    std::optional<time_point> defers_until;
     std::string last_error;
     std::optional<std::string> reported_problem;
     config_store::config_ptr stored;  // until it has another configuration
@@ -113,20 +115,26 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     const auto& record = proxy.service();
     const std::string token = presented_token(proxy.caller());
     const auto& id = record.id();
+    const auto registration = registration_digest(proxy, token);
     const bool is_new = !running_.contains(id) || running_.at(id).drains_until;
     auto& entry = running_[id];
     if (is_new) {
       log::info("connect: hosting the sidecar {:?}", id);
       cancel(std::exchange(entry, {}));
-      entry.stored = store_->take(record, token);
+      entry.stored = store_->take(id, registration);
       core_.add(id);
+    } else if (entry.registration != registration) {
+      entry.stored = nullptr;
     }
     entry.record = record;
     entry.reported_problem.reset();
     report_health(id);
-    const bool was_paused = std::exchange(entry.is_paused, proxy.lacks_central_config());
-    if (std::exchange(entry.token, token) != token || is_new || was_paused != entry.is_paused)
-      poll(id);
+    entry.token = token;
+    entry.lacks_central_config = proxy.lacks_central_config();
+    if (std::exchange(entry.registration, registration) == registration)
+      return;
+    entry.version.clear();
+    poll(id);
   }
 
   // Its configuration is followed while it drains, so that a deny still ends its connections.
@@ -158,7 +166,8 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       return has_ended;
     });
     for (auto& [id, entry] : running_) {
-      if (entry.stored && now >= entry.starts_by && core_.is_unconfigured(id)) {
+      if (entry.stored && now >= entry.starts_by && hosts_->adoption() &&
+          core_.is_unconfigured(id)) {
         log::warn("connect: starting the sidecar {:?} from its stored configuration", id);
         core_.apply(id, std::exchange(entry.stored, nullptr));
         poll(id);
@@ -208,8 +217,9 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
       return;
     auto& entry = found->second;
     cancel(entry);
-    if (entry.is_paused && !entry.drains_until)
-      return on_failure(id, entry.ticket, {m::errc::unavailable, "waiting for a server"});
+    // A host that is adopted later would have missed the configuration.
+    if (!hosts_->adoption())
+      return on_failure(id, entry.ticket, hosts_->adoption().error());
     entry.ticket = ++last_ticket_;
     const auto ask = [this, id, ticket = entry.ticket] { ask_for_config(id, ticket); };
     if (!needs_.access || !needs_.access->needs_resolution(entry.token))
@@ -262,7 +272,20 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     poll(id);
   }
 
+  // When the servers return, a configuration may precede the central settings, and would take them
+  // from a running sidecar. The wait is short, as it also holds back denies.
+  bool awaits_central_config(hosted& entry) const {
+    if (!entry.lacks_central_config || !core_.config_of(entry.record.id()))
+      return false;
+    entry.defers_until = entry.defers_until.value_or(steady_now() + central_config_wait);
+    return steady_now() < entry.defers_until;
+  }
+
   void replace_config(hosted& entry, m::ProxyConfig received) {
+    if (awaits_central_config(entry)) {
+      entry.ticket = 0;
+      return;
+    }
     const auto config = std::make_shared<m::ProxyConfig>(std::move(received));
     fill_in_unknown(entry, *config);
     entry.stored = nullptr;
@@ -279,7 +302,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     if (entry.drains_until)
       apply();
     else
-      store_->save(config, entry.token, apply);
+      store_->save(config, entry.registration, apply);
   }
 
   // Here and not only in the sidecar, so that its successor and its file have those parts too.

@@ -14,7 +14,6 @@ class stored_sidecars : public testing::Test {
  protected:
   stored_sidecars() {
     config.mutable_service()->set_id("../web");
-    config.mutable_service()->mutable_proxy()->add_upstreams()->set_destination_name("db");
     config.set_default_allow(true);
     restart();
   }
@@ -27,14 +26,14 @@ class stored_sidecars : public testing::Test {
 
   void save() {
     files_when_applied.reset();
-    store->save(std::make_shared<messages::ProxyConfig>(config), "token",
+    store->save(std::make_shared<messages::ProxyConfig>(config), registration_digest({}, "token"),
                 [this] { files_when_applied = directory.files(".config")->size(); });
   }
 
-  bool is_restored_for(const messages::NodeService& record, const std::string& token) {
+  bool is_restored_for(const messages::LocalProxy& proxy, const std::string& token) {
     save();
     restart();
-    return store->take(record, token) != nullptr;
+    return store->take("../web", registration_digest(proxy, token)) != nullptr;
   }
 
   void finish_job() {
@@ -63,7 +62,7 @@ TEST_F(stored_sidecars, a_deny_applies_once_the_allowing_file_is_gone) {
   finish_job();
   EXPECT_EQ(files_when_applied, 0U);
   restart();
-  EXPECT_FALSE(store->take(config.service(), "token")->default_allow());
+  EXPECT_FALSE(store->take("../web", registration_digest({}, "token"))->default_allow());
 }
 
 TEST_F(stored_sidecars, a_stalled_disk_delays_a_deny_by_three_ticks) {
@@ -77,15 +76,16 @@ TEST_F(stored_sidecars, a_stalled_disk_delays_a_deny_by_three_ticks) {
   EXPECT_TRUE(files_when_applied);
 }
 
-TEST_F(stored_sidecars, it_needs_the_same_wiring_and_token_and_a_valid_certificate) {
-  auto record = config.service();
-  config.mutable_service()->mutable_proxy()->add_upstreams()->set_centrally_configured(true);
-  EXPECT_TRUE(is_restored_for(record, "token"));
-  EXPECT_FALSE(is_restored_for(record, "another"));
-  record.mutable_proxy()->mutable_upstreams(0)->set_destination_name("testdb");
-  EXPECT_FALSE(is_restored_for(record, "token"));
+TEST_F(stored_sidecars, it_needs_the_same_registration_and_token_and_a_valid_certificate) {
+  messages::LocalProxy proxy;
+  proxy.mutable_service()->mutable_proxy()->add_upstreams()->set_centrally_configured(true);
+  EXPECT_TRUE(is_restored_for(proxy, "token"));
+  EXPECT_FALSE(is_restored_for(proxy, "another"));
+  (*proxy.mutable_registered()->mutable_config()->mutable_fields())["bind_address"]
+      .set_string_value("::1");
+  EXPECT_FALSE(is_restored_for(proxy, "token"));
   config.mutable_leaf()->set_valid_before(1);
-  EXPECT_FALSE(is_restored_for(config.service(), "token"));
+  EXPECT_FALSE(is_restored_for({}, "token"));
   store.reset();
   EXPECT_TRUE(directory.files(".config")->empty());
 }
