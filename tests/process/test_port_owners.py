@@ -92,19 +92,22 @@ def test_an_upstream_port_keeps_its_owner(agents, mesh, files):
     served_by(port, testdb)
 
 
-def test_conflicts_that_an_older_release_stored_are_decided_by_id(agents, mesh):
+def test_conflicts_that_an_older_release_stored_stop_only_hosted_proxies(agents, mesh):
     agent = wait_for_ca(agents())
     _, testdb = (mesh.service(agent, name, hosted=True) for name in ("proddb", "testdb"))
     port, other = free_port(), free_port()
-    for service in (hosted("web", proddb=port), hosted("batch", testdb=other)):
+    process = mesh.service(agent, "process", ["testdb"], start=False)
+    first = hosted("a", testdb=(unused := free_port()))
+    for service in (hosted("web", proddb=port), hosted("batch", testdb=other), first):
         api(agent, "PUT", "agent/service/register", service)
+    entry(agent, "proxy-defaults", "global", Config={"envoy_prometheus_bind_addr": f":{port}"})
     agent.stop()
     (agent.data_dir / "ports.json").unlink(missing_ok=True)
     for file in (agent.data_dir / "services").iterdir():
-        file.write_text(file.read_text().replace(f":{other}", f":{port}"))
+        file.write_text(file.read_text().replace(f":{other}", f":{port}").replace(f":{unused}", f":{process.to['testdb']}"))
     agent.start()
-    losers_are(agent, "web")
     served_by(port, testdb)
+    losers_are(agent, "a", "web")
 
 
 def test_central_defaults_do_not_take_a_port_from_its_owner(agents, mesh):

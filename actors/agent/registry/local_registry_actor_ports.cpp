@@ -1,4 +1,5 @@
 // Port ownership, automatic sidecar ports, and the check that says why a proxy does not serve.
+#include <algorithm>
 #include <utility>
 
 #include <google/protobuf/util/message_differencer.h>
@@ -28,6 +29,13 @@ planned_check problem_check(const std::string& id, const std::string& node,
   shown.set_service_name(service.service());
   *shown.mutable_service_tags() = service.tags();
   return planned;
+}
+
+// A proxy that is not hosted goes on running. Central ports are known later than all others, so
+// losing one does not show that it came second.
+bool makes_critical(const m::NodeService& registered, int lost_port) {
+  const auto own = claimant_of(registered, [](const std::string&) { return true; });
+  return own.is_hosted || std::ranges::count(own.claims, lost_port, &port_claim::port) != 0;
 }
 
 std::string sidecar_id_in(const m::ServiceDefinition& parent) {
@@ -101,8 +109,10 @@ void local_registry_state::decide_ports() {
     keep_ports(std::move(kept));
   }
   auto problems = sidecar_problems_;
-  for (const auto& [id, conflict] : ports_->conflicts())
-    problems[id] = conflict.text(true);
+  for (const auto& [id, conflict] : ports_->conflicts()) {
+    if (makes_critical(state_->registered_service(id), conflict.claim.port))
+      problems[id] = conflict.text(true);
+  }
   for (const auto& id : std::exchange(with_problem_, {}))
     problems.try_emplace(id);
   for (const auto& [id, problem] : problems)

@@ -20,6 +20,11 @@ bool is_localhost(const std::string& host) {
          messages::folded(host) == "localhost";
 }
 
+bool is_loopback_host(const std::string& host) {
+  const auto bytes = ip_address_bytes(host);
+  return (bytes.size() == 4 && bytes.front() == 127) || is_localhost(host);
+}
+
 bool is_host_name(const std::string& host) {
   return !host.empty() && ip_address_bytes(host).empty() && !is_localhost(host);
 }
@@ -118,9 +123,11 @@ bool exposes_port(claim_by one, claim_by other) {
   // A token that registered both may write both: one application can have several names.
   if (other.claim.use != port_use::listener && one.owner.credential == other.owner.credential)
     return false;
-  return addresses_overlap(one.claim, other.claim) ||
-         (other.claim.use == port_use::service && other.claim.is_local &&
-          is_localhost(one.claim.host));
+  if (addresses_overlap(one.claim, other.claim))
+    return true;
+  // An application often listens on all addresses, unless it has a loopback address of its own.
+  return other.claim.use == port_use::service && other.claim.is_local && one.claim.is_local &&
+         (is_localhost(one.claim.host) || !is_loopback_host(other.claim.host));
 }
 
 }  // namespace troupe::actors

@@ -45,6 +45,22 @@ TEST(port_owners, compare_addresses_by_what_they_may_reach) {
   }
 }
 
+TEST(port_owners, assume_that_an_application_listens_on_more_than_its_registered_address) {
+  const auto on_lan = claimant_from(R"({"Service": "db", "Port": 80, "Address": "10.0.0.1"})");
+  const auto on_loopback =
+      claimant_from(R"({"Service": "db", "Port": 80, "Address": "127.0.0.3"})");
+  const std::map<std::string, bool> reaches_loopback{{"127.0.0.2", false},
+                                                     {"10.0.0.2", false},
+                                                     {"127.0.0.3", true},
+                                                     {"::ffff:127.0.0.1", true},
+                                                     {"0.0.0.0", true}};
+  for (const auto& [host, reaches] : reaches_loopback) {
+    const auto test = hosted_on_80("test", port_use::target, host);
+    EXPECT_TRUE(exclude_each_other(on_lan, test)) << host;
+    EXPECT_EQ(exclude_each_other(on_loopback, test), reaches) << host;
+  }
+}
+
 TEST(port_owners, know_each_way_to_name_a_port) {
   struct example {
     std::string fields;
