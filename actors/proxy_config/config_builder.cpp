@@ -70,15 +70,16 @@ std::optional<m::failure> add_security(const std::string& service, watch_source&
 void add_former_peers(const m::ProxyConfig& previous, watch_source& watches,
                       m::ProxyConfig& config) {
   const auto current = m::dialed_peers(config);
-  for (const auto& [trust_domain, name] : m::dialed_peers(previous)) {
-    if (current.contains(trust_domain))
+  for (const auto& [name, trust_domain] : m::dialed_peers(previous)) {
+    if (current.contains({name, trust_domain}))
       continue;
     m::PeerTrustQuery query;
     query.set_peer(name);
     missing_input missing;
     const auto* found = missing.require(watches.get<m::PeerTrustBundles>(query), "a peer's roots");
-    if (missing.has_unknown() || (found != nullptr && !found->bundles().empty() &&
-                                  found->bundles(0).trust_domain() == trust_domain)) {
+    if (missing.has_unknown() ||
+        (found != nullptr && !found->bundles().empty() && !found->is_ambiguous() &&
+         found->bundles(0).trust_domain() == trust_domain)) {
       auto& kept = *config.add_former_peers();
       kept.set_peer(name);
       kept.set_trust_domain(trust_domain);
