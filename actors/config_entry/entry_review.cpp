@@ -37,7 +37,7 @@ constexpr std::string_view reviewed_exports_kind = "exported-services";
 
 // What earlier releases stored, and this one refuses.
 std::set<std::string> entry_defects(const m::ConfigEntry& entry) {
-  auto all = m::config_entries::envoy_defects(entry);
+  auto all = m::config_entries::envoy_defects(entry, m::format_origin::written);
   for (const auto& peer : m::config_entries::peers_named_in(entry)) {
     if (!m::peering::is_valid_peer_name(peer))
       all.insert(m::peering::invalid_peer_name_error(peer));

@@ -11,7 +11,6 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/mesh/client_address.hpp"
-#include "messages/mesh/envoy_format.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::messages::config_entries {
@@ -31,16 +30,19 @@ bool is_envoy_regex(const std::string& pattern) {
          filter::compile_go_regexp(pattern, filter::regexp_groups::kept).has_value();
 }
 
-void add_format_errors(const google::protobuf::Value& value, std::set<std::string>& errors) {
-  errors.insert(parse_envoy_format(value.string_value(), format_use::access_log).error);
+void add_format_errors(const google::protobuf::Value& value, format_origin origin,
+                       std::set<std::string>& errors) {
+  errors.insert(parse_envoy_format(value.string_value(), format_use::access_log, origin).error);
   for (const auto& field : value.struct_value().fields())
-    add_format_errors(field.second, errors);
+    add_format_errors(field.second, origin, errors);
   for (const auto& item : value.list_value().values())
-    add_format_errors(item, errors);
+    add_format_errors(item, origin, errors);
 }
 
 class defect_finder {
  public:
+  explicit defect_finder(format_origin origin) : origin_(origin) {}
+
   std::set<std::string> take() {
     all_.erase("");
     return std::move(all_);
@@ -52,7 +54,7 @@ class defect_finder {
   void visit(const HeaderModifiers& modifiers) {
     for (const auto* headers : {&modifiers.add(), &modifiers.set()}) {
       for (const auto& [name, value] : *headers)
-        all_.insert(header_defect(name, value));
+        all_.insert(header_defect(name, value, origin_));
     }
     for (const auto& name : modifiers.remove())
       all_.insert(header_defect(name));
@@ -120,7 +122,7 @@ class defect_finder {
   }
 
   void visit(const ProxyDefaults& entry) {
-    all_.insert(access_log_defect(entry.access_logs()));
+    all_.insert(access_log_defect(entry.access_logs(), origin_));
     all_.merge(read_client_address(entry.config()).errors);
     visit_extensions(entry.envoy_extensions(), {});
   }
@@ -189,30 +191,31 @@ class defect_finder {
       all_.insert(field + " must be a host name of at most 255 bytes");
   }
 
+  format_origin origin_;
   std::set<std::string> all_;
 };
 
 }  // namespace
 
-std::set<std::string> envoy_defects(const ConfigEntry& entry) {
-  defect_finder finder;
+std::set<std::string> envoy_defects(const ConfigEntry& entry, format_origin origin) {
+  defect_finder finder(origin);
   with_definition(entry, [&](const auto& definition) { finder.visit(definition); });
   return finder.take();
 }
 
 std::set<std::string> envoy_defects(const HeaderModifiers& modifiers) {
-  defect_finder finder;
+  defect_finder finder(format_origin::stored);
   finder.visit(modifiers);
   return finder.take();
 }
 
-std::string header_defect(const std::string& name, std::string_view value) {
+std::string header_defect(const std::string& name, std::string_view value, format_origin origin) {
   constexpr std::size_t longest = 16384;
   if (name.size() > longest)
     return fmt::format("a header name is longer than {} bytes", longest);
   if (name.empty() || name.starts_with(':') || folded(name) == "host" || has_line_break(name))
     return "Envoy cannot change the header " + go_quote(name);
-  const auto format = parse_envoy_format(value.substr(0, longest + 1), format_use::header);
+  const auto format = parse_envoy_format(value.substr(0, longest + 1), format_use::header, origin);
   if (has_line_break(value) || format.escaped.size() > longest)
     return fmt::format("header {}: its value must be one line of at most {} bytes", go_quote(name),
                        longest);
@@ -252,7 +255,7 @@ std::string match_defect(const HttpRuleMatch& match) {
   return {};
 }
 
-std::string access_log_defect(const AccessLogs& logs) {
+std::string access_log_defect(const AccessLogs& logs, format_origin origin) {
   const bool is_text = !logs.text_format().empty() || logs.json_format().empty();
   google::protobuf::Value format;
   if (is_text)
@@ -260,7 +263,7 @@ std::string access_log_defect(const AccessLogs& logs) {
   else if (!from_json(logs.json_format(), *format.mutable_struct_value()))
     return "AccessLogs.JSONFormat is not a JSON object";
   std::set<std::string> errors;
-  add_format_errors(format, errors);
+  add_format_errors(format, origin, errors);
   errors.erase("");
   if (errors.empty())
     return {};

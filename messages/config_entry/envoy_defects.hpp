@@ -8,6 +8,7 @@
 
 #include "messages/catalog/catalog.pb.h"
 #include "messages/config_entry/kinds/service_router.pb.h"
+#include "messages/mesh/envoy_format.hpp"
 
 namespace troupe::messages {
 class ConfigEntry;    // NOLINT(readability-identifier-naming)
@@ -20,14 +21,15 @@ namespace troupe::messages::config_entries {
 inline constexpr int envoy_header_additions = 1000;
 
 // They name no position, so they stay the same when other parts of the entry change.
-std::set<std::string> envoy_defects(const ConfigEntry& entry);
+std::set<std::string> envoy_defects(const ConfigEntry& entry, format_origin origin);
 std::set<std::string> envoy_defects(const HeaderModifiers& modifiers);
 
 // Each: why Envoy would reject it; empty: it would not.
-std::string header_defect(const std::string& name, std::string_view value = {});
+std::string header_defect(const std::string& name, std::string_view value = {},
+                          format_origin origin = format_origin::stored);
 std::string match_defect(const ServiceRoute& route);
 std::string match_defect(const HttpRuleMatch& match);
-std::string access_log_defect(const AccessLogs& logs);
+std::string access_log_defect(const AccessLogs& logs, format_origin origin = format_origin::stored);
 std::string registration_defect(const ServiceProxy& proxy);
 
 }  // namespace troupe::messages::config_entries

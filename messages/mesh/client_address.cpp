@@ -26,8 +26,7 @@ std::string_view resembled_address_key(const std::string& key) {
   const auto lower = folded(key);
   if (!lower.starts_with("envoy"))
     return {};
-  for (const std::string_view known :
-       {trusted_hops_key, proxy_protocol_key, use_remote_address_key}) {
+  for (const std::string_view known : {trusted_hops_key, proxy_protocol_key}) {
     // By their ends: the common prefix would make all gateway keys look alike.
     const auto end = known.substr(std::string_view("envoy_gateway_").size());
     if (lower.size() >= end.size() && lower.size() <= known.size() + extra_bytes_max &&
@@ -55,11 +54,13 @@ client_address_settings read_client_address(const google::protobuf::Struct& conf
       else
         out.errors.insert(named + " must be a whole number from 0 to 99");
     } else if (text == "true" || text == "false") {
-      (key == proxy_protocol_key ? out.proxy_protocol : out.use_remote_address) = text == "true";
+      out.proxy_protocol = text == "true";
     } else {
       out.errors.insert(named + " must be true or false");
     }
   }
+  if (!out.errors.empty() || (out.proxy_protocol && !out.trusted_hops))
+    out.trusted_hops = 0;
   return out;
 }
 

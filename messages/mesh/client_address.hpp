@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -11,13 +12,11 @@ namespace troupe::messages {
 
 inline constexpr const char* trusted_hops_key = "envoy_gateway_trusted_hops";
 inline constexpr const char* proxy_protocol_key = "envoy_gateway_proxy_protocol";
-inline constexpr const char* use_remote_address_key = "envoy_gateway_use_remote_address";
 
-// An invalid or misspelled setting keeps its default, which trusts nothing that a client sends.
 struct client_address_settings {
-  std::uint32_t trusted_hops = 0;
+  // Unset: X-Forwarded-For and X-Forwarded-Proto are passed on as they arrive. 0 after an error.
+  std::optional<std::uint32_t> trusted_hops;
   bool proxy_protocol = false;
-  bool use_remote_address = true;
   std::set<std::string> errors;
 };
 

@@ -20,7 +20,7 @@ struct format_operator {
   std::string length;
 };
 
-std::string operator_error(const format_operator& used);
+std::string operator_error(const format_operator& used, format_origin origin);
 
 bool is_time_format(const std::string& argument) {
   static const RE2 newline("%[-_0^#]*[1-9]*[EO]?n");
@@ -67,7 +67,7 @@ bool is_coalesced_operator(const google::protobuf::Value& item) {
     else
       return false;
   }
-  return used.name != "COALESCE" && operator_error(used).empty();
+  return used.name != "COALESCE" && operator_error(used, format_origin::written).empty();
 }
 
 bool is_operator_list(const std::string& argument) {
@@ -87,6 +87,7 @@ struct operator_rule {
   const char* usage;
   bool takes_length = false;
   bool (*is_valid)(const std::string& argument) = nullptr;
+  bool is_exact = false;  // Envoy accepts no more than is_valid does
 };
 
 constexpr const char* plain_operators =
@@ -112,23 +113,26 @@ const operator_rule* find_operator_rule(const std::string& name) {
   static const operator_rule rules[] = {
       {plain_operators, "", "no argument"},
       {"REQ|RESP|TRAILER|REQUEST_HEADER|RESPONSE_(HEADER|TRAILER)|STREAM_INFO_REQ",
-       R"(:?[-!#$%&'*+.^`|~\w]+(\?(:?[-!#$%&'*+.^`|~\w]+)?)?)", "(HEADER) or (HEADER?OTHER)", true},
+       R"(:?[-!#$%&'*+.^`|~\w]*([-!#$%&'*+.^`|~\w]|\?:?[-!#$%&'*+.^`|~\w]*))",
+       "(HEADER) or (HEADER?OTHER)", true},
       {"(DOWNSTREAM(_DIRECT)?|UPSTREAM)_(LOCAL|REMOTE)_ADDRESS_WITHOUT_PORT|RESPONSE_CODE_DETAILS",
        ".*", "an argument of one line"},
       {"(START|EMIT)_TIME(_LOCAL)?|(DOWN|UP)STREAM_PEER_CERT_V_(START|END)", ".*",
-       "a time format without %n", false, is_time_format},
+       "a time format without %n", false, is_time_format, true},
       {"ENVIRONMENT|QUERY_PARAM", ".+", "(NAME)", true},
       {"DYNAMIC_METADATA", ".+", "(NAMESPACE:KEY)", true, is_metadata_path},
       {"(CLUSTER|UPSTREAM)_METADATA", ".+", "(NAMESPACE:KEY)", false, is_metadata_path},
       {"METADATA", "(DYNAMIC|CLUSTER|ROUTE|(UPSTREAM|VIRTUAL)_HOST|LISTENER(_FILTER_CHAIN)?)(:.*)?",
        "(TYPE:NAMESPACE:KEY)", true},
-      {"(UPSTREAM_)?FILTER_STATE", "[^:]+(:(PLAIN|TYPED|FIELD:[^:].*)?)?",
+      {"(UPSTREAM_)?FILTER_STATE", "[^:]+(:(PLAIN|TYPED)?(:|::.*)?|:FIELD:[^:].*)?",
        "(KEY), (KEY:PLAIN), (KEY:TYPED) or (KEY:FIELD:NAME)", true},
       {"COMMON_DURATION", "[^:]*:[^:]*(:[mun]s)?", "(START:END) or (START:END:ms|us|ns)"},
       {"GRPC_STATUS", "(CAMEL_STRING|SNAKE_STRING|NUMBER)?", "(CAMEL_STRING|SNAKE_STRING|NUMBER)"},
-      {"PATH", "(WQ|NQ)?(:(ORIG|PATH|ORIG_OR_PATH)?)?", "(WQ|NQ:ORIG|PATH|ORIG_OR_PATH)", true},
+      {"PATH", "(WQ|NQ)?(:(ORIG|PATH|ORIG_OR_PATH)?(:.*)?)?", "(WQ|NQ:ORIG|PATH|ORIG_OR_PATH)",
+       true},
       {"QUERY_PARAMS", "(ORIG|DECODED)?", "(ORIG|DECODED)", true},
-      {"REQUESTED_SERVER_NAME", "(SNI_ONLY|SNI_FIRST|HOST_FIRST)?(:(ORIG|HOST|ORIG_OR_HOST)?)?",
+      {"REQUESTED_SERVER_NAME",
+       "(SNI_ONLY|SNI_FIRST|HOST_FIRST)?(:(ORIG|HOST|ORIG_OR_HOST)?(:.*)?)?",
        "(SNI_ONLY|SNI_FIRST|HOST_FIRST:ORIG|HOST|ORIG_OR_HOST)"},
       {"(TYPED_)?CEL", ".+", "attributes and literals with at most 24 operators", true,
        is_simple_cel},
@@ -138,14 +142,16 @@ const operator_rule* find_operator_rule(const std::string& name) {
   return found == std::end(rules) ? nullptr : found;
 }
 
-std::string operator_error(const format_operator& used) {
-  static const RE2 length(R"(\d{0,18})");
+std::string operator_error(const format_operator& used, format_origin origin) {
+  static const RE2 length(R"(\d{0,19})");
   const auto* rule = find_operator_rule(used.name);
   if (rule == nullptr)
     return "is not a command operator of Envoy; write %% for a literal %";
+  const bool is_verified =
+      rule->is_valid != nullptr && (rule->is_exact || origin == format_origin::written);
   if (!RE2::FullMatch(used.argument, rule->argument) ||
       used.argument.find_first_of(std::string_view("\0\r\n", 3)) != std::string::npos ||
-      (rule->is_valid != nullptr && !rule->is_valid(used.argument)))
+      (is_verified && !rule->is_valid(used.argument)))
     return fmt::format("is invalid: {} takes {}", used.name, rule->usage);
   if (!used.length.empty() && !rule->takes_length)
     return fmt::format("is invalid: {} takes no length", used.name);
@@ -173,7 +179,7 @@ std::size_t read_operator(std::string_view text, std::size_t close, format_opera
 
 }  // namespace
 
-envoy_format parse_envoy_format(std::string_view format, format_use use) {
+envoy_format parse_envoy_format(std::string_view format, format_use use, format_origin origin) {
   constexpr std::size_t quoted_bytes = 80;
   envoy_format out;
   auto close = format.find(')');  // a search for each operator would take quadratic time
@@ -190,7 +196,7 @@ envoy_format parse_envoy_format(std::string_view format, format_use use) {
     }
     if (use == format_use::header && used.name == "PER_REQUEST_STATE" && used.length.empty())
       used = {"FILTER_STATE", used.argument + ":PLAIN", {}};
-    const auto why = operator_error(used);
+    const auto why = operator_error(used, origin);
     for (const char c : rest.substr(0, size))
       out.escaped.append(c == '%' && !why.empty() ? 2 : 1, c);
     if (!why.empty() && out.error.empty())

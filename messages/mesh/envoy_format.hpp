@@ -10,6 +10,9 @@
 namespace troupe::messages {
 
 enum class format_use : std::uint8_t { access_log, header };
+// Of CEL and JSON arguments only a subset can be verified. Others may be in use, so they are
+// refused in a write, but passed to Envoy if they are stored.
+enum class format_origin : std::uint8_t { stored, written };
 
 struct envoy_format {
   // With %% and valid operators such as %REQ(x-id)% as they were, and any other % doubled.
@@ -17,6 +20,7 @@ struct envoy_format {
   std::string error;  // of the first invalid operator; empty: there is none
 };
 
-envoy_format parse_envoy_format(std::string_view format, format_use use);
+envoy_format parse_envoy_format(std::string_view format, format_use use,
+                                format_origin origin = format_origin::stored);
 
 }  // namespace troupe::messages

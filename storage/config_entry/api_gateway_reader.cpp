@@ -96,7 +96,8 @@ config_entries::chain_protocol api_gateway_reader::protocols() {
         query, "", [&](std::string_view kind, const std::string& name) {
           auto entry = find(kind, name);
           if (entry && (entry->has_service_router() || entry->has_service_splitter())) {
-            for (const auto& why : config_entries::envoy_defects(*entry))
+            for (const auto& why :
+                 config_entries::envoy_defects(*entry, messages::format_origin::stored))
               chain_defects_[service].insert(std::string(kind) + " " + messages::go_quote(name) +
                                              ": " + why);
           }
@@ -158,7 +159,7 @@ void api_gateway_reader::add_route_status(Route& route) {
 }
 
 void api_gateway_reader::add_defects(messages::ConfigEntry& route) {
-  auto defects = config_entries::envoy_defects(route);
+  auto defects = config_entries::envoy_defects(route, messages::format_origin::stored);
   for (const auto& service : config_entries::backends_of(route.http_route()))
     defects.insert(chain_defects_[service].begin(), chain_defects_[service].end());
   if (!defects.empty())

@@ -108,7 +108,7 @@ void set_edge_http_rules(const m::ProxyConfig& config, bool has_jwt, http_manage
 void report_route_defects(const m::HttpRoute& route, resource_set& out) {
   m::ConfigEntry entry;
   *entry.mutable_http_route() = route;
-  for (const auto& why : m::config_entries::envoy_defects(entry))
+  for (const auto& why : m::config_entries::envoy_defects(entry, m::format_origin::stored))
     out.warn("http-route " + m::go_quote(route.name()) + ": a part is left out: " + why);
 }
 

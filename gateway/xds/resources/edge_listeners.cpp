@@ -20,12 +20,12 @@ listener_v3::Listener make_edge_listener(const m::ProxyConfig& config, const std
 
 void set_forwarded_headers(const m::ProxyConfig& config, http_manager& manager) {
   const auto wanted = m::read_client_address(config.service().proxy().config());
-  if (!wanted.use_remote_address)
+  if (!wanted.trusted_hops)
     return;
   manager.mutable_use_remote_address()->set_value(true);
   manager.set_preserve_external_request_id(true);
-  manager.set_xff_num_trusted_hops(wanted.trusted_hops);
-  if (wanted.trusted_hops > 0)
+  manager.set_xff_num_trusted_hops(*wanted.trusted_hops);
+  if (*wanted.trusted_hops > 0)
     return;
   // Envoy would append to the client's own list, and many applications read its first address.
   envoy::extensions::http::early_header_mutation::header_mutation::v3::HeaderMutation removal;

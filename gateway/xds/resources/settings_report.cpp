@@ -36,7 +36,6 @@ constexpr config_key common_keys[] = {
     // proxy-defaults sets these for all API and ingress gateways.
     {m::trusted_hops_key},
     {m::proxy_protocol_key},
-    {m::use_remote_address_key},
     // `connect envoy` reads these for the bootstrap.
     {"envoy_bootstrap_json_tpl"},
     {"envoy_dogstatsd_url"},
