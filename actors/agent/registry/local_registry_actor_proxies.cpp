@@ -128,6 +128,7 @@ m::LocalProxy local_registry_state::local_proxy(const std::string& id) const {
   if (const auto lost = ports_->conflicts().find(id); lost != ports_->conflicts().end())
     proxy.set_refusal(lost->second.text(true));
   proxy.set_lacks_central_config(central_->blocks_sync(id));
+  *proxy.mutable_registered() = state_->registered_service(id).proxy();
   const auto candidates = contexts_for(state_->credential_of(id));
   *proxy.mutable_caller() = candidates.front();
   const auto accepted = sync_contexts_.find(id);
