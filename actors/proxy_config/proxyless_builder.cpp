@@ -42,8 +42,12 @@ class direct_instances final : public watch_source {
           if (has_guarded_sidecars(query.service(), central))
             instances = {nullptr, &guarded};
         },
-        [&](absent_value absent) { instances = {nullptr, &absent.why}; },
-        [&](unknown_value unknown) { instances = {nullptr, unknown.why}; });
+        [&](absent_value absent) {
+          instances = {nullptr, &absent.why};
+        },
+        [&](unknown_value unknown) {
+          instances = {nullptr, unknown.why};
+        });
     return instances;
   }
 

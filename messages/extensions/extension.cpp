@@ -121,12 +121,12 @@ extension read_extension(const EnvoyExtension& written) {
 
 std::string validate_guards(const extension_list& all) {
   return first_invalid(all, [](const extension& one) {
-    return first_error({one.name.empty() ? "Name is required" : "",
-                        validate_one_of("Name", one.name,
-                                        {"builtin/aws/lambda", authz_name, lua_name,
-                                         "builtin/otel-access-logging", "builtin/property-override",
-                                         "builtin/wasm"}),
-                        guard_defect(one)});
+    return first_error(
+        {one.name.empty() ? "Name is required" : "",
+         validate_one_of("Name", one.name,
+                         {"builtin/aws/lambda", authz_name, lua_name, "builtin/otel-access-logging",
+                          "builtin/property-override", "builtin/wasm"}),
+         guard_defect(one)});
   });
 }
 

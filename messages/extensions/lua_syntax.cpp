@@ -30,8 +30,8 @@ std::string_view first_lua_token(std::string_view text) {
 std::string check_lua_nesting(std::string_view script) {
   // A token may close one part and open the next.
   static const std::map<std::string_view, std::string_view> closer_of{
-      {"(", ")"},         {"[", "]"},      {"{", "}"},    {"if", "then"},      {"elseif", "then"},
-      {"then", "end"},    {"do", "end"},   {"function", "end"}, {"repeat", "until"}};
+      {"(", ")"},      {"[", "]"},    {"{", "}"},          {"if", "then"},     {"elseif", "then"},
+      {"then", "end"}, {"do", "end"}, {"function", "end"}, {"repeat", "until"}};
   const auto line_of = [&](const char* at) { return 1 + std::count(script.data(), at, '\n'); };
   std::vector<std::string_view> open;
   for (auto rest = script; !rest.empty();) {

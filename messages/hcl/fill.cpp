@@ -24,6 +24,7 @@
 #include "messages/go_compat/go_time.hpp"
 #include "messages/hcl/field_names.hpp"
 #include "messages/json/json_options.pb.h"
+#include "messages/text/ascii.hpp"
 #include "messages/text/error_list.hpp"
 #include "messages/text/nearest_word.hpp"
 #include "messages/text/utf8.hpp"
@@ -132,7 +133,7 @@ std::string key_suggestion(const google::protobuf::Descriptor& type, std::string
   names.reserve(static_cast<std::size_t>(type.field_count()));
   for (int i = 0; i < type.field_count(); ++i)
     names.emplace_back(type.field(i)->name());
-  const auto meant = nearest_word(key, names);
+  const auto meant = nearest_word(folded(key), names);
   return meant.empty() ? "" : " (did you mean " + std::string(meant) + "?)";
 }
 

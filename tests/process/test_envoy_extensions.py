@@ -113,21 +113,29 @@ def test_lua_runs_in_order_and_a_bad_script_harms_only_itself(agents, envoys):
     assert call(port, headers={"x-key": "right"}).status == 200
 
     envoys.expects_rejection = True
-    extend(agent, "back", lua(REJECTED, required=True), lua(mark("new,")), token=token)
-    extend(agent, "front", lua(mark("out,"), "outbound"), lua(REJECTED, "outbound"), lua(mark("last,"), "outbound"))
+    outbound = [lua(body, "outbound") for body in (REJECTED, mark("out,"), REJECTED, mark("last,"))]
+    extend(agent, "front", *outbound)
+    marked(port, "out,last,global,registered", headers={"x-key": "right"})
+    extend(agent, "back", lua(REJECTED), lua(mark("new,")), token=token)
     reports(agent, "back-sidecar-proxy", "Rejections", "script load error")
-    marked(port, "out,last,global,new,registered", headers={"x-key": "right"})
-    assert call(port, headers={"x-key": "wrong"}).status == 418, "the last good version stays"
+    answered_with(500, port, headers={"x-key": "right"})
     intentions(agent, "back", {"front": "deny"})
     answered_with(403, port)
+    api(
+        agent,
+        "PUT",
+        "config",
+        {"Kind": "mesh", "HTTP": {"Incoming": {"RequestNormalization": {"HeadersWithUnderscoresAction": "REJECT_REQUEST"}}}},
+    )
+    answered_with(400, port, headers={"x_y": "the listener can change too"})
 
-    # A new Envoy has no good version.
     back.proxy.kill()
     back.proxy.wait()
     hits = back.hits
     intentions(agent, "back", {"front": "allow"})
     envoys.sidecar(agent, back, token)
     answered_with(500, port, headers={"x-key": "right"})
+    reports(agent, "back-sidecar-proxy", "Rejections", "script load error")
     assert back.hits == hits
     extend(agent, "back", token=token)
     marked(port, "out,last,global,registered")
@@ -154,7 +162,7 @@ def test_an_http_authorization_service(agents, envoys):
     answered_with(418, port)
     assert {"x-note", "x-user"} & set(call(port).headers) == {"x-note"} and back.hits == 0
     reply = reaches(port, back, "/a", headers={"x-key": "right", "x-user": "bob", "x-note": "1"})
-    assert [reply.received.get(name) for name in ("x-user", "x-note", "x-private")] == ["ann", "1,ann", None]
+    assert [reply.received.get(name) for name in ("x-user", "x-note", "x-private")] == ["ann", "ann", None]
     assert reply.headers["x-user"] == "ann"
     path, headers = guard.last
     assert (path, headers["x-share"], headers["x-user"]) == ("/check/a", "100%", None)
@@ -223,14 +231,18 @@ def test_an_api_gateway_and_a_custom_public_listener(agents, envoys, checker):
     manager = {
         "@type": ENVOY_TYPE + "extensions.filters.network.http_connection_manager.v3.HttpConnectionManager",
         "stat_prefix": "own",
-        "route_config": {"virtual_hosts": [{"name": "a", "domains": ["*"], "routes": [{"match": {"prefix": "/"}, "route": {"cluster": "local_app"}}]}]},
+        "route_config": {
+            "virtual_hosts": [{"name": "a", "domains": ["*"], "routes": [{"match": {"prefix": "/"}, "route": {"cluster": "local_app"}}]}]
+        },
         "http_filters": [{"name": "router", "typed_config": {"@type": ENVOY_TYPE + "extensions.filters.http.router.v3.Router"}}],
     }
     listener = {"@type": ENVOY_TYPE + "config.listener.v3.Listener", "name": "own", "address": socket_address(back.public)}
     listener |= {"traffic_direction": "OUTBOUND", "filter_chains": [{"filters": [{"name": "http", "typed_config": manager}]}]}
     proxy = {"DestinationServiceName": "back", "DestinationServiceID": "back", "LocalServicePort": back.port}
     proxy["Config"] = {"envoy_public_listener_json": json.dumps(listener)}
-    api(agent, "PUT", "agent/service/register", {"Kind": "connect-proxy", "Name": "back-sidecar-proxy", "Port": back.public, "Proxy": proxy})
+    api(
+        agent, "PUT", "agent/service/register", {"Kind": "connect-proxy", "Name": "back-sidecar-proxy", "Port": back.public, "Proxy": proxy}
+    )
     envoys.sidecar(agent, back)
 
     entry(agent, "api-gateway", "edge", Listeners=[{"Name": "http", "Port": port, "Protocol": "http"}])
@@ -261,7 +273,12 @@ def test_writes_are_validated_and_reach_only_the_writers_proxies(agents, tmp_pat
     wait_for(lambda: api(agent, "GET", "catalog/service/other-sidecar-proxy"))
 
     def registrations(extension, service="mine", proxy_id="mine-proxy"):
-        record = {"Kind": "connect-proxy", "ID": proxy_id, "Port": 2, "Proxy": {"DestinationServiceName": service, "EnvoyExtensions": [extension]}}
+        record = {
+            "Kind": "connect-proxy",
+            "ID": proxy_id,
+            "Port": 2,
+            "Proxy": {"DestinationServiceName": service, "EnvoyExtensions": [extension]},
+        }
         yield "agent/service/register", {"Name": "mine-proxy", **record}
         yield "catalog/register", {"Node": node, "SkipNodeUpdate": True, "Service": {"Service": "mine-proxy", **record}}
 

@@ -7,12 +7,12 @@
 #include "deploy/agent/migrate/saved_state.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/config_entry/definition.hpp"
+#include "messages/extensions/extension.hpp"
 #include "messages/json/json_codec.hpp"
 #include "storage/acl/tables.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/tables.hpp"
 #include "storage/session/tables.hpp"
-#include "messages/extensions/extension.hpp"
 
 namespace troupe::agent::migrate {
 
@@ -61,13 +61,15 @@ void check_conversion(const storage::consul::conversion_report& report, findings
 
 void check_extension(const json::object& extension, const std::string& subject, findings& found) {
   messages::EnvoyExtension written;
-  const bool is_readable = static_cast<bool>(messages::from_json(json::serialize(extension), written));
+  const bool is_readable =
+      static_cast<bool>(messages::from_json(json::serialize(extension), written));
   const auto one = messages::extensions::read_extension(written);
   if (!is_readable || (one.is_guard && !one.defect.empty()))
-    found.add({severity::blocker, "envoy-extensions",
-               "A proxy gets no configuration with this required or protective extension: " + one.defect,
-               "Correct it, or replace it with Lua, ext-authz, L7 intentions or JWT requirements."},
-              subject);
+    found.add(
+        {severity::blocker, "envoy-extensions",
+         "A proxy gets no configuration with this required or protective extension: " + one.defect,
+         "Correct it, or replace it with Lua, ext-authz, L7 intentions or JWT requirements."},
+        subject);
   else if (!one.defect.empty())
     found.add({severity::warning, "envoy-extensions", "An extension is not applied: " + one.defect,
                "Make sure that the service works without the extension."},

@@ -98,7 +98,8 @@ authz_cluster add_loopback_cluster(const std::string& uri, const std::string& pr
   envoy::config::core::v3::Address address;
   values::set_address(host, port, address);
   // The name is the default authority, so it has no colon.
-  const auto name = fmt::format("local_ext_authz_{}_{}{}", protocol, port, host == "::1" ? "_v6" : "");
+  const auto name =
+      fmt::format("local_ext_authz_{}_{}{}", protocol, port, host == "::1" ? "_v6" : "");
   add_cluster(make_static_cluster(name, address, 0, protocol), out);
   return {name};
 }

@@ -12,51 +12,19 @@
 #include "gateway/xds/resources/envoy_json.hpp"
 #include "gateway/xds/resources/filter_list.hpp"
 #include "gateway/xds/resources/listeners.hpp"
+#include "gateway/xds/resources/lua_filter.hpp"
 #include "gateway/xds/resources/opaque_config.hpp"
-#include "messages/envoy/lua.pb.h"
+#include "messages/envoy/tcp_proxy.pb.h"
 #include "messages/extensions/authz_rules.hpp"
 #include "messages/extensions/extension.hpp"
 #include "messages/go_compat/go_quote.hpp"
-#include "messages/envoy/tcp_proxy.pb.h"
 
 namespace troupe::gateway::xds {
 
 namespace {
 
-using envoy::extensions::filters::http::lua::v3::Lua;
 using google::protobuf::RepeatedPtrField;
 using listener_side = m::extensions::side;
-
-// The dynamic metadata "consul" names the caller. It comes from the certificate, not from a header.
-constexpr const char* caller_metadata_script = R"lua(function envoy_on_request(handle)
-  local info = handle:streamInfo()
-  local domain, datacenter, service = info:downstreamSslConnection():uriSanPeerCertificate()[1]
-    :match("^spiffe://([^/]+).-/dc/([^/]+)/svc/([^/]+)$")
-  service = service:gsub("%%(%x%x)", function(hex) return string.char(tonumber(hex, 16)) end)
-  for key, value in pairs({["trust-domain"] = domain, partition = "default", namespace = "default",
-                           datacenter = datacenter, service = service}) do
-    info:dynamicMetadata():set("consul", key, value)
-  end
-end)lua";
-
-// By itself, Envoy forwards a request whose script has raised an error. Line numbers are kept.
-constexpr const char* required_script = R"lua((function(...) {}
-end)()
-local on_request = envoy_on_request
-assert(on_request or envoy_on_response, "the script defines no handler")
-envoy_on_request = on_request and function(handle)
-  local ok, why = pcall(on_request, handle)
-  if not ok then
-    handle:logErr(tostring(why))
-    handle:respond({{[":status"] = "500"}}, "a required Lua extension failed")
-  end
-end)lua";
-
-Lua lua_filter(std::string script) {
-  Lua filter;
-  filter.mutable_default_source_code()->set_inline_string(std::move(script));
-  return filter;
-}
 
 // An ECDS filter has the name of its resource, so Envoy's usual name is compared with the type.
 template <class Filter>
@@ -113,8 +81,9 @@ class extension_filters {
     if (!cluster)
       return cluster.error();
     // An edit keeps the name, so it reaches open connections.
-    auto name = fmt::format("{}{}.{}.{}", envoy_extension_prefix, is_inbound_ ? "inbound" : "outbound",
-                            is_lua ? "lua" : "ext-authz", counts_[wanted.name]++);
+    auto name =
+        fmt::format("{}{}.{}.{}", envoy_extension_prefix, is_inbound_ ? "inbound" : "outbound",
+                    is_lua ? "lua" : "ext-authz", counts_[wanted.name]++);
     all_.push_back({std::move(wanted), std::move(name), *std::move(cluster)});
     return {};
   }
@@ -155,16 +124,16 @@ class extension_filters {
     for (const auto& each : all_) {
       const auto& wanted = each.wanted;
       if (wanted.name == m::extensions::authz_name) {
-        insert(each, each.name, http_authz_filter(wanted.authz.config(), each.cluster.name), filters);
+        insert(each, each.name, http_authz_filter(wanted.authz.config(), each.cluster.name),
+               filters);
         continue;
       }
-      auto script = wanted.is_required ? fmt::format(required_script, wanted.script) : wanted.script;
-      auto& source = insert(each, each.name, lua_filter(std::move(script)), filters);
+      auto& source = insert(each, each.name, lua_filter(wanted), filters);
       if (!wanted.is_guard)
-        pack(Lua(), *source.mutable_default_config());
+        pack(lua_settings(), *source.mutable_default_config());
     }
     if (is_inbound_ && config_.service().kind() == "connect-proxy")
-      pack(lua_filter(caller_metadata_script),
+      pack(caller_metadata_filter(),
            *insert_filter("extension.caller", 0, filters).mutable_typed_config());
   }
 
@@ -227,7 +196,8 @@ std::string reason_to_skip(const m::NodeService& proxy, const m::extensions::ext
   if (!wanted.is_for(proxy.kind()))
     return wanted.name + " has the ProxyType " + wanted.proxy_type;
   // As when it comes from proxy-defaults: each check would cause another.
-  if (proxy.kind() == "connect-proxy" && wanted.checks_with(proxy.proxy().destination_service_name()))
+  if (proxy.kind() == "connect-proxy" &&
+      wanted.checks_with(proxy.proxy().destination_service_name()))
     return wanted.name + " does not guard its own authorization service";
   return {};
 }
@@ -243,8 +213,9 @@ m::result<void> apply_extensions(const m::ProxyConfig& config, resource_set& out
   for (const auto& written : proxy.proxy().envoy_extensions()) {
     auto wanted = m::extensions::read_extension(written);
     if (wanted.is_guard && !wanted.defect.empty() && wanted.is_for(proxy.kind()))
-      return m::failure{m::errc::failed,
-                        "a required or protective Envoy extension cannot be applied: " + wanted.defect};
+      return m::failure{
+          m::errc::failed,
+          "a required or protective Envoy extension cannot be applied: " + wanted.defect};
     auto& filters = wanted.listeners == listener_side::inbound ? inbound : outbound;
     if (const auto why = reason_to_skip(proxy, wanted); !why.empty())
       out.warn("an Envoy extension has no effect: " + why);

@@ -54,7 +54,8 @@ void add_jwt_challenge(const m::ProxyConfig& config, protected_service service,
   auto settings = marking_filter();
   *settings.mutable_shadow_rules() = intention_rbac(config, service, rbac_scope::challenges);
   const auto name = challenge_filter + ("." + actors::percent_encoded(service.name));
-  auto& source = *insert_filter(name, 0, *manager.mutable_http_filters()).mutable_config_discovery();
+  auto& source =
+      *insert_filter(name, 0, *manager.mutable_http_filters()).mutable_config_discovery();
   source = discover_filter(name, settings, out);
   // The resource goes with the last JWT requirement, while connections still use it.
   pack(marking_filter(), *source.mutable_default_config());

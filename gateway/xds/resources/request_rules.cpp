@@ -1,7 +1,7 @@
 #include "gateway/xds/resources/request_rules.hpp"
 
-#include <cstddef>
 #include <algorithm>
+#include <cstddef>
 #include <span>
 #include <utility>
 

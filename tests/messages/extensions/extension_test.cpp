@@ -30,8 +30,9 @@ TEST(envoy_extensions, an_authorization_target_is_a_service_or_a_loopback_port) 
   const auto error = [](const std::string& target) {
     return authz_error("grpc_service { Target { " + target + " } }");
   };
-  for (const char* valid : {R"(URI = "::1:80")", R"(Uri = "[::1]:80")", R"(URI = "127.0.0.1:65535")",
-                            R"(Service { Name = "a", Namespace = "default" })"})
+  for (const char* valid :
+       {R"(URI = "::1:80")", R"(Uri = "[::1]:80")", R"(URI = "127.0.0.1:65535")",
+        R"(Service { Name = "a", Namespace = "default" })"})
     EXPECT_EQ(error(valid), "");
   for (const auto& [target, cause] :
        cause_by_input{{"", "either Service.Name or URI"},
@@ -53,8 +54,10 @@ TEST(envoy_extensions, authorization_settings_that_envoy_would_reject_are_refuse
            {R"(PathPrefix = "a" })", "PathPrefix must"},
            {"AuthorizationRequest { AllowedHeaders { IgnoreCase = true } } }", "needs one of"},
            {R"(AuthorizationRequest { HeadersToAdd { Key = "a b" } } })", "header name"},
-           {R"(AuthorizationResponse { AllowedClientHeaders { SafeRegex = "[" } } })", "SafeRegex"}})
-    EXPECT_THAT(authz_error(R"(HttpService { Target { URI = "::1:80" } )" + rest), HasSubstr(cause));
+           {R"(AuthorizationResponse { AllowedClientHeaders { SafeRegex = "[" } } })",
+            "SafeRegex"}})
+    EXPECT_THAT(authz_error(R"(HttpService { Target { URI = "::1:80" } )" + rest),
+                HasSubstr(cause));
 }
 
 TEST(envoy_extensions, what_an_earlier_release_accepted_still_replicates) {
@@ -62,7 +65,8 @@ TEST(envoy_extensions, what_an_earlier_release_accepted_still_replicates) {
            {"}", "Script is required"},
            {R"(Script = "x" })", "defines neither"},
            {R"(Script = "x" } EnvoyVersion = ">1")", "EnvoyVersion are not supported"}}) {
-    const auto all = list_with(R"(Name = "builtin/lua", Arguments { Listener = "outbound" )" + rest);
+    const auto all =
+        list_with(R"(Name = "builtin/lua", Arguments { Listener = "outbound" )" + rest);
     EXPECT_EQ(validate_guards(all), "");
     EXPECT_THAT(mistake_in(read_extension(all[0]), "web"), HasSubstr(cause));
   }
