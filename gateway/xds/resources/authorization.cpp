@@ -95,6 +95,9 @@ m::result<void> add_jwt_filters(const m::ProxyConfig& config, const m::JwtRequir
     add_route_challenge(manager);
   const auto verifier = jwt_filter(config, providers, out);
   prepend_discovered_filter("jwt.tokens." + manager.rds().route_config_name(), verifier, filters, out);
+  // After a rollback the resource is missing, and with no provider nothing depends on it.
+  if (providers.empty())
+    pack(verifier, *filters[0].mutable_config_discovery()->mutable_default_config());
   // For a listener from an agent before 0.12, while it drains.
   std::string old_name = "jwt.tokens";
   for (const auto& provider : providers)
