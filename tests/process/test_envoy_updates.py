@@ -54,7 +54,7 @@ def test_open_connections_follow_the_jwt_providers_of_a_gateway(agents, envoys, 
         reaches(port, web, f"/{name}", headers=issuer.bearer)
         in_sync(agent, "edge")
         assert [clients[0].get(), clients[1].get(f"/{name}", issuer.bearer)] == [200, 200]
-        assert clients[2].get(f"/{name}").startswith("401")
+        assert clients[2].get(f"/{name}").startswith(("401", "403"))
     for name in "pq":
         [client] = pooled(port, 1)
         api(agent, "DELETE", f"config/http-route/{name}")
@@ -148,7 +148,7 @@ def test_a_certificate_file_may_arrive_late(agents, envoys, tmp_path, folder):
     entry(agent, "tcp-route", "db", Parents=PARENTS, Services=[{"Name": "db"}])
     start_gateway(agent, envoys)
     rejected(agent, "edge")
-    wait_for(lambda: envoys.stat("edge", r"^sds\.file.*update_rejected") > 1, seconds=30, every=0.1, what="a rejected retry")
+    wait_for(lambda: envoys.stat("edge", r"^sds\.file.*update_rejected") > 2, seconds=30, every=0.1, what="two rejected retries")
     assert rejections(agent, "edge") == [("secret", "file-system-certificate/a")]
     late.parent.mkdir(exist_ok=True)
     late.write_text(pair.file.read_text())

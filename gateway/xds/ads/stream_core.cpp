@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "gateway/xds/resources/key_set_fallback.hpp"
+#include "messages/envoy/tls.pb.h"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::gateway::xds {
@@ -18,6 +19,19 @@ constexpr std::size_t client_version_bytes = 64;
 // An empty subscription to these stands for all of them.
 bool is_root_type(resource_type type) {
   return type == resource_type::cluster || type == resource_type::listener;
+}
+
+// Envoy acknowledges a secret that equals the last one without reading its files, even if it has
+// rejected that one. So each retry spells the path differently.
+resource_ptr with_respelled_path(const resource_ptr& rejected, std::size_t round) {
+  envoy::extensions::transport_sockets::tls::v3::Secret secret;
+  if (!secret.ParseFromString(rejected->bytes) ||
+      !secret.tls_certificate().certificate_chain().has_filename())
+    return rejected;
+  auto& path = *secret.mutable_tls_certificate()->mutable_certificate_chain()->mutable_filename();
+  path.insert(path.starts_with('/') ? 1 : 0, round % 2 == 0 ? "././" : "./");
+  return std::make_shared<const stored_resource>(
+      stored_resource{rejected->name, rejected->version, serialized(secret), {}});
 }
 
 }  // namespace
@@ -278,7 +292,8 @@ void stream_core::retry_rejected(resource_type type, time_point now) {
     retry.due = retry.due.value_or(now + retry.delay);
     if (now < *retry.due)
       continue;
-    retry = {retry.report, retry.version, std::min(2 * retry.delay, longest_retry_delay)};
+    retry = {retry.report, retry.version, std::min(2 * retry.delay, longest_retry_delay),
+             retry.rounds + 1};
     send_alone(type, name);
   }
 }
@@ -418,6 +433,8 @@ discovery_response stream_core::send(resource_type type, changes due) {
     owe_children(type, *each);
     if (auto fallback = fallback_for(type, each))
       each = std::move(fallback);
+    else if (type == resource_type::secret && state.rejected.contains(each->name))
+      each = with_respelled_path(each, state.rejected.at(each->name).rounds);
   }
   // After a whole state that was not accepted, any resource may be new to the client.
   const bool is_uncertain = !state.rejected.empty() || state.unacked_nonce != 0;

@@ -76,6 +76,7 @@ class stream_core {
     rejection report;
     std::string version;
     std::chrono::seconds delay = first_retry_delay;
+    std::size_t rounds = 0;
     std::optional<time_point> due = {};
     std::size_t attempts = 0;    // since the last delay
     resource_ptr fallback = {};  // is sent in place of this version
