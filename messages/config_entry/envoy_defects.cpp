@@ -171,11 +171,13 @@ class defect_finder {
       all_.insert("the durations of PassiveHealthCheck cannot be negative");
   }
 
+  // Within one service, leaving out a repeated host changes nothing.
   void visit_hosts(const IngressService& service, std::set<std::string>& seen) {
+    std::set<std::string> own;
     for (const auto& host : service.hosts()) {
       if (has_line_break(host))
         all_.insert("the host " + go_quote(host) + " contains a control character");
-      else if (!seen.insert(folded(host)).second)
+      else if (own.insert(folded(host)).second && !seen.insert(folded(host)).second)
         all_.insert("the host " + go_quote(folded(host)) + " occurs twice on one listener");
     }
   }

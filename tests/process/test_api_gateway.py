@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from support.access import DENY, ROOT, ask, made, run, token_for
+from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import wait_for
 from support.api_gateway import PARENTS, http_mesh, reasons, rule, start_gateway
 from support.certificates import certificate
