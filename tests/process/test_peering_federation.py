@@ -16,7 +16,7 @@ from support.upgrades import FINALIZE
 pytestmark = pytest.mark.safety
 
 EXPORTS = "config/exported-services/default"
-REPLICATION = 'acl = "write" operator = "write" service_prefix "" { policy = "read" intentions = "read" }'
+REPLICATION = 'acl = "write" operator = "write" service_prefix "" { policy = "read" }'
 AS_ROOT = {"X-Consul-Token": ROOT}
 
 
@@ -256,7 +256,8 @@ def test_a_peer_reaches_two_datacenters_and_tells_their_callers_apart(agents, bu
     billing, search = builtin.service(one, "billing"), builtin.service(two, "search")
     api(one, "PUT", "config", exports(billing="x1", search="x2"))
     upstreams = [
-        {"DestinationName": name, "DestinationPeer": of, "MeshGateway": {"Mode": "local"}} for name, of in (("billing", "dc1"), ("search", "dc2"))
+        {"DestinationName": name, "DestinationPeer": of, "MeshGateway": {"Mode": "local"}}
+        for name, of in (("billing", "dc1"), ("search", "dc2"))
     ]
     shop = proxies.service(x, "shop", upstreams)
     served_by(shop.to["billing"], billing)

@@ -9,6 +9,8 @@ import pytest
 from support.access import DENY, ROOT, ask
 from support.agent import BINARY, wait_for
 from support.datacenter import voters
+from support.mesh_traffic import wait_for_ca
+from support.peering import generate_token, own_ports
 from support.sites import site
 from support.upgrades import FINALIZE, STATUS, check_level_8_is_refused, check_level_8_works, level_8_snapshot, level_and_rollback, refusal
 from upgrade.cluster import SECONDS, Cluster, eventually, read, write
@@ -293,3 +295,11 @@ def test_chains_are_checked_once_no_old_server_is_left(cluster):
 
 def check_resolvers(node, names):
     assert [entry["Name"] for entry in read(node, "/v1/config/service-resolver?stale")] == list(names)
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_secondary_creates_peerings_under_an_older_primary(agents, release):
+    primary, ports = agents(binary=str(old_agent(release))), own_ports()
+    config = {"primary_datacenter": "dc1", "retry_join_wan": [f"127.0.0.1:{primary.ports['serf_wan']}"], "ports": ports}
+    secondary = wait_for_ca(agents("-datacenter=dc2", config=config, port=ports["http"]))
+    eventually(lambda: generate_token(secondary, "east"), "a peering token")
