@@ -136,6 +136,20 @@ def test_a_missing_key_file_affects_only_its_provider(agents, envoys, tmp_path):
     in_sync(agent, "edge")
 
 
+@pytest.mark.safety
+def test_a_sidecar_starts_without_a_key_file(agents, envoys, tmp_path):
+    agent, envoys.expects_rejection = http_mesh(agents), True
+    inline, late = Issuer(agent, tmp_path, "inline"), Issuer(agent, tmp_path, "late", tmp_path / "late")
+    either = {"Providers": [{"Name": "inline"}, {"Name": "late"}]}
+    entry(agent, "service-intentions", "web", JWT=either, Sources=[{"Name": "front", "Action": "allow"}])
+    web, port = envoys.web(agent, "web", token=own_token(agent, "web")), envoys.service(agent, "front", ["web"], hosted=True).to["web"]
+    reaches(port, web, headers=inline.bearer)
+    assert rejections(agent, "web-sidecar-proxy") == [("extension", "intentions.tokens.web")]
+    late.publish()
+    reaches(port, web, headers=late.bearer)
+    in_sync(agent, "web-sidecar-proxy")
+
+
 @pytest.mark.parametrize("folder", [".", "new"])
 def test_a_certificate_file_may_arrive_late(agents, envoys, tmp_path, folder):
     agent, port, envoys.expects_rejection = xds_agent(agents, config=DENY), free_port(), True

@@ -5,8 +5,7 @@
 
 #include <fmt/core.h>
 
-#include "gateway/xds/resources/key_set_fallback.hpp"
-#include "messages/envoy/tls.pb.h"
+#include "gateway/xds/ads/rejected_resources.hpp"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::gateway::xds {
@@ -19,19 +18,6 @@ constexpr std::size_t client_version_bytes = 64;
 // An empty subscription to these stands for all of them.
 bool is_root_type(resource_type type) {
   return type == resource_type::cluster || type == resource_type::listener;
-}
-
-// Envoy acknowledges a secret that equals the last one without reading its files, even if it has
-// rejected that one. So each retry spells the path differently.
-resource_ptr with_respelled_path(const resource_ptr& rejected, std::size_t round) {
-  envoy::extensions::transport_sockets::tls::v3::Secret secret;
-  if (!secret.ParseFromString(rejected->bytes) ||
-      !secret.tls_certificate().certificate_chain().has_filename())
-    return rejected;
-  auto& path = *secret.mutable_tls_certificate()->mutable_certificate_chain()->mutable_filename();
-  path.insert(path.starts_with('/') ? 1 : 0, round % 2 == 0 ? "././" : "./");
-  return std::make_shared<const stored_resource>(
-      stored_resource{rejected->name, rejected->version, serialized(secret), {}});
 }
 
 }  // namespace
@@ -98,7 +84,8 @@ void stream_core::on_ack(const discovery_request& request, std::int64_t unix_ns)
     return;
   // An overdue response is merged into the next one, so its NACK counts for both.
   if (request.nonce != std::to_string(state.unacked_nonce)) {
-    state.had_late_nack = state.had_late_nack || (request.error && !is_full_state(type));
+    if (request.error && !is_full_state(type))
+      state.late_error = request.error;
     return;
   }
   state.unacked_nonce = 0;
@@ -111,9 +98,15 @@ void stream_core::on_ack(const discovery_request& request, std::int64_t unix_ns)
   if (is_full_state(type))
     names = {std::string()};
   // The client may have dropped the whole response, and with it a new deny.
-  if (std::exchange(state.had_late_nack, false) || (request.error && was_batch)) {
-    for (const auto& name : names)
-      send_alone(type, name);
+  if (const auto late = std::exchange(state.late_error, {}); late || (request.error && was_batch)) {
+    for (const auto& name : names) {
+      // Such a one is only merged when overdue. If it is valid, its first retry shows that.
+      const auto& sent = state.entries.at(name).sent;
+      if (sent && needs_own_response(type, *sent) && can_retry(type, *sent))
+        on_rejected({type, name, late ? *late : *request.error, unix_ns});
+      else
+        send_alone(type, name);
+    }
     return;
   }
   for (const auto& name : names) {
@@ -138,14 +131,11 @@ void stream_core::on_rejected(rejection found) {
   } else if (!retry.fallback) {
     retry.report.message = std::move(found.message);
   }
-  retry.fallback = nullptr;
-  if (type != resource_type::extension || !sent)
-    return;
-  if (const auto bytes = key_set_fallback(sent->bytes, ++retry.attempts)) {
-    retry.fallback = std::make_shared<const stored_resource>(
-        stored_resource{sent->name, version_of(*bytes), *bytes, {}});
-    send_alone(type, sent->name);
-  }
+  if (sent && !can_retry(type, *sent))
+    retry.due = time_point::max();
+  retry.fallback = sent ? fallback_of(type, *sent, ++retry.attempts) : nullptr;
+  if (retry.fallback)
+    send_alone(type, at->first);
 }
 
 void stream_core::send_alone(resource_type type, const std::string& name) {
@@ -408,7 +398,9 @@ void stream_core::isolate_suspects(resource_type type, changes& due) const {
     return found != entries.end() && found->second.is_suspect;
   };
   auto others = due;
-  std::erase_if(others.updated, [&](const resource_ptr& each) { return is_suspect(each->name); });
+  std::erase_if(others.updated, [&](const resource_ptr& each) {
+    return is_suspect(each->name) || needs_own_response(type, *each);
+  });
   std::erase_if(others.removed, is_suspect);
   if (!others.updated.empty() || !others.removed.empty())
     due = std::move(others);

@@ -87,10 +87,10 @@ class stream_core {
     std::uint64_t unacked_nonce = 0;  // 0: none
     std::size_t unacked_count = 0;  // of resources, also those that it has since unsubscribed from
     std::size_t bytes = 0;
+    std::optional<std::string> late_error;
     bool is_open = false;
     bool is_wildcard = false;
     bool had_names = false;
-    bool had_late_nack = false;
     bool is_held = false;        // a partial whole state would remove what the client has inherited
     bool owes_response = false;  // even an empty one
     bool is_dirty = false;       // something may be due

@@ -225,6 +225,19 @@ TEST_F(stream_core_test, a_rejected_resource_is_retried_with_backoff_and_reporte
   }
 }
 
+TEST_F(stream_core_test, what_envoy_would_acknowledge_without_loading_is_not_retried) {
+  start();
+  put(secret, "leaf", "2");
+  put(extension, "rbac", "2");
+  EXPECT_EQ(sent().size(), 2);
+  acknowledge(secret, "invalid");
+  acknowledge(extension, "invalid");
+  EXPECT_EQ(sent(), texts());
+  now += 1h;
+  EXPECT_EQ(sent(), texts());
+  EXPECT_EQ(core.rejections().size(), 2);
+}
+
 TEST_F(stream_core_test, a_new_filter_chain_waits_for_its_intentions) {
   start();
   put(extension, "rbac", "deny");
