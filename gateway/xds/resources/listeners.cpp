@@ -137,7 +137,7 @@ void add_weighted_tcp_proxy(const m::ProxyConfig& config, const std::string& sta
   proxy.set_stat_prefix(without_colons(stat_prefix));
   // Envoy retries only before it has passed on any data. The local application has no alternative.
   if (!clusters.contains("local_app"))
-    proxy.mutable_max_connect_attempts()->set_value(3);
+    proxy.mutable_max_connect_attempts()->set_value(5);
   if (clusters.size() == 1) {
     proxy.set_cluster(clusters.begin()->first);
   } else {
