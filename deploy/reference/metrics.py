@@ -77,6 +77,8 @@ def names_of(file: str, argument: str, source: str) -> list[str]:
 
 def calls_in(file: str, source: str) -> Iterator[tuple[str, str, str]]:
     """(type, name argument, help argument)"""
+    if file == "forwarded_metrics.cpp":  # it repeats the metrics of another process
+        return
     for call in re.finditer(REGISTRY_CALL, source):
         arguments = arguments_at(source, call.end())
         # A wrapper passes its parameter on; its callers are read below.
