@@ -76,7 +76,6 @@ def test_an_upstream_port_keeps_its_owner(agents, mesh, files):
 
     add_file(agent, files, batch)
     losers_are(agent, "batch")
-    assert reason in run(agent, "troubleshoot proxy", "-proxy-id=batch-sidecar-proxy").stdout
     api(agent, "PUT", "agent/check/deregister/_proxy:batch-sidecar-proxy")
     api(agent, "PUT", "agent/service/register", web)
     losers_are(agent, "batch")
@@ -86,6 +85,7 @@ def test_an_upstream_port_keeps_its_owner(agents, mesh, files):
         served_by(port, proddb)
     assert not dial(batch["connect"]["sidecar_service"]["port"], mesh.identity(agent, "web"))[1]
     assert testdb.hits == 0
+    assert reason in run(agent, "troubleshoot proxy", "-proxy-id=batch-sidecar-proxy").stdout
 
     api(agent, "PUT", "agent/service/deregister/web")
     losers_are(agent)
