@@ -24,7 +24,7 @@ class RandomEntries:
         if self.random.random() < 0.35:
             return self.pick(*self.required)()
         kinds = [self.defaults, self.resolver, self.router, self.http_route] * 2
-        kind, name, fields = self.pick(*kinds, self.splitter, self.intentions, self.upstream_config, self.mesh)()
+        kind, name, fields = self.pick(*kinds, self.splitter, self.intentions, self.upstream_config, self.scripts, self.mesh)()
         return kind, name, None if self.random.random() < 0.2 else fields
 
     def pick(self, *choices):
@@ -81,6 +81,12 @@ class RandomEntries:
         settings = self.some(ConnectTimeoutMs=20000, Limits=limits, PassiveHealthCheck=self.passive_check())
         settings |= self.some(BalanceOutboundConnections="exact_balance")
         return "service-defaults", "front", {"UpstreamConfig": {"Overrides": [{"Name": self.service(), **settings}]}}
+
+    def scripts(self):
+        script = f"function envoy_on_request(r) r:headers():add('x-lua', '{self.service()}') end"
+        arguments = [{"Listener": side, "Script": script} for side in self.subset("inbound", "inbound", "outbound")]
+        extensions = [{"Name": "builtin/lua", "Arguments": each} | self.some(Required=True) for each in arguments]
+        return "service-defaults", self.pick("front", "steady"), {"EnvoyExtensions": extensions}
 
     def resolver(self):
         name = self.pick(*CHANGING, "x")
