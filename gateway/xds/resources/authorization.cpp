@@ -4,14 +4,14 @@
 #include <utility>
 
 #include "actors/runtime/http_text.hpp"
+#include "gateway/xds/resources/filter_list.hpp"
 #include "gateway/xds/resources/handshake_rules.hpp"
 #include "gateway/xds/resources/intention_rbac.hpp"
+#include "gateway/xds/resources/jwt_challenge.hpp"
 #include "gateway/xds/resources/jwt_filter.hpp"
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/envoy/http_rbac.pb.h"
 #include "messages/envoy/network_rbac.pb.h"
-#include "gateway/xds/resources/filter_list.hpp"
-#include "gateway/xds/resources/jwt_challenge.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -25,7 +25,8 @@ template <class Filter>
 void prepend_discovered_filter(const std::string& name, const google::protobuf::Message& settings,
                                google::protobuf::RepeatedPtrField<Filter>& filters,
                                resource_set& out) {
-  *insert_filter(name, 0, filters).mutable_config_discovery() = discover_filter(name, settings, out);
+  *insert_filter(name, 0, filters).mutable_config_discovery() =
+      discover_filter(name, settings, out);
 }
 
 void warn_of_intentions(const m::ProxyConfig& config, protected_service service, rbac_scope scope,
@@ -56,7 +57,8 @@ m::result<void> authorize_connections(const m::ProxyConfig& config, protected_se
   envoy::extensions::filters::network::rbac::v3::RBAC filter;
   filter.set_stat_prefix("connect_authz");
   const auto name = "intentions.connections." + actors::percent_encoded(service.name);
-  *filter.mutable_rules() = intention_rbac(config, service, rbac_scope::connections, &out.admitted()[name]);
+  *filter.mutable_rules() =
+      intention_rbac(config, service, rbac_scope::connections, &out.admitted()[name]);
   prepend_discovered_filter(name, filter, *chain.mutable_filters(), out);
   // After a change of the protocol, the draining HTTP connections still subscribe to their filters.
   http_manager draining;
@@ -72,7 +74,8 @@ m::result<void> authorize_requests(const m::ProxyConfig& config, protected_servi
   auto& filters = *manager.mutable_http_filters();
   const auto rules = "intentions.requests." + name;
   http_rbac_v3::RBAC filter;
-  *filter.mutable_rules() = intention_rbac(config, service, rbac_scope::requests, &out.admitted()[rules]);
+  *filter.mutable_rules() =
+      intention_rbac(config, service, rbac_scope::requests, &out.admitted()[rules]);
   prepend_discovered_filter(rules, filter, filters, out);
   m::config_entries::provider_names providers;
   m::config_entries::add_provider_names(service.intentions, providers);
@@ -94,7 +97,8 @@ m::result<void> add_jwt_filters(const m::ProxyConfig& config, const m::JwtRequir
   if (!providers.empty())
     add_route_challenge(manager);
   const auto verifier = jwt_filter(config, providers, out);
-  prepend_discovered_filter("jwt.tokens." + manager.rds().route_config_name(), verifier, filters, out);
+  prepend_discovered_filter("jwt.tokens." + manager.rds().route_config_name(), verifier, filters,
+                            out);
   // After a rollback the resource is missing, and with no provider nothing depends on it.
   if (providers.empty())
     pack(verifier, *filters[0].mutable_config_discovery()->mutable_default_config());

@@ -22,7 +22,8 @@ std::set<std::string> spellings_in_certificates(const std::string& name);
 enum class rbac_scope : std::uint8_t { connections, requests, challenges };
 
 // Lists what is allowed under either default policy, so a certificate that is no service of this
-// cluster or of one of the service's peers is always denied. `admitted` gets the callers that are allowed anything.
+// cluster or of one of the service's peers is always denied. `admitted` gets the callers that are
+// allowed anything.
 rbac_v3::RBAC intention_rbac(const m::ProxyConfig& config, protected_service service,
                              rbac_scope scope, m::AdmittedCallers* admitted = nullptr);
 
