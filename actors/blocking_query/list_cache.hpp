@@ -5,6 +5,7 @@
 // Only sweep() makes room. Evicting lists that are in use would rebuild them over and over.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -24,7 +25,13 @@ class io_thread;
 
 namespace troupe::actors::reads {
 
-struct keyed_row : shared_row {
+// A base class, so that it is in the cache line of the row's reference count.
+struct row_flags {
+  mutable std::atomic<std::uint64_t> flags =
+      0;  // see row_selection::keep_flagged(); 0: not yet set
+};
+
+struct keyed_row : row_flags, shared_row {
   keyed_row(std::string list_key, std::unique_ptr<const google::protobuf::Message> row)
       : shared_row(std::move(row)), key(std::move(list_key)) {}
   std::string key;

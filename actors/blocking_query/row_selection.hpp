@@ -73,6 +73,22 @@ class row_selection {
         [&](auto& rows) { reads::keep_if(rows, [&](const Row& row) { return is_wanted(row); }); });
   }
 
+  // Keeps the rows for which `flags_of` has all `wanted` bits. A cached row stores its flags, which
+  // saves a scan several cache misses for each row. So a type of row has one such function.
+  void keep_flagged(std::uint64_t (*flags_of)(const Row&), std::uint64_t wanted) {
+    if (!list_)
+      return keep_if([&](const Row& row) { return (flags_of(row) & wanted) == wanted; });
+    std::erase_if(cached_, [&](const reference& each) {
+      auto& stored = (*each.row)->flags;
+      auto flags = stored.load(std::memory_order_relaxed);
+      if (flags == 0) {
+        flags = flags_of(each);
+        stored.store(flags, std::memory_order_relaxed);
+      }
+      return (flags & wanted) != wanted;
+    });
+  }
+
   // Copies the rows into the response, where they may be modified.
   field& unshare() {
     if (pay_for_output()) {

@@ -14,6 +14,7 @@
 #include "actors/catalog/meta_pairs.hpp"
 #include "actors/catalog/nearest_first.hpp"
 #include "actors/catalog/requests.hpp"
+#include "messages/text/ascii.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/catalog_sources.hpp"
 #include "storage/catalog/connect_spelling.hpp"
@@ -148,11 +149,10 @@ bool is_passing(const m::CheckServiceNode& instance) {
                      [](const auto& check) { return check.status() == "passing"; });
 }
 
-bool is_wanted(const m::CheckServiceNode& instance, const m::ServiceHealthQuery& request,
-               const expression& filter) {
+bool matches_filters(const m::CheckServiceNode& instance, const m::ServiceHealthQuery& request,
+                     const expression& filter) {
   const auto& meta = request.options().node_meta();
-  return (meta.empty() || has_pairs(instance.node().meta(), meta)) &&
-         (!request.only_passing() || is_passing(instance)) && filter.matches(instance);
+  return (meta.empty() || has_pairs(instance.node().meta(), meta)) && filter.matches(instance);
 }
 
 // The filter of a list of services speaks of instances: a service stays if one of its instances
@@ -189,6 +189,25 @@ const auto& tags_in(const m::CheckServiceNode& row) {
   return row.service().tags();
 }
 
+constexpr std::uint64_t passing_flag = 1;
+
+// A Bloom filter in the other bits.
+std::uint64_t tag_flags(const google::protobuf::RepeatedPtrField<std::string>& tags) {
+  std::uint64_t flags = 0;
+  for (const auto& tag : tags) {
+    const auto hash = std::hash<std::string>()(m::folded(tag));
+    flags |= (std::uint64_t{2} << (hash % 63)) | (std::uint64_t{2} << (hash / 63 % 63));
+  }
+  return flags;
+}
+
+std::uint64_t instance_flags(const m::ServiceNode& row) {
+  return tag_flags(tags_in(row));
+}
+std::uint64_t instance_flags(const m::CheckServiceNode& row) {
+  return tag_flags(tags_in(row)) | (is_passing(row) ? passing_flag : 0);
+}
+
 // Selects the visible instances of a selection. `read` puts them into the response.
 template <class Row, class Read>
 std::uint64_t read_visible(const read_transaction& txn, const m::ServiceSelection& selection,
@@ -217,6 +236,7 @@ std::uint64_t read_visible(const read_transaction& txn, const m::ServiceSelectio
     rows.keep_if([](const Row&) { return false; });
   keep_readable(view, rows);
   if (tags_last) {
+    rows.keep_flagged(instance_flags, tag_flags(selection.tags()));
     const auto tags = storage::tags_of(selection);
     rows.keep_if([&](const Row& row) { return storage::has_tags(tags_in(row), tags); });
   }
@@ -373,9 +393,12 @@ std::uint64_t query<m::ServiceHealthQuery>::run(const read_transaction& txn,
   };
   row_selection rows(txn, to.sharing, *out.mutable_instances());
   const auto found_at = read_visible(txn, request.selection(), read, view, rows);
+  if (request.only_passing())
+    rows.keep_flagged(instance_flags, passing_flag);
   if (request.options().merge_central_config())
     merge_config(txn, request.options(), rows.unshare());
-  rows.keep_if([&](const m::CheckServiceNode& row) { return is_wanted(row, request, filter); });
+  rows.keep_if(
+      [&](const m::CheckServiceNode& row) { return matches_filters(row, request, filter); });
   sort_by_distance(txn, request.options(), rows);
   if (request.or_elsewhere())
     out.set_elsewhere(storage::read_elsewhere(txn, request.selection().service()));
@@ -563,7 +586,8 @@ void query<m::ServiceHealthQuery>::add_change(const std::string& row,
   if (!view.shows_instance(instance.node().node(), instance.service().service()))
     out.mutable_instances()->RemoveLast();
   else if (!storage::has_selected_tags(tags_in(instance), request.selection()) ||
-           !is_wanted(instance, request, filter))
+           (request.only_passing() && !is_passing(instance)) ||
+           !matches_filters(instance, request, filter))
     instance.set_is_gone(true);
 }
 
