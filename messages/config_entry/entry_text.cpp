@@ -8,10 +8,10 @@
 #include "messages/config_entry/kinds.hpp"
 #include "messages/config_entry/kinds/jwt_provider.hpp"
 #include "messages/config_entry/kinds/service_intentions.hpp"
+#include "messages/extensions/extension.hpp"
 #include "messages/hcl/fill.hpp"
 #include "messages/hcl/hcl.hpp"
 #include "messages/hcl/parse_options.hpp"
-#include "messages/extensions/extension.hpp"
 
 namespace troupe::messages::config_entries {
 

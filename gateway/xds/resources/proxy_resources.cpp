@@ -1,9 +1,9 @@
 #include "gateway/xds/resources/proxy_resources.hpp"
 
+#include "gateway/xds/resources/extensions.hpp"
 #include "gateway/xds/resources/settings_report.hpp"
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/go_compat/go_quote.hpp"
-#include "gateway/xds/resources/extensions.hpp"
 
 namespace troupe::gateway::xds {
 

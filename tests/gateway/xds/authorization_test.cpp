@@ -52,7 +52,8 @@ TEST(authorization, the_listener_does_not_depend_on_intentions_and_services_shar
   auto plain = config_requiring("okta");
   plain.mutable_intentions(0)->clear_jwt();
   EXPECT_EQ(filters_of({}, "db", without), filters_of(plain, "db", without));
-  EXPECT_EQ(filters_of(config_requiring("other"), "db", with), filters_of(config_requiring("okta"), "db", with));
+  EXPECT_EQ(filters_of(config_requiring("other"), "db", with),
+            filters_of(config_requiring("okta"), "db", with));
   EXPECT_THAT(with.warnings(), Contains(HasSubstr("jwt-provider okta accepts no token")));
   EXPECT_THAT(with.warnings(), Contains(HasSubstr("deny all connections")));
   EXPECT_TRUE(without.warnings().empty());
