@@ -118,7 +118,7 @@ std::chrono::nanoseconds gateway_connection::attempt_timeout() {
 bool gateway_connection::authorize() {
   if (!state_.gateway.routes.is_withdrawn(server_name_))
     return true;
-  abort("denied", "its export or peering has ended");
+  abort("denied", "its export or peering was deleted");
   return false;
 }
 

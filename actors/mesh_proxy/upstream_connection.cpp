@@ -61,7 +61,7 @@ bool upstream_connection::dial() {
 bool upstream_connection::authorize() {
   if (!peer_trust_domain_ || state_.imported_from.contains({peer_name_, *peer_trust_domain_}))
     return true;
-  abort("denied", "its peering has ended, or is no longer watched");
+  abort("denied", "its peering was deleted, or is no longer watched");
   return false;
 }
 
