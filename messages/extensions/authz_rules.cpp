@@ -100,7 +100,7 @@ std::string validate_authz(const AuthzArguments& arguments) {
   if (config.has_with_request_body() && config.with_request_body().max_request_bytes() == 0)
     return "WithRequestBody needs MaxRequestBytes";
   if (!is_url_text(config.grpc_service().authority()))
-    return "Authority must be a host name";
+    return "GrpcService.Authority must be a host name";
   return first_error(
       {validate_one_of("InsertOptions.Location", arguments.insert_options().location(),
                        {"First", "BeforeLast", "BeforeFirstMatch", "AfterFirstMatch",
