@@ -16,8 +16,8 @@ transparent_routes::transparent_routes(const messages::ProxyConfig& config,
                                        std::vector<std::string>& warnings)
     : is_complete_(!config.partial() && config.service().proxy().mode() == "transparent"),
       allows_passthrough_(!config.mesh().transparent_proxy().mesh_destinations_only()) {
-  const auto add = [this](const std::string& address, transparent_route route) {
-    by_address_.try_emplace({messages::ip_address_bytes(address), 0}, std::move(route));
+  const auto add = [this](const std::string& address, const transparent_route& route) {
+    by_address_.try_emplace({messages::ip_address_bytes(address), 0}, route);
   };
   for (int index = 0; index < config.upstreams_size(); ++index) {
     const auto& upstream = config.upstreams(index);

@@ -189,7 +189,9 @@ void supervisor_core::tick() {
     if (number == current_ && each.ticks == stable_after_ticks)
       backoff_ticks_ = 0;
   }
-  if (ticks_to_launch_ > 0 && --ticks_to_launch_ == 0)
+  if (ticks_to_launch_ == 0)
+    return;
+  if (--ticks_to_launch_ == 0)
     reconcile_all();
 }
 

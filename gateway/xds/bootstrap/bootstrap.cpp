@@ -64,12 +64,12 @@ array admin_access_logs(const bootstrap_input& input) {
     return to_file(input.admin_access_log_path, {});
   const auto* enabled = input.access_logs.if_contains("Enabled");
   if (enabled == nullptr || *enabled != true)
-    return array();
+    return {};
   object fields;
   if (const auto format = setting("JSONFormat"); !format.empty()) {
     auto parsed = parse_bootstrap_json(format);
     if (!parsed || !parsed->is_object())
-      return array();  // as on the listeners, where the agent warns of it
+      return {};  // as on the listeners, where the agent warns of it
     escape_format_strings(*parsed);
     fields["log_format"] = member_json("json_format", *std::move(parsed));
   } else if (const auto text = values::escape_stray_percents(setting("TextFormat"));
