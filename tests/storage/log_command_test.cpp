@@ -216,7 +216,7 @@ TEST(log_command, a_new_kind_or_verb_comes_with_a_new_version) {
   EXPECT_EQ(m::Command::descriptor()->FindOneofByName("kind")->field_count(), 34);
   EXPECT_EQ(m::AclWrite::descriptor()->FindOneofByName("kind")->field_count(), 14);
   EXPECT_EQ(m::KvWrite::Verb_descriptor()->value_count(), 7);
-  EXPECT_EQ(m::PeeringWrite::Verb_descriptor()->value_count(), 10);
+  EXPECT_EQ(m::PeeringWrite::Verb_descriptor()->value_count(), 12);
 }
 
 }  // namespace

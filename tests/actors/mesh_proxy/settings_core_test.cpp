@@ -23,6 +23,7 @@ proxy_settings settings_with(const std::string& proxy,
           R"(}},"Upstreams":[{"Name":"db","Definition":{"LocalBindPort":5432,)" + upstream + "}}]}",
       config);
   EXPECT_TRUE(read) << read.error().detail;
+  config.mutable_service()->set_kind("connect-proxy");
   return read_settings(config, is_hosted);
 }
 

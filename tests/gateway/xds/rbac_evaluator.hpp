@@ -116,9 +116,17 @@ bool matches_set(bool is_and, const Members& members, const request& given) {
   return is_and ? std::ranges::all_of(members, holds) : std::ranges::any_of(members, holds);
 }
 
+// The only condition in use is a prefix of the certificate's URI.
+inline bool meets_condition(const v3::Policy& policy, const request& given) {
+  return !policy.has_condition() ||
+         given.identity.starts_with(
+             policy.condition().call_expr().args(0).const_expr().string_value());
+}
+
 inline bool allows(const v3::RBAC& rules, const request& given) {
   const bool has_match = std::ranges::any_of(rules.policies(), [&](const auto& named) {
-    return matches_set(false, named.second.principals(), given) &&
+    return meets_condition(named.second, given) &&
+           matches_set(false, named.second.principals(), given) &&
            matches_set(false, named.second.permissions(), given);
   });
   return has_match == (rules.action() == v3::RBAC::ALLOW);

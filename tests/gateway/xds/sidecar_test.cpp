@@ -227,7 +227,8 @@ TEST_F(sidecar_resources, a_peer_without_usable_roots_is_never_verified_with_the
 
 TEST_F(sidecar_resources, a_mesh_gateway_has_one_chain_for_all_local_services) {
   config.clear_upstreams();
-  merge_text(R"(service { kind: "mesh-gateway" } mesh_gateway { max_connections: 9
+  merge_text(R"(service { kind: "mesh-gateway" }
+    gateway_upstreams { defaults { limits { max_connections: 9 } } } mesh_gateway {
       routes { sni: "a.default.dc1.internal.td.consul" splits { weight: 100 targets: "a" } }
       routes { sni: "a.default.default.p.external.td.consul"
                splits { weight: 90 targets: "a" } splits { weight: 10 targets: ["b", "a"] } }

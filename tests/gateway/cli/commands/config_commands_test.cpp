@@ -88,9 +88,9 @@ TEST_F(config_command, services_export_adds_to_what_is_exported) {
   EXPECT_THAT(run({"services", "export", "-name=web", "-consumer-peers=east"}).err,
               HasSubstr("try again"));
   EXPECT_EQ(asked(),
-            (lines{"GET /v1/config/exported-services/default", "PUT /v1/config?cas=0",
+            (lines{"GET /v1/config/exported-services/default?primary=", "PUT /v1/config?cas=0",
                    "GET /v1/peerings", "GET /v1/catalog/services", "GET /v1/discovery-chain/web",
-                   "GET /v1/config/exported-services/default", "PUT /v1/config?cas=9"}));
+                   "GET /v1/config/exported-services/default?primary=", "PUT /v1/config?cas=9"}));
   EXPECT_THAT(run({"services", "export", "-name=web"}).err, HasSubstr("-consumer-peers"));
 }
 
