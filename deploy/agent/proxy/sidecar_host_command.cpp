@@ -59,7 +59,7 @@ gateway::cli::command sidecar_host_command() {
           "Stop the process that runs hosted sidecars",
           "[options]",
           "An agent starts this process for its hosted sidecars, and it keeps running while the "
-          "agent restarts. -stop ends it at once, which resets its connections and frees its "
+          "agent restarts. -stop terminates it at once, which resets its connections and frees its "
           "ports. Stop the agent first, or it starts another one.",
           "$0 connect sidecar-host -stop -data-dir=/var/lib/troupe",
           run_sidecar_host_command};

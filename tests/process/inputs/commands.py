@@ -84,6 +84,7 @@ COMMANDS = {
     # They start Envoy, change the firewall or dial what a flag names: see test_connect_envoy.py and test_troubleshoot.py.
     "connect envoy": None, "connect redirect-traffic": None, "troubleshoot proxy": None, "troubleshoot upstreams": None,
     "connect proxy": None,  # listens until it is ended: see test_mesh_proxy.py
+    "connect sidecar-host": None,  # deletes files where a flag says: see test_sidecar_host.py
     "data-dir export": None, "data-dir inspect": None, "data-dir recover": None,  # need no agent: see test_quorum_loss.py
     "debug": None,  # writes files where it is called: see test_debug_command.py
     "event": texts,
