@@ -13,6 +13,8 @@ endif()
 add_compile_options(-fstack-protector-strong -Wformat -Werror=format-security)
 add_compile_definitions($<$<NOT:$<CONFIG:Debug>>:_FORTIFY_SOURCE=2>)
 add_link_options(-Wl,-z,relro -Wl,-z,now)
+# An index out of range or an empty optional aborts, instead of reading other memory.
+add_compile_definitions(_GLIBCXX_ASSERTIONS)
 
 # Asio and Beast are compiled once, by asio.cpp, and not in each file.
 add_compile_definitions(FMT_SHARED BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION)
