@@ -173,6 +173,9 @@ struct node::parts {
   messages::result<void> start_snapshot_schedule();
   void start_routers();
   actors::router::other_servers other_servers() const;
+  using find_raft_peer =
+      std::function<std::optional<actors::distant_raft_peer_actor>(const std::string& server_id)>;
+  find_raft_peer raft_peer_finder() const;
   messages::result<void> start_links();
   void start_federator();
   void start_replicators();

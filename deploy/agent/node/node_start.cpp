@@ -1,4 +1,4 @@
-// How a node's actors are made, each with what it needs.
+// Starts the actors and listeners that every agent has.
 #include <chrono>
 #include <filesystem>
 #include <utility>
@@ -8,53 +8,30 @@
 
 #include "actors/agent/registry/local_registry_actor.hpp"
 #include "actors/agent/self/agent_self_actor.hpp"
-#include "actors/blocking_query/list_cache.hpp"
 #include "actors/ca/leaf_keeper_actor.hpp"
-#include "actors/catalog/catalog_actor.hpp"
-#include "actors/catalog/kept_overviews.hpp"
-#include "actors/cluster/autopilot/autopilot_actor.hpp"
 #include "actors/cluster/leader/leader_duties_actor.hpp"
-#include "actors/cluster/servers/server_keeper_actor.hpp"
-#include "actors/cluster/servers/server_rejoin.hpp"
-#include "actors/cluster/snapshots/archive_keeper_actor.hpp"
-#include "actors/cluster/snapshots/snapshot_schedule_actor.hpp"
 #include "actors/cluster/snapshots/state_restorer_actor.hpp"
-#include "actors/gossip_member/coordinates/coordinate_batcher_actor.hpp"
 #include "actors/gossip_member/coordinates/coordinate_sender_actor.hpp"
 #include "actors/gossip_member/events/event_actor.hpp"
 #include "actors/gossip_member/pools/pool_operator_actor.hpp"
-#include "actors/kv_shard/key_expirer_actor.hpp"
-#include "actors/kv_shard/kv_shard_actor.hpp"
-#include "actors/rpc/router/router_actor.hpp"
-#include "actors/rpc/transport/link_directory.hpp"
-#include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
-#include "actors/runtime/server_facts.hpp"
-#include "actors/runtime/signing_limit.hpp"
-#include "actors/session/session_keeper_actor.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_changes.hpp"
 #include "deploy/agent/config/agent_config_mesh.hpp"
 #include "deploy/agent/enrollment/enrollment.hpp"
-#include "deploy/agent/enrollment/local_ca.hpp"
-#include "deploy/agent/node/bootstrap_snapshot.hpp"
 #include "deploy/agent/node/configured_tokens.hpp"
 #include "deploy/agent/node/dns_settings.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/own_addresses.hpp"
 #include "deploy/agent/node/reload.hpp"
-#include "deploy/agent/node/snapshot_stores.hpp"
-#include "messages/network/host_port.hpp"
-#include "messages/version.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::agent {
 
 namespace fs = std::filesystem;
-using messages::failure;
 using messages::result;
 
 namespace {
@@ -62,91 +39,7 @@ namespace {
 // How long the configuration's own services may take to be taken in; they are local.
 constexpr std::chrono::seconds registration_timeout{10};
 
-std::string server_address(const agent_config& config) {
-  return messages::host_port(config.addresses.advertise, std::to_string(config.ports.server));
-}
-
-actors::raft::raft_options raft_options_of(const agent_config& config, const std::string& id) {
-  actors::raft::raft_options options;
-  options.self = {id};
-  // Others wait to be told or added: see actors/cluster/servers.
-  if (config.bootstrap) {
-    auto& own = *options.configuration.add_servers();
-    own.set_id(id);
-    own.set_node(config.node_name);
-    own.set_address(server_address(config));
-    options.configuration.set_feature_level(messages::log_vocabulary);
-  }
-  options.election_timeout_min = config.raft.timing.election_timeout;
-  options.election_timeout_max = 2 * config.raft.timing.election_timeout;
-  options.heartbeat_interval = config.raft.timing.heartbeat_timeout / 10;
-  return options;
-}
-
-// The raft_peer of another server, as those ask for it that speak to it.
-std::function<std::optional<actors::distant_raft_peer_actor>(const std::string&)> raft_peers_of(
-    const std::shared_ptr<const actors::link::link_directory>& servers) {
-  return [servers](const std::string& id) -> std::optional<actors::distant_raft_peer_actor> {
-    const auto found = servers->find({id});
-    return found ? std::optional(found->raft_peer) : std::nullopt;
-  };
-}
-
-messages::AutopilotConfiguration first_autopilot(const autopilot_options& options) {
-  messages::AutopilotConfiguration first;
-  first.set_cleanup_dead_servers(options.cleanup_dead_servers);
-  first.set_last_contact_threshold(options.last_contact_threshold.count());
-  first.set_max_trailing_logs(options.max_trailing_logs);
-  first.set_min_quorum(options.min_quorum);
-  first.set_server_stabilization_time(options.server_stabilization_time.count());
-  first.set_redundancy_zone_tag(options.redundancy_zone_tag);
-  first.set_disable_upgrade_migration(options.disable_upgrade_migration);
-  first.set_upgrade_version_tag(options.upgrade_version_tag);
-  return first;
-}
-
 }  // namespace
-
-// -- its actors --------------------------------------------------------------------
-
-result<void> node::parts::start_servers_actors() {
-  actors::raft::raft_group_needs needs;
-  needs.storage = storage;
-  needs.options = raft_options_of(config, id);
-  give_cluster(needs);
-  needs.random_seed = actors::random_seed();
-  needs.shared = &leads;
-  needs.watchers = &watchers;
-  needs.catalog_followers = &catalog_followers;
-  if (state_access)
-    needs.access_changed = [known = state_access] { known->changed(); };
-  needs.send_to_server = actors::link::raft_sender(servers);
-  needs.find_server = raft_peers_of(servers);
-  snapshots->store(std::make_shared<actors::raft::snapshot_rules>(config.raft.snapshots));
-  needs.rules = snapshots;
-  raft_threads = std::make_unique<actors::raft::raft_threads>(*system);
-  needs.threads = raft_threads.get();
-  needs.hold_timeout = config.rpc_hold_timeout;
-  auto group = actors::raft::spawn_raft_group(*system, std::move(needs));
-  if (!group)
-    return group.error();
-  raft = std::move(*group);
-  sessions =
-      actors::session::spawn_session_keeper(*system, {.state = &storage.machine->state(),
-                                                      .raft_peer = raft.peer,
-                                                      .state_machine = raft.state_machine,
-                                                      .new_id = random_uuid,
-                                                      .ttl_min = config.session_ttl_min,
-                                                      .hold_timeout = config.rpc_hold_timeout,
-                                                      .threads = raft_threads.get()});
-  key_expirer =
-      actors::expiry::spawn_key_expirer(*system, {.state = &storage.machine->state(),
-                                                  .raft_peer = raft.peer,
-                                                  .state_machine = raft.state_machine,
-                                                  .unix_now_ns = actors::unix_now_ns,
-                                                  .hold_timeout = config.rpc_hold_timeout});
-  return {};
-}
 
 result<void> node::parts::start_gossip() {
   auto started =
@@ -161,252 +54,6 @@ result<void> node::parts::start_gossip() {
                                                        .node = config.node_name,
                                                        .access = access});
   return {};
-}
-
-void node::parts::start_readers() {
-  coordinates = actors::coordinates::spawn_coordinate_batcher(*system, {.raft_peer = raft.peer});
-  const auto overviews = std::make_shared<actors::reads::kept_overviews>();
-  const auto lists = std::make_shared<actors::reads::list_cache>();
-  actors::reads::sweep_periodically(*threads.front(), lists, storage.machine->state());
-  for (auto& thread : threads) {
-    shared.push_back(std::make_shared<actors::shared_answers>());
-    const actors::reads::reader_needs needs{.state = &storage.machine->state(),
-                                            .leads = &leads,
-                                            .raft_peer = raft.peer,
-                                            .state_machine = raft.state_machine,
-                                            .jitter_seed = actors::random_seed(),
-                                            .watchers = &watchers,
-                                            .catalog_followers = &catalog_followers,
-                                            .access = access,
-                                            .shared = shared.back(),
-                                            .overviews = overviews,
-                                            .lists = lists};
-    readers.push_back({actors::reads::spawn_kv_shard(*system, *thread, needs),
-                       actors::reads::spawn_catalog(*system, *thread, needs),
-                       actors::reads::spawn_state_reader(*system, *thread, needs)});
-  }
-}
-
-void node::parts::start_autopilot() {
-  actors::autopilot::autopilot_needs needs;
-  needs.self = id;
-  needs.raft_peer = raft.peer;
-  needs.reader = readers.front().state_reader;
-  needs.pool = gossip->lan();
-  needs.find_server = raft_peers_of(servers);
-  needs.unix_now_ns = actors::unix_now_ns;
-  needs.first = first_autopilot(config.autopilot);
-  needs.state_check_interval = config.raft.state_check_interval;
-  needs.new_cluster_id = actors::random_seed() | 1U;
-  autopilot = actors::autopilot::spawn_autopilot(*system, std::move(needs));
-}
-
-void node::parts::start_archives() {
-  archives = actors::snapshots::spawn_archive_keeper(*system, {.machine = storage.machine,
-                                                               .folder = directory->path(),
-                                                               .raft_peer = raft.peer,
-                                                               .leads = &leads,
-                                                               .new_id = random_uuid,
-                                                               .unix_now_ns = actors::unix_now_ns,
-                                                               .datacenter = config.datacenter});
-}
-
-result<void> node::parts::start_snapshot_schedule() {
-  const auto& wanted = config.saved_snapshots;
-  if (!wanted.are_wanted())
-    return {};
-  auto schedule = open_schedule(wanted, directory->path(), ends->descriptor());
-  if (!schedule)
-    return schedule.error();
-  snapshot_schedule =
-      actors::snapshots::spawn_snapshot_schedule(*system, {.schedule = std::move(*schedule),
-                                                           .datacenter = config.datacenter,
-                                                           .machine = storage.machine,
-                                                           .raft_peer = raft.peer,
-                                                           .unix_now_ns = actors::unix_now_ns,
-                                                           .end = ends});
-  return {};
-}
-
-actors::router::other_servers node::parts::other_servers() const {
-  actors::router::other_servers others;
-  others.find = [known =
-                     servers](const std::string& server) -> std::optional<actors::router_actor> {
-    const auto found = known->find({server});
-    return found ? std::optional(found->router) : std::nullopt;
-  };
-  others.ids = [known = servers, own = config.datacenter] {
-    std::vector<std::string> ids;
-    for (const auto all = known->all(); const auto& [server, link] : *all) {
-      if (link.server.datacenter() == own)
-        ids.push_back(server.value);
-    }
-    return ids;
-  };
-  others.ever_knew_any = [known = servers] { return known->ever_knew_any(); };
-  if (!config.server)
-    others.pool_members = [pools = gossip.get()] { return pools->lan_members(); };
-  if (!gossip->wan())
-    return others;
-  others.of =
-      [known = datacenters](const std::string& name) -> std::optional<std::vector<std::string>> {
-    const auto all = known->load();
-    const auto* found = all->find(name);
-    return found ? std::optional(found->ids) : std::nullopt;
-  };
-  others.datacenters = [known = datacenters, own = config.datacenter] {
-    std::vector<std::string> names;
-    for (const auto all = known->load(); const auto& one : all->datacenters)
-      names.push_back(one.name);
-    return names.empty() ? std::vector{own} : names;
-  };
-  return others;
-}
-
-namespace {
-
-void publish_facts(const agent_config& config, const std::string& id) {
-  auto& facts = actors::process_facts();
-  const auto& policy = config.default_intention_policy;
-  facts.id.store(std::make_shared<const std::string>(id));
-  facts.intentions_allow_by_default =
-      policy.empty() ? !config.acl.enabled || config.acl.default_policy == "allow"
-                     : policy == "allow";
-}
-
-}  // namespace
-
-void node::parts::start_routers() {
-  publish_facts(config, id);
-  const auto signing = std::make_shared<actors::signing_limit>();
-  for (std::size_t i = 0; i < threads.size(); ++i) {
-    actors::router::router_needs needs;
-    needs.datacenter = config.datacenter;
-    needs.connect_enabled = config.connect_enabled;
-    needs.others = other_servers();
-    needs.random_seed = actors::random_seed();
-    needs.new_id = random_uuid;
-    needs.hold_timeout = config.rpc_hold_timeout;
-    needs.calls = calls;
-    if (config.server) {
-      needs.kv_shard = readers[i].kv_shard;
-      needs.catalog = readers[i].catalog;
-      needs.state_reader = readers[i].state_reader;
-      needs.raft_peer = raft.peer;
-      needs.session_keeper = caf::actor_cast<caf::actor>(sessions);
-      needs.coordinates = caf::actor_cast<caf::actor>(coordinates);
-      needs.pools = caf::actor_cast<caf::actor>(pools);
-      needs.leads = &leads;
-      needs.limits = limits;
-      needs.searches_for_relays = i == 0;
-      needs.signing = signing;
-      needs.autopilot = caf::actor_cast<caf::actor>(autopilot);
-      needs.archives = caf::actor_cast<caf::actor>(archives);
-      if (config.enrollment.gives_certificates())
-        needs.enrollment = [this] { return enrollment_terms(); };
-      give_access(needs, *threads[i]);
-    } else {
-      needs.agent_token = [own = tokens] { return own_token(*own); };
-    }
-    routers.push_back(actors::router::spawn_router(*system, *threads[i], needs));
-    needs.others.ever_knew_any = {};
-    own_routers.push_back(
-        config.server ? routers.back()
-                      : actors::router::spawn_router(*system, *threads[i], std::move(needs)));
-  }
-}
-
-// Other servers and client agents reach this one by its links from here on.
-result<void> node::parts::start_links() {
-  actors::link::peer_links_needs needs;
-  needs.own.set_node_id(id);
-  needs.own.set_node(config.node_name);
-  needs.own.set_datacenter(config.datacenter);
-  needs.own.set_server(config.server);
-  if (config.server)
-    needs.listen = {config.addresses.bind, static_cast<std::uint16_t>(config.ports.server)};
-  needs.dial_from = config.addresses.bind;
-  needs.directory = servers;
-  for (std::size_t i = 0; i < threads.size(); ++i)
-    needs.routers.push_back({threads[i].get(), routers[i]});
-  needs.routers.push_back({control_thread.get(), routers.back()});
-  needs.reserves_last_router = true;
-  needs.raft_peer = raft.peer;
-  if (config.server)
-    needs.limits = limits;
-  needs.options.request_timeout = config.limits.request_timeout;
-  needs.options.greeting_timeout = config.limits.handshake_timeout;
-  if (const auto most = config.limits.connections_per_node_max; most > 0)
-    needs.options.inbound_per_address_max = most;
-  else
-    needs.options.inbound_per_address_max = needs.options.inbound_max;
-  if (!config.server) {
-    needs.options.pool_members = [pools = gossip.get()] { return pools->lan_members(); };
-    needs.options.on_replaced =
-        actors::servers::make_rejoiner(*system, gossip->lan(), needs.options.pool_members);
-  }
-  needs.random_seed = actors::random_seed();
-  track_seen_state(needs.options);
-  seal_links(needs.options);
-  identify_peers(needs.options);
-  auto opened = actors::link::spawn_peer_links(*system, *control_thread, std::move(needs));
-  if (!opened)
-    return opened.error();
-  links = opened->actor;
-  actors::servers::server_keeper_needs wishes;
-  wishes.self = id;
-  wishes.datacenter = config.datacenter;
-  wishes.pool = gossip->lan();
-  wishes.tell_links = [to = links](const actors::m::KnownServers& known) {
-    caf::anon_send(to, known);
-  };
-  wishes.raft_peer = raft.peer;
-  wishes.find_server = raft_peers_of(servers);
-  wishes.import_snapshot = snapshot_importer(*directory, config);
-  server_keeper = actors::servers::spawn_server_keeper(*system, std::move(wishes));
-  return {};
-}
-
-void node::parts::start_federator() {
-  if (!gossip->wan())
-    return;
-  federator = actors::wan::spawn_wan_federator(
-      *system,
-      {.datacenter = config.datacenter,
-       .node = config.node_name,
-       .lan = gossip->lan(),
-       .wan = gossip->wan(),
-       .tell_links =
-           [to = links](const actors::m::KnownServers& known) { caf::anon_send(to, known); },
-       .known = datacenters});
-}
-
-void node::parts::start_replicators() {
-  namespace replication = actors::replication;
-  caf::anon_send(peering, caf::actor_cast<caf::actor>(own_routers.front()));
-  const auto between = [this](const std::string& source, const std::string& destination) {
-    return replication::replicator_needs{
-        .source = source,
-        .destination = destination,
-        .token = [own = tokens] { return own->get(actors::agent_token::replication); },
-        .unix_now_ns = actors::unix_now_ns,
-        .board = replication_board,
-        .router = own_routers.front(),
-        .raft_peer = raft.peer,
-        .state_machine = raft.state_machine};
-  };
-  for (const auto& block : config.replicate)
-    replicators.push_back(
-        replication::spawn_kv_replicator(*system, between(block.from, block.to), block.prefix));
-  if (is_primary())
-    return;
-  const auto from_primary = between(config.primary_datacenter, config.datacenter);
-  replicators.push_back(replication::spawn_entry_replicator(*system, from_primary));
-  if (config.connect_enabled)
-    replicators.push_back(replication::spawn_authority_follower(*system, from_primary));
-  if (config.acl.enabled)
-    replicators.push_back(replication::spawn_acl_replicator(
-        *system, from_primary, {config.acl.token_replication, acl_replication}));
 }
 
 result<void> node::parts::start_registry() {
@@ -494,30 +141,6 @@ result<void> node::parts::start_self() {
   needs.reloaded = reloaded_self;
   self = actors::spawn_agent_self(*system, std::move(needs));
   return {};
-}
-
-void node::parts::start_leader_duties() {
-  actors::leader_duties_settings settings_of_it;
-  settings_of_it.self = catalog_node(config, id);
-  settings_of_it.connect_enabled = config.connect_enabled;
-  settings_of_it.ca_cluster_id = config.connect_cluster_id;
-  settings_of_it.ca_settings = config.connect_ca;
-  settings_of_it.signs_nodes = config.enrollment.gives_certificates();
-  settings_of_it.is_secondary = !is_primary();
-  settings_of_it.access_control = config.acl.enabled;
-  if (is_primary())
-    settings_of_it.initial_management = config.acl.initial_management;
-  if (is_primary())
-    settings_of_it.bootstrap_entries = config.bootstrap_entries;
-  settings_of_it.hearing.silence_is_absence = config.reconnect_timeout;
-  // Servers that start from a snapshot may meet each other long before its agents find them.
-  if (auto& hearing = settings_of_it.hearing; !config.snapshot_digest.empty())
-    hearing.silence_max = hearing.silence_after_meeting = hearing.silence_after_restore;
-  duties = actors::spawn_leader_duties(
-      *system, std::move(settings_of_it),
-      {raft.peer, routers.front(), self, [] { return actors::unix_now_ns() / 1'000'000'000; },
-       gossip->lan(), raft.state_machine,
-       [path = directory->path()] { return load_local_ca(path); }, reloaded_duties});
 }
 
 // What the configuration names is registered before the first request is answered.

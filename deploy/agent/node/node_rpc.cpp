@@ -1,0 +1,169 @@
+// Starts a node's routers and its links to other nodes.
+#include <utility>
+
+#include <caf/send.hpp>
+
+#include "actors/cluster/servers/server_keeper_actor.hpp"
+#include "actors/cluster/servers/server_rejoin.hpp"
+#include "actors/rpc/router/router_actor.hpp"
+#include "actors/rpc/transport/link_directory.hpp"
+#include "actors/rpc/transport/peer_links_actor.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/runtime/server_facts.hpp"
+#include "actors/runtime/signing_limit.hpp"
+#include "deploy/agent/node/bootstrap_snapshot.hpp"
+#include "deploy/agent/node/configured_tokens.hpp"
+#include "deploy/agent/node/node_identity.hpp"
+#include "deploy/agent/node/node_parts.hpp"
+
+namespace troupe::agent {
+
+using messages::result;
+
+namespace {
+
+void publish_facts(const agent_config& config, const std::string& id) {
+  auto& facts = actors::process_facts();
+  const auto& policy = config.default_intention_policy;
+  facts.id.store(std::make_shared<const std::string>(id));
+  facts.intentions_allow_by_default =
+      policy.empty() ? !config.acl.enabled || config.acl.default_policy == "allow"
+                     : policy == "allow";
+}
+
+}  // namespace
+
+node::parts::find_raft_peer node::parts::raft_peer_finder() const {
+  return [known = servers](const std::string& server) {
+    const auto found = known->find({server});
+    return found ? std::optional(found->raft_peer) : std::nullopt;
+  };
+}
+
+actors::router::other_servers node::parts::other_servers() const {
+  actors::router::other_servers others;
+  others.find = [known =
+                     servers](const std::string& server) -> std::optional<actors::router_actor> {
+    const auto found = known->find({server});
+    return found ? std::optional(found->router) : std::nullopt;
+  };
+  others.ids = [known = servers, own = config.datacenter] {
+    std::vector<std::string> ids;
+    for (const auto all = known->all(); const auto& [server, link] : *all) {
+      if (link.server.datacenter() == own)
+        ids.push_back(server.value);
+    }
+    return ids;
+  };
+  others.ever_knew_any = [known = servers] { return known->ever_knew_any(); };
+  if (!config.server)
+    others.pool_members = [pools = gossip.get()] { return pools->lan_members(); };
+  if (!gossip->wan())
+    return others;
+  others.of =
+      [known = datacenters](const std::string& name) -> std::optional<std::vector<std::string>> {
+    const auto all = known->load();
+    const auto* found = all->find(name);
+    return found ? std::optional(found->ids) : std::nullopt;
+  };
+  others.datacenters = [known = datacenters, own = config.datacenter] {
+    std::vector<std::string> names;
+    for (const auto all = known->load(); const auto& one : all->datacenters)
+      names.push_back(one.name);
+    return names.empty() ? std::vector{own} : names;
+  };
+  return others;
+}
+
+void node::parts::start_routers() {
+  publish_facts(config, id);
+  const auto signing = std::make_shared<actors::signing_limit>();
+  for (std::size_t i = 0; i < threads.size(); ++i) {
+    actors::router::router_needs needs;
+    needs.datacenter = config.datacenter;
+    needs.connect_enabled = config.connect_enabled;
+    needs.others = other_servers();
+    needs.random_seed = actors::random_seed();
+    needs.new_id = random_uuid;
+    needs.hold_timeout = config.rpc_hold_timeout;
+    needs.calls = calls;
+    if (config.server) {
+      needs.kv_shard = readers[i].kv_shard;
+      needs.catalog = readers[i].catalog;
+      needs.state_reader = readers[i].state_reader;
+      needs.raft_peer = raft.peer;
+      needs.session_keeper = caf::actor_cast<caf::actor>(sessions);
+      needs.coordinates = caf::actor_cast<caf::actor>(coordinates);
+      needs.pools = caf::actor_cast<caf::actor>(pools);
+      needs.leads = &leads;
+      needs.limits = limits;
+      needs.searches_for_relays = i == 0;
+      needs.signing = signing;
+      needs.autopilot = caf::actor_cast<caf::actor>(autopilot);
+      needs.archives = caf::actor_cast<caf::actor>(archives);
+      if (config.enrollment.gives_certificates())
+        needs.enrollment = [this] { return enrollment_terms(); };
+      give_access(needs, *threads[i]);
+    } else {
+      needs.agent_token = [own = tokens] { return own_token(*own); };
+    }
+    routers.push_back(actors::router::spawn_router(*system, *threads[i], needs));
+    needs.others.ever_knew_any = {};
+    own_routers.push_back(
+        config.server ? routers.back()
+                      : actors::router::spawn_router(*system, *threads[i], std::move(needs)));
+  }
+}
+
+// Other servers and client agents reach this one by its links from here on.
+result<void> node::parts::start_links() {
+  actors::link::peer_links_needs needs;
+  needs.own.set_node_id(id);
+  needs.own.set_node(config.node_name);
+  needs.own.set_datacenter(config.datacenter);
+  needs.own.set_server(config.server);
+  if (config.server)
+    needs.listen = {config.addresses.bind, static_cast<std::uint16_t>(config.ports.server)};
+  needs.dial_from = config.addresses.bind;
+  needs.directory = servers;
+  for (std::size_t i = 0; i < threads.size(); ++i)
+    needs.routers.push_back({threads[i].get(), routers[i]});
+  needs.routers.push_back({control_thread.get(), routers.back()});
+  needs.reserves_last_router = true;
+  needs.raft_peer = raft.peer;
+  if (config.server)
+    needs.limits = limits;
+  needs.options.request_timeout = config.limits.request_timeout;
+  needs.options.greeting_timeout = config.limits.handshake_timeout;
+  if (const auto most = config.limits.connections_per_node_max; most > 0)
+    needs.options.inbound_per_address_max = most;
+  else
+    needs.options.inbound_per_address_max = needs.options.inbound_max;
+  if (!config.server) {
+    needs.options.pool_members = [pools = gossip.get()] { return pools->lan_members(); };
+    needs.options.on_replaced =
+        actors::servers::make_rejoiner(*system, gossip->lan(), needs.options.pool_members);
+  }
+  needs.random_seed = actors::random_seed();
+  track_seen_state(needs.options);
+  seal_links(needs.options);
+  identify_peers(needs.options);
+  auto opened = actors::link::spawn_peer_links(*system, *control_thread, std::move(needs));
+  if (!opened)
+    return opened.error();
+  links = opened->actor;
+  actors::servers::server_keeper_needs wishes;
+  wishes.self = id;
+  wishes.datacenter = config.datacenter;
+  wishes.pool = gossip->lan();
+  wishes.tell_links = [to = links](const actors::m::KnownServers& known) {
+    caf::anon_send(to, known);
+  };
+  wishes.raft_peer = raft.peer;
+  wishes.find_server = raft_peer_finder();
+  wishes.import_snapshot = snapshot_importer(*directory, config);
+  server_keeper = actors::servers::spawn_server_keeper(*system, std::move(wishes));
+  return {};
+}
+
+}  // namespace troupe::agent
