@@ -8,6 +8,7 @@
 #include "actors/mesh_proxy/gateway_binds_core.hpp"
 #include "messages/extensions/extension.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/mesh/own_port.hpp"
 #include "messages/text/nearest_word.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -19,6 +20,10 @@ using messages::go_quote;
 
 std::string joined_causes(const std::vector<std::string>& causes) {
   return fmt::format("{}", fmt::join(causes, "; "));
+}
+
+bool is_known_key(const std::string& key, const std::vector<std::string_view>& known) {
+  return std::ranges::find(known, folded_key(key), folded_key) != known.end();
 }
 
 // Config is opaque, since other proxies have other keys. So only a near miss is reported.
@@ -40,11 +45,8 @@ void warn_of_misspelled_keys(const Struct& config, const std::string& prefix,
                                                       "passive_health_check",
                                                       "unacknowledged_timeout_ms"};
   for (const auto& [key, value] : config.fields()) {
-    const auto is_it = [folded = folded_key(key)](std::string_view each) {
-      return folded_key(each) == folded;
-    };
     const auto meant = messages::nearest_word(key, known);
-    if (!meant.empty() && std::ranges::none_of(known, is_it))
+    if (!meant.empty() && !is_known_key(key, known))
       warnings.push_back(fmt::format("{}Config key {} is ignored; did you mean {}?", prefix,
                                      go_quote(key), go_quote(meant)));
   }
@@ -157,7 +159,17 @@ socket_address upstream_bind(const messages::Upstream& definition, bool is_hoste
 }
 
 // Its interval has no effect, since each ejection ends at its own time.
-ejection_policy read_ejection(config_reader check) {
+ejection_policy read_ejection(const Struct& given, const std::string& name,
+                              std::vector<std::string>& warnings) {
+  static const std::vector<std::string_view> known = {"base_ejection_time",
+                                                      "enforcing_consecutive_5xx", "interval",
+                                                      "max_ejection_percent", "max_failures"};
+  for (const auto& [key, value] : given.fields()) {
+    if (!is_known_key(key, known))
+      warnings.push_back(fmt::format("{} key {} is ignored; the keys are {}", name, go_quote(key),
+                                     fmt::join(known, ", ")));
+  }
+  config_reader check(given, name + ".", warnings);
   ejection_policy made;
   made.failures = std::max(made.failures, check.number("max_failures", UINT32_MAX).value_or(0));
   check.duration("base_ejection_time", made.base_time);
@@ -199,6 +211,9 @@ void add_upstream(const messages::ProxyConfig& config, int index, bool is_hosted
   if (!made.refusal.empty())
     refusals.push_back(made.refusal);
   made.bind = upstream_bind(definition, is_hosted, refusals);
+  if (auto why = messages::own_port_refusal(config.service(), definition);
+      !why.empty() && !into.inbound.binds.empty())
+    refusals.push_back(std::move(why));
   made.refusal = joined_causes(refusals);
   into.upstreams.push_back(std::move(made));
 }
@@ -268,8 +283,8 @@ upstream_settings read_upstream(const messages::ProxyConfig& config, int index,
   made.idle_timeout = proxy.inbound.idle_timeout;
   config_reader lenient(definition.config(), prefix + "Config.", warnings);
   lenient.timeout("connect_timeout_ms", made.connect_timeout);
-  made.ejection = read_ejection(
-      {lenient.object("passive_health_check"), prefix + "Config.passive_health_check.", warnings});
+  made.ejection = read_ejection(lenient.object("passive_health_check"),
+                                prefix + "Config.passive_health_check", warnings);
   if (const auto idle = lenient.number("idle_timeout_ms"))
     made.idle_timeout = std::chrono::milliseconds(*idle);
 

@@ -54,8 +54,9 @@ std::vector<port_claim> proxy_claims(const messages::NodeService& service) {
     claims.push_back({port_use::listener, host.empty() ? service.address() : host,
                       port == 0 ? service.port() : port});
     for (const auto& upstream : proxy.upstreams())
-      claims.push_back({port_use::listener, or_loopback(upstream.local_bind_address()),
-                        upstream.local_bind_port()});
+      claims.push_back({.host = or_loopback(upstream.local_bind_address()),
+                        .port = upstream.local_bind_port(),
+                        .is_upstream = true});
     claims.push_back(
         {port_use::target, or_loopback(proxy.local_service_address()), proxy.local_service_port()});
   } else {
@@ -109,7 +110,7 @@ bool takes_port(claim_by one, claim_by other) {
   if (other.claim.use == port_use::listener)
     return true;
   if (one.owner.identity == other.owner.identity)
-    return false;
+    return forwards_to_own_upstream(other, one);
   // An external service often has the same port as the upstream listener that leads to it.
   if (other.claim.use != port_use::target)
     return !is_host_name(other.claim.host);
@@ -128,6 +129,13 @@ bool exposes_port(claim_by one, claim_by other) {
   // An application often listens on all addresses, unless it has a loopback address of its own.
   return other.claim.use == port_use::service && other.claim.is_local && one.claim.is_local &&
          (is_localhost(one.claim.host) || !is_loopback_host(other.claim.host));
+}
+
+// A host name usually means another host or container, where the same port number is no mistake.
+bool forwards_to_own_upstream(claim_by one, claim_by other) {
+  return one.claim.use == port_use::target && other.claim.is_upstream &&
+         one.owner.identity == other.owner.identity && !is_host_name(one.claim.host) &&
+         !is_host_name(other.claim.host) && addresses_overlap(one.claim, other.claim);
 }
 
 }  // namespace troupe::actors

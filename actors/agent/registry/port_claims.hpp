@@ -24,6 +24,7 @@ struct port_claim {
   std::string host;  // as written; empty: all interfaces
   int port = 0;
   bool is_local = true;  // may be in the agent's network namespace
+  bool is_upstream = false;
 
   bool operator==(const port_claim&) const = default;
 };
@@ -55,5 +56,8 @@ struct claim_by {
 bool takes_port(claim_by one, claim_by other);
 // Whether `one` would open `other` to the mesh without the permission to do so.
 bool exposes_port(claim_by one, claim_by other);
+
+// Whether `one` forwards to an upstream listener of the same service, also of the same proxy.
+bool forwards_to_own_upstream(claim_by one, claim_by other);
 
 }  // namespace troupe::actors

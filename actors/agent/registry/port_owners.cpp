@@ -20,6 +20,9 @@ struct queued_claim {
   const port_claim* claim;
 
   claim_by view() const { return {*owner, *claim}; }
+  port_conflict conflict_with(const queued_claim& other) const {
+    return {*claim, *other.id, forwards_to_own_upstream(view(), other.view())};
+  }
 };
 using claim_queue = std::vector<queued_claim>;
 
@@ -85,7 +88,8 @@ void judge_claims(const claim_queue& claims, const Handler& on_conflict) {
   // Only a hosted listener is closed when it loses, so the other losers are protected too.
   for (const auto& each : hosted) {
     for (const auto& other : open) {
-      if (exposes_port(each.view(), other.view()))
+      if (exposes_port(each.view(), other.view()) ||
+          forwards_to_own_upstream(each.view(), other.view()))
         on_conflict(each, other);
     }
   }
@@ -96,10 +100,10 @@ void judge_claims(const claim_queue& claims, const Handler& on_conflict) {
 std::string port_conflict::text(bool names_owner) const {
   const auto service = names_owner ? "service " + messages::go_quote(owner) : "another service";
   return fmt::format(
-      "cannot {} {}: the port belongs to {}",
+      "cannot {} {}: the port belongs to {}{}",
       claim.use == port_use::target ? "forward to" : "listen on",
       messages::go_quote(messages::host_port(claim.host, std::to_string(claim.port))),
-      owner.empty() ? "the agent" : service);
+      is_own_upstream ? "an upstream of " : "", owner.empty() ? "the agent" : service);
 }
 
 port_owners::port_owners(std::vector<port_claim> agent_listeners, queue_map queues)
@@ -139,7 +143,7 @@ bool port_owners::decide(const id_test& is_incomplete) {
   conflicts_.clear();
   for (const auto& [port, claims] : by_port) {
     judge_claims(claims, [this](const queued_claim& loser, const queued_claim& winner) {
-      conflicts_.emplace(*loser.id, port_conflict{*loser.claim, *winner.id});
+      conflicts_.emplace(*loser.id, loser.conflict_with(winner));
     });
     auto& queue = queues_[port];
     std::set<std::string> queued(queue.begin(), queue.end());
@@ -163,9 +167,9 @@ std::optional<port_conflict> port_owners::conflict_of(const claimants& added) co
       if (found)
         return;
       if (added.contains(*loser.id))
-        found = {*loser.claim, *winner.id};
+        found = loser.conflict_with(winner);
       else if (added.contains(*winner.id) && !conflicts_.contains(*loser.id))
-        found = {*winner.claim, *loser.id};
+        found = winner.conflict_with(loser);
     });
   }
   return found;

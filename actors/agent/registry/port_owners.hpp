@@ -15,6 +15,7 @@ namespace troupe::actors {
 struct port_conflict {
   port_claim claim;
   std::string owner;  // a service ID; empty: the agent
+  bool is_own_upstream = false;
 
   std::string text(bool names_owner) const;
 };

@@ -11,6 +11,7 @@
 #include "gateway/xds/resources/inbound.hpp"
 #include "gateway/xds/resources/opaque_config.hpp"
 #include "gateway/xds/resources/settings_report.hpp"
+#include "messages/mesh/own_port.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -53,6 +54,10 @@ std::optional<std::uint32_t> parse_socket_mode(std::string_view text) {
 m::result<listener_v3::Listener> bind_upstream(const m::ProxyConfig& config,
                                                const m::ProxyUpstream& upstream) {
   const auto& wanted = upstream.definition();
+  const opaque_config proxy(config.service().proxy().config());
+  if (auto why = m::own_port_refusal(config.service(), wanted);
+      !why.empty() && proxy.text("envoy_local_cluster_json").empty())
+    return m::failure{m::errc::failed, std::move(why)};
   if (wanted.local_bind_port() == 0) {
     const auto mode = parse_socket_mode(wanted.local_bind_socket_mode());
     if (!mode)
