@@ -38,8 +38,9 @@ constexpr auto reason_names = std::to_array<std::string_view>({
     "handshake_failed",
     "upgrade_not_finalized",
     "servers_not_upgraded",
+    "sync_failed",
 });
-static_assert(reason_names[static_cast<std::size_t>(error_reason::servers_not_upgraded)] ==
+static_assert(reason_names[static_cast<std::size_t>(error_reason::sync_failed)] ==
               reason_names.back());
 
 }  // namespace

@@ -42,6 +42,7 @@ enum class error_reason : std::uint8_t {
   handshake_failed = 27,        // any other I/O or format error after connecting
   upgrade_not_finalized = 28,
   servers_not_upgraded = 29,  // or their version is unknown
+  sync_failed = 30,           // an fsync failed, and not for lack of space
 };
 
 inline constexpr std::string_view error_reason_header = "X-Troupe-Error-Reason";

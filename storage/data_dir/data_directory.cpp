@@ -8,6 +8,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "messages/error_reason.hpp"
 #include "storage/lmdb/environment.hpp"
 
 namespace troupe::storage {
@@ -67,14 +68,26 @@ data_directory::~data_directory() {
     ::close(lock_);
 }
 
+result<void> sync_descriptor(int descriptor, const std::filesystem::path& path) {
+  if (::fsync(descriptor) == 0)
+    return {};
+  const int error = errno;
+  auto why = file_failure(error, "syncing", path);
+  if (error != ENOSPC && error != EDQUOT)
+    why.reason = messages::error_reason::sync_failed;
+  return why;
+}
+
 result<void> write_durably(const std::filesystem::path& file, std::string_view content) {
   auto temporary = file;
   temporary += ".tmp";
   {
     const owned_descriptor out(
         ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, private_mode));
-    if (!out.valid() || !write_all(out.value(), content) || ::fsync(out.value()) != 0)
+    if (!out.valid() || !write_all(out.value(), content))
       return file_failure(errno, "writing", temporary);
+    if (auto synced = sync_descriptor(out.value(), temporary); !synced)
+      return synced;
   }
   if (::rename(temporary.c_str(), file.c_str()) != 0)
     return file_failure(errno, "writing", file);
@@ -83,9 +96,9 @@ result<void> write_durably(const std::filesystem::path& file, std::string_view c
 
 result<void> sync_directory(const std::filesystem::path& directory) {
   const owned_descriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!opened.valid() || ::fsync(opened.value()) != 0)
+  if (!opened.valid())
     return file_failure(errno, "syncing", directory);
-  return {};
+  return sync_descriptor(opened.value(), directory);
 }
 
 std::string read_small_file(const std::filesystem::path& file) {

@@ -39,6 +39,9 @@ class data_directory {
 
 // False: errno says why.
 bool write_all(int descriptor, std::string_view bytes);
+// Fails with error_reason::sync_failed, unless the disk is full. So do the next two, in their
+// fsync.
+messages::result<void> sync_descriptor(int descriptor, const std::filesystem::path& path);
 // Replaces a small file so that after a power cut it is the old or the new one, never half of it.
 messages::result<void> write_durably(const std::filesystem::path& file, std::string_view content);
 // Makes the names in a directory durable: what was created, renamed or removed there.

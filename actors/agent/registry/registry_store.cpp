@@ -16,8 +16,9 @@
 #include <unistd.h>
 
 #include "actors/agent/registry/consul_files.hpp"
+#include "actors/runtime/failed_sync.hpp"
 #include "messages/limits.hpp"
-#include "storage/data_dir/owned_descriptor.hpp"
+#include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::actors {
 
@@ -53,10 +54,7 @@ std::string file_name(std::string_view id) {
 }
 
 result<void> sync_folder(const fs::path& folder) {
-  const owned_descriptor opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (opened.value() < 0 || ::fsync(opened.value()) != 0)
-    return io_failure("syncing", folder);
-  return {};
+  return exit_if_sync_failed(storage::sync_directory(folder));
 }
 
 result<void> write_whole(const fs::path& path, std::string_view text, bool durable) {
@@ -64,17 +62,10 @@ result<void> write_whole(const fs::path& path, std::string_view text, bool durab
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (opened.value() < 0)
     return io_failure("opening", path);
-  while (!text.empty()) {
-    const auto written = ::write(opened.value(), text.data(), text.size());
-    if (written < 0 && errno == EINTR)
-      continue;
-    if (written < 0)
-      return io_failure("writing", path);
-    text.remove_prefix(static_cast<std::size_t>(written));
-  }
-  if (durable && ::fsync(opened.value()) != 0)
-    return io_failure("syncing", path);
-  return {};
+  if (!storage::write_all(opened.value(), text))
+    return io_failure("writing", path);
+  return durable ? exit_if_sync_failed(storage::sync_descriptor(opened.value(), path))
+                 : result<void>();
 }
 
 // Files that take their places together, the last one first: once all are written, what is left to

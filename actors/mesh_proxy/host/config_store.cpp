@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <limits>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "actors/runtime/canonical_bytes.hpp"
 #include "actors/runtime/digest.hpp"
+#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "actors/telemetry/log.hpp"
@@ -106,11 +108,16 @@ config_store::config_ptr config_store::take(const std::string& id,
   if (untaken_.erase(id) == 0)
     return nullptr;
   const auto& config = entries_.at(id).config;
-  const bool has_expired = config->has_leaf() && config->leaf().valid_before() < unix_now_ns();
-  if (!has_expired && entries_.at(id).registration == registration)
+  const char* why = nullptr;
+  if (config->has_leaf() && config->leaf().valid_before() < unix_now_ns())
+    why = "its certificate has expired";
+  else if (entries_.at(id).registration != registration)
+    why = "its registration or token has changed";
+  else if (::access(directory_.path().c_str(), W_OK) != 0)
+    why = "its directory is read-only, so it may lack a deny";
+  else
     return config;
-  log::warn("connect: discarding the stored configuration of the sidecar {:?}: {}", id,
-            has_expired ? "its certificate has expired" : "its registration or token has changed");
+  log::warn("connect: discarding the stored configuration of the sidecar {:?}: {}", id, why);
   remove(id);
   return nullptr;
 }
@@ -182,14 +189,24 @@ std::optional<config_store::disk_job> config_store::take_job() {
 messages::result<void> config_store::perform(const disk_job& job) const {
   if (auto made = directory_.create(); !made)
     return made;
-  if (job.removed.empty())
-    return storage::write_durably(file_of(job.written),
-                                  sha256_digest_of(job.content) + job.content);
-  for (const auto& id : job.removed) {
+  if (!job.removed.empty())
+    return remove_files(job.removed);
+  auto written =
+      storage::write_durably(file_of(job.written), sha256_digest_of(job.content) + job.content);
+  // The previous file is outdated. If this fails too, the retry of the write repeats it.
+  if (!written)
+    std::ignore = remove_files({job.written});
+  return exit_if_sync_failed(std::move(written));
+}
+
+messages::result<void> config_store::remove_files(const std::set<std::string>& ids) const {
+  messages::result<void> removed;
+  for (const auto& id : ids) {
     if (const auto file = file_of(id); ::unlink(file.c_str()) != 0 && errno != ENOENT)
-      return storage::file_failure(errno, "removing", file);
+      removed = storage::file_failure(errno, "removing", file);
   }
-  return storage::sync_directory(directory_.path());
+  const auto synced = exit_if_sync_failed(storage::sync_directory(directory_.path()));
+  return removed ? synced : removed;
 }
 
 void config_store::finish() {

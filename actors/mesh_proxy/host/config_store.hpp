@@ -62,6 +62,7 @@ class config_store {
   void run_next();
   std::optional<disk_job> take_job();
   messages::result<void> perform(const disk_job& job) const;
+  messages::result<void> remove_files(const std::set<std::string>& ids) const;
   void finish();
   void release_waiters(std::int64_t until);
 
