@@ -78,7 +78,8 @@ void clear_unset_in(Message& block, const std::string& path, std::vector<std::st
   for (const auto* field : given) {
     const auto key = path + field->name();
     // Zero would silently turn these safeguards off, so a negative value stays an error.
-    if (field->is_repeated() || key == "snapshots" || key == "state_check_interval")
+    if (field->is_repeated() || key == "snapshots" || key == "state_check_interval" ||
+        key == "connect.hosted_sidecars_timeout")
       continue;
     if (field->message_type() == nullptr)
       clear_if_unset(block, *field, key, warnings);
