@@ -131,7 +131,7 @@ void health_prober::judge_local_alias() {
   if (states.has_token() && local_rights_) {
     const auto* rights = local_rights_->latest();
     if (rights == nullptr) {
-      if (local_rights_->failures() > 1)
+      if (local_rights_->failures() > 1 && !(awaits_servers_ && local_rights_->lacks_servers()))
         report(alias_failure(local_rights_->why()));
       return;
     }
@@ -149,6 +149,7 @@ void health_prober::judge_local_alias() {
 void health_prober::follow_alias() {
   const auto about = [this]<class Query>(Query query) {
     query.set_node(alias_.node);
+    query.mutable_options()->mutable_cache()->set_in_touch(true);
     *query.mutable_context() = options_.alias_readers.at(remote_views_.size());
     return query;
   };
@@ -166,6 +167,8 @@ void health_prober::judge_alias() {
   const auto unchecked_from = std::exchange(unchecked_from_, std::nullopt);
   check_result not_found;
   for (const auto& view : remote_views_) {
+    if (awaits_servers_ && (view.checks.lacks_servers() || view.services.lacks_servers()))
+      return;
     const int failures = std::max(view.checks.failures(), view.services.failures());
     if (failures > 1) {
       not_found =
@@ -211,6 +214,7 @@ void health_prober::on_tick() {
 }
 
 void health_prober::report(check_result result) {
+  awaits_servers_ = false;
   core_->on_report(std::move(result), now());
   carry_out();
 }

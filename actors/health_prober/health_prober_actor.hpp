@@ -90,6 +90,9 @@ class health_prober : public io_actor<health_prober_actor> {
   std::unique_ptr<probe> probe_;      // null for ttl and alias
   alias_target alias_;
   bool asks_for_alias_ = false;  // an alias of another node
+  // Until the first result after the agent's start, an outage is not reported as a failure: the
+  // registry would sync that when the servers return.
+  bool awaits_servers_ = options_.early_run.has_value();
   std::list<remote_view> remote_views_;
   // Set while the target is seen without checks: when that counts. max(): it does.
   std::optional<check_core::time_point> unchecked_from_;

@@ -12,6 +12,8 @@
 
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/freshness.hpp"
+#include "messages/error_reason.hpp"
 
 namespace troupe::actors {
 
@@ -29,23 +31,21 @@ class followed_answer {
       : self_(self),
         cache_(std::move(cache)),
         request_(std::move(request)),
-        tell_(std::move(tell)) {
-    // Old news is no news: without a way to a server this is to fail.
-    request_.mutable_options()->mutable_cache()->set_in_touch(true);
-  }
+        tell_(std::move(tell)) {}
 
   void ask() {
     due_ = time_point::max();
     request_.mutable_options()->set_min_index(index_);
     self_.request(cache_, caf::infinite, request_)
         .then([this](answer& found) { take(std::move(found)); },
-              [this](const caf::error& why) { fail(text_of(why)); });
+              [this](const caf::error& why) { fail(why); });
   }
 
   // Null: there was none yet.
   const answer* latest() const { return latest_ ? &*latest_ : nullptr; }
   int failures() const { return failures_; }  // since the latest answer
   const std::string& why() const { return why_; }
+  bool lacks_servers() const { return failures_ > 0 && is_outage_; }
   time_point due() const { return due_; }  // max(): it waits for the cache
 
  private:
@@ -62,18 +62,22 @@ class followed_answer {
     const bool is_news = !latest_ || failures_ > 0 || index != index_ ||
                          latest_->SerializeAsString() != found.SerializeAsString();
     index_ = index;
-    failures_ = 0;
+    failures_ = refusals_ = 0;
     latest_ = std::move(found);
     if (is_news)
       tell_();
     ask();
   }
 
-  void fail(std::string why) {
-    why_ = std::move(why);
+  // No backoff during an outage: the router paces these requests, and its end must show at once.
+  void fail(const caf::error& why) {
+    const auto failed = from_caf(why);
+    why_ = text_of(why);
+    is_outage_ = means_outage(failed) || failed.reason == messages::error_reason::acl_unavailable;
+    refusals_ = is_outage_ ? 0 : refusals_ + 1;
     ++failures_;
     index_ = 0;  // what it is now, not what comes next
-    const int doublings = std::clamp(failures_ - quick_retries, 0, 6);
+    const int doublings = std::clamp(refusals_ - quick_retries, 0, 6);
     due_ = self_.now() + std::min(retry_min * (1 << doublings), retry_max);
     tell_();
   }
@@ -85,6 +89,8 @@ class followed_answer {
   std::optional<answer> latest_;
   std::uint64_t index_ = 0;
   int failures_ = 0;
+  int refusals_ = 0;  // consecutive failures other than an outage
+  bool is_outage_ = false;
   std::string why_;
   time_point due_ = time_point::max();
 };

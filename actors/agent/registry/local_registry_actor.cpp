@@ -384,6 +384,8 @@ void local_registry_state::on_tick(const m::RegistryTick& tick) {
     start_held_probers();
   if (state_->tick(now()))
     core_->on_local_change();
+  if (ports_are_unsaved_)
+    save_ports();
   reap();
   end_startup_if_due();
   answer_waiters();

@@ -7,6 +7,7 @@
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/checks_digest.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/freshness.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 
@@ -132,6 +133,7 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
   self_->request(needs_.router, catalog_timeout, std::move(query))
       .then(
           [this, checks = std::move(checks)](const m::NodeServices& services) {
+            note_servers_reached();
             // Else they may be for another node, which lives under this name.
             if (services.node().id() == settings_.node.id()) {
               carry_out_orders(checks);
@@ -161,6 +163,8 @@ void local_registry_state::catalog_unread(const caf::error& why) {
             text_of(why));
   if (reached_no_leader(from_caf(why).code))
     core_->on_no_leader();
+  if (!means_outage(from_caf(why)))
+    note_servers_reached();
   core_->on_catalog(false, needs_.cluster_nodes(), now());
   // An invalid agent token must not hold up services that have tokens of their own.
   if (from_caf(why).code == errc::forbidden && !name_is_taken_ &&

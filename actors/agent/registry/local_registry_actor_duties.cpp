@@ -16,11 +16,6 @@ namespace troupe::actors {
 
 namespace {
 
-bool is_alias_of_this_node(const m::CheckDefinition& alias, const std::string& node) {
-  return (!alias.alias_service().empty() || !alias.alias_node().empty()) &&
-         (alias.alias_node().empty() || alias.alias_node() == node);
-}
-
 // Whether they differ at most in what a prober does not use.
 bool probe_alike(m::CheckDefinition one, m::CheckDefinition other) {
   for (auto* each : {&one, &other}) {
@@ -76,6 +71,7 @@ void local_registry_state::apply(const planned_service& planned, definition_orig
   for (const auto& warning : planned.warnings)
     log::warn("agent: {}", warning);
   state_->put_service(planned, origin, sidecar, fallback);
+  unhosted_.erase(planned.service.id());
   note_ports(planned.service.id());
   exposed_->note_service(planned.service.id());
   if (origin == definition_origin::configuration)
@@ -140,6 +136,7 @@ void local_registry_state::drop_service(const std::string& id, const std::string
     forget_startup_check(check);
   }
   for (const auto& service : gone.services) {
+    unhosted_.erase(service);
     note_ports(service);
     exposed_->note_service(service);
     tell_aliases(service);
@@ -205,7 +202,7 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
        .rerouted = exposed_->rerouted(check.definition),
        .early_run = early_run_of(id)});
   probers_.insert_or_assign(id, prober{std::move(handle), started});
-  if (is_alias_of_this_node(check.definition, settings_.node.node()))
+  if (is_local_alias(check.definition))
     tell_alias(check);
 }
 
@@ -217,12 +214,17 @@ void local_registry_state::stop_prober(const std::string& check_id) {
   probers_.erase(found);
 }
 
+bool local_registry_state::is_local_alias(const m::CheckDefinition& check) const {
+  return check.alias_node().empty() ? !check.alias_service().empty()
+                                    : check.alias_node() == settings_.node.node();
+}
+
 void local_registry_state::tell_aliases(const std::string& service_id) {
   for (const auto& id : state_->aliases()) {
     const auto& entry = *state_->find_check(id);
     const auto& alias = entry.definition;
     const bool concerned = service_id.empty() || alias.alias_service() == service_id;
-    if (concerned && is_alias_of_this_node(alias, settings_.node.node()))
+    if (concerned && is_local_alias(alias))
       tell_alias(entry);
   }
 }

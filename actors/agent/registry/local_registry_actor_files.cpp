@@ -11,13 +11,10 @@ namespace troupe::actors {
 
 namespace {
 
-void drop_hosting(m::NodeService& service) {
+void drop_hosting(m::NodeService& service, std::set<std::string>& dropped) {
   if (!m::is_hosted(service))
     return;
-  log::warn(
-      "agent: Proxy is not hosted, as connect.hosted_sidecars or hosted_sidecars_from_api is "
-      "false: service={}",
-      service.id());
+  dropped.insert(service.id());
   service.mutable_proxy()->mutable_config()->mutable_fields()->erase(m::hosted_key);
 }
 
@@ -50,8 +47,8 @@ m::result<void> local_registry_state::keep(const service_plan& plan,
         whole_sidecar(plan.sidecar[0].service, plan.sidecar[0].token);
   else if (const auto* earlier = state_->find_sidecar(definition.id()))
     // It stays, though this registration names none.
-    *definition.mutable_connect()->mutable_sidecar_service() =
-        whole_sidecar(state_->registered_service(earlier->service.id()), earlier->credential.token);
+    *definition.mutable_connect()->mutable_sidecar_service() = kept_definition(
+        state_->registered_service(earlier->service.id()), earlier->credential.token);
   std::vector<m::KeptCheck> checks;
   for (const auto* planned : {&plan.main, plan.sidecar.empty() ? nullptr : plan.sidecar.data()}) {
     if (planned == nullptr)
@@ -65,6 +62,14 @@ m::result<void> local_registry_state::keep(const service_plan& plan,
 m::result<void> local_registry_state::keep(const planned_check& planned,
                                            const sync_credential& credential) {
   return store_ ? store_->save(kept_check(planned, credential)) : m::result<void>();
+}
+
+m::ServiceDefinition local_registry_state::kept_definition(m::NodeService service,
+                                                           const std::string& token) const {
+  if (unhosted_.contains(service.id()))
+    (*service.mutable_proxy()->mutable_config()->mutable_fields())[m::hosted_key].set_bool_value(
+        true);
+  return whole_sidecar(service, token);
 }
 
 void local_registry_state::keep_report(const std::string& check_id) {
@@ -127,10 +132,11 @@ void local_registry_state::restore_service(const m::KeptService& kept) {
               plan.error().detail);
     return;
   }
+  std::set<std::string> unhosted;
   if (!settings_.hosted_sidecars || !settings_.hosted_sidecars_from_api) {
-    drop_hosting(plan->main.service);
+    drop_hosting(plan->main.service, unhosted);
     for (auto& sidecar : plan->sidecar)
-      drop_hosting(sidecar.service);
+      drop_hosting(sidecar.service, unhosted);
   }
   if (plan->main.token.empty())
     plan->main.token = kept.token();
@@ -142,6 +148,7 @@ void local_registry_state::restore_service(const m::KeptService& kept) {
   }
   apply(*plan, definition_origin::api,
         kept.token_is_recorded() ? token_fallback::default_token : token_fallback::node, false);
+  unhosted_.merge(unhosted);
 }
 
 void local_registry_state::restore_check(const m::KeptCheck& kept) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
 #include <google/protobuf/util/message_differencer.h>
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
@@ -113,6 +114,10 @@ void local_registry_state::decide_ports() {
     if (makes_critical(state_->registered_service(id), conflict.claim.port))
       problems[id] = conflict.text(true);
   }
+  for (const auto& id : unhosted_)
+    problems[id] = fmt::format(
+        "not running: connect.{} is false; register it again without Hosted, and run its proxy",
+        settings_.hosted_sidecars ? "hosted_sidecars_from_api" : "hosted_sidecars");
   for (const auto& id : std::exchange(with_problem_, {}))
     problems.try_emplace(id);
   for (const auto& [id, problem] : problems)
@@ -193,12 +198,18 @@ void local_registry_state::restore_ports(m::KeptPorts kept) {
 }
 
 void local_registry_state::keep_ports(m::KeptPorts kept) {
-  if (google::protobuf::util::MessageDifferencer::Equals(kept, kept_ports_))
+  if (!ports_are_unsaved_ && google::protobuf::util::MessageDifferencer::Equals(kept, kept_ports_))
     return;
   kept_ports_ = std::move(kept);
-  if (const auto saved = store_ ? store_->save(kept_ports_) : m::result<void>(); !saved)
-    log::error("agent: failed to persist the owners of ports, so a restart may change them: {}",
-               saved.error().detail);
+  save_ports();
+}
+
+void local_registry_state::save_ports() {
+  const auto saved = store_ ? store_->save(kept_ports_) : m::result<void>();
+  if (!std::exchange(ports_are_unsaved_, !saved) && !saved)
+    log::error(
+        "agent: failed to persist the owners of ports, so a restart may change them; retrying: {}",
+        saved.error().detail);
 }
 
 }  // namespace troupe::actors

@@ -2,6 +2,7 @@
 // starts with run at once, and until then keep the status that the catalog has.
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
 #include "messages/catalog/check_ids.hpp"
@@ -12,7 +13,7 @@ namespace {
 
 // So that thousands of checks do not open their sockets, or start their scripts, all together.
 constexpr std::chrono::milliseconds early_run_spacing{2};
-// Ends the wait of aliases that mirror each other.
+// From the first contact with a server. Ends the wait of aliases that mirror each other.
 constexpr std::chrono::seconds startup_duration{30};
 
 }  // namespace
@@ -28,9 +29,12 @@ void local_registry_state::await_first_result(const local_state::check_entry& ch
 
 void local_registry_state::end_restoring() {
   is_restoring_ = false;
-  if (!early_runs_.empty())
-    startup_ends_ = now() + startup_duration;
   tell_aliases({});
+}
+
+void local_registry_state::note_servers_reached() {
+  if (!early_runs_.empty())
+    startup_ends_ = std::min(startup_ends_, now() + startup_duration);
 }
 
 void local_registry_state::start_held_probers() {
@@ -48,7 +52,8 @@ void local_registry_state::start_held_probers() {
 std::optional<std::chrono::nanoseconds> local_registry_state::early_run_of(
     const std::string& check_id) const {
   const auto found = early_runs_.find(check_id);
-  if (found == early_runs_.end())
+  if (found == early_runs_.end() ||
+      (state_->aliases().contains(check_id) && !awaited_.contains(check_id)))
     return std::nullopt;
   return std::max<std::chrono::nanoseconds>(found->second - now(), {});
 }
@@ -64,29 +69,33 @@ void local_registry_state::adopt_statuses(const m::HealthChecks& catalog) {
     if (!awaited_.contains(row.check_id()) ||
         (row.status() != "passing" && row.status() != "warning"))
       continue;
-    const auto& own = state_->find_check(row.check_id())->shown;
-    if (own.service_id() == row.service_id() && own.type() == row.type())
+    const auto& own = *state_->find_check(row.check_id());
+    if (is_local_alias(own.definition) && alias_target_has_failed(own))
+      continue;
+    if (own.shown.service_id() == row.service_id() && own.shown.type() == row.type())
       state_->update_check(row.check_id(), row.status(), row.output(), now());
   }
+}
+
+bool local_registry_state::alias_target_has_failed(const local_state::check_entry& alias) const {
+  const auto& target = alias.definition.alias_service();
+  if (!target.empty() && state_->find_service(target) == nullptr)
+    return true;
+  return std::ranges::any_of(state_->checks_about(target), [&](const auto* check) {
+    return check != &alias && !awaited_.contains(check->shown.check_id()) &&
+           check->shown.status() == "critical";
+  });
 }
 
 // A check without a result says nothing about the target, but one that has failed decides.
 bool local_registry_state::alias_must_wait(const local_state::check_entry& alias) const {
   if (is_restoring_ || awaited_.empty())
     return is_restoring_;
-  const auto& target = alias.definition.alias_service();
-  if (!target.empty() && state_->find_service(target) == nullptr)
-    return false;
-  bool lacks_result = false;
-  for (const auto* check : state_->checks_about(target)) {
-    if (check == &alias)
-      continue;
-    if (awaited_.contains(check->shown.check_id()))
-      lacks_result = true;
-    else if (check->shown.status() == "critical")
-      return false;
-  }
-  return lacks_result;
+  const auto lacks_result = [&](const auto* check) {
+    return check != &alias && awaited_.contains(check->shown.check_id());
+  };
+  return !alias_target_has_failed(alias) &&
+         std::ranges::any_of(state_->checks_about(alias.definition.alias_service()), lacks_result);
 }
 
 void local_registry_state::end_startup_if_due() {
@@ -96,7 +105,11 @@ void local_registry_state::end_startup_if_due() {
   early_runs_.clear();
   if (awaited_.empty())
     return;
-  awaited_.clear();
+  // An adopted status must not last: the new prober reports a failed lookup.
+  for (const auto& id : std::exchange(awaited_, {})) {
+    if (state_->aliases().contains(id))
+      start_prober(*state_->find_check(id));
+  }
   tell_aliases({});
 }
 

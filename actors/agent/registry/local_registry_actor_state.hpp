@@ -180,6 +180,8 @@ class local_registry_state {
   m::result<void> keep(const service_plan& plan, const m::RegisterService& request);
   m::result<void> keep(const planned_check& planned, const sync_credential& credential);
   static m::KeptCheck kept_check(const planned_check& planned, const sync_credential& credential);
+  // With the `hosted` that restore_service() has removed.
+  m::ServiceDefinition kept_definition(m::NodeService service, const std::string& token) const;
   void keep_report(const std::string& check_id);
   using removal = m::result<void> (registry_store::*)(std::string_view id) const;
   void forget_file(removal remove, const std::string& id);
@@ -202,9 +204,12 @@ class local_registry_state {
   void await_first_result(const local_state::check_entry& check);
   void end_restoring();
   void start_held_probers();
+  void note_servers_reached();
   std::optional<std::chrono::nanoseconds> early_run_of(const std::string& check_id) const;
   void forget_startup_check(const std::string& check_id);
   void adopt_statuses(const m::HealthChecks& catalog);
+  bool is_local_alias(const m::CheckDefinition& check) const;
+  bool alias_target_has_failed(const local_state::check_entry& alias) const;
   bool alias_must_wait(const local_state::check_entry& alias) const;
   void end_startup_if_due();
 
@@ -230,6 +235,7 @@ class local_registry_state {
   std::map<std::string, int> assign_sidecar_ports(const m::ConfiguredDefinitions& all);
   void restore_ports(m::KeptPorts kept);
   void keep_ports(m::KeptPorts kept);
+  void save_ports();
 
   // -- anti-entropy ------------------------------------------------------------------
 
@@ -271,6 +277,8 @@ class local_registry_state {
   std::optional<exposed_checks> exposed_;
   std::optional<port_owners> ports_;
   m::KeptPorts kept_ports_;
+  bool ports_are_unsaved_ = false;
+  std::set<std::string> unhosted_;  // persisted as hosted, which the settings now forbid
   std::map<std::string, std::string> sidecar_problems_;  // as the hosted ones report them
   std::set<std::string> with_problem_;             // services that have the check of a problem
   std::set<std::string> unreported_;               // proxies that may differ from `reported_`

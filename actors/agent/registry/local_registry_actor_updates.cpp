@@ -3,7 +3,6 @@
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
 #include "actors/agent/registry/service_update.hpp"
-#include "actors/agent/registry/sidecar.hpp"
 #include "actors/runtime/authorize_writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -69,8 +68,8 @@ m::result<void> local_registry_state::keep_updated(const std::string& id,
     return {};
   const auto definition_of = [&](const std::string& each, const std::string& token) {
     const auto found = updated.find(each);
-    return whole_sidecar(found == updated.end() ? state_->registered_service(each) : found->second,
-                         token);
+    return kept_definition(
+        found == updated.end() ? state_->registered_service(each) : found->second, token);
   };
   const auto& owner = state_->persisted_with(id);
   m::KeptService kept;
