@@ -28,6 +28,7 @@
 #include "actors/telemetry/process_report.hpp"
 #include "actors/telemetry/state_gauges.hpp"
 #include "messages/cluster/cluster_id.hpp"
+#include "messages/cluster/feature_level.hpp"
 #include "messages/filter/expression.hpp"
 #include "storage/state_size.hpp"
 
@@ -193,7 +194,7 @@ class agent_self_state {
       return to_caf(filter.error());
     auto promise = self_->make_response_promise<m::Members>();
     const auto until = filter_deadline::clock::now() + patience_passed_on(patience_of(query));
-    const auto show = [who = *found, filter = std::move(*filter), until,
+    const auto show = [who = *found, filter = std::move(*filter), until, wan = query.wan(),
                        promise](const m::Members& all) mutable {
       const filter_deadline deadline(until);
       m::Members answer;
@@ -202,6 +203,10 @@ class agent_self_state {
           answer.set_filtered(is_named(*who));
         else if (filter.matches(each))
           *answer.add_members() = each;
+      }
+      if (wan) {  // the API lists exactly Consul's tags
+        for (auto& each : *answer.mutable_members())
+          each.mutable_tags()->erase(m::feature_level_tag);
       }
       if (deadline.has_stopped())
         promise.deliver(to_caf(filter_timed_out()));
