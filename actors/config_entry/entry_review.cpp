@@ -9,12 +9,12 @@
 
 #include <fmt/format.h>
 
-#include "actors/proxy_config/upstream_builder.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/discovery_chain.hpp"
 #include "messages/config_entry/envoy_defects.hpp"
 #include "messages/config_entry/named_peers.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/mesh/default_splits.hpp"
 #include "messages/peering/names.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/config_entry/entry_links.hpp"
@@ -90,7 +90,7 @@ class export_view {
           go_quote(service), what, go_quote(to), datacenter);
     };
     m::ProxyUpstream upstream;
-    proxy_config::add_default_splits(*chain, upstream);
+    m::add_default_splits(*chain, upstream);
     for (const auto& split : upstream.splits()) {
       for (int at = 0; at < split.targets_size() && (at == 0 || with_failover); ++at) {
         const auto& target = chain->targets().at(split.targets(at));

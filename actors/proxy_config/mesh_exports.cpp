@@ -3,10 +3,10 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/proxy_config/upstream_builder.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/discovery_chain.hpp"
 #include "messages/config_entry/kinds/exported_services.hpp"
+#include "messages/mesh/default_splits.hpp"
 #include "messages/peering/mesh_trust.hpp"
 #include "messages/peering/names.hpp"
 #include "storage/config_entry/entry_links.hpp"
@@ -78,7 +78,7 @@ std::vector<export_split> mesh_exports::splits_of(const std::string& service,
   if (!chain)
     return {};
   messages::ProxyUpstream upstream;
-  proxy_config::add_default_splits(*chain, upstream);
+  messages::add_default_splits(*chain, upstream);
   std::vector<export_split> splits;
   for (const auto& split : upstream.splits()) {
     export_split local{split.weight(), {}};

@@ -9,6 +9,7 @@
 #include "actors/proxy_config/missing_input.hpp"
 #include "actors/proxy_config/remote_targets.hpp"
 #include "actors/runtime/spiffe_id.hpp"
+#include "messages/mesh/default_splits.hpp"
 #include "messages/mesh/proxyless.hpp"
 #include "messages/mesh/service_spelling.hpp"
 #include "messages/mesh/unknown_parts.hpp"
@@ -168,28 +169,6 @@ void build_peer_upstream(const upstream_origin& origin, watch_source& watches,
   out.set_protocol(target.protocol());
 }
 
-// A router's last route matches every request.
-void add_splits(const m::DiscoveryChain& chain, const std::string& name, double weight,
-                m::ProxyUpstream& out) {
-  const auto found = chain.nodes().find(name);
-  if (found == chain.nodes().end() || weight <= 0)
-    return;
-  const auto& node = found->second;
-  if (!node.routes().empty()) {
-    out.set_has_routes(node.routes_size() > 1);
-    add_splits(chain, node.routes().rbegin()->next_node(), weight, out);
-  }
-  for (const auto& split : node.splits())
-    add_splits(chain, split.next_node(), weight * split.weight() / 100, out);
-  if (!node.has_resolver())
-    return;
-  auto& split = *out.add_splits();
-  split.set_weight(weight);
-  split.add_targets(node.resolver().target());
-  for (const auto& failover : node.resolver().failover().targets())
-    split.add_targets(failover);
-}
-
 void build_chain_upstream(const upstream_origin& origin, watch_source& watches,
                           m::ProxyUpstream& out) {
   const auto& definition = out.definition();
@@ -210,7 +189,7 @@ void build_chain_upstream(const upstream_origin& origin, watch_source& watches,
   if (!compiled->has_chain())
     return;
   const auto& chain = *out.mutable_chain() = compiled->chain();
-  add_default_splits(chain, out);
+  m::add_default_splits(chain, out);
   for (const auto& [id, target] : chain.targets())
     build_target(target, origin, watches, (*out.mutable_targets())[id]);
 }
@@ -329,10 +308,6 @@ void carry_over(const m::ProxyUpstream& before, const std::string& datacenter,
     m::keep_last_known(before, next);
   else
     m::revert_part(before, next);
-}
-
-void add_default_splits(const m::DiscoveryChain& chain, m::ProxyUpstream& out) {
-  add_splits(chain, chain.start_node(), 100, out);
 }
 
 watched<m::ServiceHealth> mesh_instances(const m::ChainTarget& target, watch_source& watches) {

@@ -32,9 +32,6 @@ bool can_replace(const m::ProxyUpstream& before, const m::ProxyUpstream& next,
 void carry_over(const m::ProxyUpstream& before, const std::string& datacenter,
                 m::ProxyUpstream& next);
 
-// Sets the splits of the chain's default route, and `has_routes`.
-void add_default_splits(const m::DiscoveryChain& chain, m::ProxyUpstream& out);
-
 // The sidecars, native instances and terminating gateways of a target.
 watched<m::ServiceHealth> mesh_instances(const m::ChainTarget& target, watch_source& watches);
 
