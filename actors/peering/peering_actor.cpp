@@ -196,8 +196,6 @@ class peering_state final : public io_actor<peering_actor> {
   void find_namesakes(const m::PeerNameReport& report, const namesakes_handler& handler) {
     m::PeerNamesQuery query;
     *query.mutable_names() = report;
-    // The router then returns an older server's refusal as it is, and not as an outage.
-    query.mutable_options()->mutable_cache()->set_use(true);
     ask_primary<m::PeerNamesakes>(std::move(query), handler);
   }
 

@@ -235,6 +235,8 @@ void forwarded_request::on_nobody(const messages::failure& why) {
   probes_ = history_ != 0;
   if (why.code == errc::no_leader)
     return router_.servers().may_find_one_soon() ? try_later(why) : end(why);
+  if (!tried_.empty() && last_.code == errc::unknown_request)
+    return end(last_);  // an older datacenter is no outage
   // Of another datacenter. If all that live were tried, word of the last one says more. Whoever
   // passed it on to this node need not try others: they would find the same.
   auto told = why;
