@@ -140,6 +140,16 @@ class gateway_routes {
     }
   }
 
+  void add_exported_snis(const m::MeshRoutes& found) {
+    gateway_.mutable_peered_snis()->MergeFrom(found.exported_snis());
+    if (found.lists_exported_snis())
+      return;
+    // Any service may still be exported to a peer. Each peering has a row of imports.
+    for (const auto& each : found.imports())
+      gateway_.add_peered_snis(
+          m::folded(m::peering::exported_sni("*", each.peer(), config_.trust_domain())));
+  }
+
   void add_imports(const m::RoutedImports& imports) {
     gateway_.add_peered_snis(m::folded("*.external." + imports.trust_domain()));
     for (const auto& service : imports.services()) {
@@ -298,7 +308,7 @@ std::optional<m::failure> add_mesh_gateway_inputs(const agent_facts& agent,
     routes.add_service(service);
   for (const auto& exported : found->exports())
     routes.add_export(exported);
-  *config.mutable_mesh_gateway()->mutable_peered_snis() = found->exported_snis();
+  routes.add_exported_snis(*found);
   for (const auto& imports : found->imports())
     routes.add_imports(imports);
   routes.add_endpoints_of_all();

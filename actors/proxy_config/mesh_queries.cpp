@@ -216,6 +216,7 @@ std::uint64_t query<m::MeshRoutesQuery>::run(const read_transaction& txn,
                                              m::MeshRoutes& out) {
   service_names services;
   add_served_names(txn, services);
+  out.set_lists_exported_snis(true);
   mesh_exports exports(txn);
   if (!exports.is_empty() && view.may_read(resource::mesh, {}))
     add_exports(txn, request.datacenter(), exports, services, out);

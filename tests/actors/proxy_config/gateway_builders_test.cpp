@@ -330,6 +330,19 @@ TEST(mesh_gateway_inputs, no_route_leads_back_to_a_local_gateway) {
   EXPECT_FALSE(config.has_leaf());
 }
 
+TEST(mesh_gateway_inputs, an_older_server_may_have_exported_anything_to_its_peers) {
+  given_inputs inputs;
+  inputs.set<m::Datacenters>("DatacentersQuery", "names: 'dc1'");
+  inputs.set<m::ServiceHealth>("gateways/dc1", "");
+  const auto peered_with = [&](const std::string& more) {
+    inputs.set<m::MeshRoutes>("MeshRoutesQuery", "imports { peer: 'p' trust_domain: 'p' }" + more);
+    return inputs.build("kind: 'mesh-gateway'")->mesh_gateway().peered_snis();
+  };
+  EXPECT_THAT(peered_with(""),
+              ElementsAre("*.default.default.p.external.t.consul", "*.external.p"));
+  EXPECT_THAT(peered_with("lists_exported_snis: true"), ElementsAre("*.external.p"));
+}
+
 TEST(mesh_gateway_inputs, a_datacenter_that_the_servers_forget_keeps_its_gateways) {
   given_inputs inputs;
   inputs.set<m::Datacenters>("DatacentersQuery", "names: ['dc1', 'dc2', 'dc3']");
