@@ -19,6 +19,8 @@
 #include "messages/config_entry/kinds.hpp"
 #include "messages/config_entry/kinds/jwt_provider.hpp"
 #include "messages/config_entry/kinds/service_intentions.hpp"
+#include "messages/error_reason.hpp"
+#include "messages/extensions/extension.hpp"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::actors {
@@ -70,6 +72,30 @@ m::result<void> check_chain_size(const m::ConfigEntry& entry) {
 
 bool is_servers_own_write(const m::RequestContext& context) {
   return !context.token_only() && (context.this_node() || context.other_node().server());
+}
+
+// What releases before 0.12.0 refuse to store; empty: nothing.
+std::string newer_setting_in(const m::ConfigEntry& entry) {
+  for (const auto& written : entry.has_proxy_defaults()
+                                 ? entry.proxy_defaults().envoy_extensions()
+                                 : entry.service_defaults().envoy_extensions()) {
+    if (m::extensions::read_extension(written).is_guard)
+      return "this " + written.name() + " extension";
+  }
+  return entry.service_resolver().request_timeout() < 0 ? "a negative RequestTimeout" : "";
+}
+
+// An older secondary would run the service without the entry. It also fails each round of
+// replication there, which holds back other entries.
+m::result<void> check_replicable(const m::ConfigEntry& entry, const router::other_servers& others) {
+  const auto server = others.older_server ? others.older_server() : "";
+  const auto setting = server.empty() ? "" : newer_setting_in(entry);
+  if (setting.empty())
+    return {};
+  return m::failure{m::errc::conflict,
+                    "server " + server + " runs a version before 0.12.0, which cannot replicate " +
+                        setting + ": upgrade the servers of all datacenters first",
+                    m::error_reason::servers_not_upgraded};
 }
 
 m::ConfigEntrySet& entry_set_in(m::Command& command) {
@@ -187,8 +213,12 @@ bool command_rule<m::ConfigEntrySet>::route(m::Propose& request, router::router_
   // Replication must copy whatever an earlier release has stored.
   if (!set.check_chains())
     return false;
-  if (const auto fits = check_chain_size(set.entry()); !fits) {
-    router.fail(fits.error());
+  auto valid = check_chain_size(set.entry());
+  // Without its bootstrap entry, a service would be unprotected in this datacenter too.
+  if (valid && !is_servers_own_write(request.context()))
+    valid = check_replicable(set.entry(), router.needs().others);
+  if (!valid) {
+    router.fail(valid.error());
     return true;
   }
   m::EntryReviewQuery query;

@@ -7,6 +7,7 @@
 
 #include "messages/catalog/coordinate_distance.hpp"
 #include "messages/cluster/consul_member.hpp"
+#include "messages/cluster/feature_level.hpp"
 #include "messages/cluster/server_tags.hpp"
 #include "messages/network/host_port.hpp"
 
@@ -73,18 +74,21 @@ const datacenter_servers* federation::find(const std::string& name) const {
 }
 
 federation read_federation(const seen_pools& seen) {
+  federation made;
   const auto away = distances_from(seen.node + "." + seen.datacenter, seen.coordinates);
   std::map<std::string, std::vector<server>> by_datacenter{{seen.datacenter, {}}};
   for (const auto& member : seen.wan.members()) {
     const auto tags = messages::read_server_tags(member);
     if (!tags || !is_there(member))
       continue;
+    if (tags->datacenter != seen.datacenter && !messages::runs_consul(member) &&
+        !member.tags().contains(messages::feature_level_tag))
+      made.older_server = member.name();
     const auto known = away.find(member.name());
     by_datacenter[tags->datacenter].push_back(
         {tags->id, known == away.end() ? std::nullopt : std::optional(known->second),
          member.status() != Member::FAILED});
   }
-  federation made;
   for (auto& [name, servers] : by_datacenter)
     made.datacenters.push_back(summed_up(name, std::move(servers)));
   const auto rank = [&](const datacenter_servers& one) {

@@ -31,6 +31,7 @@ struct datacenter_servers {
 
 struct federation {
   std::vector<datacenter_servers> datacenters;  // this one, then nearest first
+  std::string older_server = {};  // one of another datacenter that predates 0.12.0; empty: none
 
   // Null: nobody has heard of it.
   const datacenter_servers* find(const std::string& name) const;

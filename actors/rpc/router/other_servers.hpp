@@ -25,6 +25,7 @@ struct other_servers {
   std::function<std::optional<std::vector<std::string>>(const std::string& datacenter)> of;
   // This one, then the nearest first.
   std::function<std::vector<std::string>()> datacenters;
+  std::function<std::string()> older_server = {};  // as wan::federation has it
 
   std::function<std::size_t()> pool_members = {};  // of a client agent's gossip pool
 };

@@ -168,8 +168,8 @@ messages::Member wan_member(const agent_config& config, const std::string& id) {
   member.set_name(fmt::format("{}.{}", config.node_name, config.datacenter));
   member.set_addr(config.addresses.advertise_wan);
   member.set_port(config.ports.serf_wan);
-  for (const char* lan_only : {"bootstrap", "expect", "snapshot", "wan_join_port",
-                               messages::troupe_version_tag, messages::feature_level_tag})
+  for (const char* lan_only :
+       {"bootstrap", "expect", "snapshot", "wan_join_port", messages::troupe_version_tag})
     member.mutable_tags()->erase(lan_only);
   return member;
 }

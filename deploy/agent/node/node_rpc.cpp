@@ -9,10 +9,10 @@
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/rpc/transport/peer_links_actor.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/runtime/own_request.hpp"
 #include "actors/runtime/server_facts.hpp"
 #include "actors/runtime/signing_limit.hpp"
 #include "deploy/agent/node/bootstrap_snapshot.hpp"
-#include "deploy/agent/node/configured_tokens.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 
@@ -72,6 +72,7 @@ actors::router::other_servers node::parts::other_servers() const {
       names.push_back(one.name);
     return names.empty() ? std::vector{own} : names;
   };
+  others.older_server = [known = datacenters] { return known->load()->older_server; };
   return others;
 }
 

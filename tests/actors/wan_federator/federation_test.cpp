@@ -54,6 +54,16 @@ TEST_F(seen_pools_test, name_the_own_datacenter_and_then_the_nearest_first) {
   EXPECT_EQ(names(), (std::vector<std::string>{"dc1", "near", "far", "unmeasured"}));
 }
 
+TEST_F(seen_pools_test, name_an_older_server_of_another_datacenter_until_it_has_left) {
+  add(seen_.wan, "b.dc1", "dc1");
+  add(seen_.wan, "left.dc2", "dc2", Member::LEFT);
+  (*add(seen_.wan, "new.dc2", "dc2").mutable_tags())["troupe_level"] = "8";
+  (*add(seen_.wan, "consul.dc3", "dc3").mutable_tags())["build"] = "1.14.11:c0c5688c";
+  EXPECT_EQ(read_federation(seen_).older_server, "");
+  add(seen_.wan, "old.dc2", "dc2", Member::FAILED);
+  EXPECT_EQ(read_federation(seen_).older_server, "old.dc2");
+}
+
 TEST_F(seen_pools_test, list_a_datacenters_servers_that_live_nearest_first) {
   add_far("a", "dc1", 0);
   add_far("x", "dc2", 0.3);
