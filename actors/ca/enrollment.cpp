@@ -14,6 +14,7 @@
 #include "messages/ca/parts.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/jwt/jwt.hpp"
+#include "messages/network/host_name.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::actors::reads {
@@ -144,9 +145,8 @@ result<admission> admit_by_others_token(const m::EnrollRequest& asked) {
 
 // Letters, digits and hyphens between dots: what else a node may be called is no name of DNS.
 bool is_dns_name(std::string_view text) {
-  return !text.empty() && text.size() < 200 && std::all_of(text.begin(), text.end(), [](char c) {
-    return m::is_alphanumeric(c) || c == '-' || c == '.';
-  });
+  return text.size() < 200 && m::has_host_characters(text) &&
+         text.find('_') == std::string_view::npos;
 }
 
 // Names of the domain say who somebody is, and "*.dc1.consul" is one as well.

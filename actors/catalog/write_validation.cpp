@@ -2,10 +2,9 @@
 
 #include <string>
 
-#include <arpa/inet.h>
-
 #include "messages/catalog/session_checks.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/network/ip_address.hpp"
 #include "messages/text/uuid.hpp"
 
 namespace troupe::actors::router {
@@ -138,8 +137,7 @@ result<void> validate_virtual_ips(const messages::AssignVirtualIps& command) {
     return refusal("cannot associate more than " + std::to_string(addresses_max) +
                    " manual virtual IPs with the same service");
   for (const auto& each : command.addresses()) {
-    ::in_addr address{};
-    if (::inet_pton(AF_INET, each.c_str(), &address) != 1)
+    if (messages::parse_ip(each).size() != 4)
       return refusal(messages::go_quote(each) + " is not a valid IPv4 address");
   }
   return {};

@@ -1,6 +1,5 @@
 #include "actors/gossip_member/gossip_member_join.hpp"
 
-#include <charconv>
 #include <utility>
 
 #include <fmt/format.h>
@@ -8,6 +7,7 @@
 #include "actors/gossip_member/endpoint.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/gossip.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::actors::gossip {
 
@@ -17,38 +17,14 @@ using messages::failure;
 using messages::result;
 
 result<join_address> parse_join_address(std::string_view text, std::uint16_t port) {
-  join_address made{std::string{text}, {}, port};
   if (text.empty())
     return failure{errc::bad_request, "Failed to resolve : lookup : no such host"};
-  const failure bad{errc::bad_request, fmt::format("\"{}\" is not a valid join address", text)};
-  if (const auto slash = text.find('/'); slash != std::string_view::npos)
-    text.remove_prefix(slash + 1);
-  std::string_view host = text;
-  std::string_view digits;
-  if (text.starts_with('[')) {
-    const auto end = text.find(']');
-    if (end == std::string_view::npos)
-      return bad;
-    host = text.substr(1, end - 1);
-    digits = text.substr(end + 1);
-    if (!digits.empty() && !digits.starts_with(':'))
-      return bad;
-  } else if (const auto colon = text.find(':');
-             colon != std::string_view::npos && colon == text.rfind(':')) {
-    host = text.substr(0, colon);
-    digits = text.substr(colon);
-  }
-  if (!digits.empty()) {
-    digits.remove_prefix(1);
-    const auto* end = digits.data() + digits.size();
-    const auto read = std::from_chars(digits.data(), end, made.port);
-    if (read.ec != std::errc{} || read.ptr != end)
-      return bad;
-  }
-  if (host.empty() || made.port == 0)
-    return bad;
-  made.host = host;
-  return made;
+  const auto slash = text.find('/');
+  const auto place = messages::split_optional_port(
+      slash == std::string_view::npos ? text : text.substr(slash + 1), port);
+  if (!place)
+    return failure{errc::bad_request, fmt::format("\"{}\" is not a valid join address", text)};
+  return join_address{std::string(text), std::string(place->first), place->second};
 }
 
 join_round::join_round(const messages::JoinPool& request, std::uint16_t default_port)

@@ -13,7 +13,7 @@ namespace troupe::actors::net {
 // Case is ignored. A first label of "*" stands for exactly one label.
 bool dns_name_matches(std::string_view san, std::string_view host);
 
-// The 16 bytes of an address, IPv4 mapped into IPv6. Brackets are allowed. Unset: a DNS name.
+// The 4 or 16 bytes of an address. Brackets are allowed. Unset: a DNS name.
 std::optional<std::string> ip_address_bytes(std::string_view host);
 
 // Whether the 4 or 16 bytes of an IP SAN are the address `host`.

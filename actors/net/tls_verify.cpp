@@ -10,7 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include <arpa/inet.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <openssl/ssl.h>
@@ -19,6 +18,7 @@
 #include "actors/net/host_name.hpp"
 #include "actors/runtime/outside.hpp"
 #include "messages/ca/parts.hpp"
+#include "messages/network/ip_address.hpp"
 
 namespace troupe::actors::net {
 
@@ -117,13 +117,8 @@ int check_peer_names(X509_STORE_CTX* chain, const std::string& server_name) {
 
 // The peer chose the name, and it goes to a log.
 std::string printable_name(std::string name, bool is_address) {
-  if (is_address) {
-    std::array<char, INET6_ADDRSTRLEN> text{};
-    if (name.size() == sizeof(in_addr) || name.size() == sizeof(in6_addr))
-      inet_ntop(name.size() == sizeof(in_addr) ? AF_INET : AF_INET6, name.data(), text.data(),
-                text.size());
-    return text.data();
-  }
+  if (is_address)
+    return messages::ip_text(name);
   std::ranges::replace_if(
       name, [](char c) { return c < ' ' || c > '~'; }, '?');
   return name;

@@ -1,7 +1,6 @@
 #include "actors/peering/identity.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include <fmt/format.h>
@@ -52,13 +51,10 @@ bool is_address(const std::string& text) {
   if (!split || text.size() > m::peering::peer_text_bytes_max)
     return false;
   const auto& [host, port] = *split;
-  std::uint16_t number = 0;
-  const auto* end = port.data() + port.size();
   const auto is_allowed = [](char c) {
     return m::is_alphanumeric(c) || c == '-' || c == '_' || c == '.' || c == ':';
   };
-  return std::from_chars(port.data(), end, number).ptr == end && number != 0 && !host.empty() &&
-         std::ranges::all_of(host, is_allowed);
+  return port_number(port) != 0 && !host.empty() && std::ranges::all_of(host, is_allowed);
 }
 
 m::result<std::string> encoded_root(const std::string& pem) {

@@ -1,13 +1,12 @@
 #include "actors/runtime/target_url.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
-#include <charconv>
 
 #include <fmt/core.h>
 
 #include "actors/runtime/http_text.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::actors {
 
@@ -25,19 +24,10 @@ bool is_control(char c) {
   return static_cast<unsigned char>(c) < 0x20 || c == 0x7F;
 }
 
-bool is_port(std::string_view text) {
-  unsigned number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc{} && end == text.data() + text.size() && number <= 65535;
-}
-
 // "host", "host:80", "[::1]".
 bool ends_with_port(std::string_view authority) {
-  const auto colon = authority.rfind(':');
-  const auto bracket = authority.rfind(']');
-  return colon == std::string_view::npos ||
-         (bracket != std::string_view::npos && colon < bracket) ||
-         is_port(authority.substr(colon + 1));
+  const auto port = messages::cut_port(authority).port;
+  return !port || messages::parse_port(*port);
 }
 
 // Only what cannot stand in a request line; existing escapes stay.
@@ -63,18 +53,11 @@ result<void> parse_authority(std::string_view text, target_url& url) {
     text.remove_prefix(at + 1);
   }
   url.authority = text;
-  std::string_view host = text;
-  std::string_view port;
-  const auto bracket = text.rfind(']');
-  const auto colon = text.rfind(':');
-  if (colon != std::string_view::npos && (bracket == std::string_view::npos || colon > bracket)) {
-    host = text.substr(0, colon);
-    port = text.substr(colon + 1);
-    if (!port.empty() && !is_port(port))
-      return bad("invalid port after host");  // not shown: it may be a password's beginning
-  }
-  if (host.size() >= 2 && host.front() == '[' && host.back() == ']')
-    host = host.substr(1, host.size() - 2);
+  const auto parts = messages::cut_port(text);
+  auto host = parts.host;
+  const auto port = parts.port.value_or("");
+  if (!port.empty() && !messages::parse_port(port))
+    return bad("invalid port after host");  // not shown: it may be a password's beginning
   if (text.starts_with(':') && host.empty() && !port.empty())
     host = "localhost";  // as in Go, ":80" is a port of this host
   if (host.empty())
@@ -164,19 +147,14 @@ bool may_follow(const target_url& from, const target_url& to) {
 }
 
 result<host_and_port> split_host_port(std::string_view text) {
-  const auto colon = text.rfind(':');
-  const auto bracket = text.rfind(']');
-  if (colon == std::string_view::npos || (bracket != std::string_view::npos && colon < bracket))
+  const auto [host, port, is_ambiguous] = messages::cut_port(text);
+  if (!port)
     return bad(fmt::format("address {}: missing port in address", text));
-  auto host = text.substr(0, colon);
-  const auto port = text.substr(colon + 1);
-  if (host.size() >= 2 && host.front() == '[' && host.back() == ']')
-    host = host.substr(1, host.size() - 2);
-  else if (host.find(':') != std::string_view::npos)
+  if (is_ambiguous)
     return bad(fmt::format("address {}: too many colons in address", text));
-  if (port.empty() || !is_port(port))
+  if (!messages::parse_port(*port))
     return bad(fmt::format("address {}: invalid port", text));
-  return host_and_port{std::string(host), std::string(port)};
+  return host_and_port{std::string(host), std::string(*port)};
 }
 
 std::uint16_t port_number(const std::string& port) {

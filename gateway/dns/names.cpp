@@ -1,10 +1,7 @@
 #include "gateway/dns/names.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstring>
-
-#include <arpa/inet.h>
 
 #include "gateway/dns/wire.hpp"
 #include "messages/network/ip_address.hpp"
@@ -58,11 +55,7 @@ std::optional<named_address> parse_address(std::string_view text) {
 }
 
 std::string address_text(const named_address& address) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  if (address.length == 0)
-    return {};
-  const int family = address.length == 4 ? AF_INET : AF_INET6;
-  return inet_ntop(family, address.bytes.data(), text.data(), text.size());
+  return messages::ip_text({reinterpret_cast<const char*>(address.bytes.data()), address.length});
 }
 
 std::string address_digits(const named_address& address) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/network/host_name.hpp"
 #include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -21,13 +22,7 @@ std::string tls_name_of(std::string_view host) {
   if (host.ends_with('.'))
     host.remove_suffix(1);
   const auto rest = host.substr(host.starts_with("*.") ? 2 : 0);
-  const auto is_allowed = [](char c) {
-    return is_alphanumeric(c) || c == '-' || c == '_' || c == '.';
-  };
-  if (!std::ranges::all_of(rest, is_allowed) || rest.starts_with('.') || rest.ends_with('.') ||
-      rest.find("..") != std::string_view::npos || !ip_address_bytes(host).empty())
-    return {};
-  return rest.empty() ? std::string() : folded(host);
+  return all_labels(rest, has_host_characters) && !is_ip(host) ? folded(host) : std::string();
 }
 
 std::set<std::string> builtin_tls_hosts(const IngressGateway& gateway) {

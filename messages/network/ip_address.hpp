@@ -1,7 +1,6 @@
 // An IP address, however it is spelled.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <string>
 #include <string_view>
@@ -10,20 +9,37 @@
 
 namespace troupe::messages {
 
-// 4 or 16 bytes in network order, 4 also of IPv4 within IPv6; empty: it is no address.
-inline std::string ip_address_bytes(std::string_view text) {
-  constexpr std::string_view mapped("\0\0\0\0\0\0\0\0\0\0\xff\xff", 12);
-  std::array<char, INET6_ADDRSTRLEN> copy{};
-  if (text.empty() || text.size() >= copy.size())
-    return {};
-  std::ranges::copy(text, copy.begin());
+// 4 or 16 bytes in network order; empty: it is no address.
+inline std::string parse_ip(std::string_view text) {
+  std::array<char, INET6_ADDRSTRLEN + 1> terminated{};
+  text.copy(terminated.data(), INET6_ADDRSTRLEN);
   std::array<char, 16> bytes{};
-  if (inet_pton(AF_INET, copy.data(), bytes.data()) == 1)
+  if (inet_pton(AF_INET, terminated.data(), bytes.data()) == 1)
     return {bytes.data(), 4};
-  if (inet_pton(AF_INET6, copy.data(), bytes.data()) != 1)
-    return {};
-  const std::string_view all(bytes.data(), bytes.size());
-  return std::string(all.starts_with(mapped) ? all.substr(mapped.size()) : all);
+  return {bytes.data(), inet_pton(AF_INET6, terminated.data(), bytes.data()) == 1 ? 16U : 0U};
+}
+
+inline bool is_ip(std::string_view text) {
+  return !parse_ip(text).empty();
+}
+
+// The 4 bytes of an IPv4-mapped IPv6 address; other bytes are unchanged.
+inline std::string_view unmapped_ip(std::string_view bytes) {
+  constexpr std::string_view mapped("\0\0\0\0\0\0\0\0\0\0\xff\xff", 12);
+  return bytes.size() == 16 && bytes.starts_with(mapped) ? bytes.substr(mapped.size()) : bytes;
+}
+
+// Parsed and unmapped, for comparisons and stored keys.
+inline std::string ip_address_bytes(std::string_view text) {
+  return text.size() < INET6_ADDRSTRLEN ? std::string(unmapped_ip(parse_ip(text))) : std::string();
+}
+
+// The canonical text of 4 or 16 bytes; empty for any other size.
+inline std::string ip_text(std::string_view bytes) {
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  if (bytes.size() == 4 || bytes.size() == 16)
+    inet_ntop(bytes.size() == 4 ? AF_INET : AF_INET6, bytes.data(), text.data(), text.size());
+  return text.data();
 }
 
 // 240.0.0.0/4, from which a cluster assigns virtual IPs.

@@ -1,17 +1,12 @@
 #include "messages/network/ip_network.hpp"
 
-#include <array>
 #include <charconv>
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
+#include "messages/network/ip_address.hpp"
 
 namespace troupe::messages {
 
 namespace {
-
-// Most significant byte first, as on the wire.
-using ip_bytes = std::array<unsigned char, 16>;
 
 constexpr int bits_of_a_byte = 8;
 
@@ -19,18 +14,12 @@ ip_number all_ones(int bits) {
   return bits == 128 ? ~ip_number{0} : (ip_number{1} << bits) - 1;
 }
 
-std::optional<ip_network> parse_address(const std::string& text) {
-  ip_bytes bytes{};
-  for (const auto family : {ip_family::ipv4, ip_family::ipv6}) {
-    if (inet_pton(family == ip_family::ipv4 ? AF_INET : AF_INET6, text.c_str(), bytes.data()) != 1)
-      continue;
-    ip_network ip{.family = family};
-    ip.prefix = ip.width();
-    for (int i = 0; i < ip.width() / bits_of_a_byte; ++i)
-      ip.address = ip.address << bits_of_a_byte | bytes[static_cast<std::size_t>(i)];
-    return ip;
-  }
-  return std::nullopt;
+std::optional<ip_network> parse_address(std::string_view text) {
+  const auto bytes = parse_ip(text);
+  ip_network ip{.family = bytes.size() == 4 ? ip_family::ipv4 : ip_family::ipv6};
+  for (const char byte : bytes)
+    ip.address = ip.address << bits_of_a_byte | static_cast<unsigned char>(byte);
+  return bytes.empty() ? std::nullopt : std::optional(ip.host());
 }
 
 }  // namespace
@@ -53,7 +42,7 @@ bool ip_network::contains(const ip_network& other) const {
 
 std::optional<ip_network> parse_ip_network(std::string_view text) {
   const auto slash = text.find('/');
-  auto ip = parse_address(std::string(text.substr(0, slash)));
+  auto ip = parse_address(text.substr(0, slash));
   if (!ip || slash == std::string_view::npos)
     return ip;
   const auto digits = text.substr(slash + 1);
@@ -65,16 +54,10 @@ std::optional<ip_network> parse_ip_network(std::string_view text) {
 }
 
 std::string address_text(const ip_network& ip) {
-  ip_bytes bytes{};
-  auto rest = ip.address;
-  for (int i = ip.width() / bits_of_a_byte - 1; i >= 0; --i) {
-    bytes[static_cast<std::size_t>(i)] = static_cast<unsigned char>(rest & 0xff);
-    rest >>= bits_of_a_byte;
-  }
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  inet_ntop(ip.family == ip_family::ipv4 ? AF_INET : AF_INET6, bytes.data(), text.data(),
-            text.size());
-  return text.data();
+  std::string bytes;
+  for (int shift = ip.width() - bits_of_a_byte; shift >= 0; shift -= bits_of_a_byte)
+    bytes += static_cast<char>(ip.address >> shift);
+  return ip_text(bytes);
 }
 
 std::string network_text(const ip_network& ip) {

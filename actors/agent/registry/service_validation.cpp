@@ -1,13 +1,10 @@
 #include "actors/agent/registry/service_validation.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <chrono>
 #include <set>
 #include <utility>
-
-#include <arpa/inet.h>
 
 #include "actors/agent/registry/sidecar.hpp"
 #include "actors/health_prober/check_validation.hpp"
@@ -21,6 +18,7 @@
 #include "messages/limit_reached.hpp"
 #include "messages/limits/catalog.hpp"
 #include "messages/mesh/central_config.hpp"
+#include "messages/network/ip_address.hpp"
 #include "messages/readable.hpp"
 #include "messages/text/utf8.hpp"
 
@@ -40,11 +38,6 @@ constexpr int weight_max = 65535;  // DNS SRV weights have 16 bits
 
 failure refused(std::string why) {
   return {errc::bad_request, std::move(why)};
-}
-
-bool is_ip(const std::string& text, int family) {
-  std::array<unsigned char, sizeof(in6_addr)> parsed{};
-  return inet_pton(family, text.c_str(), parsed.data()) == 1;
 }
 
 bool is_any_address(const std::string& address) {
@@ -176,10 +169,11 @@ void add_tagged_address(NodeService& service, const std::string& tag) {
 }
 
 void tag_address(NodeService& service) {
-  if (is_ip(service.address(), AF_INET)) {
+  const auto ip = messages::parse_ip(service.address());
+  if (ip.size() == 4) {
     add_tagged_address(service, "lan_ipv4");
     add_tagged_address(service, "wan_ipv4");
-  } else if (is_ip(service.address(), AF_INET6)) {
+  } else if (!ip.empty()) {
     add_tagged_address(service, "lan_ipv6");
     add_tagged_address(service, "wan_ipv6");
   }

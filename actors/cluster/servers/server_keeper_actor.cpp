@@ -17,6 +17,7 @@
 #include "actors/telemetry/log.hpp"
 #include "messages/limits/gossip.hpp"
 #include "messages/limits/raft.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::actors::servers {
 
@@ -116,18 +117,15 @@ class server_keeper_state {
     m::KnownServers known;
     known.set_source("raft");
     for (const auto& server : servers.servers()) {
-      const auto colon = server.address().rfind(':');
-      if (colon == std::string::npos)
+      const auto parts = m::cut_port(server.address());
+      if (!parts.port)
         continue;
-      auto host = server.address().substr(0, colon);
-      if (host.starts_with('[') && host.ends_with(']'))
-        host = host.substr(1, host.size() - 2);
       auto& one = *known.add_servers();
       one.set_id(server.id());
       one.set_node(server.node());
       one.set_datacenter(needs_.datacenter);
-      one.set_address(std::move(host));
-      one.set_port(static_cast<std::uint32_t>(std::atoi(server.address().c_str() + colon + 1)));
+      one.set_address(std::string(parts.host));
+      one.set_port(m::parse_port(*parts.port).value_or(0));
     }
     const auto text = known.SerializeAsString();
     if (std::exchange(told_of_raft_, text) != text)

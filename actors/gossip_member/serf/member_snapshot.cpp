@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "messages/limits/gossip.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::actors::gossip::serf {
 
@@ -33,14 +34,9 @@ std::optional<Number> parse_number(std::string_view text) {
 
 // 127.0.0.1:8301 or [::1]:8301.
 std::optional<endpoint> parse_endpoint(std::string_view text) {
-  const std::size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos)
-    return std::nullopt;
-  std::string_view host = text.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']'))
-    host = host.substr(1, host.size() - 2);
-  const auto address = ip_address::parse(host);
-  const auto port = parse_number<std::uint16_t>(text.substr(colon + 1));
+  const auto parts = messages::cut_port(text);
+  const auto address = ip_address::parse(parts.host);
+  const auto port = messages::parse_port(parts.port.value_or(""));
   if (!address || !port)
     return std::nullopt;
   return endpoint{*address, *port};

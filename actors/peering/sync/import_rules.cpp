@@ -9,6 +9,7 @@
 #include "actors/runtime/spiffe_id.hpp"
 #include "messages/catalog/tag_limit.hpp"
 #include "messages/limits/catalog.hpp"
+#include "messages/network/host_name.hpp"
 #include "messages/network/ip_address.hpp"
 #include "messages/peering/limits.hpp"
 #include "messages/peering/names.hpp"
@@ -96,22 +97,8 @@ void copy_check(const messages::HealthCheck& from, messages::HealthCheck& to) {
 
 // -- the rules
 
-bool is_host_name(std::string_view name) {
-  constexpr std::size_t name_bytes = 253;
-  constexpr std::size_t label_bytes = 63;
-  std::size_t label = 0;
-  for (const char c : name) {
-    if (c == '.' ? label == 0 : !messages::is_alphanumeric(c) && c != '-' && c != '_')
-      return false;
-    label = c == '.' ? 0 : label + 1;
-    if (label > label_bytes)
-      return false;
-  }
-  return !name.empty() && name.size() <= name_bytes;
-}
-
 bool is_address_or_empty(std::string_view address) {
-  return address.empty() || is_host_name(address) ||
+  return address.empty() || messages::is_host_name(address) ||
          (std::ranges::none_of(address, is_control_character) &&
           !messages::ip_address_bytes(address).empty());
 }
@@ -194,7 +181,7 @@ std::string_view checks_refusal(const messages::CheckServiceNode& instance) {
 bool is_exported_sni(std::string_view sni, std::string_view service,
                      std::string_view trust_domain) {
   const auto peer_at = service.size() + std::string_view(".default.default.").size();
-  if (sni.size() <= peer_at || !is_host_name(sni))
+  if (sni.size() <= peer_at || !messages::is_host_name(sni))
     return false;
   const auto peer = sni.substr(peer_at, sni.find('.', peer_at) - peer_at);
   return messages::peering::is_valid_peer_name(peer) &&

@@ -11,6 +11,7 @@
 #include "deploy/agent/config/address_template/set_apart.hpp"
 #include "deploy/agent/config/address_template/simple_templates.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/network/ip_address.hpp"
 
 namespace troupe::agent {
 
@@ -45,11 +46,6 @@ std::vector<std::string> words_of(const std::string& text) {
   return words;
 }
 
-bool is_ip(const std::string& text) {
-  const auto ip = address_template::parse_ip_network(text);
-  return ip && text.find('/') == std::string::npos;
-}
-
 bool is_any_ip(const std::string& text) {
   return text == "0.0.0.0" || text == "::" || text == "[::]";
 }
@@ -66,10 +62,10 @@ result<std::vector<std::string>> expand_addresses(std::string_view key, std::str
       continue;
     if (word == "[::]")
       word = "::";
-    if (!is_ip(word))
+    if (!messages::is_ip(word))
       return invalid_address(key, ": invalid ip address: " + word);
     // As everybody writes it, so that two texts of one address do not look like two addresses.
-    word = address_template::address_text(*address_template::parse_ip_network(word));
+    word = messages::ip_text(messages::parse_ip(word));
   }
   for (auto word = words.begin(); word != words.end();)
     word = std::find(words.begin(), word, *word) == word ? word + 1 : words.erase(word);

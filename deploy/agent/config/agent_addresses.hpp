@@ -50,7 +50,6 @@ inline constexpr std::string_view asks_program = "exec=";
 // What stands between blanks.
 std::vector<std::string> words_of(const std::string& text);
 
-bool is_ip(const std::string& text);
 // 0.0.0.0 and ::, which cannot be reached.
 bool is_any_ip(const std::string& text);
 

@@ -9,6 +9,7 @@
 
 #include "deploy/agent/config/agent_addresses.hpp"
 #include "deploy/agent/config/agent_listeners.hpp"
+#include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::agent {
@@ -39,7 +40,7 @@ void warn_of_addresses(const agent_config& config, std::vector<std::string>& to)
         std::tuple("advertise_addr_ipv6", given.advertise_addr_ipv6(), true),
         std::tuple("advertise_addr_wan_ipv4", given.advertise_addr_wan_ipv4(), false),
         std::tuple("advertise_addr_wan_ipv6", given.advertise_addr_wan_ipv6(), true)}) {
-    if (is_ip(text) && (text.find(':') != std::string::npos) != is_ipv6)
+    if (messages::is_ip(text) && (text.find(':') != std::string::npos) != is_ipv6)
       to.push_back(std::string(key) + ": " + text + " is not an " + (is_ipv6 ? "IPv6" : "IPv4") +
                    " address");
   }

@@ -8,7 +8,6 @@
 #include <system_error>
 #include <utility>
 
-#include <arpa/inet.h>
 #include <boost/json.hpp>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -21,6 +20,7 @@
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/hcl/parse_options.hpp"
 #include "messages/limits/raft.hpp"
+#include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/uuid.hpp"
 #include "storage/data_dir/quorum_recovery.hpp"
@@ -45,12 +45,7 @@ failure invalid_peers(std::string why) {
 
 bool is_ip_and_port(const std::string& address) {
   const auto parts = actors::split_host_port(address);
-  in6_addr parsed{};
-  return parts && !parts->port.empty() && parts->port.size() <= 5 &&
-         std::ranges::all_of(parts->port, messages::is_digit) && std::stoi(parts->port) > 0 &&
-         std::stoi(parts->port) <= UINT16_MAX &&
-         (::inet_pton(AF_INET, parts->host.c_str(), &parsed) == 1 ||
-          ::inet_pton(AF_INET6, parts->host.c_str(), &parsed) == 1);
+  return parts && actors::port_number(parts->port) != 0 && messages::is_ip(parts->host);
 }
 
 // An unknown key is refused: a misspelt non_voter would change the quorum.

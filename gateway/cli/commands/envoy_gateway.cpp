@@ -9,6 +9,7 @@
 #include "gateway/xds/bootstrap/bootstrap_config.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/network/host_port.hpp"
+#include "messages/network/ip_address.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -69,7 +70,7 @@ messages::result<xds::bootstrap_address> parse_gateway_address(const std::string
     return invalid(expanded.error().detail);
   if (text.starts_with("{{") && (expanded->empty() || expanded->rfind(':') == 0))
     return invalid("the template matches no address of this host");
-  if (text.empty() || xds::is_ip_literal(*expanded))
+  if (text.empty() || messages::is_ip(*expanded))
     return xds::bootstrap_address{*expanded, default_gateway_port};
   const auto split = actors::split_host_port(*expanded);
   if (!split)

@@ -12,6 +12,7 @@
 #include "gateway/xds/bootstrap/bootstrap_config.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/network/host_port.hpp"
+#include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::cli {
@@ -120,7 +121,7 @@ messages::result<xds::bootstrap_address> resolve_address(const std::string& text
   const auto split = actors::split_host_port(text);
   if (!split)
     return split.error();
-  if (xds::is_ip_literal(split->host) || split->host.empty())
+  if (messages::is_ip(split->host) || split->host.empty())
     return xds::parse_bootstrap_address(text);
   const auto found = actors::look_up_name(split->host);
   if (found.error)

@@ -1,15 +1,13 @@
 #include "gateway/http/prepared_query/query.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <optional>
-
-#include <arpa/inet.h>
 
 #include "messages/catalog/wan_addresses.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/network/ip_address.hpp"
 #include "messages/text/uuid.hpp"
 
 namespace troupe::gateway {
@@ -83,24 +81,12 @@ result<std::int64_t> parse_limit(std::string_view text) {
                                    (too_large ? ": value out of range" : ": invalid syntax")};
 }
 
-// The address as it is written usually; empty: the text is none.
-std::string usual_spelling(const std::string& text) {
-  for (const int family : {AF_INET, AF_INET6}) {
-    std::array<unsigned char, sizeof(in6_addr)> address{};
-    std::array<char, INET6_ADDRSTRLEN> spelling{};
-    if (inet_pton(family, text.c_str(), address.data()) == 1 &&
-        inet_ntop(family, address.data(), spelling.data(), spelling.size()) != nullptr)
-      return spelling.data();
-  }
-  return {};
-}
-
 // Of the client itself, if it came through proxies that say so.
 std::string client_address(const api_request& http) {
   const auto first = std::string_view(http.forwarded_for).substr(0, http.forwarded_for.find(','));
   const auto begin = std::min(first.find_first_not_of(" \t"), first.size());
   const auto end = first.find_last_not_of(" \t");
-  auto address = usual_spelling(std::string(first.substr(begin, end + 1 - begin)));
+  auto address = m::ip_text(m::parse_ip(first.substr(begin, end + 1 - begin)));
   return address.empty() ? http.peer.address : address;
 }
 

@@ -9,7 +9,7 @@
 #include "actors/runtime/target_url.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
-#include "messages/network/ip_network.hpp"
+#include "messages/network/ip_address.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -137,13 +137,9 @@ class bootstrap_keys {
 
 }  // namespace
 
-bool is_ip_literal(const std::string& text) {
-  return text.find('/') == std::string::npos && messages::parse_ip_network(text).has_value();
-}
-
 messages::result<bootstrap_address> parse_bootstrap_address(std::string_view text) {
   bootstrap_address address;
-  if (const auto split = actors::split_host_port(text); split && is_ip_literal(split->host)) {
+  if (const auto split = actors::split_host_port(text); split && messages::is_ip(split->host)) {
     const char* end = split->port.data() + split->port.size();
     const auto read = std::from_chars(split->port.data(), end, address.port);
     address.ip = split->host;

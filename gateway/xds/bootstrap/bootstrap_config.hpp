@@ -31,8 +31,6 @@ messages::result<bootstrap_config> parse_bootstrap_config(const bootstrap_input&
 // "IP:PORT" or "[IP]:PORT".
 messages::result<bootstrap_address> parse_bootstrap_address(std::string_view text);
 
-bool is_ip_literal(const std::string& text);
-
 // With room for the nesting of Envoy's filter configurations.
 messages::result<boost::json::value> parse_bootstrap_json(const std::string& text);
 

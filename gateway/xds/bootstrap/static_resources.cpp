@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/network/ip_address.hpp"
+
 namespace troupe::gateway::xds {
 
 namespace {
@@ -41,7 +43,7 @@ object agent_transport(const bootstrap_agent_tls& tls) {
   object context;
   array names;
   for (const auto& name : tls.names) {
-    const bool is_ip = is_ip_literal(name);
+    const bool is_ip = messages::is_ip(name);
     names.push_back(
         object{{"san_type", is_ip ? "IP_ADDRESS" : "DNS"}, {"matcher", text_json("exact", name)}});
     if (!is_ip)

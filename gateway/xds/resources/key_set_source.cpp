@@ -1,17 +1,16 @@
 #include "gateway/xds/resources/key_set_source.hpp"
 
-#include <array>
 #include <cstdint>
 #include <string>
 #include <utility>
 
-#include <arpa/inet.h>
 #include <google/protobuf/util/time_util.h>
 
 #include "actors/runtime/target_url.hpp"
 #include "gateway/xds/resources/clusters.hpp"
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/config_entry/kinds/jwt_provider.hpp"
+#include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/base64.hpp"
 
@@ -29,12 +28,7 @@ google::protobuf::Duration duration_or(std::int64_t ns, std::int64_t if_zero) {
 
 // As Envoy prints the address in a certificate; empty for a host name.
 std::string canonical_ip_of(const std::string& host) {
-  const int family = host.find(':') == std::string::npos ? AF_INET : AF_INET6;
-  in6_addr address{};
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  if (inet_pton(family, host.c_str(), &address) == 1)
-    inet_ntop(family, &address, text.data(), text.size());
-  return text.data();
+  return m::ip_text(m::parse_ip(host));
 }
 
 void set_key_set_tls(const m::RemoteKeySet& remote, const std::string& host,

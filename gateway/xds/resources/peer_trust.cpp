@@ -5,17 +5,12 @@
 #include <utility>
 
 #include "messages/ca/parts.hpp"
+#include "messages/network/host_name.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
 
 namespace {
-
-bool is_domain_name(const std::string& name) {
-  return !name.empty() && std::ranges::all_of(name, [](char c) {
-    return m::is_alphanumeric(c) || c == '-' || c == '.' || c == '_';
-  });
-}
 
 // Envoy has one set of roots for a trust domain. A root that only one of its peers has sent would
 // let that peer pose as the others.
@@ -53,7 +48,7 @@ std::vector<trusted_domain> trusted_domains(const m::ProxyConfig& config, const 
       return m::folded(each.name) == m::folded(peer.trust_domain()) &&
              !(each.datacenter_only && peer.datacenter_only());
     });
-    if (is_taken || peer.peer().empty() || !is_domain_name(peer.trust_domain()))
+    if (is_taken || peer.peer().empty() || !m::has_host_characters(peer.trust_domain()))
       continue;
     if (auto roots = peer_roots(with_common_roots(peer, peers)); !roots.empty())
       all.push_back({peer.peer(), peer.trust_domain(), peer.datacenter(), std::move(roots),

@@ -1,17 +1,15 @@
 #include "gateway/xds/resources/proxyless.hpp"
 
-#include <array>
 #include <cstdint>
 #include <set>
 #include <string>
 #include <utility>
 
-#include <arpa/inet.h>
-
 #include "gateway/xds/resources/clusters.hpp"
 #include "gateway/xds/resources/listeners.hpp"
 #include "gateway/xds/resources/routes.hpp"
 #include "gateway/xds/resources/tls.hpp"
+#include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
@@ -21,12 +19,6 @@ namespace {
 void warn_unsupported(const m::ProxyUpstream& upstream, const std::string& what,
                       resource_set& out) {
   out.warn("service " + upstream.name() + ": a proxyless gRPC client does not support " + what);
-}
-
-bool grpc_can_dial(const std::string& address) {
-  std::array<unsigned char, sizeof(in6_addr)> parsed{};
-  return inet_pton(AF_INET, address.c_str(), parsed.data()) == 1 ||
-         inet_pton(AF_INET6, address.c_str(), parsed.data()) == 1;
 }
 
 // Failover targets are lower priorities. gRPC rejects a gap in those, and a repeated address.
@@ -45,7 +37,7 @@ void add_grpc_endpoints(const m::ProxyUpstream& upstream, const m::ChainResolver
       out.warn("service " + upstream.name() + ": " + target->second.problem());
     envoy::config::endpoint::v3::LocalityLbEndpoints locality;
     for (const auto& endpoint : target->second.endpoints()) {
-      if (!grpc_can_dial(endpoint.address())) {
+      if (!m::is_ip(endpoint.address())) {
         warn_unsupported(upstream, "instances whose address is a host name", out);
       } else if (endpoint.healthy() && seen.emplace(endpoint.address(), endpoint.port()).second) {
         auto& added = *locality.add_lb_endpoints();

@@ -1,6 +1,5 @@
 // The outbound listener of a transparent proxy, which chooses by a connection's original
 // destination.
-#include <array>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -42,10 +41,8 @@ cluster_message original_destination_cluster(const std::string& name,
 
 // `bytes`: of ip_address_bytes().
 void match_address(const std::string& bytes, listener_v3::FilterChainMatch& match) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  inet_ntop(bytes.size() == 4 ? AF_INET : AF_INET6, bytes.data(), text.data(), text.size());
   auto& range = *match.add_prefix_ranges();
-  range.set_address_prefix(text.data());
+  range.set_address_prefix(m::ip_text(bytes));
   range.mutable_prefix_len()->set_value(static_cast<std::uint32_t>(bytes.size() * 8));
 }
 

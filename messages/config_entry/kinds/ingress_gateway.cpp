@@ -9,6 +9,7 @@
 
 #include "messages/config_entry/kinds/mesh.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/network/host_name.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::messages::config_entries {
@@ -25,30 +26,12 @@ std::string validate_gateway_tls(const GatewayTls& tls) {
   return validate_tls_settings(settings);
 }
 
-// Only lengths count: a host may have a port, and a label any character.
-bool is_ingress_host_name(std::string_view host) {
-  constexpr std::size_t name_bytes_max = 253;
-  constexpr std::size_t label_bytes_max = 63;
-  if (host.ends_with('.'))
-    host.remove_suffix(1);
-  if (host.size() > name_bytes_max)
-    return false;
-  for (;;) {
-    const auto label = host.substr(0, host.find('.'));
-    if (label.empty() || label.size() > label_bytes_max)
-      return false;
-    if (label.size() == host.size())
-      return true;
-    host.remove_prefix(label.size() + 1);
-  }
-}
-
 std::string validate_ingress_host(const std::string& host, bool has_tls) {
   if (host == "*")
     return has_tls ? "Host '*' is not allowed when TLS is enabled, all hosts must be valid DNS "
                      "records to add as a DNSSAN"
                    : "";
-  if (!is_ingress_host_name(host))
+  if (!has_dns_lengths(host))  // a host may have a port, and a label any character
     return "Host " + go_quote(host) + " must be a valid DNS hostname";
   if (host.find('*', host.starts_with("*.") ? 1 : 0) != std::string::npos)
     return "Host " + go_quote(host) +

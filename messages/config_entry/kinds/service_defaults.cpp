@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "messages/config_entry/kinds/setting_rules.hpp"
+#include "messages/network/host_name.hpp"
 #include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/error_list.hpp"
@@ -94,22 +95,6 @@ void validate_upstream_config(const UpstreamConfiguration& config, defaults_erro
   errors.add_if(!why.empty(), "error in upstream defaults: " + why);
 }
 
-bool is_destination_host(std::string_view name) {
-  constexpr std::size_t name_bytes_max = 253;
-  constexpr std::size_t label_bytes_max = 63;
-  if (name.ends_with('.'))
-    name.remove_suffix(1);
-  std::size_t label_bytes = 0;
-  for (const char c : name) {
-    if (c == '.' ? label_bytes == 0 : !is_alphanumeric(c) && c != '-' && c != '_')
-      return false;
-    label_bytes = c == '.' ? 0 : label_bytes + 1;
-    if (label_bytes > label_bytes_max)
-      return false;
-  }
-  return label_bytes > 0 && name.size() <= name_bytes_max;
-}
-
 void validate_external_destination(const ExternalDestination& destination,
                                    defaults_errors& errors) {
   errors.add_if(destination.addresses().empty(),
@@ -118,7 +103,7 @@ void validate_external_destination(const ExternalDestination& destination,
   for (const auto& address : destination.addresses()) {
     if (!seen.insert(address).second)
       errors.add(fmt::format("Duplicate address '{}' is not allowed", address));
-    else if (ip_address_bytes(address).empty() && !is_destination_host(address))
+    else if (ip_address_bytes(address).empty() && !is_host_name(address))
       errors.add(
           fmt::format("Destination address '{0}' is invalid Could not validate address {0} as an "
                       "IP or Hostname",
