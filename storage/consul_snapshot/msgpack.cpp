@@ -6,6 +6,7 @@
 
 namespace troupe::storage::consul {
 
+using messages::msgpack_token;
 using messages::result;
 
 namespace {
@@ -19,9 +20,11 @@ messages::failure malformed(const char* why) {
   return {messages::errc::failed, why};
 }
 
-std::uint64_t sign_extended(std::uint64_t bits, unsigned width) {
-  const unsigned unused = 64 - (8 * width);
-  return static_cast<std::uint64_t>(static_cast<std::int64_t>(bits << unused) >> unused);
+// An extension is taken for its bytes: the only one in use is the timestamp.
+value::kind kind_of_token(const msgpack_token& head) {
+  using enum value::kind;
+  constexpr value::kind by_token_kind[] = {nil, boolean, natural, real, bytes, array, map, bytes};
+  return head.is_negative ? negative : by_token_kind[static_cast<std::size_t>(head.what)];
 }
 
 }  // namespace
@@ -49,17 +52,22 @@ value value::take(std::string_view key) {
   return found == keys.end() ? value() : std::exchange(items[found - keys.begin()], {});
 }
 
+// Buffers `wanted` bytes, or all that are left.
+result<void> decoder::fill(std::size_t wanted) {
+  if (buffer_.size() - at_ >= wanted || unread_ == 0)
+    return {};
+  const auto count = std::min<std::uint64_t>(unread_, read_ahead_bytes);
+  buffer_.erase(0, std::exchange(at_, 0)).append(count, '\0');
+  unread_ -= count;
+  return from_(&buffer_[buffer_.size() - count], count);
+}
+
 result<void> decoder::read_bytes(std::uint64_t size, std::string* into) {
   if (size > left())
     return malformed("unexpected EOF: the file is truncated or damaged");
   while (size > 0) {
-    if (at_ == buffer_.size()) {
-      buffer_.resize(std::min<std::uint64_t>(unread_, read_ahead_bytes));
-      unread_ -= buffer_.size();
-      at_ = 0;
-      if (auto filled = from_(buffer_.data(), buffer_.size()); !filled)
-        return filled;
-    }
+    if (auto filled = fill(1); !filled)
+      return filled;
     const auto count = std::min<std::uint64_t>(size, buffer_.size() - at_);
     if (into != nullptr)
       into->append(buffer_, at_, count);
@@ -70,67 +78,22 @@ result<void> decoder::read_bytes(std::uint64_t size, std::string* into) {
 }
 
 result<std::uint8_t> decoder::next_byte() {
-  if (at_ < buffer_.size())
-    return static_cast<std::uint8_t>(buffer_[at_++]);
   std::string byte;
   if (auto read = read_bytes(1, &byte); !read)
     return read.error();
   return static_cast<std::uint8_t>(byte.front());
 }
 
-result<decoder::head> decoder::read_sized(value::kind is, unsigned width) {
-  head found{is, 0};
-  for (unsigned i = 0; i < width; ++i) {
-    const auto byte = next_byte();
-    if (!byte)
-      return byte.error();
-    found.number = found.number << 8U | *byte;
-  }
-  if (is == value::kind::negative) {
-    found.number = sign_extended(found.number, width);
-    if (static_cast<std::int64_t>(found.number) >= 0)
-      found.is = value::kind::natural;
-  } else if (is == value::kind::real && width == sizeof(float)) {
-    const double widened = std::bit_cast<float>(static_cast<std::uint32_t>(found.number));
-    found.number = std::bit_cast<std::uint64_t>(widened);
-  }
-  return found;
-}
-
-// An extension is taken for its bytes: the only one in use is the timestamp.
-result<decoder::head> decoder::read_head() {
-  using enum value::kind;
-  const auto byte = next_byte();
-  if (!byte)
-    return byte.error();
-  const unsigned tag = *byte;
-  const auto in = [tag](unsigned first, unsigned last) { return tag >= first && tag <= last; };
-  if (tag < 0x80)
-    return head{natural, tag};
-  if (tag < 0xa0)
-    return head{tag < 0x90 ? map : array, tag & 0x0fU};
-  if (tag < 0xc0)
-    return head{bytes, tag & 0x1fU};
-  if (tag >= 0xe0)
-    return head{negative, sign_extended(tag, 1)};
-  if (tag == 0xc0)
-    return head{nil, 0};
-  if (in(0xc2, 0xc3))
-    return head{boolean, tag & 1U};
-  if (in(0xc4, 0xc6) || in(0xd9, 0xdb))
-    return read_sized(bytes, 1U << (tag - (tag < 0xd9 ? 0xc4 : 0xd9)));
-  if (in(0xca, 0xcb))
-    return read_sized(real, 4U << (tag & 1U));
-  if (in(0xcc, 0xd3))
-    return read_sized(tag < 0xd0 ? natural : negative, 1U << (tag & 3U));
-  if (in(0xdc, 0xdf))
-    return read_sized(tag < 0xde ? array : map, 2U << (tag & 1U));
-  if (tag == 0xc1)
+result<msgpack_token> decoder::read_head() {
+  if (auto filled = fill(msgpack_token::head_bytes_max); !filled)
+    return filled.error();
+  const auto head = messages::read_msgpack_token(std::string_view(buffer_).substr(at_));
+  if (!head || head->head_bytes + head->body_bytes + head->children() > left())
+    return malformed("unexpected EOF: the file is truncated or damaged");
+  if (head->what == msgpack_token::kind::invalid)
     return malformed("invalid MessagePack");
-  auto extension = tag < 0xd4 ? read_sized(bytes, 1U << (tag - 0xc7))
-                              : result<head>(head{bytes, 1U << (tag - 0xd4)});
-  const auto type = extension ? next_byte() : extension.error();
-  return type ? extension : type.error();
+  at_ += head->head_bytes;
+  return *head;
 }
 
 result<void> decoder::read_items(value& into, std::uint64_t count, int depth) {
@@ -152,19 +115,17 @@ result<void> decoder::read_value(value& into, int depth) {
   const auto found = read_head();
   if (!found)
     return found.error();
-  into.is = found->is;
+  into.is = kind_of_token(*found);
   if (into.is < value::kind::bytes) {
-    into.bits = found->number;
+    into.bits = found->bits;
     return {};
   }
-  if (found->number > left())
-    return malformed("unexpected EOF: the file is truncated or damaged");
-  const auto memory = found->number * (into.is == value::kind::bytes ? 1 : sizeof(value));
+  const auto memory = found->body_bytes + (found->bits * sizeof(value));
   if (memory > budget_ || depth > deepest_nesting)
     return malformed("it is too large or too deeply nested");
   budget_ -= memory;
-  return into.is == value::kind::bytes ? read_bytes(found->number, &into.bytes)
-                                       : read_items(into, found->number, depth + 1);
+  return into.is == value::kind::bytes ? read_bytes(found->body_bytes, &into.bytes)
+                                       : read_items(into, found->bits, depth + 1);
 }
 
 result<value> decoder::next() {
@@ -180,12 +141,9 @@ result<void> decoder::skip() {
     const auto found = read_head();
     if (!found)
       return found.error();
-    if (found->is == value::kind::bytes) {
-      if (auto read = read_bytes(found->number, nullptr); !read)
-        return read;
-    } else if (found->is > value::kind::bytes) {
-      pending += found->number * (found->is == value::kind::map ? 2 : 1);
-    }
+    if (auto read = read_bytes(found->body_bytes, nullptr); !read)
+      return read;
+    pending += found->children();
     if (pending - 1 > left())
       return malformed("unexpected EOF: the file is truncated or damaged");
   }

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/msgpack_token.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::storage::consul {
@@ -46,14 +47,9 @@ class decoder {
   messages::result<void> skip();
 
  private:
-  struct head {
-    value::kind is = value::kind::nil;
-    std::uint64_t number = 0;  // the bits of a scalar, else its length
-  };
-
+  messages::result<void> fill(std::size_t wanted);
   messages::result<void> read_bytes(std::uint64_t size, std::string* into);
-  messages::result<head> read_sized(value::kind is, unsigned width);
-  messages::result<head> read_head();
+  messages::result<messages::msgpack_token> read_head();
   messages::result<void> read_value(value& into, int depth);
   messages::result<void> read_items(value& into, std::uint64_t count, int depth);
 

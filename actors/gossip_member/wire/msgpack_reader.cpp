@@ -2,7 +2,6 @@
 
 #include <bit>
 
-#include "actors/gossip_member/wire/big_endian.hpp"
 #include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::wire {
@@ -11,135 +10,15 @@ namespace {
 
 using kind = msgpack_token::kind;
 
-// What a first byte from 0xc0 to 0xdf announces: `argument` bytes of value, length or count.
-struct head {
-  kind what;
-  std::uint8_t argument;
-  bool is_signed = false;
-  std::uint8_t extra = 0;  // body bytes beyond the length: an extension's type
-};
-
-constexpr head long_heads[32] = {
-    {kind::nil, 0},
-    {kind::nil, 0},  // c0 nil, c1 unused
-    {kind::boolean, 0},
-    {kind::boolean, 0},  // c2, c3
-    {kind::raw, 1},
-    {kind::raw, 2},                  // c4, c5 bin
-    {kind::raw, 4},                  // c6
-    {kind::extension, 1, false, 1},  // c7 ext
-    {kind::extension, 2, false, 1},  // c8
-    {kind::extension, 4, false, 1},  // c9
-    {kind::real, 4},
-    {kind::real, 8},  // ca, cb
-    {kind::integer, 1},
-    {kind::integer, 2},  // cc, cd
-    {kind::integer, 4},
-    {kind::integer, 8},  // ce, cf
-    {kind::integer, 1, true},
-    {kind::integer, 2, true},  // d0, d1
-    {kind::integer, 4, true},
-    {kind::integer, 8, true},  // d2, d3
-    {kind::extension, 0},
-    {kind::extension, 0},  // d4, d5 fixext
-    {kind::extension, 0},
-    {kind::extension, 0},  // d6, d7
-    {kind::extension, 0},  // d8
-    {kind::raw, 1},
-    {kind::raw, 2},  // d9 str8, da
-    {kind::raw, 4},  // db
-    {kind::array, 2},
-    {kind::array, 4},  // dc, dd
-    {kind::map, 2},
-    {kind::map, 4},  // de, df
-};
-
-std::uint64_t sign_extended(std::uint64_t bits, std::size_t bytes) {
-  const auto unused = static_cast<unsigned>(64 - 8 * bytes);
-  return static_cast<std::uint64_t>(static_cast<std::int64_t>(bits << unused) >> unused);
-}
-
-// First bytes that hold the whole head.
-std::optional<msgpack_token> short_token(std::uint8_t first) {
-  msgpack_token made{.head_bytes = 1};
-  if (first < 0x80) {
-    made.what = kind::integer;
-    made.bits = first;
-  } else if (first < 0x90) {
-    made.what = kind::map;
-    made.bits = first & 0x0fU;
-  } else if (first < 0xa0) {
-    made.what = kind::array;
-    made.bits = first & 0x0fU;
-  } else if (first < 0xc0) {
-    made.what = kind::raw;
-    made.body_bytes = first & 0x1fU;
-  } else if (first >= 0xe0) {
-    made.what = kind::integer;
-    made.is_negative = true;
-    made.bits = sign_extended(first, 1);
-  } else {
-    return std::nullopt;
-  }
-  return made;
-}
-
-msgpack_token long_token(std::uint8_t first, std::uint64_t argument) {
-  const head& known = long_heads[first - 0xc0];
-  msgpack_token made{.what = known.what, .head_bytes = std::size_t{1} + known.argument};
-  switch (known.what) {
-    case kind::boolean:
-      made.bits = first & 1U;
-      break;
-    case kind::raw:
-      made.body_bytes = argument;
-      break;
-    case kind::extension:  // fixext: a type and 1, 2, 4, 8 or 16 bytes
-      made.body_bytes =
-          known.argument > 0 ? argument + known.extra : 1 + (std::size_t{1} << (first - 0xd4));
-      break;
-    case kind::real:
-      made.bits = known.argument == 8
-                      ? argument
-                      : std::bit_cast<std::uint64_t>(static_cast<double>(
-                            std::bit_cast<float>(static_cast<std::uint32_t>(argument))));
-      break;
-    case kind::integer:
-      made.bits = known.is_signed ? sign_extended(argument, known.argument) : argument;
-      made.is_negative = known.is_signed && static_cast<std::int64_t>(made.bits) < 0;
-      break;
-    default:
-      made.bits = argument;
-  }
-  return made;
-}
-
 }  // namespace
-
-std::optional<msgpack_token> read_token(std::string_view bytes, bool& broken) {
-  broken = false;
-  if (bytes.empty())
-    return std::nullopt;
-  const auto first = static_cast<std::uint8_t>(bytes.front());
-  if (const auto token = short_token(first))
-    return token;
-  if (first == 0xc1) {
-    broken = true;
-    return std::nullopt;
-  }
-  const std::size_t argument_bytes = long_heads[first - 0xc0].argument;
-  if (bytes.size() < 1 + argument_bytes)
-    return std::nullopt;
-  return long_token(first, read_big_endian(bytes.substr(1, argument_bytes)));
-}
 
 // -- msgpack_reader --------------------------------------------------------------
 
 // The next head, taken, if the body that follows it is there too.
 msgpack_token msgpack_reader::token() {
-  bool broken = false;
-  const auto found = failed_ ? std::nullopt : read_token(bytes_, broken);
-  if (!found || found->body_bytes > bytes_.size() - found->head_bytes) {
+  const auto found = failed_ ? std::nullopt : messages::read_msgpack_token(bytes_);
+  if (!found || found->what == kind::invalid ||
+      found->body_bytes > bytes_.size() - found->head_bytes) {
     failed_ = true;
     return {};
   }
@@ -228,10 +107,7 @@ void msgpack_reader::skip() {
     if (failed_)
       return;
     bytes_.remove_prefix(found.body_bytes);
-    if (found.what == kind::array)
-      left += found.bits;
-    else if (found.what == kind::map)
-      left += 2 * found.bits;
+    left += found.children();
     if (left > bytes_.size() + 1)  // each value still to come has a byte at least
       failed_ = true;
   }
@@ -246,18 +122,14 @@ void body_scanner::start(shape what) {
 
 body_scanner::progress body_scanner::scan_values(std::string_view body) {
   while (values_left_ > 0) {
-    bool broken = false;
-    const auto found = read_token(body.substr(at_), broken);
-    if (broken)
+    const auto found = messages::read_msgpack_token(body.substr(at_));
+    if (found && found->what == kind::invalid)
       return progress::broken;
     if (!found || found->body_bytes > body.size() - at_ - found->head_bytes)
       return progress::more;
     at_ += found->head_bytes + found->body_bytes;
     --values_left_;
-    if (found->what == msgpack_token::kind::array)
-      values_left_ += found->bits;
-    else if (found->what == msgpack_token::kind::map)
-      values_left_ += 2 * found->bits;
+    values_left_ += found->children();
     if (values_left_ > messages::limits::gossip_stream_bytes_max)
       return progress::broken;
   }

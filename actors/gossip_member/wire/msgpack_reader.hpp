@@ -11,20 +11,11 @@
 #include <optional>
 #include <string_view>
 
+#include "messages/msgpack_token.hpp"
+
 namespace troupe::actors::gossip::wire {
 
-// The head of one value.
-struct msgpack_token {
-  enum class kind : std::uint8_t { nil, boolean, integer, real, raw, array, map, extension };
-  kind what = kind::nil;
-  bool is_negative = false;    // integer: bits are an int64
-  std::uint64_t bits = 0;      // boolean, integer, real: the value; array, map: elements or pairs
-  std::size_t head_bytes = 0;  // of the head
-  std::size_t body_bytes = 0;  // raw, extension: that follow the head
-};
-// Nothing if `bytes` ends before the head does, or begins with 0xc1, which is never used; `broken`
-// tells which.
-std::optional<msgpack_token> read_token(std::string_view bytes, bool& broken);
+using messages::msgpack_token;
 
 class msgpack_reader {
  public:

@@ -48,8 +48,8 @@ TEST(consul_msgpack, a_length_beyond_the_input_and_deep_nesting_are_refused) {
   EXPECT_TRUE(decoder(deep).skip());
 }
 
-TEST(consul_msgpack, a_value_may_span_reads) {
-  const auto bytes = "\x92\xdb\x00\x03\x00\x00"s + std::string(0x30000, 'x') + "\x07";
+TEST(consul_msgpack, a_body_and_a_head_may_span_reads) {
+  const auto bytes = "\x92\xdb\x00\x02\xff\xf8"s + std::string(0x2fff8, 'x') + "\xcd\x00\x07"s;
   std::size_t at = 0;
   decoder from(
       [&](char* into, std::size_t size) {
@@ -59,7 +59,7 @@ TEST(consul_msgpack, a_value_may_span_reads) {
       bytes.size());
   const auto found = from.next();
   ASSERT_TRUE(found);
-  EXPECT_EQ(found->items[0].bytes.size(), 0x30000U);
+  EXPECT_EQ(found->items[0].bytes.size(), 0x2fff8U);
   EXPECT_EQ(found->items[1].bits, 7U);
 }
 
