@@ -1,5 +1,4 @@
-// The part of Go's text/template that envoy_bootstrap_json_tpl needs: {{ .Name }}, if, else if,
-// else and end with eq, ne and not, comments, and the markers that trim white space.
+// envoy_bootstrap_json_tpl: a Go template over strings, with the functions eq, ne and not.
 #pragma once
 
 #include <functional>
@@ -14,7 +13,7 @@ namespace troupe::gateway::xds {
 // An empty value is false.
 using template_values = std::map<std::string, std::string, std::less<>>;
 
-// Fails with errc::bad_request for any other action or an unknown name, even in a branch not taken.
+// Fails with errc::bad_request for an unknown field, even in a branch not taken.
 messages::result<std::string> expand_bootstrap_template(std::string_view text,
                                                         const template_values& values);
 

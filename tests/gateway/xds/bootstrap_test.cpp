@@ -120,6 +120,7 @@ TEST(bootstrap, an_error_names_the_key) {
       {"envoy_bootstrap_json_tpl", "{{ if .AgentTLS }}{{ .Unknown }}{{ end }}{}"},
       {"envoy_bootstrap_json_tpl", "{{ if .Token }}{}"},
       {"envoy_bootstrap_json_tpl", "{{ .Token }}"},
+      {"envoy_bootstrap_json_tpl", "{{ if eq .AgentTLS true }}{{ end }}{}"},
   };
   for (const auto& [key, value] : cases) {
     const auto made = make_bootstrap(input_with(key, value));

@@ -1,170 +1,326 @@
 #include "deploy/agent/config/address_template/address_template.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
-#include <vector>
 
-#include "deploy/agent/config/address_template/template_functions.hpp"
-#include "deploy/agent/config/address_template/template_tree.hpp"
+#include <fmt/format.h>
+
+#include "deploy/agent/config/address_template/interface_lists.hpp"
+#include "deploy/agent/config/address_template/set_apart.hpp"
+#include "messages/ensure.hpp"
+#include "messages/go_compat/go_quote.hpp"
+#include "messages/go_compat/go_template.hpp"
+#include "messages/text/nearest_word.hpp"
 
 namespace troupe::agent::address_template {
 
 namespace {
 
+using messages::go_quote;
 using messages::result;
+using messages::go_template::arguments;
+using messages::go_template::is_true;
+using messages::go_template::object;
+using messages::go_template::objects;
+using messages::go_template::value;
 
-// Ranges within ranges multiply.
-constexpr int steps_max = 10'000;
+messages::failure wrong(std::string why) {
+  return {messages::errc::bad_request, std::move(why)};
+}
 
-class evaluation {
- public:
-  explicit evaluation(const local_network& local) : local_(local) {
-    variables_.emplace_back("$", local.addresses);
+const std::string& text(const value& of) {
+  return std::get<std::string>(of);
+}
+const interface_address& interface_in(const object& one) {
+  return std::any_cast<const interface_address&>(one.held);
+}
+interface_list list(const value& of) {
+  interface_list all;
+  std::ranges::transform(std::get<objects>(of), std::back_inserter(all), interface_in);
+  return all;
+}
+
+result<value> to_value(const result<interface_list>& made) {
+  if (!made)
+    return made.error();
+  objects all;
+  for (const auto& each : *made)
+    all.push_back({each});
+  return value(std::move(all));
+}
+
+// -- where lists come from ---------------------------------------------------------
+
+enum class kept : std::uint8_t { special, others };
+
+interface_list only(kept which, const interface_list& from) {
+  interface_list out;
+  std::copy_if(from.begin(), from.end(), std::back_inserter(out), [which](const auto& each) {
+    return is_special(each.ip) == (which == kept::special);
+  });
+  return out;
+}
+
+// These keys and selectors exist.
+interface_list sorted(std::string_view keys, interface_list from, const local_network& local) {
+  auto made = sort_by(keys, std::move(from), local.default_interface);
+  messages::ensure(made.has_value());
+  return *std::move(made);
+}
+interface_list with_flag(std::string_view flag, const interface_list& from) {
+  auto made = choose("flags", flag, from);
+  messages::ensure(made.has_value());
+  return std::move(made->included);
+}
+
+// The interface of the default route first.
+interface_list reachable(kept which, const local_network& local) {
+  return only(which, sorted("default,type,size",
+                            with_flag("up", with_flag("forwardable", local.addresses)), local));
+}
+
+result<value> default_interfaces(const local_network& local) {
+  if (local.default_interface.empty())
+    return wrong("this host has no default route");
+  interface_list out;
+  std::copy_if(local.addresses.begin(), local.addresses.end(), std::back_inserter(out),
+               [&](const auto& each) { return each.interface_name == local.default_interface; });
+  return to_value(std::move(out));
+}
+
+// -- what becomes of them --------------------------------------------------------------
+
+value first_address(const interface_list& from) {
+  return from.empty() ? std::string() : address_text(from.front().ip);
+}
+
+value all_addresses(const interface_list& from) {
+  std::string all;
+  for (const auto& each : from)
+    all += (all.empty() ? "" : " ") + address_text(each.ip);
+  return all;
+}
+
+result<interface_list> of_interface(const value& pattern, const local_network& local) {
+  auto chosen = choose("name", text(pattern), local.addresses);
+  if (!chosen)
+    return chosen.error();
+  return sorted("type,size", std::move(chosen->included), local);
+}
+
+result<value> attribute_of(const value& name, const value& of) {
+  // An empty list is no error: another address may be taken then.
+  if (!is_true(of))
+    return value(std::string());
+  const auto* one = std::get_if<object>(&of);
+  const auto made =
+      attribute(text(name), interface_in(one != nullptr ? *one : std::get<objects>(of).front()));
+  return made ? result<value>(*made) : made.error();
+}
+
+result<value> join(const value& name, const value& separator, const value& of) {
+  std::string all;
+  const auto interfaces = list(of);
+  for (const auto& each : interfaces) {
+    const auto one = attribute(text(name), each);
+    if (!one)
+      return one.error();
+    all += (&each == &interfaces.front() ? "" : text(separator)) + *one;
+    if (all.size() > messages::go_template::bytes_max)
+      return wrong("join: the result exceeds the size limit");
   }
+  return value(std::move(all));
+}
 
-  result<std::string> all(const std::vector<node>& nodes) {
-    if (auto done = walk(nodes, local_.addresses); !done)
-      return done.error();
-    return std::move(out_);
-  }
+result<value> limit(const value& count, const value& of) {
+  const auto most = std::get<std::int64_t>(count);
+  if (most < 0)
+    return wrong("limit: must not be negative");
+  const auto& all = std::get<objects>(of);
+  const auto taken = std::min<std::size_t>(static_cast<std::size_t>(most), all.size());
+  return value(objects(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(taken)));
+}
 
- private:
-  using variable = std::pair<std::string, value>;
+// Below 0 from the end.
+result<value> offset(const value& count, const value& of) {
+  const auto by = std::get<std::int64_t>(count);
+  const auto& all = std::get<objects>(of);
+  const auto size = static_cast<std::int64_t>(all.size());
+  if (by > size || by < -size)
+    return wrong(fmt::format("offset {} is out of range for {} interfaces", by, size));
+  return value(objects(by < 0 ? all.end() + by : all.begin() + by, all.end()));
+}
 
-  // `dot`: what a lone . stands for.
-  result<void> walk(const std::vector<node>& nodes, const value& dot) {
-    const auto outside = variables_.size();
-    for (const auto& each : nodes) {
-      if (++steps_ > steps_max)
-        return wrong("template evaluation exceeded the step limit");
-      if (auto done = walk(each, dot); !done)
-        return done;
-    }
-    variables_.resize(outside);
-    return {};
-  }
+// -- the page of functions --------------------------------------------------------------
 
-  result<void> walk(const node& one, const value& dot) {
-    if (one.is == node::kind::text) {
-      out_ += one.text;
-      return {};
-    }
-    auto made = evaluate(one.what, dot);
-    if (!made)
-      return made.error();
-    if (one.is == node::kind::action)
-      return one.variables.empty() ? print(*made) : declare(one.variables.front(), *made);
-    const auto outside = variables_.size();
-    auto done = one.is == node::kind::range ? repeat(one, *made, dot) : decide(one, *made, dot);
-    variables_.resize(outside);
-    return done;
-  }
-
-  result<void> decide(const node& one, const value& made, const value& dot) {
-    if (!one.variables.empty())
-      variables_.emplace_back(one.variables.front(), made);
-    if (!is_true(made))
-      return walk(one.otherwise, dot);
-    return walk(one.body, one.is == node::kind::with ? made : dot);
-  }
-
-  result<void> repeat(const node& one, const value& made, const value& dot) {
-    const auto* list = std::get_if<interface_list>(&made);
-    if (list == nullptr)
-      return wrong("range needs a list of interfaces");
-    if (list->empty())
-      return walk(one.otherwise, dot);
-    const auto outside = variables_.size();
-    for (std::size_t i = 0; i < list->size(); ++i) {
-      if (one.variables.size() == 2)
-        variables_.emplace_back(one.variables.front(), static_cast<std::int64_t>(i));
-      if (!one.variables.empty())
-        variables_.emplace_back(one.variables.back(), (*list)[i]);
-      if (auto done = walk(one.body, (*list)[i]); !done)
-        return done;
-      variables_.resize(outside);
-    }
-    return {};
-  }
-
-  result<void> declare(const std::string& name, value what) {
-    variables_.emplace_back(name, std::move(what));
-    return {};
-  }
-
-  result<void> print(const value& what) {
-    if (const auto* text = std::get_if<std::string>(&what))
-      out_ += *text;
-    else if (const auto* number = std::get_if<std::int64_t>(&what))
-      out_ += std::to_string(*number);
-    else if (const auto* flag = std::get_if<bool>(&what))
-      out_ += *flag ? "true" : "false";
-    else
-      return wrong(
-          "cannot print interfaces as a string: end with attr \"address\" or join \"address\" \" "
-          "\"");
-    return {};
-  }
-
-  result<value> evaluate(const pipeline& what, const value& dot) {
-    value last;
-    for (std::size_t i = 0; i < what.size(); ++i) {
-      const auto& command = what[i];
-      if (command.front().is != word::kind::function) {
-        auto first = evaluate(command.front(), dot);
-        if (!first)
-          return first;
-        last = *std::move(first);
-        continue;
-      }
-      std::vector<value> arguments;
-      for (std::size_t at = 1; at < command.size(); ++at) {
-        auto argument = evaluate(command[at], dot);
-        if (!argument)
-          return argument;
-        arguments.push_back(*std::move(argument));
-      }
-      if (i > 0)
-        arguments.push_back(std::move(last));
-      auto made = call_function(command.front().name, std::move(arguments), local_);
-      if (!made)
-        return made;
-      last = *std::move(made);
-    }
-    return last;
-  }
-
-  result<value> evaluate(const word& one, const value& dot) {
-    switch (one.is) {
-      case word::kind::constant:
-        return one.constant;
-      case word::kind::dot:
-        return dot;
-      case word::kind::function:
-        return call_function(one.name, {}, local_);
-      case word::kind::parentheses:
-        return evaluate(one.inner, dot);
-      case word::kind::variable:
-        break;
-    }
-    const auto found = std::find_if(variables_.rbegin(), variables_.rend(),
-                                    [&](const variable& each) { return each.first == one.name; });
-    if (found == variables_.rend())
-      return wrong("undefined variable " + one.name);
-    return found->second;
-  }
-
-  const local_network& local_;
-  std::vector<variable> variables_;
-  std::string out_;
-  int steps_ = 0;
+struct function {
+  std::string_view name;
+  std::string_view takes;  // a letter an argument: see suits()
+  result<value> (*call)(const arguments&, const local_network&);
 };
+
+bool suits(char wanted, const value& given) {
+  switch (wanted) {
+    case 't':
+      return std::holds_alternative<std::string>(given);
+    case 'n':
+      return std::holds_alternative<std::int64_t>(given);
+    case 'l':
+      return std::holds_alternative<objects>(given);
+    case 'i':
+      return std::holds_alternative<object>(given) || suits('l', given);
+    case 's':  // what may be compared
+      return suits('t', given) || suits('n', given) || std::holds_alternative<bool>(given);
+    default:
+      return true;
+  }
+}
+
+std::string_view name_of(char wanted) {
+  return wanted == 't'   ? "a string"
+         : wanted == 'n' ? "a number"
+         : wanted == 's' ? "a string or a number"
+                         : "a list of interfaces";
+}
+
+using network = local_network;
+
+constexpr function functions[] = {
+    {"GetAllInterfaces", "",
+     [](const arguments&, const network& local) { return to_value(local.addresses); }},
+    {"GetDefaultInterfaces", "",
+     [](const arguments&, const network& local) { return default_interfaces(local); }},
+    {"GetPrivateInterfaces", "",
+     [](const arguments&, const network& local) {
+       return to_value(reachable(kept::special, local));
+     }},
+    {"GetPublicInterfaces", "",
+     [](const arguments&, const network& local) {
+       return to_value(reachable(kept::others, local));
+     }},
+    {"GetPrivateIP", "",
+     [](const arguments&, const network& local) -> result<value> {
+       return first_address(reachable(kept::special, local));
+     }},
+    {"GetPrivateIPs", "",
+     [](const arguments&, const network& local) -> result<value> {
+       return all_addresses(with_flag(
+           "forwardable", only(kept::special, sorted("type,size", local.addresses, local))));
+     }},
+    {"GetPublicIP", "",
+     [](const arguments&, const network& local) -> result<value> {
+       return first_address(reachable(kept::others, local));
+     }},
+    {"GetPublicIPs", "",
+     [](const arguments&, const network& local) -> result<value> {
+       return all_addresses(only(kept::others, sorted("type,size", local.addresses, local)));
+     }},
+    {"GetInterfaceIP", "t",
+     [](const arguments& with, const network& local) -> result<value> {
+       const auto found = of_interface(with[0], local);
+       return found ? first_address(with_flag("forwardable", *found))
+                    : result<value>(found.error());
+     }},
+    {"GetInterfaceIPs", "t",
+     [](const arguments& with, const network& local) -> result<value> {
+       const auto found = of_interface(with[0], local);
+       return found ? all_addresses(*found) : result<value>(found.error());
+     }},
+    {"include", "ttl",
+     [](const arguments& with, const network&) -> result<value> {
+       auto chosen = choose(text(with[0]), text(with[1]), list(with[2]));
+       return chosen ? to_value(std::move(chosen->included)) : result<value>(chosen.error());
+     }},
+    {"exclude", "ttl",
+     [](const arguments& with, const network&) -> result<value> {
+       auto chosen = choose(text(with[0]), text(with[1]), list(with[2]));
+       return chosen ? to_value(std::move(chosen->excluded)) : result<value>(chosen.error());
+     }},
+    {"sort", "tl",
+     [](const arguments& with, const network& local) {
+       return to_value(sort_by(text(with[0]), list(with[1]), local.default_interface));
+     }},
+    {"unique", "tl",
+     [](const arguments& with, const network&) {
+       return to_value(unique_by(text(with[0]), list(with[1])));
+     }},
+    {"math", "ttl",
+     [](const arguments& with, const network&) {
+       return to_value(calculate(text(with[0]), text(with[1]), list(with[2])));
+     }},
+    {"limit", "nl", [](const arguments& with, const network&) { return limit(with[0], with[1]); }},
+    {"offset", "nl",
+     [](const arguments& with, const network&) { return offset(with[0], with[1]); }},
+    {"attr", "ti",
+     [](const arguments& with, const network&) { return attribute_of(with[0], with[1]); }},
+    {"Attr", "ti",  // as its documentation spells it
+     [](const arguments& with, const network&) { return attribute_of(with[0], with[1]); }},
+    {"join", "ttl",
+     [](const arguments& with, const network&) { return join(with[0], with[1], with[2]); }},
+    {"and", "**",
+     [](const arguments& with, const network&) -> result<value> {
+       return is_true(with[0]) ? with[1] : with[0];
+     }},
+    {"or", "**",
+     [](const arguments& with, const network&) -> result<value> {
+       return is_true(with[0]) ? with[0] : with[1];
+     }},
+    {"not", "*",
+     [](const arguments& with, const network&) -> result<value> {
+       return value(!is_true(with[0]));
+     }},
+    {"eq", "ss",
+     [](const arguments& with, const network&) -> result<value> {
+       return value(with[0].index() == with[1].index() && suits('s', with[0]) &&
+                    (suits('t', with[0]) ? text(with[0]) == text(with[1])
+                     : suits('n', with[0])
+                         ? std::get<std::int64_t>(with[0]) == std::get<std::int64_t>(with[1])
+                         : std::get<bool>(with[0]) == std::get<bool>(with[1])));
+     }},
+};
+
+messages::failure no_function(std::string_view name) {
+  std::vector<std::string_view> names;
+  for (const auto& each : functions)
+    names.push_back(each.name);
+  const auto meant = messages::nearest_word(name, names);
+  return wrong("function " + go_quote(name) + " is not supported" +
+               (meant.empty() ? "" : ": did you mean " + std::string(meant) + "?"));
+}
+
+result<value> call_function(std::string_view name, const arguments& with,
+                            const local_network& local) {
+  const auto* known = std::find_if(std::begin(functions), std::end(functions),
+                                   [&](const function& each) { return each.name == name; });
+  if (known == std::end(functions))
+    return no_function(name);
+  if (with.size() != known->takes.size())
+    return wrong(
+        fmt::format("{} takes {} arguments, got {}", name, known->takes.size(), with.size()));
+  for (std::size_t i = 0; i < with.size(); ++i) {
+    if (!suits(known->takes[i], with[i]))
+      return wrong(
+          fmt::format("argument {} of {} must be {}", i + 1, name, name_of(known->takes[i])));
+  }
+  return known->call(with, local);
+}
 
 }  // namespace
 
 result<std::string> expand(std::string_view text, const local_network& local) {
-  const auto nodes = parse_template(text);
-  return nodes ? evaluation(local).all(*nodes) : result<std::string>(nodes.error());
+  const auto field = [](std::string_view path) {
+    return wrong(fmt::format("fields like .{} are not supported: use attr", path));
+  };
+  const auto call = [&](std::string_view name, const arguments& with) {
+    return call_function(name, with, local);
+  };
+  const auto* print_error =
+      R"(cannot print interfaces as a string: end with attr "address" or join "address" " ")";
+  return messages::go_template::expand(text, {.dot = *to_value(local.addresses),
+                                              .field = field,
+                                              .call = call,
+                                              .print_error = print_error});
 }
 
 }  // namespace troupe::agent::address_template

@@ -206,10 +206,14 @@ TEST(address_template, says_in_a_line_what_is_wrong_or_not_there) {
 TEST(address_template, has_bounds) {
   std::string nested = "x";
   std::string many = "x";
-  for (int i = 0; i < 30; ++i)
+  for (int i = 0; i < 101; ++i)
     nested = "{{ if true }}" + nested + "{{ end }}";
   for (int i = 0; i < 10; ++i)
     many = "{{ range GetAllInterfaces }}" + many + "{{ end }}";
+  std::string growing = R"({{ $x := "x" }})";
+  for (int i = 0; i < 20; ++i)
+    growing += R"({{ $x := join "name" $x . }})";
+  EXPECT_THAT(expanded(growing), HasSubstr("size limit"));
   EXPECT_THAT(expanded(nested), HasSubstr("blocks are nested too deeply"));
   EXPECT_THAT(expanded(many), HasSubstr("template evaluation exceeded the step limit"));
   EXPECT_THAT(expanded("{{ " + std::string(100'000, '(')),
