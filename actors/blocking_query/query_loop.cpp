@@ -405,7 +405,6 @@ void query_loop::run_woken(watch_id id, const storage::read_transaction& txn) {
   const auto found = waiting_.find(id.value);
   if (found == waiting_.end())
     return;  // cancelled
-  ++woken_;
   if (may_join_another(found->second->options()) && follows_another(id))
     return;
   found->second->queued = false;

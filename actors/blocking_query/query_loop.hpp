@@ -142,10 +142,6 @@ class query_loop {
   void run_ready();
   void close();
 
-  std::size_t waiting_for_change() const { return watches_.size(); }
-  // Queries run again because a change touched them.
-  std::uint64_t woken() const { return woken_; }
-
  private:
   // A query that is to run: it came through the gate, or it was woken, or its wait is over.
   struct ready {
@@ -211,7 +207,6 @@ class query_loop {
   };
   std::unordered_map<std::uint64_t, followers> followed_;  // by question
   bool continuing_ = false;
-  std::uint64_t woken_ = 0;
 };
 
 }  // namespace troupe::actors::reads

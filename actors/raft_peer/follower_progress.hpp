@@ -31,7 +31,6 @@ class follower_progress {
   // Decreases only if the follower has lost entries.
   messages::log_index match_index() const { return match_; }
   messages::log_index next_index() const { return next_; }
-  bool is_replicating() const { return replicating_; }
   // The newest leader's send time that the follower echoed; min(): none yet.
   time_point echoed_send_time() const { return echoed_send_time_; }
   // When its newest response arrived; min(): none yet.

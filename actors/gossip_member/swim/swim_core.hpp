@@ -234,7 +234,6 @@ class swim_core {
   }
   // 0: healthy.
   int health_score() const { return health_.score(); }
-  bool is_leaving() const { return leaving_; }
   std::size_t queued_broadcasts() const { return queue_.size(); }
   std::size_t running_suspicions() const { return suspicions_.size(); }
   const swim_counters& counters() const { return counters_; }

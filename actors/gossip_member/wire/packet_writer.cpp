@@ -68,13 +68,6 @@ bool packet_writer::add(const packet_message& message) {
   return false;
 }
 
-bool packet_writer::add_encoded(std::string_view message) {
-  if (message.empty() || !accept(message.size()))
-    return false;
-  buffers_->parts.append(message);
-  return true;
-}
-
 std::string_view packet_writer::finish(options how, part messages) {
   const auto lengths = std::span{buffers_->lengths}.subspan(messages.first, messages.count);
   if (lengths.empty())

@@ -29,8 +29,6 @@ class packet_writer {
   // False, and nothing added, if it does not fit beside what is there. The first message always
   // does, up to limits::gossip_datagram_bytes_max.
   bool add(const packet_message& message);
-  // An encoded message, with its type byte.
-  bool add_encoded(std::string_view message);
   // Bytes left for another message and its 2 bytes in the compound (3 for the payload of a user
   // message, see frame_settings.hpp).
   std::size_t room() const;
