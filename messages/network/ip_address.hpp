@@ -11,8 +11,10 @@ namespace troupe::messages {
 
 // 4 or 16 bytes in network order; empty: it is no address.
 inline std::string parse_ip(std::string_view text) {
-  std::array<char, INET6_ADDRSTRLEN + 1> terminated{};
-  text.copy(terminated.data(), INET6_ADDRSTRLEN);
+  std::array<char, INET6_ADDRSTRLEN> terminated{};
+  if (text.size() >= terminated.size() || text.find('\0') != std::string_view::npos)
+    return {};
+  text.copy(terminated.data(), text.size());
   std::array<char, 16> bytes{};
   if (inet_pton(AF_INET, terminated.data(), bytes.data()) == 1)
     return {bytes.data(), 4};
@@ -29,9 +31,12 @@ inline std::string_view unmapped_ip(std::string_view bytes) {
   return bytes.size() == 16 && bytes.starts_with(mapped) ? bytes.substr(mapped.size()) : bytes;
 }
 
-// Parsed and unmapped, for comparisons and stored keys.
+// Parsed and unmapped, for comparisons. Not a validator: it ignores what follows a NUL, and stored
+// keys depend on that.
 inline std::string ip_address_bytes(std::string_view text) {
-  return text.size() < INET6_ADDRSTRLEN ? std::string(unmapped_ip(parse_ip(text))) : std::string();
+  if (text.size() >= INET6_ADDRSTRLEN)
+    return {};
+  return std::string(unmapped_ip(parse_ip(text.substr(0, text.find('\0')))));
 }
 
 // The canonical text of 4 or 16 bytes; empty for any other size.

@@ -98,9 +98,7 @@ void copy_check(const messages::HealthCheck& from, messages::HealthCheck& to) {
 // -- the rules
 
 bool is_address_or_empty(std::string_view address) {
-  return address.empty() || messages::is_host_name(address) ||
-         (std::ranges::none_of(address, is_control_character) &&
-          !messages::ip_address_bytes(address).empty());
+  return address.empty() || messages::is_host_name(address) || messages::is_ip(address);
 }
 
 bool is_name_or_empty(std::string_view name) {

@@ -30,6 +30,12 @@ TEST(addresses, only_comparisons_unmap_ipv4) {
   EXPECT_FALSE(is_ip(longest + "x"));
 }
 
+TEST(addresses, text_after_a_nul_is_invalid_but_keeps_its_stored_key) {
+  const auto text = std::string("10.0.0.1") + '\0' + "x";
+  EXPECT_FALSE(is_ip(text));
+  EXPECT_EQ(ip_address_bytes(text), parse_ip("10.0.0.1"));
+}
+
 TEST(addresses, a_host_name_has_labels_of_1_to_63_bytes) {
   EXPECT_TRUE(is_host_name("_a.b-1." + std::string(63, 'c') + "."));
   EXPECT_FALSE(is_host_name(std::string(64, 'c')));
