@@ -10,16 +10,42 @@ import struct
 
 import pytest
 
+from support.access import DENY, ROOT, ask, token_for
 from support.agent import agent as start_agent
 from support.agent import wait_for
 from support.envoy_mesh import grpc_ports, xds_agent
 from support.mesh_proxy import HOST, TIMEOUT, is_reset, listens, passes, read_to_end, register_gateway, unique
 from support.mesh_proxy import mesh as new_mesh
-from support.mesh_traffic import Application, caller_of, spread
+from support.mesh_traffic import Application, caller_of, intentions, spread
 from support.ports import free_port
 
 SO_ATTACH_FILTER = 26
 MODES = ["none", "remote", "local"]  # through no, one and two gateways
+DISCOVERY = 'service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }'
+REPLICATION = 'acl = "write" operator = "write" service_prefix "" { policy = "read" intentions = "read" }'
+
+
+class restricted_mesh(new_mesh):
+    """Each proxy is registered and runs with a token for its own service only. Callers are named "web"."""
+
+    def __init__(self, agent, folder):
+        super().__init__(agent, folder, ROOT)
+        self.tokens = {}
+
+    def put(self, path, body=None):
+        if path != "/v1/agent/service/register":
+            return super().put(path, body)
+        service = body["Proxy"].get("DestinationServiceName")
+        role = f'service "{service}" {{ policy = "write" }}' if service else 'mesh = "write"'
+        rules = f'service "{body["Name"]}" {{ policy = "write" }} {role} {DISCOVERY}'
+        token = self.tokens[body["ID"]] = token_for(self.agent, rules)["SecretID"]
+        return wait_for(lambda: ask(self.agent, "PUT", path, token, body).status == 200, seconds=30, what="the registration")
+
+    def proxy(self, *flags):
+        return super().proxy(*flags, environment={"CONSUL_HTTP_TOKEN": self.tokens[flags[-1].removeprefix("-proxy-id=")]})
+
+    def service(self, name=None, upstreams=(), **settings):
+        return super().service(name or ("web" if upstreams else None), upstreams, **settings)
 
 
 @pytest.fixture(scope="module")
@@ -29,15 +55,19 @@ def federation():
         def start(*flags, **more):
             return ends.enter_context(contextlib.closing(start_agent(*flags, **more)))
 
-        ports, config = grpc_ports(), {"primary_datacenter": "dc1"}
+        ports, config = grpc_ports(), {"primary_datacenter": "dc1", **DENY}
         one = xds_agent(start, config=config, ports=ports)
+        intentions(one, "*", {"web": "allow", "patient": "allow"})
+        tokens = {"replication": token_for(one, REPLICATION)["SecretID"]}
+        config["acl"] = {**DENY["acl"], "enable_token_replication": True, "tokens": tokens}
         two = xds_agent(start, "-datacenter=dc2", f"-retry-join-wan={HOST}:{ports['serf_wan']}", config=config)
         wait_for(lambda: len({each.get("/v1/connect/ca/roots").json()["TrustDomain"] for each in (one, two)}) == 1, seconds=60)
+        wait_for(lambda: ask(two, "GET", "/v1/config/service-intentions/*", ROOT).status == 200, seconds=60)
         yield one, two
 
 
 def mesh_of(agent, folder):
-    with contextlib.closing(new_mesh(agent, folder)) as made:
+    with contextlib.closing(restricted_mesh(agent, folder)) as made:
         yield made
     print(*(proxy.log() for proxy in made.proxies), sep="\n")
     for id in made.get("/v1/agent/services"):
@@ -148,7 +178,7 @@ def test_one_connection_probes_an_ejected_instance(near, far):
 def test_a_central_passive_health_check_applies(near, far):
     back = live(far)
     down(far, back.name)
-    name, port, check = unique("web"), free_port(), {"MaxFailures": 3, "BaseEjectionTime": "1h"}
+    name, port, check = "patient", free_port(), {"MaxFailures": 3, "BaseEjectionTime": "1h"}
     near.put("/v1/config", {"Kind": "service-defaults", "Name": name, "UpstreamConfig": {"Defaults": {"PassiveHealthCheck": check}}})
     front = near.service(name, [upstream_to(back, port, "none")]).start()
     assert spread(port, 20) == {"live": 20} and front.proxy.metric("upstream_failed_attempts") == 3
@@ -158,7 +188,7 @@ def test_a_central_passive_health_check_applies(near, far):
 @pytest.mark.parametrize("version", ["TLSv1_2", "TLSv1_3"])
 def test_what_an_unreachable_application_missed_arrives_elsewhere_once(near, far, version):
     near.put("/v1/config", {"Kind": "mesh", "TLS": {"Outgoing": {"TLSMaxVersion": version}}})
-    near.resources.callback(near.agent.request, "DELETE", "/v1/config/mesh/mesh")
+    near.resources.callback(ask, near.agent, "DELETE", "/v1/config/mesh/mesh", ROOT)
     back = live(far)
     stopped, stalled = down(far, back.name), far.service(back.name, Config={"local_connect_timeout_ms": 50}).start()
     drop_packets(stalled.listener)
@@ -241,11 +271,11 @@ def test_envoy_retries_a_connection_at_another_instance(near, far, envoys, role)
     black_hole(far, far.service(back.name).port)
     if role == "sidecar":
         front = near.service(upstreams=[upstream_to(back, port, "none", connect_timeout_ms=2000)])
-        envoys.envoy(near.agent, role, "-proxy-id", front.id)
+        envoys.envoy(near.agent, role, "-proxy-id", front.id, token=near.tokens[front.id])
         awaited = front.port
     else:
         awaited = register_gateway(far, "envoy")
-        envoys.envoy(far.agent, role, "-gateway=mesh", "-proxy-id=envoy")
+        envoys.envoy(far.agent, role, "-gateway=mesh", "-proxy-id=envoy", token=far.tokens["envoy"])
         near.service(upstreams=[upstream_to(back, port, "remote")]).start()
     wait_for(lambda: listens(awaited) and caller_of(port), seconds=60, what="Envoy")
     assert spread(port, 2) == {"live": 2} and envoys.stat(role, "upstream_cx_connect_timeout")

@@ -6,6 +6,7 @@ import pytest
 
 from support.access import DENY, ROOT, ask, made, run, token_for
 from support.agent import wait_for
+from support.envoy_mesh import xds_agent
 from support.mesh_traffic import Mesh, api, caller_of, dial, entry, intentions, refused, served_by, wait_for_ca
 from support.ports import free_port
 from support.sidecar_hosts import kill_hosts
@@ -152,6 +153,32 @@ def test_a_token_cannot_open_the_port_of_another_service(agents, mesh, files):
     refused(batch.to["testdb"], proddb)
 
 
+@pytest.mark.safety
+def test_a_hosted_upstream_cannot_take_the_port_of_its_own_service(agents, files):
+    agent, port = wait_for_ca(agents(f"-config-dir={files}", config=DENY)), free_port()
+    web, token = hosted("web", port, db=port), identity(agent, "web")
+    assert refusal(agent, web, token).endswith('belongs to an upstream of service "web-sidecar-proxy"')
+    add_file(agent, files, {**web, "token": token})
+    losers_are(agent, "web")
+
+
+@pytest.mark.safety
+@pytest.mark.parametrize("proxies", ["mesh", "envoys"])
+def test_callers_do_not_reach_an_upstream_on_the_port_of_a_service(agents, request, proxies):
+    mesh, agent, port = request.getfixturevalue(proxies), xds_agent(agents, config=DENY), free_port()
+    intentions(agent, "*", {"web": "allow"})
+    intentions(agent, "web", {"batch": "allow"})
+    db, cache = (mesh.service(agent, name, token=identity(agent, name), hosted=True) for name in ("db", "cache"))
+    mistyped = {"DestinationName": "cache", "Config": {"passive_health_check": {"max_failure": 3}}}
+    web = mesh.service(agent, "web", [{"DestinationName": "db", "LocalBindPort": port}, mistyped], identity(agent, "web"), Port=port)
+    served_by(web.to["cache"], cache)
+    caller = mesh.identity(agent, "batch")
+    wait_for(lambda: dial(web.public, caller)[1], seconds=30, what="its public listener")
+    assert db.hits == 0
+    report = run(agent, "troubleshoot proxy", "-proxy-id=web-sidecar-proxy").stdout
+    assert "binds the address of the local service" in report and '"max_failure"' in report
+
+
 def test_a_proxy_at_an_address_of_another_namespace_shares_loopback_ports(agents):
     agent, port = wait_for_ca(agents()), free_port()
     api(agent, "PUT", "agent/service/register", hosted("web", db=port))
@@ -172,6 +199,15 @@ def test_hosting_can_be_limited_to_files(agents, mesh, files):
     assert "connect.hosted_sidecars_from_api is false" in refusal(agent, hosted("batch"))
     served_by(port, db)
     wait_for(lambda: caller_of(stored) is None, seconds=60, what="the end of the stored sidecar")
+
+    def problems():
+        return {each["CheckID"]: each["Output"] for each in api(agent, "GET", "agent/checks").values() if each["Type"] == "proxy"}
+
+    api(agent, "PUT", "agent/service/register", {"Name": "stored"})  # rewrites the file that holds its sidecar
+    restart(agent)
+    assert "connect.hosted_sidecars_from_api is false" in problems()["_proxy:stored-sidecar-proxy"]
+    mesh.service(agent, "stored", start=False)
+    wait_for(lambda: not problems(), seconds=30)
 
 
 def test_automatic_ports_survive_a_restart(agents, files):

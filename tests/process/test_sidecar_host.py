@@ -1,5 +1,8 @@
 """The process that runs hosted sidecars: restarts, upgrades, crashes, and stored configurations."""
 
+import contextlib
+import hashlib
+import json
 import os
 import pathlib
 import re
@@ -216,6 +219,79 @@ def test_a_node_boots_without_servers_and_keeps_its_denies(mesh, agents):
     refused(port, back)
 
 
+@pytest.mark.safety
+@pytest.mark.long
+def test_a_restart_without_servers_fails_no_caller_when_they_return(mesh, agents):
+    server, client = server_and_client(agents, performance={"rpc_hold_timeout": "1s"})
+    back, port = pair(mesh, client)
+    remote = {"Name": "remote", "ServiceID": "back", "AliasNode": "dc1-s1"}
+    api(client, "PUT", "agent/check/register", remote, back.token["SecretID"])
+    host(mesh, client, "failed")
+
+    def aliases(checks):
+        return {each["ServiceID"]: (each["Status"], each["ModifyIndex"]) for each in checks if each["Type"] == "alias"}
+
+    def in_catalog():
+        return aliases(api(server, "GET", "health/node/dc1-c1"))
+
+    wait_for(lambda: [status for status, _ in in_catalog().values()] == ["passing"] * 4, 30)
+    before = in_catalog()
+    served_by(port, back)
+    with steady_traffic(port):
+        server.kill()
+        client.stop()
+        (client.data_dir / "checks/state" / hashlib.sha256(b"service:failed").hexdigest()).write_text(
+            json.dumps({"CheckID": "service:failed", "Status": "critical", "Expires": 8e9})
+        )
+        client.start(wait=False)
+        wait_for(lambda: client.log_text().count("failed to read the catalog") >= 4, 60, what="several failed lookups")
+        passed = client.log_text().count("Check is now passing")
+        server.start()
+        wait_for(lambda: client.log_text().count("Check is now passing") == passed + 3, 30, what="the aliases' first results")
+        wait_for(lambda: in_catalog()["failed-sidecar-proxy"][0] == "critical", 30)
+    assert in_catalog().items() >= {id: row for id, row in before.items() if id != "failed-sidecar-proxy"}.items()
+
+
+@pytest.mark.safety
+@pytest.mark.parametrize("kind", ["ports", "configuration"])
+def test_a_full_disk_is_survived_and_a_failed_fsync_is_not(mesh, agents, kind):
+    agent = agents(config=DENY)
+    back, port = pair(mesh, agent)
+    file = agent.data_dir / "ports.json" if kind == "ports" else wait_for(lambda: stored(agent, "front"))[0]
+    temporary = file.with_name(file.name + ".tmp")
+
+    def change_with(device):
+        wait_for(lambda: temporary.symlink_to(device) is None)
+        return mesh.service(agent, "back", token=back.token["SecretID"], hosted=True, ID=os.path.basename(device))
+
+    added = change_with("/dev/full")
+    wait_for(lambda: "no space left" in agent.log_text().lower(), 30)
+    assert kind == "ports" or not file.exists(), "it lacks the new instance"
+    served_by(port, back, added)
+    if kind == "configuration":
+        temporary.unlink()
+    wait_for(lambda: b"full-sidecar-proxy" in file.read_bytes(), 60, what="the retry")
+    with contextlib.suppress(OSError):
+        change_with("/dev/null")  # takes the write, and fails the fsync
+    assert agent.process.wait(60) == 1 and f"syncing {temporary}" in agent.log_text()
+    assert kind == "ports" or not file.exists()
+
+
+@pytest.mark.safety
+def test_a_configuration_that_could_not_be_deleted_is_not_used(mesh, agents):
+    agent = agents(config=DENY)
+    pair(mesh, agent)
+    agent.stop()
+    if os.getuid() == 0:
+        agent.command[:0] = ["setpriv", "--bounding-set=-dac_override"]
+    (agent.data_dir / "sidecars").chmod(0o500)
+    try:
+        agent.start()
+        wait_for(lambda: agent.log_text().count("its directory is read-only") == 2, 30)
+    finally:
+        (agent.data_dir / "sidecars").chmod(0o700)
+
+
 @pytest.mark.parametrize("how", ["default", "leave_on_terminate", "no timeout", "leave"])
 def test_a_client_leaves_only_together_with_its_sidecars(mesh, agents, how):
     config = {"leave_on_terminate": {"leave_on_terminate": True}, "no timeout": {"connect": {"hosted_sidecars_timeout": "0s"}}}
@@ -246,6 +322,7 @@ def test_sidecars_without_an_agent_end(mesh, agents, how):
         agent.command += ["-hcl", "connect { hosted_sidecars = false }"]
         agent.start()
         assert not stored(agent)
+        assert "connect.hosted_sidecars is false" in problem(wait_for_ca(agent), "back")
     elif how == "unregistered":
         shutil.rmtree(agent.data_dir / "services")
         agent.start()
@@ -263,4 +340,5 @@ def test_mistakes_are_named(tmp_path):
         done = host_command(*flags)
         assert done.returncode == 1 and error in done.stderr
     (tmp_path / "a.hcl").write_text('data_dir = "d"\nbind_addr = "127.0.0.1"\nconnect { hosted_sidecars_timeout = "-1s" }')
-    assert "negative" in subprocess.run([BINARY, "validate", tmp_path], capture_output=True, text=True).stderr
+    done = subprocess.run([BINARY, "validate", tmp_path], capture_output=True, text=True)
+    assert done.returncode == 1 and "connect.hosted_sidecars_timeout cannot be negative" in done.stderr

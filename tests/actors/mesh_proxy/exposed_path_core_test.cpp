@@ -29,6 +29,8 @@ TEST(exposed_request, is_refused_if_a_server_could_read_another_path) {
       {"", "400"},
       {line + "A: b\n\nGET /admin HTTP/1.1", "400"},
       {line + " \r\nGET /admin?: HTTP/1.1", "400"},
+      {line + "A: b\r\n c", "400"},
+      {line + "A: b\tc", "400"},
       {line + "A", "400"},
       {line + "Content-Length: 10", "501"},
       {line + "transfer-encoding: chunked", "501"},

@@ -65,6 +65,12 @@ TEST(proxy_settings, reads_a_passive_health_check) {
     EXPECT_EQ(policy.failures, 3);
     EXPECT_EQ(policy.ejected_percent, 50);
     EXPECT_EQ(policy.enforced_percent, 0);
+    EXPECT_THAT(made.warnings, IsEmpty());
+  }
+  for (const std::string key : {R"("max_failure")", R"("MaxFailure")", R"("colour")"}) {
+    const auto made = with(key + R"(:3,"Interval":"1s")");
+    EXPECT_THAT(made.warnings, testing::ElementsAre(HasSubstr(key + " is ignored")));
+    EXPECT_EQ(made.upstreams.at(0).refusal, "");
   }
   for (const std::string time : {"30", "true", R"("-1s")", "1e300"})
     EXPECT_THAT(with(R"("base_ejection_time":)" + time).warnings,

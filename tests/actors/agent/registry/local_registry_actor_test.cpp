@@ -126,6 +126,38 @@ TEST_F(local_registry_test, watches_with_the_digest_of_its_checks_unless_it_has_
   EXPECT_EQ(script.known_checks, digest_of_checks(script.checks));
 }
 
+TEST_F(local_registry_test, an_alias_adopts_its_status_after_a_long_outage_but_not_for_long) {
+  m::ConfiguredDefinitions configured;
+  for (const std::string status : {"passing", "critical"}) {
+    auto& service = *configured.add_services();
+    service.set_name(status);
+    service.mutable_check()->set_ttl(std::chrono::nanoseconds(1h).count());
+    service.mutable_check()->set_status(status);
+    auto& alias = *configured.add_checks();
+    alias.set_name("of-" + status);
+    alias.set_service_id("critical");
+    alias.set_alias_service(status);
+    auto& row = *script.checks.add_checks();
+    row.set_check_id(alias.name());
+    row.set_service_id(alias.service_id());
+    row.set_type("alias");
+    row.set_status("passing");
+  }
+  script.services.mutable_node()->set_id("id-1");
+  script.fails = true;
+  start({}, configured);
+  world.advance(5min);
+  EXPECT_EQ(check("of-passing").status(), "critical");
+  script.fails = false;
+  world.advance(10s);
+  EXPECT_EQ(check("of-passing").status(), "passing");
+  EXPECT_EQ(check("of-critical").status(), "critical");
+  orders.clear();
+  world.advance(31s);
+  ASSERT_EQ(orders.size(), 2U);
+  EXPECT_FALSE(orders.back().early_run) << "this prober reports a failed lookup";
+}
+
 TEST_F(local_registry_test, refuses_with_the_recorded_texts) {
   start();
   EXPECT_EQ(report("x", "passing").error().detail,

@@ -111,6 +111,19 @@ TEST(port_owners, let_one_token_or_a_file_give_an_application_a_second_name) {
   EXPECT_FALSE(exclude_each_other(db, by_file));
 }
 
+TEST(port_owners, keep_an_upstream_off_the_port_of_another_instance_of_its_service) {
+  auto listens = hosted_on_80("web", port_use::listener, "127.0.0.1");
+  listens.claims.front().is_upstream = true;
+  auto forwards = hosted_on_80("web", port_use::target, "localhost");
+  EXPECT_TRUE(exclude_each_other(listens, forwards));
+  EXPECT_FALSE(exclude_each_other(listens, hosted_on_80("web", port_use::target, "app.example")));
+  for (const bool is_hosted : {true, false}) {
+    listens.is_hosted = is_hosted;
+    forwards.is_hosted = !is_hosted;
+    EXPECT_TRUE(exclude_each_other(listens, forwards));
+  }
+}
+
 TEST(port_owners, protect_a_service_that_has_lost_its_port) {
   port_owners owners({}, {{80, {"listens", "forwards"}}});
   owners.put("listens", hosted_on_80("test", port_use::listener, "127.0.0.2"));
