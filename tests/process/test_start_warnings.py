@@ -22,6 +22,10 @@ def bootstrap(*entries):
     return {"config_entries": {"bootstrap": entries}}
 
 
+def sidecar(**proxy):
+    return {"service": {"name": "web", "port": 80, "connect": {"sidecar_service": {"proxy": proxy}}}}
+
+
 @pytest.mark.parametrize(
     ("config", "code", "text"),
     [
@@ -36,6 +40,9 @@ def bootstrap(*entries):
         ({"server": False, "verify_incoming": True, "ports": {"https": 8501}}, 1, "needs a CA"),
         ({"service": {"name": "web", "tags": TAGS}}, 0, "at most 2048 tags"),
         ({"service": {"name": "p", "kind": "connect-proxy", "port": 1, "proxy": AUTHZ}}, 0, "gets no inbound listener"),
+        (sidecar(mode="Transparent"), 0, 'invalid Mode "Transparent"'),
+        (sidecar(mesh_gateway={"mode": "local "}), 0, 'invalid MeshGateway.Mode "local "'),
+        (sidecar(upstreams=[{"destination_name": "db", "local_bind_port": 1, "mesh_gateway": {"mode": "x"}}]), 0, "without that mode"),
         ({"snapshots": {"aws_storage": S3}}, 0, "the query is ignored"),
         (bootstrap(DENY, DENY), 0, "the entry is skipped"),
         (bootstrap(DENY, {"Kind": "service-resolver", "Name": "db", "Zonk": 1}), 0, "the entry is skipped"),
