@@ -18,6 +18,9 @@ namespace troupe::actors {
 
 class caller_cache {
  public:
+  // An entry that nobody uses during this many ACL writes may be dropped.
+  static constexpr std::uint64_t idle_generations = 1024;
+
   // Null: absent or stale.
   caller_ptr find(const std::string& key) const {
     const std::shared_lock lock(mutex_);
@@ -55,6 +58,7 @@ class caller_cache {
     lock.unlock();
     caller_ptr who = compile();
     lock.lock();
+    drop_idle();
     if (entries_.size() >= messages::limits::acl_cached_callers_max)
       entries_.clear();
     entries_[key] = {who, std::move(fingerprint), std::move(version), read_in};
@@ -69,9 +73,19 @@ class caller_cache {
     std::uint64_t generation = 0;
   };
 
+  // Nothing else removes the entry of a deleted or expired token.
+  void drop_idle() {
+    if (generation_ < swept_in_ + idle_generations)
+      return;
+    std::erase_if(entries_,
+                  [this](const auto& each) { return each.second.generation <= swept_in_; });
+    swept_in_ = generation_;
+  }
+
   mutable std::shared_mutex mutex_;
   std::unordered_map<std::string, entry> entries_;
   std::atomic<std::uint64_t> generation_{0};
+  std::uint64_t swept_in_ = 0;
 };
 
 }  // namespace troupe::actors

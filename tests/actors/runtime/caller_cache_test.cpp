@@ -1,6 +1,7 @@
 #include "actors/runtime/caller_cache.hpp"
 
 #include <memory>
+#include <string>
 
 #include <gtest/gtest.h>
 
@@ -21,6 +22,21 @@ TEST(caller_cache, a_stale_entry_is_revalidated_by_its_version_alone) {
   EXPECT_EQ(cache.find("a"), nullptr);
   EXPECT_EQ(cache.revalidate("a", cache.generation(), "1"), who);
   EXPECT_EQ(cache.find("a"), who);
+}
+
+TEST(caller_cache, token_churn_drops_only_unused_entries) {
+  caller_cache cache;
+  const auto add = [&](const std::string& key) {
+    return cache.refresh(key, cache.generation(), "f", caller_without_permissions, "1");
+  };
+  const auto used = add("used");
+  const std::weak_ptr<const caller> deleted = add("deleted");
+  for (std::uint64_t write = 0; write < 3 * caller_cache::idle_generations; ++write) {
+    ASSERT_EQ(deleted.expired(), write >= caller_cache::idle_generations);
+    cache.invalidate();
+    add(std::to_string(write));
+    ASSERT_EQ(cache.revalidate("used", cache.generation(), "1"), used);
+  }
 }
 
 }  // namespace
