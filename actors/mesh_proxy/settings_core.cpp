@@ -9,6 +9,7 @@
 #include "messages/extensions/extension.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/own_port.hpp"
+#include "messages/network/host_port.hpp"
 #include "messages/text/nearest_word.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -336,18 +337,11 @@ proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted
 }
 
 std::optional<socket_address> parse_socket_address(std::string_view text) {
-  const auto colon = text.rfind(':');
-  if (colon == std::string_view::npos)
+  const auto parts = messages::cut_port(text);
+  const auto port = messages::parse_port(parts.port.value_or("")).value_or(0);
+  if (port == 0 || parts.is_ambiguous)
     return std::nullopt;
-  auto host = text.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']'))
-    host = host.substr(1, host.size() - 2);
-  else if (host.find(':') != std::string_view::npos)
-    return std::nullopt;
-  const auto port = parse_whole(text.substr(colon + 1), port_max).value_or(0);
-  if (port == 0)
-    return std::nullopt;
-  return socket_address{.host = std::string(host), .port = static_cast<std::uint16_t>(port)};
+  return socket_address{.host = std::string(parts.host), .port = port};
 }
 
 }  // namespace troupe::actors::mesh_proxy
