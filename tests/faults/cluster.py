@@ -12,6 +12,7 @@ import sys
 
 from support.access import ROOT
 from support.agent import BINARY, answer, pause, wait_for
+from support.sanitizers import end_process
 
 from faults import namespaces
 
@@ -169,8 +170,9 @@ class node:
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
 
     def close(self):
-        if self.process and self.process.poll() is None:
-            self.kill()
+        self.is_running = False
+        if self.process:
+            end_process(self.process)
         namespaces.unmount(self.disk)
         self.network.close()
 

@@ -1,13 +1,10 @@
-"""Memory stays where it was: under blocking queries that their askers give up, and under an even load for hours."""
-import concurrent.futures
-import os
-import pathlib
+"""Memory is released after abandoned blocking queries and after a burst. tests/soak has the long run."""
 import socket
-import time
 
 import pytest
 
 from support.agent import wait_for
+from support.usage import anonymous_bytes, descriptors
 
 pytestmark = pytest.mark.no_sanitizer("measures memory")
 
@@ -19,25 +16,9 @@ QUERIES = 10_000
 BYTES_EACH_MAX = 100
 BURST_BYTES = 150_000_000
 
-# 21600000 is what 600 a second make in ten hours.
-EVEN_LOAD = int(os.environ.get("EVEN_LOAD_REQUESTS", "0"))
-ASKED = ["/v1/kv/a", "/v1/health/service/web", "/v1/catalog/services", "/v1/status/leader", "/v1/kv/?keys", "/v1/health/state/any"]
-ASKERS = 32
-ANSWERED = 19  # then one more that is given up
-MEGABYTES_MORE = 5
-
 
 def text_of(line, body=""):
     return f"{line} HTTP/1.1\r\nHost: x\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
-
-
-def anonymous_bytes(agent):
-    status = pathlib.Path(f"/proc/{agent.process.pid}/status").read_text()
-    return int(status.split("RssAnon:")[1].split()[0]) * 1024
-
-
-def descriptors(agent):
-    return len(os.listdir(f"/proc/{agent.process.pid}/fd"))
 
 
 class impatient:
@@ -45,7 +26,7 @@ class impatient:
 
     def __init__(self, agent):
         self.agent, self.waiting = agent, []
-        self.descriptors = descriptors(agent) + 5
+        self.descriptors = descriptors(agent.process.pid) + 5
         self.hash = agent.get("/v1/agent/service/web").json()["ContentHash"]
 
     def ask(self, path):
@@ -55,13 +36,10 @@ class impatient:
         if len(self.waiting) > AT_ONCE:
             self.waiting.pop(0).close()
 
-    def close_all(self):
+    def give_up(self):
         while self.waiting:
             self.waiting.pop().close()
-
-    def give_up(self):
-        self.close_all()
-        wait_for(lambda: descriptors(self.agent) <= self.descriptors, seconds=30, what="the end of the last connection")
+        wait_for(lambda: descriptors(self.agent.process.pid) <= self.descriptors, seconds=30, what="the end of the last connection")
 
 
 @pytest.fixture(params=["server", "client"])
@@ -87,7 +65,7 @@ def test_nothing_is_left_of_a_query_that_was_given_up(agent):
             if n % BATCH == BATCH - 1:
                 assert agent.get("/v1/kv/a").status == 200
                 asker.give_up()
-        return anonymous_bytes(agent)
+        return anonymous_bytes(agent.process.pid)
 
     # So many connections at once cost something once.
     before = ask_all(QUERIES)
@@ -99,48 +77,12 @@ def test_memory_of_a_burst_goes_back_to_the_system(agents):
     agent = agents()
     for n in range(100):
         assert agent.put(f"/v1/kv/b/{n}", "x" * 200_000).text == "true"
-    before = anonymous_bytes(agent)
+    before = anonymous_bytes(agent.process.pid)
     asking = [socket.create_connection(("127.0.0.1", agent.port), 30) for _ in range(20)]
     for each in asking:
         each.sendall(text_of("GET /v1/kv/b/?recurse"))
     # Nobody reads yet, so the answers stand in the agent.
-    wait_for(lambda: anonymous_bytes(agent) > before + BURST_BYTES, seconds=30, what="the answers")
+    wait_for(lambda: anonymous_bytes(agent.process.pid) > before + BURST_BYTES, seconds=30, what="the answers")
     for each in asking:
         each.close()
-    wait_for(lambda: anonymous_bytes(agent) < before + BURST_BYTES / 10, seconds=30, what="the memory")
-
-
-def ask_evenly(agent, requests):
-    """One connection that is answered always, in pieces of 19 requests, and one that gives up after each piece."""
-    asker = impatient(agent)
-    with socket.create_connection(("127.0.0.1", agent.port), 30) as steady:
-        least = 1  # bytes of all answers to a piece: to wake up for each of them would be most of the work
-        for n in range(requests // (ANSWERED + 1)):
-            lines = b"".join(text_of("GET " + ASKED[(n + i) % len(ASKED)]) for i in range(ANSWERED - 1))
-            steady.sendall(lines + text_of("PUT /v1/kv/a", str(n)))
-            got = b""
-            steady.setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, least)
-            while got.count(b"HTTP/1.1 200 OK\r\n") < ANSWERED or not got.endswith(b"true"):
-                got += steady.recv(1 << 18)
-                assert b"HTTP/1.1 5" not in got, got[-500:]
-                steady.setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, 1)
-            least = len(got) - 100
-            asker.ask(GIVEN_UP[n % len(GIVEN_UP)])
-    return asker
-
-
-@pytest.mark.skipif(not EVEN_LOAD, reason="takes hours: set EVEN_LOAD_REQUESTS=21600000 and run it with pytest")
-def test_an_even_load_leaves_memory_where_it_was(agent):
-    def go_on(requests):
-        with concurrent.futures.ThreadPoolExecutor(ASKERS) as askers:
-            for asker in list(askers.map(lambda _: ask_evenly(agent, requests // ASKERS), range(ASKERS))):
-                asker.close_all()
-        wait_for(lambda: descriptors(agent) <= at_rest, seconds=30, what="the end of the last connection")
-        return anonymous_bytes(agent) / (1 << 20)
-
-    at_rest = descriptors(agent) + 5
-    began = time.monotonic()
-    before = go_on(EVEN_LOAD // 60)
-    after = go_on(EVEN_LOAD)
-    print(f"{EVEN_LOAD} requests in {time.monotonic() - began:.0f} s: {before:.1f} MB before, {after:.1f} MB after")
-    assert after < before + MEGABYTES_MORE
+    wait_for(lambda: anonymous_bytes(agent.process.pid) < before + BURST_BYTES / 10, seconds=30, what="the memory")

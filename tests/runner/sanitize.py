@@ -1,4 +1,4 @@
-"""Process tests against an agent that is built with sanitizers. Any report fails the run, whatever the tests said."""
+"""The process tests and the chaos run against an agent with sanitizers. Any report fails the run, whatever the tests said."""
 
 import dataclasses
 import pathlib
@@ -16,9 +16,12 @@ def build_folder(kind):
 
 
 def sanitizer_options(reports):
-    log = f"log_path={reports}/report"
+    # 2: the agent cannot replace these signal handlers, so a crash or a failed assertion leaves a report too.
+    log = f"log_path={reports}/report:handle_segv=2:handle_abort=2"
     return {
-        "ASAN_OPTIONS": log,
+        "SANITIZER_REPORTS": str(reports),
+        # The fault tests preload libraries, none of which replaces the allocator.
+        "ASAN_OPTIONS": f"{log}:verify_asan_link_order=0",
         # Linked with ASan, GCC's UBSan writes its details to stderr, and only the summary to the file.
         "UBSAN_OPTIONS": f"{log}:print_summary=1:report_error_type=1:print_stacktrace=1:suppressions={TESTS}/support/ubsan.supp",
         "TSAN_OPTIONS": f"{log}:second_deadlock_stack=1:suppressions={TESTS}/support/tsan.supp",
@@ -51,16 +54,20 @@ class SanitizedPytest(Pytest):
 
 def sanitize_jobs(kinds, files, slots):
     needs = ("prepare python", "prepare seaweedfs", "prepare kubernetes", "build test_programs")
+    suites = {"process": {"arguments": files or [TESTS / "process"], "workers": slots // 4}}
+    if not files:
+        suites["chaos"] = {"arguments": [TESTS / "faults/test_chaos.py"], "as_root": True}
     return [
         SanitizedPytest(
             section=f"sanitize-{kind}",
-            arguments=files or [TESTS / "process"],
+            detail=name,
             environment={"TROUPE": str(build_folder(kind) / AGENT), "TROUPE_SANITIZER": kind},
-            reports=build_folder(kind) / "reports",
-            workers=slots // 4,
+            reports=build_folder(kind) / "reports" / name,
             timeout=900,
             needs=(*needs, f"build sanitize-{kind}", *(["build instrumented CAF"] if kind == "thread" else [])),
             alone=True,
+            **suite,
         )
         for kind in kinds
+        for name, suite in suites.items()
     ]

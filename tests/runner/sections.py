@@ -4,14 +4,14 @@ import os
 
 from runner.jobs import AGENT_AND_PYTHON, Ctest, GoTest, Job, Pytest
 from runner.paths import BUILD, CORES, PYTHON, TESTS
-from runner.sanitize import sanitize_jobs
+from runner.sanitize import SANITIZERS, sanitize_jobs
 from upgrade.old_release import RELEASES
 
 DEFAULT = "unit process faults gossip conformance acl python go official plugged runner".split()
 CI = "lint tidy sanitized package roots".split()
 UPGRADES = [f"upgrade-{release}" for release in RELEASES]
 ROOTS = ["debian12", "debian13"]
-RELEASE = [*UPGRADES, "seeds", "sanitize-address", *ROOTS]
+RELEASE = [*UPGRADES, "seeds", "soak", "sanitize-address", "sanitize-thread", *ROOTS]
 
 # These run once more, in datacenters that `troupe secure` has made.
 SECURED = "client_agent joining operator health_checks sessions"
@@ -115,7 +115,8 @@ def release_jobs(slots, seed):
     return [
         *(part(f"upgrade-{old}", "upgrade", old, timeout=600, needs=(*AGENT_AND_PYTHON, f"build {old}")) for old in RELEASES),
         *seeded_jobs(seed),
-        *sanitize_jobs(["address"], [], slots),
+        part("soak", "soak", ""),
+        *sanitize_jobs(SANITIZERS, [], slots),
         *(part(root, "roots/test_first_run.py", root, timeout=7200, needs=("prepare python",), isolate=False) for root in ROOTS),
     ]
 

@@ -192,7 +192,7 @@ raise SystemExit(main.run([jobs.Job(section="a", arguments=command, live=True)],
         ("--sanitize thread", "test_programs sanitize-thread instrumented CAF", False),
         ("--ci", "troupe test_programs unit_tests sanitized_tests all", True),
         ("--ci --no-build", "", True),
-        ("--release", "0.10.0 0.11.0 troupe test_programs sanitize-address", True),
+        ("--release", "0.10.0 0.11.0 troupe test_programs sanitize-address sanitize-thread instrumented CAF", True),
         ("--release debian13", "", True),
     ],
 )
@@ -228,6 +228,9 @@ def test_it(n, worker_id):
         ("address", "none", None),
         ("address", "free", "heap-use-after-free"),
         ("address", "overflow", "signed-integer-overflow"),
+        ("address", "leak", "detected memory leaks"),
+        ("address", "abort", "ABRT"),
+        ("address", "hang", "no exit within"),
         ("thread", "none", None),
         ("thread", "race", "data race"),
     ],
@@ -236,8 +239,14 @@ def test_a_sanitizer_report_fails_the_run_though_the_test_passed(suite, run, tmp
     program = tmp_path / "defects"
     subprocess.run(["gcc", f"-fsanitize={SANITIZERS[kind]}", pathlib.Path(__file__).with_name("defects.c"), "-o", program], check=True)
     source = f"""
+from support import sanitizers
 def test_a():
-    assert subprocess.run(["setarch", "-R", "{program}", "{defect}"]).returncode == 0 or {bool(report)}
+    process = subprocess.Popen(["setarch", "-R", "{program}", "{defect}"], stdout=subprocess.PIPE)
+    process.stdout.readline()
+    if {defect == "hang"}:
+        sanitizers.EXIT_SECONDS = 0.1
+    sanitizers.end_process(process)
+    assert process.returncode == 0 or {bool(report)}
 @pytest.mark.no_sanitizer("measures memory")
 def test_b(): assert False
 """

@@ -10,9 +10,9 @@ import tempfile
 import time
 
 from support.ports import free_port
-from support.sanitizers import TIMEOUT_FACTOR
+from support.sanitizers import TIMEOUT_FACTOR, check_for_leaks, end_process
 from support.sealing import IS_WANTED, sealing
-from support.sidecar_hosts import kill_hosts
+from support.sidecar_hosts import hosts_of, kill_hosts
 
 BINARY = os.environ.get("TROUPE") or str(
     pathlib.Path(__file__).resolve().parents[2] / "build" / "deploy" / "agent" / "troupe")
@@ -125,7 +125,9 @@ class agent:
         return self.process.wait(seconds * TIMEOUT_FACTOR)
 
     def close(self):
-        if self.process and self.process.poll() is None:
-            self.kill()
+        if self.process:
+            end_process(self.process)
+        for host in hosts_of(self.data_dir):
+            check_for_leaks(host)
         kill_hosts(self.data_dir)
         shutil.rmtree(self.home, ignore_errors=True)

@@ -8,6 +8,7 @@ import subprocess
 import pytest
 
 from support.agent import BINARY, agent, wait_for
+from support.sanitizers import end_process
 
 FUTURE = "troupe-dc1-20400101T000000Z-1.snap"
 OLD = "troupe-dc1-20190101T000000Z-1.snap"
@@ -71,6 +72,5 @@ def snapshot_agents(source, tmp_path_factory):
 
     yield start
     for each in started:
-        each.process.kill()
-        each.process.wait()
+        end_process(each.process)
         print(each.log_text())

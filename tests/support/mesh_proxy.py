@@ -12,7 +12,8 @@ import urllib.request
 
 from support.agent import BINARY, wait_for
 from support.ports import free_port
-from support.sanitizers import TIMEOUT_FACTOR
+from support.sanitizers import TIMEOUT_FACTOR, end_process
+from support.usage import anonymous_bytes
 
 HOST = "127.0.0.1"
 TIMEOUT = 10 * TIMEOUT_FACTOR
@@ -92,8 +93,7 @@ class proxy:
         wait_for(lambda: self.metric(name, **labels) == value, what=f"{name} {labels} = {value}")
 
     def memory(self):
-        with open(f"/proc/{self.process.pid}/status") as status:
-            return int(re.search(r"RssAnon:\s+(\d+)", status.read()).group(1)) * 1024
+        return anonymous_bytes(self.process.pid)
 
 
 class service:
@@ -203,7 +203,6 @@ class mesh:
         return not destination.was_dialled()
 
     def close(self):
-        for each in self.proxies:
-            each.process.kill()
-            each.process.wait()
         self.resources.close()
+        for each in self.proxies:
+            end_process(each.process)

@@ -13,6 +13,7 @@ import threading
 from support.access import ROOT, ask
 from support.agent import BINARY, wait_for
 from support.ports import free_port
+from support.sanitizers import end_process
 
 HOST = "127.0.0.1"
 
@@ -203,8 +204,7 @@ class Mesh:
 
     def close(self):
         for process in self.processes:
-            process.kill()
-            process.wait()
+            end_process(process)
         for application in self.applications:
             application.shutdown()
             application.server_close()

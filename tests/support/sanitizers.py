@@ -1,8 +1,39 @@
 """What tests do differently under `tests/run --sanitize`."""
 
+import contextlib
 import os
+import pathlib
+import select
+import signal
 
 IS_SANITIZED = bool(os.environ.get("TROUPE_SANITIZER"))
 TIMEOUT_FACTOR = 4 if IS_SANITIZED else 1
 # For a process that gets an environment of its own: its reports must reach the same folder.
 SANITIZER_OPTIONS = {name: os.environ[name] for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS") if name in os.environ}
+# An agent gives up its shutdown after 45 seconds, and then skips the leak check.
+EXIT_SECONDS = 40
+
+
+def exits_on(pid, *signals, seconds=None):
+    with contextlib.suppress(ProcessLookupError), open(os.pidfd_open(pid), "rb", buffering=0) as process:
+        for each in signals:
+            signal.pidfd_send_signal(process.fileno(), each)
+        exited = select.poll()
+        exited.register(process, select.POLLIN)
+        return bool(exited.poll(seconds and seconds * 1000))
+    return True
+
+
+def check_for_leaks(pid):
+    """Stops a sanitized process, since only a normal exit runs the check. One that does not exit is reported like a leak."""
+    if IS_SANITIZED and not exits_on(pid, signal.SIGTERM, signal.SIGCONT, seconds=EXIT_SECONDS):
+        report = pathlib.Path(os.environ["SANITIZER_REPORTS"], f"shutdown.{pid}")
+        report.write_text(f"no exit within {EXIT_SECONDS} s of SIGTERM, in {os.environ.get('PYTEST_CURRENT_TEST')}\n")
+
+
+def end_process(process):
+    """For the teardown of a fixture."""
+    if process.poll() is None:
+        check_for_leaks(process.pid)
+        process.kill()
+        process.wait()

@@ -1,10 +1,9 @@
 """The processes that run an agent's hosted sidecars. They outlive the agent."""
 
-import contextlib
-import os
 import pathlib
-import select
 import signal
+
+from support.sanitizers import exits_on
 
 
 def is_host(pid, data_dir):
@@ -21,8 +20,4 @@ def hosts_of(data_dir, mounted_at=None):
 def kill_hosts(data_dir, mounted_at=None):
     """Returns once their ports are free."""
     for pid in hosts_of(data_dir, mounted_at):
-        with contextlib.suppress(ProcessLookupError), open(os.pidfd_open(pid), "rb", buffering=0) as process:
-            os.kill(pid, signal.SIGKILL)
-            exited = select.poll()
-            exited.register(process, select.POLLIN)
-            exited.poll()
+        exits_on(pid, signal.SIGKILL)

@@ -1,0 +1,1 @@
+from process.conftest import agents, pytest_runtest_makereport  # noqa: F401
