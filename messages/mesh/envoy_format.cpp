@@ -158,6 +158,36 @@ std::string operator_error(const format_operator& used, format_origin origin) {
   return RE2::FullMatch(used.length, length) ? "" : "has an invalid length";
 }
 
+// A service's entries are evaluated by its callers' proxies. Their environment and their node's
+// metadata hold ACL tokens.
+bool reads_proxy_secrets(const format_operator& used) {
+  static const RE2 environment(R"("ENVIRONMENT")");
+  static const RE2 harmless(R"(\bxds\.(cluster|filter_chain|listener|route|upstream|virtual)_)");
+  static const RE2 node(R"(\bxds\b(?:$|[^-]))");  // not in the name of a header such as x-xds-id
+  if (used.name != "COALESCE" && !used.name.ends_with("CEL"))
+    return used.name == "ENVIRONMENT";
+  auto rest = used.argument;
+  RE2::GlobalReplace(&rest, harmless, "");
+  return RE2::PartialMatch(rest, node) ||
+         (used.name == "COALESCE" && RE2::PartialMatch(rest, environment));
+}
+
+std::string header_operator_error(format_operator used, format_origin origin) {
+  if (used.name == "PER_REQUEST_STATE" && used.length.empty())
+    used = {"FILTER_STATE", used.argument + ":PLAIN", {}};
+  if (reads_proxy_secrets(used))
+    return "is not allowed in a header: it would reveal the proxy's environment or node metadata";
+  // JSON that is not verified could hide an operator's name in escapes.
+  return operator_error(used, used.name == "COALESCE" ? format_origin::written : origin);
+}
+
+// Envoy decodes such a list before it looks for operators, even after %%. So an escape could spell
+// one.
+bool has_escaped_metadata_list(std::string_view header) {
+  static const RE2 list(R"((?s)%(UPSTREAM|DYNAMIC)_METADATA\(\s*\[.*\\)", RE2::Latin1);
+  return RE2::PartialMatch({header.data(), header.size()}, list);
+}
+
 // The size of the operator that `text` starts with; 0: there is none. `close` is its first ')'.
 std::size_t read_operator(std::string_view text, std::size_t close, format_operator& into) {
   // At least three characters, so that URL-encoded text such as %C3%A9 is no operator.
@@ -181,6 +211,8 @@ std::size_t read_operator(std::string_view text, std::size_t close, format_opera
 
 envoy_format parse_envoy_format(std::string_view format, format_use use, format_origin origin) {
   constexpr std::size_t quoted_bytes = 80;
+  if (use == format_use::header && has_escaped_metadata_list(format))
+    return {{}, "a backslash is not allowed in or after a list of metadata keys"};
   envoy_format out;
   auto close = format.find(')');  // a search for each operator would take quadratic time
   for (std::size_t at = 0; at < format.size();) {
@@ -194,9 +226,8 @@ envoy_format parse_envoy_format(std::string_view format, format_use use, format_
       at += rest.starts_with("%%") ? 2 : 1;
       continue;
     }
-    if (use == format_use::header && used.name == "PER_REQUEST_STATE" && used.length.empty())
-      used = {"FILTER_STATE", used.argument + ":PLAIN", {}};
-    const auto why = operator_error(used, origin);
+    const auto why = use == format_use::header ? header_operator_error(used, origin)
+                                               : operator_error(used, origin);
     for (const char c : rest.substr(0, size))
       out.escaped.append(c == '%' && !why.empty() ? 2 : 1, c);
     if (!why.empty() && out.error.empty())
