@@ -6,25 +6,21 @@
 #include <map>
 #include <memory>
 #include <set>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include <caf/actor_clock.hpp>
 
-#include "actors/acl/requests.hpp"
 #include "actors/catalog/requests.hpp"
-#include "actors/rpc/writes.hpp"
 #include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/acl_outage.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/seen_state.hpp"
-#include "actors/telemetry/log.hpp"
 #include "gateway/xds/ads/ads_stream.hpp"
 #include "gateway/xds/ads/catalog_records.hpp"
-#include "gateway/xds/ads/rejection_reports.hpp"
+#include "gateway/xds/ads/report_writer.hpp"
+#include "gateway/xds/ads/stream_tokens.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/mesh/proxyless.hpp"
 #include "messages/text/ascii.hpp"
@@ -46,10 +42,7 @@ constexpr auto review_delay = 20ms;
 // A follower may not have applied a registration yet.
 constexpr auto registration_grace = 1s;
 
-using ads_handle = caf::typed_actor<caf::replies_to<m::XdsStatusQuery>::with<m::XdsStatus>,
-                                    caf::reacts_to<m::XdsAccessChanged>>;
-
-class ads final : public actors::io_actor<ads_handle> {
+class ads final : public ads_base {
  public:
   ads(caf::actor_config& config, actors::io_thread& thread, ads_needs needs)
       : io_actor(config, thread), needs_(std::move(needs)) {
@@ -115,11 +108,7 @@ class ads final : public actors::io_actor<ads_handle> {
     if (entry->ticket != 0)
       cancelled_.push_back(entry->ticket);
     catalog_.unsubscribe(entry->stream.client().node_name, id);
-    if (const auto held = tokens_.find(entry->token); held != tokens_.end()) {
-      held->second.streams.erase(id);
-      if (held->second.streams.empty())
-        tokens_.erase(held);
-    }
+    tokens_.remove(entry->token, id);
     streams_.erase(id);
   }
 
@@ -139,11 +128,6 @@ class ads final : public actors::io_actor<ads_handle> {
     std::uint64_t ticket = 0;  // of the current query; a response to any other one is outdated
     ads_stream::time_point began;
   };
-  struct token_use {
-    std::set<stream_id> streams;
-    actors::caller_ptr reviewed;
-    bool is_resolving = false;
-  };
   struct due_build {
     stream_id id = 0;
     std::uint64_t ticket = 0;
@@ -151,7 +135,7 @@ class ads final : public actors::io_actor<ads_handle> {
   };
 
   caf::result<m::XdsStatus> on_status(const m::XdsStatusQuery& query) {
-    const auto who = caller_with_token(query.context().token());
+    const auto who = tokens_.caller_of(query.context().token());
     if (!who)
       return actors::to_caf(who.error());
     m::XdsStatus out;
@@ -189,23 +173,7 @@ class ads final : public actors::io_actor<ads_handle> {
       if (entry.stream.is_admitted() && entry.stream.kind() == "api-gateway")
         reports_.observe(entry.stream.status(needs_.node, now()), entry.token);
     }
-    for (auto& [instance, write] : reports_.take_writes(now())) {
-      const auto finish = [this, of = instance](const m::result<void>& outcome) {
-        if (!outcome)
-          actors::log::debug("xds: cannot update the status of {:?}: {:?}", of.second,
-                             outcome.error().detail);
-        reports_.on_written(of, outcome, now());
-      };
-      request(needs_.router, caf::infinite, std::move(write))
-          .then(
-              [finish](const m::CommandResult& done) {
-                finish(done.error().empty() ? m::result<void>()
-                                            : m::failure{m::errc::failed, done.error()});
-              },
-              [finish](const caf::error& why) {
-                finish(actors::unless_outage(actors::from_caf(why)));
-              });
-    }
+    write_reports(*this, needs_.router, reports_);
   }
 
   // A catalog proxy can use any server. If none has a leader, it keeps its configuration.
@@ -221,60 +189,7 @@ class ads final : public actors::io_actor<ads_handle> {
       end(id, actors::outdated_failure());
   }
 
-  // -- tokens --
-
-  // Null: there is no access control.
-  m::result<actors::caller_ptr> caller_with_token(const std::string& token) const {
-    if (!needs_.access)
-      return actors::caller_ptr();
-    m::RequestContext context;
-    context.set_token(token);
-    return needs_.access->find(context);
-  }
-
-  // A client agent asks its servers; a server catches up with the leader or the primary datacenter.
-  void resolve(const std::string& token, const std::function<void()>& then) {
-    const auto on_rights = [then](const m::AclRights&) { then(); };
-    const auto on_error = [then](const caf::error&) { then(); };
-    m::AclRightsQuery query;
-    query.mutable_context()->set_token(token);
-    query.mutable_context()->set_rate_exempt(true);  // no rate limit may delay a revocation
-    if (needs_.access->wants_to_be_told()) {
-      query.mutable_options()->mutable_cache()->set_must_revalidate(true);
-      request(needs_.cache, caf::infinite, std::move(query)).then(on_rights, on_error);
-    } else {
-      request(needs_.router, caf::infinite, std::move(query)).then(on_rights, on_error);
-    }
-  }
-
-  // Also once a second: nobody announces that a token has expired.
-  void review_tokens() {
-    if (!needs_.access)
-      return;
-    std::vector<std::string> known;
-    for (auto& [token, use] : tokens_) {
-      if (use.is_resolving)
-        continue;
-      use.is_resolving = needs_.access->needs_resolution(token);
-      if (use.is_resolving)
-        resolve(token, [this, secret = token] { review(secret); });
-      else if (const auto who = caller_with_token(token); !who || *who != use.reviewed)
-        known.push_back(token);
-    }
-    for (const auto& token : known)
-      review(token);
-  }
-
-  void review(const std::string& token) {
-    const auto held = tokens_.find(token);
-    if (held == tokens_.end())
-      return;
-    const auto who = caller_with_token(token);
-    held->second.is_resolving = false;
-    held->second.reviewed = who ? *who : nullptr;
-    for (const auto id : std::set(held->second.streams))
-      is_authorized(id, who);
-  }
+  void review_tokens() { tokens_.review_all(); }
 
   // False: the stream has ended, or the servers cannot be asked.
   bool is_authorized(stream_id id, const m::result<actors::caller_ptr>& who) {
@@ -302,12 +217,12 @@ class ads final : public actors::io_actor<ads_handle> {
       if (resolved == nullptr)
         return;
       resolved->phase = stage::finding_record;
-      tokens_[resolved->token].streams.insert(id);
+      tokens_.add(resolved->token, id);
       advance(id);
     };
     if (needs_.access &&
-        (needs_.access->needs_resolution(entry.token) || !caller_with_token(entry.token)))
-      resolve(entry.token, proceed);
+        (needs_.access->needs_resolution(entry.token) || !tokens_.caller_of(entry.token)))
+      tokens_.resolve(entry.token, proceed);
     else
       proceed();
   }
@@ -318,7 +233,7 @@ class ads final : public actors::io_actor<ads_handle> {
       return;
     if (entry->phase == stage::following)
       return entry->ticket == 0 ? poll(id, *entry) : void();
-    if (!is_authorized(id, caller_with_token(entry->token)))
+    if (!is_authorized(id, tokens_.caller_of(entry->token)))
       return retry_later(id);
     const auto& client = entry->stream.client();
     if (client.is_proxyless)
@@ -399,7 +314,7 @@ class ads final : public actors::io_actor<ads_handle> {
     if (entry == nullptr)
       return;
     const auto is_served = take_identity(entry->stream, record);
-    if (!is_authorized(id, caller_with_token(entry->token)) && find(id) == nullptr)
+    if (!is_authorized(id, tokens_.caller_of(entry->token)) && find(id) == nullptr)
       return;
     if (!is_served)
       return end(id, is_served.error());
@@ -413,7 +328,7 @@ class ads final : public actors::io_actor<ads_handle> {
     entry.services = std::move(services);
     entry.record = std::make_shared<const m::NodeService>(m::proxyless_record(entry.services));
     entry.awaits_services = true;
-    if (is_authorized(id, caller_with_token(entry.token)) || find(id) != nullptr)
+    if (is_authorized(id, tokens_.caller_of(entry.token)) || find(id) != nullptr)
       poll(id, entry);
   }
 
@@ -474,7 +389,7 @@ class ads final : public actors::io_actor<ads_handle> {
       if (const auto is_served = take_identity(entry.stream, config.service()); !is_served)
         return end(id, is_served.error());
     }
-    if (!entry.stream.is_admitted() && !is_authorized(id, caller_with_token(entry.token)))
+    if (!entry.stream.is_admitted() && !is_authorized(id, tokens_.caller_of(entry.token)))
       return retry_later(id);
     if (std::exchange(entry.version, config.version()) != config.version())
       entry.stream.apply(config, pool_, now());
@@ -547,7 +462,8 @@ class ads final : public actors::io_actor<ads_handle> {
   rejection_reports reports_;
   catalog_records catalog_{ads_tickets};
   std::map<stream_id, served> streams_;
-  std::unordered_map<std::string, token_use> tokens_;
+  stream_tokens tokens_{*this, needs_,
+                        [this](stream_id id, const auto& who) { is_authorized(id, who); }};
   std::deque<due_build> builds_;
   std::set<stream_id> retrying_;
   std::set<stream_id> waiting_;  // for an ACK or a time
