@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/listeners.hpp"
 #include "messages/envoy/tcp_proxy.pb.h"
 #include "messages/text/ascii.hpp"
@@ -60,12 +61,15 @@ std::string intention_filter_of(const listener_v3::FilterChain& chain,
   return {};
 }
 
-std::string without_connect_attempts(const std::string& bytes) {
+std::string without_retries(const std::string& bytes) {
   listener_v3::Listener listener;
   if (!listener.ParseFromString(bytes))
     return bytes;
   for_each_chain_of(listener, [](listener_v3::FilterChain& chain) {
     for (auto& filter : *chain.mutable_filters()) {
+      if (http_manager manager;
+          filter.typed_config().UnpackTo(&manager) && remove_undelivered_mark(manager))
+        pack(manager, *filter.mutable_typed_config());
       envoy::extensions::filters::network::tcp_proxy::v3::TcpProxy proxy;
       if (!filter.typed_config().UnpackTo(&proxy))
         continue;
@@ -102,13 +106,13 @@ void chain_generations::stamp(resource_set& resources) {
                 [this](const auto& each) { return admitted_.contains(each.first); });
 }
 
-// An upgrade of the agent must not close TCP connections, so the new setting waits for a new Envoy.
+// An upgrade of the agent must not close connections, so the new settings wait for a new Envoy.
 bool chain_generations::keep_old_form(const std::string& name, resource& listener) {
   const bool is_old = std::ranges::count(known_.old_listeners(), name) > 0;
   const auto inherited = inherited_listeners_.find(name);
   if (!is_old && inherited == inherited_listeners_.end())
     return false;
-  auto bytes = without_connect_attempts(listener.bytes);
+  auto bytes = without_retries(listener.bytes);
   if (!is_old && (bytes == listener.bytes || version_of(bytes) != inherited->second))
     return false;
   if (!is_old)

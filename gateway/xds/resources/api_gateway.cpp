@@ -10,6 +10,7 @@
 #include "gateway/xds/resources/api_gateway_routes.hpp"
 #include "gateway/xds/resources/authorization.hpp"
 #include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/edge_listeners.hpp"
 #include "gateway/xds/resources/gateway_addresses.hpp"
 #include "gateway/xds/resources/listeners.hpp"
@@ -197,7 +198,7 @@ class api_gateway_resources {
       return added;
     add_http_manager(*std::move(manager), chain);
     add_gateway_hosts(config_, backends_, bound, routes);
-    out_.add(resource_type::route, routes.name(), routes);
+    add_retrying_routes(config_, std::move(routes), out_);
     return {};
   }
 

@@ -15,6 +15,7 @@ namespace troupe::gateway::xds {
 namespace {
 
 namespace core_v3 = envoy::config::core::v3;
+using cluster_thresholds = envoy::config::cluster::v3::CircuitBreakers::Thresholds;
 using load_assignment = envoy::config::endpoint::v3::ClusterLoadAssignment;
 
 bool is_host_name(const m::ProxyEndpoint& endpoint) {
@@ -94,8 +95,14 @@ cluster_message target_cluster(const std::string& name, const m::ProxyTarget& ta
   return cluster;
 }
 
-void set_circuit_breakers(const opaque_config& limits, cluster_message& cluster) {
+// Envoy's default of 3 retries at a time would fail most requests that meet a dead instance.
+cluster_thresholds& add_thresholds(cluster_message& cluster) {
   auto& thresholds = *cluster.mutable_circuit_breakers()->add_thresholds();
+  thresholds.mutable_max_retries()->set_value(1024);
+  return thresholds;
+}
+
+void set_circuit_breakers(const opaque_config& limits, cluster_thresholds& thresholds) {
   if (const auto count = limits.number("max_connections"))
     thresholds.mutable_max_connections()->set_value(*count);
   if (const auto count = limits.number("max_pending_requests"))
@@ -152,6 +159,7 @@ cluster_message make_aggregate_cluster(const std::string& name,
   aggregate.set_alt_stat_name(name);
   if (connect_timeout > 0)
     values::set_duration(connect_timeout, *aggregate.mutable_connect_timeout());
+  add_thresholds(aggregate);
   aggregate.set_lb_policy(cluster_message::CLUSTER_PROVIDED);
   aggregate.mutable_cluster_type()->set_name("envoy.clusters.aggregate");
   pack(settings, *aggregate.mutable_cluster_type()->mutable_typed_config());
@@ -179,8 +187,9 @@ void add_endpoints(const std::string& name, const m::ProxyTarget& target, resour
 
 void set_upstream_limits(const m::Upstream& definition, cluster_message& cluster) {
   const opaque_config config(definition.config());
+  auto& thresholds = add_thresholds(cluster);
   if (const auto limits = config.object("limits"))
-    set_circuit_breakers(*limits, cluster);
+    set_circuit_breakers(*limits, thresholds);
   // As in Consul, it is on even without settings.
   auto& outliers = *cluster.mutable_outlier_detection();
   if (const auto check = config.object("passive_health_check"))

@@ -9,6 +9,7 @@
 
 #include <fmt/core.h>
 
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/opaque_config.hpp"
 #include "messages/go_compat/go_flags.hpp"
@@ -139,6 +140,7 @@ cluster_message make_gateway_cluster(const m::ProxyConfig& config, const std::st
                                      const m::ProxyTarget& target, const std::string& protocol,
                                      resource_set& out) {
   auto cluster = make_cluster(name, target, protocol, out);
+  set_unacknowledged_timeout(config, protocol, cluster);
   set_gateway_options(config, target, cluster, out);
   return cluster;
 }

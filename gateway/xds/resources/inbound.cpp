@@ -7,6 +7,7 @@
 
 #include "gateway/xds/resources/authorization.hpp"
 #include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/envoy_json.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/opaque_config.hpp"
@@ -171,6 +172,7 @@ class inbound_builder {
     if (const auto ms = settings_.number("local_idle_timeout_ms"))
       values::set_duration(*ms * values::ns_per_ms, *route.mutable_route()->mutable_idle_timeout());
     set_inbound_http_rules(config_, *manager);
+    mark_undelivered(*manager);
     if (auto authorized = authorize_requests(config_, service, *manager, out_); !authorized)
       return authorized;
     add_http_manager(*std::move(manager), chain);

@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/edge_listeners.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/gateway_addresses.hpp"
@@ -128,7 +129,7 @@ class ingress_chains {
     add_http_manager(*std::move(manager), chain);
     if (config_.mesh().validate_clusters())
       routes.mutable_validate_clusters()->set_value(true);
-    out_.add(resource_type::route, routes.name(), routes);
+    add_retrying_routes(config_, routes, out_);
     return {};
   }
 

@@ -8,6 +8,7 @@
 
 #include "gateway/xds/resources/access_logs.hpp"
 #include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/envoy_json.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/opaque_config.hpp"
@@ -229,7 +230,7 @@ void add_upstream_routes(const m::ProxyConfig& config, const m::ProxyUpstream& u
   host.set_name(upstream.name());
   host.add_domains("*");
   add_chain_routes(upstream, host);
-  out.add(resource_type::route, routes.name(), routes);
+  add_retrying_routes(config, std::move(routes), out);
 }
 
 m::result<void> add_upstream_filter(const m::ProxyConfig& config, const m::ProxyUpstream& upstream,

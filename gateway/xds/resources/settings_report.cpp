@@ -30,6 +30,7 @@ struct config_key {
 constexpr config_key common_keys[] = {
     {"protocol", value_kind::protocol},
     {"max_request_headers_kb", value_kind::number, largest_headers_kb},
+    {"unacknowledged_timeout_ms", value_kind::number},
     {"xds_fetch_timeout_ms", value_kind::number},
     {"envoy_listener_tracing_json", value_kind::text},
     {"audit_connections"},  // reported with the intentions

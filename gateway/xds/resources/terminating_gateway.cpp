@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "gateway/xds/resources/authorization.hpp"
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/gateway_addresses.hpp"
 #include "gateway/xds/resources/listeners.hpp"
@@ -192,7 +193,7 @@ class linked_service {
     if (const auto timeout = service_.resolver().request_timeout(); timeout != 0)
       values::set_duration(timeout, *action.mutable_timeout());
     set_hash_policies(service_.resolver().load_balancer(), action);
-    out_.add(resource_type::route, cluster, routes);
+    add_retrying_routes(config_, std::move(routes), out_);
     return {};
   }
 

@@ -11,6 +11,7 @@
 #include <fmt/core.h>
 
 #include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/listeners.hpp"
 #include "gateway/xds/resources/routes.hpp"
@@ -132,6 +133,7 @@ class outbound_listener {
       gateways.set_sni(m::destination_sni(config_, gateways.service(), address));
       auto cluster = make_cluster(gateways.sni(), gateways, protocol_of(upstream), out_);
       set_upstream_limits(upstream.definition(), cluster);
+      set_unacknowledged_timeout(config_, protocol_of(upstream), cluster);
       if (auto set = dial_with_mtls(config_, gateways, *cluster.mutable_transport_socket(), out_);
           !set)
         return set;
@@ -253,7 +255,7 @@ class outbound_listener {
     if (!manager)
       return manager.error();
     add_http_manager(*std::move(manager), chain);
-    out_.add(resource_type::route, routes.name(), routes);
+    add_retrying_routes(config_, routes, out_);
     return {};
   }
 

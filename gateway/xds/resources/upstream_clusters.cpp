@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gateway/xds/resources/clusters.hpp"
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/endpoint_updates.hpp"
 #include "gateway/xds/resources/envoy_json.hpp"
 #include "gateway/xds/resources/envoy_values.hpp"
@@ -97,6 +98,7 @@ class upstream_cluster_builder {
                                 const m::LoadBalancer& balancer) {
     set_upstream_limits(upstream_.definition(), cluster);
     set_load_balancer(balancer, cluster);
+    set_unacknowledged_timeout(config_, protocol_, cluster);
     const auto wait =
         opaque_config(config_.service().proxy().config()).number("xds_fetch_timeout_ms");
     if (wait && cluster.has_eds_cluster_config())
