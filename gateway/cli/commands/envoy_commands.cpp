@@ -1,4 +1,6 @@
 // connect envoy: generates a proxy's bootstrap, and prints it or runs Envoy with it.
+#include <filesystem>
+#include <fstream>
 #include <utility>
 
 #include <fmt/format.h>
@@ -147,6 +149,7 @@ class envoy_setup {
     log(fmt::format("Registration: {} of service {}", kind, input_.service));
     const auto proxy = object_at(*service, "Proxy");
     input_.access_logs = object_at(proxy, "AccessLogs");
+    drop_unwritable_log();
     if (!given_.no_central_config)
       input_.config = object_at(proxy, "Config");
     if (input_.config.contains("envoy_telemetry_collector_bind_socket_dir"))
@@ -156,6 +159,18 @@ class envoy_setup {
         (!is_checked && input_.config.contains("envoy_ready_bind_addr")))
       return {};
     return serve_ready_for_ingress();
+  }
+
+  // Envoy would exit for the log of its admin API. A printed bootstrap may be for another host.
+  void drop_unwritable_log() {
+    auto& logs = input_.access_logs;
+    const auto path = text_at(logs, "Path");
+    std::error_code ignored;
+    if (given_.bootstrap || !bool_at(logs, "Enabled") || text_at(logs, "Type") != "file" ||
+        std::filesystem::is_fifo(path, ignored) || std::ofstream(path, std::ios::app))
+      return;
+    warn("AccessLogs.Path " + messages::go_quote(path) + " cannot be written.");
+    logs.clear();
   }
 
   // An ingress gateway may have no listener yet, and its check needs one.

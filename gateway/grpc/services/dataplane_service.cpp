@@ -33,7 +33,7 @@ void get_features(services_actor& self, const call_ptr& rpc, const dataplane::Em
 // The client puts it into the bootstrap file, for Envoy's admin interface.
 messages::result<std::string> access_log_json(const messages::AccessLogs& wanted) {
   namespace util = google::protobuf::util;
-  const auto log = xds::make_access_log(wanted);
+  const auto log = xds::make_access_log(wanted, messages::format_origin::written);
   if (!log)
     return log.error();
   const std::unique_ptr<util::TypeResolver> types(

@@ -17,7 +17,8 @@ bool can_retry(resource_type type, const stored_resource& rejected);
 // What to send in its place after `attempt` rejections. Null: nothing.
 resource_ptr fallback_of(resource_type type, const stored_resource& rejected, std::size_t attempt);
 
-// The same secret, in other bytes than the original and the previous round.
-resource_ptr with_respelled_path(const resource_ptr& rejected, std::size_t round);
+// The same secret or RBAC filter, in other bytes than the original and the previous round. Any
+// other resource stays as it is.
+resource_ptr respelled(resource_type type, const resource_ptr& wanted, std::size_t round);
 
 }  // namespace troupe::gateway::xds

@@ -112,12 +112,14 @@ void stream_core::on_ack(const discovery_request& request, std::int64_t unix_ns)
   for (const auto& name : names) {
     if (request.error)
       on_rejected({type, name, *request.error, unix_ns});
-    else if (is_full_state(type) || !fallback_for(type, state.entries.at(name).sent))
+    else if (is_full_state(type)
+                 ? state.rejected.contains(name) && !state.rejected.at(name).has_fallback()
+                 : !fallback_for(type, state.entries.at(name).sent))
       state.rejected.erase(name);
   }
 }
 
-void stream_core::on_rejected(rejection found) {
+void stream_core::on_rejected(const rejection& found) {
   const auto type = found.type;
   auto& state = of(type);
   const auto sent = is_full_state(type) ? nullptr : state.entries.at(found.name).sent;
@@ -125,17 +127,29 @@ void stream_core::on_rejected(rejection found) {
   auto& retry = at->second;
   // A whole state has no version here, but Envoy's message names what it rejects.
   if (const auto& version = sent ? sent->version : found.message;
-      is_first || retry.version != version) {
+      is_first || (retry.version != version && retry.replaced.empty())) {
     retry = {.report = found, .version = version};
-    new_rejections_.push_back(std::move(found));
-  } else if (!retry.fallback) {
-    retry.report.message = std::move(found.message);
+    new_rejections_.push_back(found);
+  } else if (!retry.has_fallback()) {
+    retry.report.message = found.message;
   }
   if (sent && !can_retry(type, *sent))
     retry.due = time_point::max();
   retry.fallback = sent ? fallback_of(type, *sent, ++retry.attempts) : nullptr;
-  if (retry.fallback)
+  if (retry.fallback || (is_full_state(type) && replace_named(type, found.message, retry)))
     send_alone(type, at->first);
+}
+
+// Envoy has applied the rest of the whole state, which a fallback would only drain.
+bool stream_core::replace_named(resource_type type, const std::string& message,
+                                retried& retry) const {
+  const auto before = retry.replaced.size();
+  for (const auto& [name, known] : of(type).entries) {
+    if (known.sent && message.find(name + ": ") != std::string::npos &&
+        fallback_of(type, *known.sent, 1))
+      retry.replaced.insert(name);
+  }
+  return retry.replaced.size() > before;
 }
 
 void stream_core::send_alone(resource_type type, const std::string& name) {
@@ -282,14 +296,17 @@ void stream_core::retry_rejected(resource_type type, time_point now) {
     retry.due = retry.due.value_or(now + retry.delay);
     if (now < *retry.due)
       continue;
-    retry = {retry.report, retry.version, std::min(2 * retry.delay, longest_retry_delay),
-             retry.rounds + 1};
+    retry = {retry.report, retry.version, std::min(2 * retry.delay, longest_retry_delay)};
     send_alone(type, name);
   }
 }
 
 resource_ptr stream_core::fallback_for(resource_type type, const resource_ptr& wanted) const {
   const auto& rejected = of(type).rejected;
+  if (is_full_state(type))
+    return !rejected.empty() && rejected.begin()->second.replaced.contains(wanted->name)
+               ? fallback_of(type, *wanted, 1)
+               : nullptr;
   const auto found = wanted ? rejected.find(wanted->name) : rejected.end();
   return found != rejected.end() && found->second.version == wanted->version
              ? found->second.fallback
@@ -360,8 +377,12 @@ bool stream_core::keeps_removed(resource_type type) const {
     return true;
   // The listeners and routes that stay in place of rejected ones still lead to their clusters. But
   // they must not keep intentions that are no longer updated.
-  return type != resource_type::extension && (!of(resource_type::listener).rejected.empty() ||
-                                              !of(resource_type::route).rejected.empty());
+  const auto is_frozen = [this](resource_type user) {
+    return std::ranges::any_of(of(user).rejected,
+                               [](const auto& each) { return !each.second.fallback; });
+  };
+  return type != resource_type::extension &&
+         (is_frozen(resource_type::listener) || is_frozen(resource_type::route));
 }
 
 std::optional<discovery_response> stream_core::next_update(resource_type type, bool is_overdue) {
@@ -416,17 +437,22 @@ discovery_response stream_core::send(resource_type type, changes due) {
   isolate_suspects(type, due);
   const auto note = [&state](const std::string& name, resource_ptr sent) {
     auto& known = state.entries[name];
-    known = {.sent = std::move(sent), .is_named = known.is_named, .is_unacked = true};
+    known = {.sent = std::move(sent),
+             .is_named = known.is_named,
+             .is_unacked = true,
+             .resends = known.resends};
   };
   for (const auto& name : due.removed)
     note(name, nullptr);
   for (auto& each : due.updated) {
+    auto& known = state.entries[each->name];
+    const bool is_resent = known.is_suspect || state.rejected.contains(each->name);
     note(each->name, each);
     owe_children(type, *each);
     if (auto fallback = fallback_for(type, each))
       each = std::move(fallback);
-    else if (type == resource_type::secret && state.rejected.contains(each->name))
-      each = with_respelled_path(each, state.rejected.at(each->name).rounds);
+    else if (is_resent)
+      each = respelled(type, each, ++known.resends);
   }
   // After a whole state that was not accepted, any resource may be new to the client.
   const bool is_uncertain = !state.rejected.empty() || state.unacked_nonce != 0;
@@ -442,7 +468,8 @@ discovery_response stream_core::send(resource_type type, changes due) {
   for (const auto& [name, known] : state.entries) {
     if (!known.sent)
       continue;
-    response.resources.push_back(known.sent);
+    const auto fallback = fallback_for(type, known.sent);
+    response.resources.push_back(fallback ? fallback : known.sent);
     if (is_uncertain)
       owe_children(type, *known.sent);
   }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -71,15 +72,18 @@ class stream_core {
     bool is_unacked = false;
     bool is_suspect = false;    // was in a rejected response, and is next sent alone
     bool is_inherited = false;  // from an earlier stream, and this one knows no better yet
+    std::uint8_t resends = 0;   // as a suspect; may wrap around
   };
   struct retried {
     rejection report;
     std::string version;
     std::chrono::seconds delay = first_retry_delay;
-    std::size_t rounds = 0;
     std::optional<time_point> due = {};
-    std::size_t attempts = 0;    // since the last delay
-    resource_ptr fallback = {};  // is sent in place of this version
+    std::size_t attempts = 0;             // since the last delay
+    resource_ptr fallback = {};           // is sent in place of this version
+    std::set<std::string> replaced = {};  // of a whole state: those sent as their fallbacks
+
+    bool has_fallback() const { return fallback || !replaced.empty(); }
   };
   struct subscription {
     std::map<std::string, entry, std::less<>> entries;
@@ -109,7 +113,8 @@ class stream_core {
   bool is_busy(resource_type type) const;
 
   void on_ack(const discovery_request& request, std::int64_t unix_ns);
-  void on_rejected(rejection found);
+  void on_rejected(const rejection& found);
+  bool replace_named(resource_type type, const std::string& message, retried& retry) const;
   void send_alone(resource_type type, const std::string& name);
   void change_subscription(discovery_request& request);
   void replace_subscription(discovery_request& request);

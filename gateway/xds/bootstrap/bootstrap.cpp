@@ -39,7 +39,7 @@ array all_stats_sinks(const bootstrap_config& config) {
 // A stray % or an invalid operator would keep Envoy from starting.
 void escape_format_strings(boost::json::value& format) {
   if (auto* text = format.if_string()) {
-    *text = values::escape_stray_percents(std::string(*text));
+    *text = values::escape_stray_percents(std::string(*text), messages::format_origin::written);
   } else if (auto* members = format.if_object()) {
     for (auto& member : *members)
       escape_format_strings(member.value());
@@ -49,7 +49,8 @@ void escape_format_strings(boost::json::value& format) {
   }
 }
 
-// -admin-access-log-path, or else the proxy's AccessLogs.
+// -admin-access-log-path, or else the proxy's AccessLogs. Envoy would exit for an invalid operator,
+// so one that cannot be verified is text here.
 array admin_access_logs(const bootstrap_input& input) {
   const auto setting = [&input](const char* name) {
     const auto* found = input.access_logs.if_contains(name);
@@ -72,7 +73,8 @@ array admin_access_logs(const bootstrap_input& input) {
       return {};  // as on the listeners, where the agent warns of it
     escape_format_strings(*parsed);
     fields["log_format"] = member_json("json_format", *std::move(parsed));
-  } else if (const auto text = values::escape_stray_percents(setting("TextFormat"));
+  } else if (const auto text = values::escape_stray_percents(setting("TextFormat"),
+                                                             messages::format_origin::written);
              !text.empty()) {
     const boost::json::string line(text.ends_with('\n') ? text : text + '\n');
     fields["log_format"] = member_json("text_format_source", member_json("inline_string", line));

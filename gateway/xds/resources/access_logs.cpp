@@ -41,22 +41,23 @@ constexpr std::pair<const char*, const char*> default_log_fields[] = {
     {"user_agent", "%REQ(USER-AGENT)%"},
     {"x_forwarded_for", "%REQ(X-FORWARDED-FOR)%"}};
 
-void escape_log_value(google::protobuf::Value& value) {
+void escape_log_value(google::protobuf::Value& value, messages::format_origin origin) {
   if (value.has_string_value()) {
-    value.set_string_value(values::escape_stray_percents(value.string_value()));
+    value.set_string_value(values::escape_stray_percents(value.string_value(), origin));
   } else if (value.has_struct_value()) {
     for (auto& field : *value.mutable_struct_value()->mutable_fields())
-      escape_log_value(field.second);
+      escape_log_value(field.second, origin);
   } else if (value.has_list_value()) {
     for (auto& item : *value.mutable_list_value()->mutable_values())
-      escape_log_value(item);
+      escape_log_value(item, origin);
   }
 }
 
-messages::result<log_format> log_format_of(const messages::AccessLogs& wanted) {
+messages::result<log_format> log_format_of(const messages::AccessLogs& wanted,
+                                           messages::format_origin origin) {
   log_format format;
   if (!wanted.text_format().empty()) {
-    const auto line = values::escape_stray_percents(wanted.text_format());
+    const auto line = values::escape_stray_percents(wanted.text_format(), origin);
     format.mutable_text_format_source()->set_inline_string(line.ends_with('\n') ? line
                                                                                 : line + '\n');
     return format;
@@ -70,7 +71,7 @@ messages::result<log_format> log_format_of(const messages::AccessLogs& wanted) {
   if (!messages::from_json(wanted.json_format(), json))
     return messages::failure{messages::errc::bad_request, "JSONFormat is not a JSON object"};
   for (auto& field : *json.mutable_fields())
-    escape_log_value(field.second);
+    escape_log_value(field.second, origin);
   return format;
 }
 
@@ -86,9 +87,9 @@ envoy::config::accesslog::v3::AccessLog access_log_of(Logger logger, log_format 
 }  // namespace
 
 messages::result<envoy::config::accesslog::v3::AccessLog> make_access_log(
-    const messages::AccessLogs& wanted) {
+    const messages::AccessLogs& wanted, messages::format_origin origin) {
   namespace loggers = envoy::extensions::access_loggers;
-  auto format = log_format_of(wanted);
+  auto format = log_format_of(wanted, origin);
   if (!format)
     return format.error();
   if (wanted.type().empty() || wanted.type() == "stdout")

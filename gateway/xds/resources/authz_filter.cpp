@@ -27,7 +27,7 @@ void add_check_headers(const RepeatedPtrField<m::AuthzArguments::Header>& wanted
   for (const auto& each : wanted) {
     auto& header = *into.Add();
     header.set_key(m::folded(each.key()));
-    header.set_value(values::escape_stray_percents(each.value()));
+    header.set_value(values::escape_stray_percents(each.value(), m::format_origin::written));
   }
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "messages/mesh/envoy_format.hpp"
 #include "messages/network/ip_address.hpp"
 
 namespace troupe::gateway::xds::values {
@@ -41,8 +40,8 @@ bool is_single_line(std::string_view text) {
   return text.find_first_of(std::string_view("\0\r\n", 3)) == std::string_view::npos;
 }
 
-std::string escape_stray_percents(std::string_view format) {
-  return messages::parse_envoy_format(format, messages::format_use::access_log).escaped;
+std::string escape_stray_percents(std::string_view format, messages::format_origin origin) {
+  return messages::parse_envoy_format(format, messages::format_use::access_log, origin).escaped;
 }
 
 }  // namespace troupe::gateway::xds::values

@@ -9,6 +9,7 @@
 #include <google/protobuf/duration.pb.h>
 
 #include "messages/envoy/core.pb.h"
+#include "messages/mesh/envoy_format.hpp"
 
 namespace troupe::gateway::xds::values {
 
@@ -28,6 +29,7 @@ bool is_single_line(std::string_view text);
 
 // Keeps %% and valid command operators such as %REQ(x-id)%, and doubles any other %, for which
 // Envoy would reject the whole resource.
-std::string escape_stray_percents(std::string_view format);
+std::string escape_stray_percents(std::string_view format,
+                                  messages::format_origin origin = messages::format_origin::stored);
 
 }  // namespace troupe::gateway::xds::values

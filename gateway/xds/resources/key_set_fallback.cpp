@@ -1,37 +1,20 @@
 #include "gateway/xds/resources/key_set_fallback.hpp"
 
-#include <algorithm>
 #include <map>
 #include <vector>
 
 #include "gateway/xds/resources/key_set_source.hpp"
+#include "gateway/xds/resources/suspects.hpp"
 
 namespace troupe::gateway::xds {
 
 namespace {
-
-// This attempt disables all local key sets.
-constexpr std::size_t last_key_set_attempt = 128;
 
 // Envoy rejects an empty set, and without the provider a caller could forge its forwarding header.
 // The point of P-256 with x = 5 was not derived from a private key, so nobody has one.
 constexpr const char* unusable_key_set =
     R"({"keys":[{"kty":"EC","crv":"P-256","x":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAU",)"
     R"("y":"RZJDuapYGAb-kTvOmYF63hHKUDxk2aPFM0FcCDJI-8w"}]})";
-
-// Each single one, then each pair, and so on. Empty: there are no more.
-std::vector<bool> disabled_key_sets(std::size_t count, std::size_t attempt) {
-  std::vector<bool> chosen(count);
-  for (std::size_t step = 1, size = 0; step <= attempt; ++step) {
-    if (size == count)
-      return {};
-    if (step == last_key_set_attempt)
-      chosen.assign(size = count, true);
-    else if (!std::prev_permutation(chosen.begin(), chosen.end()))
-      chosen[size++] = true;
-  }
-  return chosen;
-}
 
 }  // namespace
 
@@ -46,7 +29,7 @@ std::optional<std::string> key_set_fallback(const std::string& extension, std::s
     if (provider.has_local_jwks())
       by_source[serialized(provider.local_jwks())].push_back(&provider);
   }
-  const auto disabled = disabled_key_sets(by_source.size(), attempt);
+  const auto disabled = suspects_to_disable(by_source.size(), attempt);
   if (disabled.empty())
     return std::nullopt;
   for (std::size_t at = 0; const auto& [source, providers] : by_source) {
