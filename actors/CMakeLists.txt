@@ -20,9 +20,9 @@ troupe_library(troupe_protocols SOURCES ${protocols})
 target_link_libraries(troupe_protocols PUBLIC troupe_swim troupe_messages troupe_asio ${LDNS_LIBRARY})
 troupe_sanitized(troupe_protocols)
 
-troupe_library(troupe_actors RECURSE WITHOUT troupe_config_text troupe_swim troupe_protocols EXCLUDE "/allocator\\.cpp$")
+troupe_library(troupe_actors RECURSE WITHOUT troupe_config_text troupe_swim troupe_protocols EXCLUDE "/(allocator|interposers)\\.cpp$")
 target_link_libraries(troupe_actors PUBLIC troupe_protocols troupe_storage
-  CAF::core CURL::libcurl nghttp2::nghttp2 OpenSSL::SSL pugixml::pugixml spdlog::spdlog Threads::Threads)
+  CAF::core CURL::libcurl libbacktrace::libbacktrace nghttp2::nghttp2 OpenSSL::SSL pugixml::pugixml spdlog::spdlog Threads::Threads)
 # GCC 12 takes the allocator of Asio's coroutine frames, once it is inlined, for another one's.
 target_compile_options(troupe_actors PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 
@@ -33,3 +33,8 @@ if(NOT SANITIZE)
   target_sources(troupe_allocator INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/runtime/allocator.cpp)
   target_link_libraries(troupe_allocator INTERFACE mimalloc)
 endif()
+
+# Without LTO, which has its own declaration of __cxa_throw.
+add_library(troupe_interposers OBJECT runtime/crash/interposers.cpp)
+target_link_libraries(troupe_interposers PRIVATE troupe_warnings troupe_proto_headers)
+target_compile_options(troupe_interposers PRIVATE -fno-lto)

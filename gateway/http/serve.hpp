@@ -284,6 +284,7 @@ void refuse_mesh_page(gateway& self, exchange& what);
 void serve_authorize(gateway& self, exchange& what);
 // What the process does; where Go's own profiles would be.
 void serve_profile(gateway& self, exchange& what);
+void serve_crash_reports(gateway& self, exchange& what);
 void not_available(gateway& self, exchange& what);
 // Whoever may not ask learns no more than that.
 void not_available(gateway& self, exchange& what, actors::resource of, actors::access wanted);

@@ -12,6 +12,7 @@
 #include <sys/time.h>
 #include <ucontext.h>
 
+#include "actors/runtime/crash/stack.hpp"
 #include "actors/telemetry/profiles/process_facts.hpp"
 
 namespace troupe::actors::profiles {
@@ -26,22 +27,12 @@ std::array<std::atomic<std::uintptr_t>, samples_max> samples;
 std::atomic<std::size_t> sample_count{0};
 std::atomic<bool> is_running{false};
 
-std::uintptr_t place_in(const ucontext_t& interrupted) {
-#if defined(__x86_64__)
-  return static_cast<std::uintptr_t>(interrupted.uc_mcontext.gregs[REG_RIP]);
-#elif defined(__aarch64__)
-  return interrupted.uc_mcontext.pc;
-#else
-  return 0;
-#endif
-}
-
 void on_signal(int /*signal*/, siginfo_t* /*info*/, void* interrupted) {
   if (!is_running.load(std::memory_order_relaxed))
     return;
   const auto at = sample_count.fetch_add(1, std::memory_order_relaxed);
   if (at < samples_max)
-    samples[at].store(place_in(*static_cast<const ucontext_t*>(interrupted)),
+    samples[at].store(crash::program_counter(*static_cast<const ucontext_t*>(interrupted)),
                       std::memory_order_relaxed);
 }
 

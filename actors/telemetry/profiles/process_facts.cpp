@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/runtime/crash/thread_stacks.hpp"
 #include "actors/runtime/process_memory.hpp"
 
 namespace troupe::actors::profiles {
@@ -23,13 +24,6 @@ std::string first_word(const std::string& text) {
   return text.substr(0, text.find_first_of(" \n"));
 }
 
-// What /proc says of a thread that waits ends with its address.
-std::string doing(const std::string& syscall) {
-  const auto end = syscall.find_last_not_of('\n');
-  const auto last = syscall.find_last_of(' ', end);
-  return last == std::string::npos ? "running" : syscall.substr(last + 1, end - last);
-}
-
 }  // namespace
 
 std::vector<thread_facts> all_threads() {
@@ -42,7 +36,7 @@ std::vector<thread_facts> all_threads() {
       continue;  // it has ended
     name.pop_back();
     all.push_back({std::atoi(folder.filename().c_str()), std::move(name),
-                   doing(text_of(folder / "syscall")),
+
                    std::strtoull(first_word(text_of(folder / "schedstat")).c_str(), nullptr, 10)});
   }
   return all;
@@ -60,10 +54,14 @@ std::string memory_profile() {
 std::string thread_profile() {
   const auto threads = all_threads();
   auto text = fmt::format("goroutine profile: total {}\n", threads.size());
-  for (const auto& each : threads)
-    text += fmt::format("1 @ {}\n#\t{} ({}), ran for {} ms\n\n",
-                        each.doing == "running" ? "0x1" : each.doing, each.name, each.id,
-                        each.ran_ns / 1'000'000);
+  for (const auto& each : threads) {
+    const auto found = crash::stack_of(each.id);
+    text += found.depth == 0 ? "1 @ 0x1" : "1 @";
+    for (const auto address : found.frames())
+      text += fmt::format(" {:#x}", address + 1);  // pprof expects return addresses
+    text += fmt::format("\n#\t{} ({}), ran for {} ms\n{}\n", each.name, each.id,
+                        each.ran_ns / 1'000'000, crash::stack_text(found, "#\t"));
+  }
   return text + "--- Memory map: ---\n" + mapped_files();
 }
 

@@ -10,13 +10,13 @@ namespace troupe::actors::profiles {
 struct thread_facts {
   int id = 0;
   std::string name;
-  std::string doing;         // "running", or where it waits: "0x7f6c1e2f3a40"
   std::uint64_t ran_ns = 0;  // since it began
 };
 std::vector<thread_facts> all_threads();
 
 // Who asked for which memory is not kept: it is one sum.
 std::string memory_profile();
+// Waits for each thread's stack.
 std::string thread_profile();
 
 // Which file's code is at which address.

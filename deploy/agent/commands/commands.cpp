@@ -8,6 +8,7 @@
 #include <google/protobuf/stubs/logging.h>
 #include <spdlog/spdlog.h>
 
+#include "actors/runtime/crash/crash_handler.hpp"
 #include "actors/runtime/open_files.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_config.hpp"
@@ -153,6 +154,8 @@ int run_agent(const command& self, const std::vector<std::string>& args, const t
     see_agent_flags(with.see_flags);
     return 0;
   }
+  if (auto ready = actors::crash::report_crashes("agent"); !ready)
+    return refuse(with, ready.error().detail);
   auto config = parse_agent_command_line(args);
   if (!config) {
     if (config.error().reason == messages::error_reason::help_requested) {

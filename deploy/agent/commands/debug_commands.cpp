@@ -44,8 +44,8 @@ constexpr std::chrono::nanoseconds duration_min = 10s;
 constexpr std::chrono::nanoseconds interval_min = 5s;
 constexpr int journal_lines_max = 100'000;
 
-// As Consul names them.
-constexpr std::array targets{"metrics", "logs", "pprof", "host", "agent", "members"};
+// As Consul names them, which lacks the last.
+constexpr std::array targets{"metrics", "logs", "pprof", "host", "agent", "members", "crashes"};
 
 // As Consul names them, too.
 constexpr std::array profiles{
@@ -143,6 +143,8 @@ class capture {
       if (wanted_->has(each.target))
         keep_answer(each);
     }
+    if (wanted_->has("crashes"))
+      save_crash_reports();
     if (const auto since = wanted_->since)
       save_journal(*since);
     if (wanted_->has("metrics") || wanted_->has("logs") || wanted_->has("pprof"))
@@ -173,6 +175,17 @@ class capture {
       return warn(which.target, answer.error().detail);
     write(fmt::format("{}.json", which.target), answer->body);
     captured_.emplace(which.target);
+  }
+
+  void save_crash_reports() {
+    const auto reports = client_.expect("GET", "/v1/agent/crashes");
+    if (!reports)
+      return warn("crashes", reports.error().detail);
+    if (reports->body.empty())
+      return;
+    if (!(std::ofstream(folder_ / "crashes.txt") << reports->body << std::flush))
+      return warn("crashes", "failed to write the file");
+    captured_.emplace("crashes");
   }
 
   // An agent keeps no past log. A migrated host may still run it under Consul's unit name.
@@ -326,7 +339,8 @@ int debug(const command& self, const std::vector<std::string>& args, const termi
 
 std::vector<command> debug_commands() {
   return {{"debug", "Capture a debug archive from an agent", "[options]",
-           "Captures an agent's logs, metrics, profiles, configuration, host information and "
+           "Captures an agent's logs, metrics, profiles, crash reports, configuration, host "
+           "information and "
            "member list into an archive for troubleshooting. If interrupted, it saves what it has "
            "captured. Review the archive before you share it: it contains node and service names.",
            "$0 debug -duration=1m -interval=10s\n$0 debug -capture=agent -capture=members", debug}};

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/runtime/crash/saved_reports.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
@@ -38,6 +39,8 @@ result<void> node::parts::open_data() {
   if (!opened)
     return opened.error();
   directory.emplace(std::move(*opened));
+  actors::crash::save_reports_in(path);
+  actors::crash::log_new_reports();
   auto kept_id = node_id(config, path);
   if (!kept_id)
     return kept_id.error();

@@ -4,18 +4,15 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
-#include <exception>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/profiles/cpu_profile.hpp"
@@ -43,11 +40,6 @@ constexpr std::array meanings = {
     meaning{SIGSTKFLT, "stack fault", std::nullopt},
 };
 
-// Of the program itself, or asked for a picture of it: the process ends by them as ever, but leaves
-// none.
-constexpr std::array crashes = {SIGQUIT, SIGILL,  SIGTRAP, SIGABRT, SIGBUS,
-                                SIGFPE,  SIGSEGV, SIGXCPU, SIGSYS};
-
 sigset_t watched() {
   sigset_t all;
   sigemptyset(&all);
@@ -58,39 +50,9 @@ sigset_t watched() {
   return all;
 }
 
-// It would hold keys and tokens. 1 and not 0: that alone counts where a program takes the picture.
-void leave_no_core() {
-  rlimit core{};
-  if (::getrlimit(RLIMIT_CORE, &core) == 0) {
-    core.rlim_cur = std::min<rlim_t>(1, core.rlim_max);
-    ::setrlimit(RLIMIT_CORE, &core);
-  }
-}
-
 // The only kind of output that a signal handler may make.
 void say(std::string_view text) {
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text.data(), text.size());
-}
-
-void name_the_crash(int signal) {
-  const char* name = ::sigabbrev_np(signal);
-  say("==> agent terminated by signal SIG");
-  say(name != nullptr ? name : "?");
-  say("\n");
-  std::signal(signal, SIG_DFL);
-  std::raise(signal);
-}
-
-void name_what_was_thrown() {
-  std::string why = "an unknown exception";
-  try {
-    if (const auto thrown = std::current_exception())
-      std::rethrow_exception(thrown);
-  } catch (const std::exception& error) {
-    why = error.what();
-  } catch (...) {
-  }
-  actors::fatal("the agent cannot continue: " + why);
 }
 
 std::optional<request_to_agent> meaning_of(int signal) {
@@ -110,15 +72,11 @@ messages::failure system_failure(std::string_view what) {
 }  // namespace
 
 messages::result<std::unique_ptr<signals>> signals::take_over() {
-  leave_no_core();
   const auto all = watched();
   pthread_sigmask(SIG_BLOCK, &all, nullptr);
   // What they tell comes back as the error of a call.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
-  for (const int each : crashes)
-    std::signal(each, name_the_crash);
-  std::set_terminate(name_what_was_thrown);
   actors::profiles::take_over_profiling_signal();
   const int caught = signalfd(-1, &all, SFD_CLOEXEC);
   if (caught < 0)

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "actors/mesh_proxy/access_log.hpp"
+#include "actors/runtime/crash/crash_handler.hpp"
 #include "actors/runtime/open_files.hpp"
 #include "actors/telemetry/log_watch.hpp"
 #include "deploy/agent/commands/commands.hpp"
@@ -103,6 +104,8 @@ int run_connect_proxy(const gateway::cli::command& self, const std::vector<std::
     with.err("==> Error preparing configuration: " + why.detail + "\n");
     return 1;
   };
+  if (const auto ready = actors::crash::report_crashes("proxy"); !ready)
+    return refuse_to_run(ready.error());
   actors::allow_many_files();
   // Before there are other threads, which inherit the mask.
   const gateway::cli::caught_signals signals{SIGINT, SIGTERM};

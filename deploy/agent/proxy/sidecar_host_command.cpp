@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 
 #include "actors/mesh_proxy/host/host_process.hpp"
+#include "actors/runtime/crash/crash_handler.hpp"
+#include "actors/runtime/crash/saved_reports.hpp"
 #include "actors/telemetry/limit_metrics.hpp"
 #include "deploy/agent/commands/commands.hpp"
 
@@ -45,6 +47,11 @@ int run_sidecar_host_command(const gateway::cli::command& self,
     return stop_sidecar_hosts(directory, with);
   if (struct stat input{}; ::fstat(STDIN_FILENO, &input) != 0 || !S_ISSOCK(input.st_mode))
     return wrong_words(self, flags, "Only an agent runs this command without -stop.", with);
+  if (const auto ready = actors::crash::report_crashes("sidecar host"); !ready) {
+    with.err(ready.error().detail + "\n");
+    return 1;
+  }
+  actors::crash::save_reports_in(data_dir);
   ::prctl(PR_SET_NAME, "troupe-sidecars");
   ::umask(S_IRWXG | S_IRWXO);
   actors::export_limit_metrics();

@@ -54,6 +54,7 @@ constexpr route all_agent_routes[] = {
     {"/v1/agent/metrics", {{get<agent_metrics>}}, priority_route},
     {"/v1/agent/metrics/stream", {{{GET, &serve_metrics_stream}}}, priority_route},
     {"/v1/agent/callers", {{{GET, &serve_callers}}}, priority_route},
+    {"/v1/agent/crashes", {{{GET, &serve_crash_reports}}}},
     {"/v1/agent/monitor", {{{GET, &serve_monitor}}}},
     {"/v1/openapi.json", {{{GET, &answer<openapi_description>}}}},
     {"/debug/pprof/", {{{GET, &serve_profile}}}},

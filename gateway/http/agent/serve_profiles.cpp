@@ -1,18 +1,20 @@
-// /debug/pprof/: what the process does, for whoever looks for a fault. What takes a while is
-// answered when that is over.
+// /debug/pprof/ and /v1/agent/crashes: profiles and crash reports, for troubleshooting.
 #include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "actors/runtime/crash/saved_reports.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/runtime/side_threads.hpp"
 #include "actors/telemetry/profiles/cpu_profile.hpp"
 #include "actors/telemetry/profiles/process_facts.hpp"
 #include "actors/telemetry/profiles/thread_trace.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/serve.hpp"
 #include "gateway/http/url.hpp"
+#include "messages/limits.hpp"
 
 namespace troupe::gateway {
 
@@ -27,7 +29,7 @@ constexpr auto trace_step = 10ms;
 
 constexpr std::string_view index_text =
     "profile?seconds=30   CPU profile, for pprof\ntrace?seconds=30     thread scheduling trace, "
-    "for a trace viewer (Perfetto)\ngoroutine            threads and their wait states\nheap       "
+    "for a trace viewer (Perfetto)\ngoroutine            threads and their stacks\nheap       "
     "          memory usage\n";
 
 api_response file_response(std::string body) {
@@ -54,6 +56,23 @@ void answer_after(gateway& self, exchange& what, std::chrono::seconds time,
   });
 }
 
+// `run` takes the work, for another thread, and what follows it on this one.
+template <class Runner>
+void respond_from_worker(gateway& self, exchange& what, Runner run, api_response (*make)()) {
+  const auto ticket = self.wait(what, messages::limits::large_answer_timeout);
+  const auto response = std::make_shared<api_response>();
+  run([response, make] { *response = make(); },
+      [&self, alive = self.entry(), ticket, response] {
+        if (auto* waiting = self.take(ticket))
+          self.respond(*waiting, std::move(*response));
+      });
+}
+
+api_response crash_reports_response() {
+  auto reports = actors::crash::read_saved_reports();
+  return reports ? text_response(200, *std::move(reports)) : render_failure(reports.error());
+}
+
 void look_again(actors::io_thread& home, const std::weak_ptr<profiles::thread_trace>& trace) {
   if (const auto alive = trace.lock()) {
     alive->look(actors::steady_now().time_since_epoch());
@@ -69,7 +88,9 @@ void give_profile(gateway& self, exchange& what) {
   if (name == "heap")
     return self.respond(what, file_response(profiles::memory_profile()));
   if (name == "goroutine" || name == "threadcreate")
-    return self.respond(what, file_response(profiles::thread_profile()));
+    return respond_from_worker(self, what,
+                               std::bind_front(&actors::io_thread::run_beside, &self.thread()),
+                               [] { return file_response(profiles::thread_profile()); });
   if (name == "profile") {
     const std::shared_ptr<profiles::cpu_profile> profile = profiles::cpu_profile::begin();
     if (!profile)
@@ -95,6 +116,13 @@ void serve_profile(gateway& self, exchange& what) {
   api_response nothing;
   nothing.status = 404;
   self.respond(what, std::move(nothing));
+}
+
+void serve_crash_reports(gateway& self, exchange& what) {
+  self.when_allowed(
+      what, actors::resource::operator_, {}, actors::access::read, [&self](exchange& allowed) {
+        respond_from_worker(self, allowed, actors::run_disk_work, crash_reports_response);
+      });
 }
 
 }  // namespace troupe::gateway

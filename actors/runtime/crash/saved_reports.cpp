@@ -1,0 +1,102 @@
+#include "actors/runtime/crash/saved_reports.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <climits>
+#include <cstring>
+#include <ctime>
+#include <functional>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "actors/runtime/crash/fixed_text.hpp"
+#include "actors/runtime/crash/standard_error.hpp"
+#include "actors/runtime/text_file.hpp"
+#include "actors/telemetry/log.hpp"
+#include "storage/data_dir/data_directory.hpp"
+
+namespace troupe::actors::crash {
+
+namespace {
+
+constexpr std::size_t reports_kept = 5;
+
+constinit fixed_text<PATH_MAX> reports_directory;
+
+// Newest first.
+messages::result<std::vector<std::filesystem::path>> report_files() {
+  std::vector<std::filesystem::path> files;
+  std::error_code error;
+  for (std::filesystem::directory_iterator each(reports_directory.view(), error), end;
+       !error && each != end; each.increment(error)) {
+    const auto extension = each->path().extension();
+    std::error_code gone;
+    if ((extension == ".new" || extension == ".txt") && is_regular_file(each->symlink_status(gone)))
+      files.push_back(each->path());
+  }
+  if (error && error != std::errc::no_such_file_or_directory)
+    return storage::file_failure(error.value(), "reading", reports_directory.view());
+  std::sort(files.begin(), files.end(), std::greater());
+  return files;
+}
+
+}  // namespace
+
+void save_reports_in(const std::filesystem::path& data_dir) {
+  std::error_code ignored;
+  reports_directory = {};
+  reports_directory.add("{}", std::filesystem::absolute(data_dir / "crashes", ignored).string());
+  const auto files = report_files();
+  for (auto i = reports_kept; files && i < files->size(); ++i)
+    std::filesystem::remove((*files)[i], ignored);
+}
+
+void save_report(std::string_view text) {
+  if (reports_directory.view().empty())
+    return;
+  fixed_text<PATH_MAX> path;
+  path.add("{}/{}-{}.new", reports_directory.view(), std::time(nullptr), ::getpid());
+  ::mkdir(reports_directory.c_str(), S_IRWXU);
+  const storage::owned_descriptor file(
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
+  if (file.value() >= 0 && storage::write_all(file.value(), text))
+    return;
+  fixed_text<PATH_MAX> failure;
+  failure.add("==> cannot save the report as {}: {}\n", path.view(), ::strerrordesc_np(errno));
+  write_standard_error(failure.view());
+}
+
+void log_new_reports() {
+  const auto files = report_files();
+  if (!files)
+    return log::warn("agent: cannot look for crash reports: {}", files.error().detail);
+  for (const auto& file : *files) {
+    if (file.extension() != ".new")
+      continue;
+    const auto text = storage::read_small_file(file);
+    const auto logged = std::filesystem::path(file).replace_extension(".txt");
+    std::error_code error;
+    std::filesystem::rename(file, logged, error);
+    log::error("agent: an earlier process crashed: report={} summary={:?}",
+               (error ? file : logged).string(), text.substr(0, text.find("\n\n")));
+  }
+}
+
+messages::result<std::string> read_saved_reports() {
+  const auto files = report_files();
+  if (!files)
+    return files.error();
+  std::string all;
+  for (std::size_t i = 0; i < std::min(files->size(), reports_kept); ++i) {
+    const auto text = read_file((*files)[i], {.bytes_max = report_capacity});
+    if (!text)
+      return text.error();
+    all += *text + "\n";
+  }
+  return all;
+}
+
+}  // namespace troupe::actors::crash
