@@ -19,6 +19,8 @@
 #include <caf/type_erased_value.hpp>
 #include <google/protobuf/message.h>
 
+#include "actors/runtime/spawn_without_arguments.hpp"  // every actor includes this header
+
 namespace troupe::messages {
 
 template <class T>
