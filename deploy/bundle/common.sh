@@ -23,7 +23,7 @@ take_program() {
     chmod 755 "$program"
   else
     to=${2:-.}
-    strip -o "$program" "$1"
+    strip --strip-debug -o "$program" "$1"  # crash reports need the function names
   fi
   [ -d "$to" ] || fail "$to is not a directory"
   version=$("$program" version | sed -n 's/^Revision troupe-//p') || version=

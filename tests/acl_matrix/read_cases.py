@@ -45,7 +45,7 @@ AGENT = [
     *gets("agent/self agent/host agent/metrics agent/metrics/stream agent/monitor", compare_names=False),
     *gets("agent/members agent/members?wan=1 agent/services agent/checks event/list event/list?name=event-db"),
     *gets("agent/service/{}1 agent/health/service/id/{}1 agent/health/service/name/{}", SERVICES),
-    *gets("agent/version agent/acl-refusals agent/callers", in_consul=False, compare_names=False),
+    *gets("agent/version agent/acl-refusals agent/callers agent/crashes", in_consul=False, compare_names=False),
     *gets("openapi.json agent/service/update/unknown", in_consul=False, compare_names=False),
     Case("GET /debug/pprof/", compare_names=False),
 ]

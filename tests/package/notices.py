@@ -13,7 +13,7 @@ def assert_covered(docs, shipped):
     assert len(shipped) > 20
     assert set(shipped) - set(package_of) == set()
     # Compiled into the program.
-    assert {"version.hpp", "libstdc++.a", "libgcc.a"} <= set(package_of)
+    assert {"version.hpp", "libstdc++.a", "libgcc.a", "libbacktrace.a", "libiberty.a"} <= set(package_of)
     assert "Boost Software License" in (folder / f"{package_of['version.hpp']}.copyright").read_text()
     assert "@codemirror/view" in (folder / "web-ui.copyright").read_text()
     for package in set(package_of.values()):

@@ -16,7 +16,7 @@ from support.certificates import authority
 from support.kubernetes import PROGRAMS
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "deploy"
-SIZE_MAX = 75_000_000  # 11 MB of it are libcurl and the libraries that it links
+SIZE_MAX = 88_000_000  # 13 MB of it are function names for crash reports, and 11 MB libcurl and its libraries
 SERVER = ["agent", "-server", "-bootstrap-expect=1"]
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root may unpack an image")

@@ -280,7 +280,7 @@ def test_profiles_say_what_the_process_does(agents):
     heap = re.match(rb"heap profile: 1: (\d+) \[1: \1\] @ heapprofile\n1: \1 \[1: \1\] @ 0x[0-9a-f]+\n", ask("heap"))
     assert int(heap[1]) > 1_000_000
     threads = ask("goroutine").decode()
-    assert len(re.findall(r"^1 @ 0x[0-9a-f]+$", threads, re.M)) == int(re.match(r"goroutine profile: total (\d+)\n", threads)[1]) > 3
+    assert len(re.findall(r"^1 @( 0x[0-9a-f]+)+$", threads, re.M)) == int(re.match(r"goroutine profile: total (\d+)\n", threads)[1]) > 3
     with concurrent.futures.ThreadPoolExecutor() as askers:
         profile = askers.submit(ask, "profile?seconds=1")
         trace = askers.submit(ask, "trace?seconds=1")

@@ -198,6 +198,7 @@ ROUTES = {
     "/v1/acl/bootstrap": route(PUT=lambda f: f.value({b"BootstrapSecret": b"a"})),
     "/v1/acl/replication": route(None, "dc pretty"),
     "/v1/acl/refusals": route(None, READ),
+    "/v1/agent/crashes": route(None, "pretty"),
     "/v1/agent/callers": route(None, "pretty"),
     "/v1/agent/acl-refusals": route(None, "pretty"),
     "/v1/acl/tokenless-agents": route(None, READ, PUT=lambda f: {"Allowed": f.chance(0.5)}),
