@@ -5,6 +5,7 @@
 
 #include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/cancelled.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "actors/runtime/seen_state.hpp"
@@ -388,13 +389,15 @@ void query_loop::run_released(read_id id, const storage::read_transaction& txn) 
   auto one = take_from_gate(id);
   if (!one)
     return;
-  const auto found = may_join_another(one->options()) && is_asked_beside(one->question())
+  const auto found = may_join_another(one->options()) && is_asked_beside(shared_question(*one))
                          ? outcome::too_large
                          : try_answer(*one, txn);
   if (found == outcome::answered)
     return;
   limit_query();
-  const auto interest = one->interest(txn);
+  watch_interest interest;
+  if (!completes(fault_area::read, one->name(), [&] { interest = one->interest(txn); }))
+    return one->fail(internal_error());
   if (found == outcome::too_large)
     answer_beside(std::move(one), interest);
   else
@@ -421,7 +424,11 @@ void query_loop::run_woken(watch_id id, const storage::read_transaction& txn) {
 
 query_loop::outcome query_loop::try_answer(pending_query& one,
                                            const storage::read_transaction& txn) {
-  const auto found_at = one.run(txn);
+  std::uint64_t found_at = 0;
+  if (!completes(fault_area::read, one.name(), [&] { found_at = one.run(txn); })) {
+    one.fail(internal_error());
+    return outcome::answered;
+  }
   if (const auto& broken = txn.failed()) {
     one.fail(*broken);
     return outcome::answered;

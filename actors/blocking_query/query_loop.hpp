@@ -16,6 +16,7 @@
 #include <optional>
 #include <random>
 #include <set>
+#include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -47,6 +48,7 @@ class pending_query {
   virtual void forget_answer() = 0;  // for the time it waits
   virtual void deliver(messages::QueryMeta meta) = 0;
   virtual void fail(const messages::failure& why) = 0;
+  virtual std::string_view name() const = 0;
   virtual const messages::ReadOptions& options() const = 0;
   virtual const messages::RequestContext& context() const = 0;
 
@@ -110,7 +112,10 @@ class query_loop {
   // many rows as a turn allows. If none are left the query has not seen all: answer_beside() takes
   // it.
   messages::result<const storage::read_transaction*> begin_read();
-  void end_read() { txn_->reset(); }
+  void end_read() {
+    if (txn_)
+      txn_->reset();
+  }
   // Before each further query.
   void limit_query();
   // To be asked once the transaction has begun.
@@ -171,6 +176,7 @@ class query_loop {
   void lead_beside(watch_id id, std::vector<watch_id>& with);
   struct beside;
   void on_run_beside(watch_id id, const beside& ran);
+  static std::uint64_t shared_question(const pending_query& one);
   bool follows_another(watch_id id);
   void answer_followers(const beside& leader, bool is_for_all);
   bool is_known(const pending_query& one);

@@ -6,6 +6,7 @@
 #include "actors/blocking_query/query_loop.hpp"
 #include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/filter_deadline.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 
@@ -75,10 +76,16 @@ void query_loop::answer_beside(std::unique_ptr<pending_query> large,
     run_beside(*id);
 }
 
+// After an exception the query runs alone, and fails there if the cause remains.
+std::uint64_t query_loop::shared_question(const pending_query& one) {
+  std::uint64_t question = 0;
+  return completes(fault_area::read, one.name(), [&] { question = one.question(); }) ? question : 0;
+}
+
 // Whether another one looks for the same. No change need wake it meanwhile.
 bool query_loop::follows_another(watch_id id) {
   auto& one = *waiting_.at(id.value);
-  const auto others = followed_.find(one.question());
+  const auto others = followed_.find(shared_question(one));
   if (others == followed_.end())
     return false;
   one.queued = true;
@@ -100,7 +107,8 @@ void query_loop::lead_beside(watch_id id, std::vector<watch_id>& with) {
   watches_.set_deadline(id, std::nullopt);
   const auto& one = waiting_.at(id.value);
   one->queued = false;
-  auto question = one->begin_beside();
+  std::uint64_t question = 0;
+  (void)completes(fault_area::read, one->name(), [&] { question = one->begin_beside(); });
   if (is_asked_beside(question))
     question = 0;  // its rights have changed this very moment, to those of another who looks
   if (question != 0)
@@ -110,8 +118,12 @@ void query_loop::lead_beside(watch_id id, std::vector<watch_id>& with) {
   const bool is_due = one->options().min_index() == 0 || host_.now() >= one->deadline;
   const auto filter_until = filter_deadline_of(*one, host_.now());
   const auto ran = std::make_shared<beside>(beside{one, question, is_due, filter_until});
-  host_.run_beside([ran, &state = state_] { ran->run(state); },
-                   [this, id, ran] { on_run_beside(id, *ran); });
+  host_.run_beside(
+      [ran, &state = state_] {
+        if (!completes(fault_area::read, ran->one->name(), [&] { ran->run(state); }))
+          ran->broken = internal_error();
+      },
+      [this, id, ran] { on_run_beside(id, *ran); });
 }
 
 void query_loop::on_run_beside(watch_id id, const beside& ran) {
@@ -151,7 +163,7 @@ void query_loop::answer_followers(const beside& leader, bool is_for_all) {
       continue;  // cancelled
     auto& one = *found->second;
     const auto min_index = one.options().min_index();
-    if (is_for_all && one.question() == leader.question &&
+    if (is_for_all && shared_question(one) == leader.question &&
         (leader.found_at > min_index || host_.now() >= one.deadline)) {
       one.adopt(*leader.one);
       one.deliver(meta(leader.found_at, one.consistency));
@@ -178,9 +190,10 @@ void query_loop::answer_followers(const beside& leader, bool is_for_all) {
 
 bool query_loop::is_known(const pending_query& one) {
   const auto txn = begin_read();
-  const bool is_so = txn && one.is_known(**txn);
+  bool is_so = false;
   if (txn)
-    end_read();
+    (void)completes(fault_area::read, one.name(), [&] { is_so = one.is_known(**txn); });
+  end_read();
   return is_so;
 }
 

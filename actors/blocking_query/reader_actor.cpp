@@ -5,6 +5,7 @@
 #include <caf/actor_clock.hpp>
 
 #include "actors/rpc/request_type.hpp"
+#include "actors/runtime/isolated_request.hpp"
 
 namespace troupe::actors::reads {
 
@@ -29,7 +30,11 @@ reader_actor::behavior_type reader_actor::make_behavior() {
         const auto* type = find_request_type(m::type_of(view.content()));
         if (type == nullptr || type->is.by != role_)
           return caf::print_and_drop(self, view);
-        type->read(*static_cast<const request_type::message*>(view.content().get(0)), *this);
+        const auto read = [&] {
+          type->read(*static_cast<const request_type::message*>(view.content().get(0)), *this);
+        };
+        if (!isolate_request(*this, fault_area::read, type->name(), read))
+          loop_.end_read();
         return caf::delegated<caf::message>();
       });
   return {
@@ -42,6 +47,12 @@ reader_actor::behavior_type reader_actor::make_behavior() {
         loop_.changed(change);
       },
   };
+}
+
+const char* reader_actor::name() const {
+  if (role_ == answerer::state_reader)
+    return "state_reader";
+  return role_ == answerer::catalog ? "catalog" : "kv_shard";
 }
 
 void reader_actor::on_exit() {

@@ -21,6 +21,7 @@ class reader_actor : public io_actor<state_reader_actor>, private query_loop::du
   // Takes the requests whose rule names `role`.
   reader_actor(caf::actor_config& config, io_thread& home, reader_needs needs, answerer role);
 
+  const char* name() const override;
   behavior_type make_behavior() override;
   void on_exit() override;
 

@@ -11,6 +11,7 @@
 #include "actors/blocking_query/read_metrics.hpp"
 #include "actors/blocking_query/run_query.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/prefetch.hpp"
 
 namespace troupe::actors::reads {
@@ -61,9 +62,12 @@ class typed_pending_query : public pending_query {
   void deliver(messages::QueryMeta meta) override {
     if (found_.refused)
       return fail(*found_.refused);
-    found_.deliver(promise_, std::move(meta), needs_, request_.context());
+    if (!completes(fault_area::read, name(),
+                   [&] { found_.deliver(promise_, std::move(meta), needs_, request_.context()); }))
+      fail(internal_error());
   }
   void fail(const messages::failure& why) override { promise_.deliver(to_caf(why)); }
+  std::string_view name() const override { return Request::descriptor()->name(); }
   const messages::ReadOptions& options() const override { return request_.options(); }
   const messages::RequestContext& context() const override { return request_.context(); }
 

@@ -14,11 +14,11 @@
 #include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/query_time.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/ca/ingress_leaf.pb.h"
 #include "messages/ca/leaf.hpp"
@@ -301,8 +301,7 @@ class leaf_keeper_state {
 }  // namespace
 
 leaf_keeper_actor spawn_leaf_keeper(caf::actor_system& system, leaf_keeper_needs needs) {
-  return system.spawn([needs = std::move(needs)](leaf_keeper_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
+  return spawn_metered(system, [needs = std::move(needs)](leaf_keeper_state::pointer self) mutable {
     return self->state.start(std::move(needs));
   });
 }

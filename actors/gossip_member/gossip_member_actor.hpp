@@ -50,6 +50,7 @@ class gossip_member : public io_actor<gossip_member_actor> {
   gossip_member(caf::actor_config& config, io_thread& home, std::shared_ptr<parts> made);
   ~gossip_member() override;
 
+  const char* name() const override { return "gossip_member"; }
   behavior_type make_behavior() override;
   void on_exit() override;
 

@@ -53,6 +53,7 @@ class health_prober : public io_actor<health_prober_actor> {
   health_prober(caf::actor_config& config, io_thread& home, health_prober_options options,
                 health_prober_needs needs);
 
+  const char* name() const override { return "health_prober"; }
   behavior_type make_behavior() override;
   void on_exit() override;
 

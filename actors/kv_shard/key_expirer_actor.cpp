@@ -11,9 +11,9 @@
 #include "actors/kv_shard/expiry_core.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/runtime/state_changes.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/command.pb.h"
@@ -133,8 +133,7 @@ class key_expirer_state {
 }  // namespace
 
 key_expirer_actor spawn_key_expirer(caf::actor_system& system, key_expirer_needs needs) {
-  return system.spawn([needs = std::move(needs)](key_expirer_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
+  return spawn_metered(system, [needs = std::move(needs)](key_expirer_state::pointer self) mutable {
     return self->state.start(std::move(needs));
   });
 }

@@ -22,11 +22,11 @@ constexpr std::chrono::seconds wind_down_stall_max{10};
 
 proxy_connection::proxy_connection(proxy_state& state, direction way, const native_address& client)
     : state_(state),
-      local_(*state.loop, [this] { on_change(); }),
-      remote_(*state.loop, [this] { on_change(); }),
-      timer_(*state.loop, [this] { on_timer(); }),
+      local_(*state.loop, [this] { isolate([this] { on_change(); }); }),
+      remote_(*state.loop, [this] { isolate([this] { on_change(); }); }),
+      timer_(*state.loop, [this] { isolate([this] { on_timer(); }); }),
       client_address_(client.text()),
-      delivery_timer_(*state.loop, [this] { check_delivery(); }),
+      delivery_timer_(*state.loop, [this] { isolate([this] { check_delivery(); }); }),
       way_(way),
       started_(steady_now()) {}
 
@@ -40,8 +40,16 @@ void proxy_connection::move_to(connection_list& list) {
   list_ = &list;
 }
 
+void proxy_connection::on_exception() {
+  // Or the next connection would send these bytes.
+  auto& shared = state_.loop->buffers;
+  for (auto* buffer : {&shared.received, &shared.plaintext, &shared.ciphertext})
+    buffer->take();
+  if (list_ != nullptr)
+    abort("internal_error");
+}
+
 void proxy_connection::on_change() {
-  const auto self = shared_from_this();
   if (is_relaying_)
     relay();
   else
@@ -49,7 +57,6 @@ void proxy_connection::on_change() {
 }
 
 void proxy_connection::on_timer() {
-  const auto self = shared_from_this();
   if (!is_relaying_)
     return on_setup_timeout();
   if (is_winding_down_)
@@ -66,7 +73,6 @@ void proxy_connection::on_timer() {
 }
 
 void proxy_connection::check_delivery() {
-  const auto self = shared_from_this();
   const auto timeout = state_.settings.unacknowledged_timeout;
   if (!is_relaying_ || timeout.count() == 0)
     return;
@@ -319,13 +325,14 @@ void proxy_connection::fail(std::string_view cause, std::string_view detail) {
   abort(cause, detail);
 }
 
-void proxy_connection::end(std::string_view outcome, std::string_view detail) {
+void proxy_connection::end(std::string_view outcome, std::string_view detail) noexcept {
   timer_.cancel();
   delivery_timer_.cancel();
   if (metrics_)
     metrics_->active.add(-1);
   if (on_end(outcome) && !state_.settings.access_log.empty())
-    write_access_log(outcome, detail);
+    (void)completes(fault_area::proxy, "the access log",
+                    [&] { write_access_log(outcome, detail); });
   --state_.loop->connections;
   std::exchange(list_, nullptr)->erase(place_);
   state_.on_connection_end();

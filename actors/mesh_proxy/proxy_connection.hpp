@@ -14,6 +14,7 @@
 #include "actors/mesh_proxy/native_address.hpp"
 #include "actors/mesh_proxy/proxy_state.hpp"
 #include "actors/mesh_proxy/socket_stream.hpp"
+#include "actors/runtime/isolation.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -28,6 +29,13 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   void abort(std::string_view outcome, std::string_view detail = {});
   // As abort(), and counted as a failure with that cause.
   void fail(std::string_view cause, std::string_view detail);
+  // Runs a step of this connection, which an exception ends.
+  template <class Step>
+  void isolate(Step step) {
+    const auto self = shared_from_this();
+    if (!completes(fault_area::proxy, "a connection", step))
+      on_exception();
+  }
   // Decides by the present configuration. False: it is forbidden, and has ended.
   virtual bool authorize() { return true; }
   // While it is in proxy_state::handshaking. One that has sent nothing leaves no trace.
@@ -84,6 +92,7 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
  private:
   enum class flow : std::uint8_t { open, ended, truncated, refused };
 
+  void on_exception();
   void on_change();
   void on_timer();
   void check_delivery();
@@ -94,7 +103,8 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   void relay_to_remote();
   void finish_if_over();
   void wind_down();
-  void end(std::string_view outcome, std::string_view detail);
+  // Updates what all connections share, so it must not stop halfway.
+  void end(std::string_view outcome, std::string_view detail) noexcept;
   void write_access_log(std::string_view outcome, std::string_view detail);
 
   loop_timer delivery_timer_;

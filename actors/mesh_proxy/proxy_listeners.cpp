@@ -39,7 +39,8 @@ void reset_descriptor(int descriptor) {
 template <class Connection, class... Arguments>
 socket_listener::accepted starter_of(proxy_state& state, const Arguments&... arguments) {
   return [&state, arguments...](int descriptor, const native_address& client) {
-    std::make_shared<Connection>(state, arguments..., client)->start(descriptor);
+    const auto connection = std::make_shared<Connection>(state, arguments..., client);
+    connection->isolate([&] { connection->start(descriptor); });
   };
 }
 

@@ -96,7 +96,7 @@ void redirected_connection::hand_over(const transparent_route& found) {
   if (const auto& why = upstream->settings.refusal; !why.empty())
     return give_up("refused", fmt::format("upstream {}: {}", messages::go_quote(peer_), why));
   const auto connection = std::make_shared<upstream_connection>(state_, upstream, client_);
-  connection->start(local_.release());
+  connection->isolate([&] { connection->start(local_.release()); });
   router_.note_dial(connection);
   is_handed_over_ = true;
   abort("closed");

@@ -1,6 +1,7 @@
 #include "actors/mesh_proxy/status_server.hpp"
 
 #include "actors/mesh_proxy/socket_stream.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/telemetry/metrics_report.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -58,8 +59,9 @@ void status_server::serve(client& asking) {
     if (read != read_status::data || asking.request.size() > status_request_bytes_max)
       return drop(asking);
     asking.is_answered = asking.request.find("\r\n\r\n") != std::string::npos;
-    if (asking.is_answered)
-      asking.socket.write(respond(asking.request));
+    const auto answer = [&] { asking.socket.write(respond(asking.request)); };
+    if (asking.is_answered && !completes(fault_area::proxy, "a status request", answer))
+      return drop(asking);
   }
   asking.socket.flush();
   if (asking.socket.pending_bytes() == 0)

@@ -11,6 +11,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <sys/socket.h>
 
+#include "actors/runtime/isolation.hpp"
+
 namespace troupe::actors::net {
 
 namespace {
@@ -54,8 +56,9 @@ class peeker : public std::enable_shared_from_this<peeker> {
   void peek() {
     if (!events_.is_open())
       return;
-    const auto status = peek_client_hello(socket_.descriptor(), hello_);
-    if (!status)
+    std::optional<hello_status> status;
+    const auto read = [&] { status = peek_client_hello(socket_.descriptor(), hello_); };
+    if (!completes(fault_area::grpc, "a ClientHello", read) || !status)
       return;
     if (status != hello_status::incomplete) {
       release();

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "actors/peering/link_limits.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::actors::peering {
@@ -66,8 +67,10 @@ void frame_connection::shake_hands() {
   }
   is_secured_ = true;
   peer_ = stream_->peer();
-  if (const auto handlers = handlers_; handlers && handlers->on_secured)
-    handlers->on_secured();
+  if (const auto handlers = handlers_;
+      handlers && handlers->on_secured &&
+      !completes(fault_area::peering, "a handshake", handlers->on_secured))
+    return fail("internal error");
   wait_to_read();
 }
 
@@ -75,7 +78,10 @@ void frame_connection::wait_to_read() {
   if (!stream_.is_open())
     return;
   stream_.wait_to_read([self = shared_from_this()](const boost::system::error_code& why) {
-    why ? self->fail(why.message()) : self->read();
+    if (why)
+      self->fail(why.message());
+    else if (!completes(fault_area::peering, "a connection", [&] { self->read(); }))
+      self->fail("internal error");
   });
 }
 

@@ -37,6 +37,7 @@ class peering_state final : public io_actor<peering_actor> {
   peering_state(caf::actor_config& config, io_thread& home, peering_needs needs)
       : io_actor(config, home), needs_(std::move(needs)) {}
 
+  const char* name() const override { return "peering"; }
   behavior_type make_behavior() override {
     start();
     return {

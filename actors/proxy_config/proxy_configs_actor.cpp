@@ -154,6 +154,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
               needs_.random_seed),
         jitter_(static_cast<std::minstd_rand::result_type>(needs_.random_seed)) {}
 
+  const char* name() const override { return "proxy_configs"; }
   behavior_type make_behavior() override {
     access_changes_ = send_on_change<m::ProxyConfigTick>(needs_.access, this);
     return {

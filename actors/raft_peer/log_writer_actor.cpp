@@ -7,7 +7,6 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "storage/data_dir/remedy.hpp"
 
@@ -16,7 +15,6 @@ namespace troupe::actors::raft {
 log_writer_actor::behavior_type log_writer(log_writer_state::pointer self,
                                            std::shared_ptr<storage::raft_log> log,
                                            std::shared_ptr<const current_snapshot_rules> rules) {
-  exceptions_are_fatal(*self);
   return self->state.start(std::move(log), std::move(rules));
 }
 

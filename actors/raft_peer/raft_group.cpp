@@ -15,6 +15,7 @@
 #include "actors/raft_peer/state_machine_actor.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/pooled_actor.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/limits/freshness.hpp"
 #include "storage/data_dir/remedy.hpp"
@@ -138,10 +139,13 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
       .log_writer = group.log_writer,
       .state_machine = machine_actor,
       .awaited = awaited,
-      .snapshot_mover = system.spawn<caf::detached>(
-          snapshot_mover, needs.storage.machine, std::function<void()>([machine_actor] {
-            caf::anon_send(machine_actor, m::TakeSnapshot{});
-          })),
+      .snapshot_mover = spawn_metered<caf::detached>(
+          system,
+          [stored = needs.storage.machine, machine_actor](snapshot_mover_state::pointer self) {
+            return snapshot_mover(self, stored, [machine_actor] {
+              caf::anon_send(machine_actor, m::TakeSnapshot{});
+            });
+          }),
       .shared = needs.shared,
       .send_to_server = std::move(needs.send_to_server),
       .find_server = std::move(needs.find_server),

@@ -12,7 +12,6 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/raft_peer/catch_up_log.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
@@ -88,7 +87,6 @@ class quorum_loss_log {
 
 raft_servers_actor::behavior_type raft_peer(raft_peer_state::pointer self,
                                             const std::shared_ptr<raft_peer_needs>& needs) {
-  exceptions_are_fatal(*self);
   return self->state.start(std::move(*needs));
 }
 

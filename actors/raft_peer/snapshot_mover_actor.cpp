@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits/raft.hpp"
 
@@ -38,7 +37,6 @@ void snapshot_mover_state::closes_file::operator()(const int* file) const {
 snapshot_mover_actor::behavior_type snapshot_mover(snapshot_mover_state::pointer self,
                                                    std::shared_ptr<storage::state_machine> machine,
                                                    std::function<void()> take_snapshot) {
-  exceptions_are_fatal(*self);
   return self->state.start(std::move(machine), std::move(take_snapshot));
 }
 

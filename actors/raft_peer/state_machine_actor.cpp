@@ -81,7 +81,6 @@ snapshot_taker_actor::behavior_type snapshot_taker(snapshot_taker_actor::pointer
 
 installing_state_machine_actor::behavior_type state_machine(state_machine_state::pointer self,
                                                             state_machine_needs needs) {
-  exceptions_are_fatal(*self);
   return self->state.start(std::move(needs));
 }
 

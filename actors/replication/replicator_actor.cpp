@@ -10,9 +10,9 @@
 #include "actors/acl/requests.hpp"
 #include "actors/replication/requests.hpp"
 #include "actors/rpc/writes.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/freshness.hpp"
 #include "actors/runtime/query_time.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/runtime/state_changes.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/cluster_id.hpp"
@@ -394,12 +394,12 @@ void replicator::publish() {
 }
 
 replicator_actor spawn_replicator(caf::actor_system& system, std::shared_ptr<replicator> logic) {
-  return system.spawn([logic = std::move(logic)](
-                          replicator_actor::stateful_pointer<replicator_state> self) mutable {
-    exceptions_are_fatal(*self);
-    self->state.logic = std::move(logic);
-    return self->state.logic->start(self);
-  });
+  return spawn_metered(system,
+                       [logic = std::move(logic)](
+                           replicator_actor::stateful_pointer<replicator_state> self) mutable {
+                         self->state.logic = std::move(logic);
+                         return self->state.logic->start(self);
+                       });
 }
 
 }  // namespace troupe::actors::replication

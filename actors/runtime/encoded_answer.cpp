@@ -10,6 +10,7 @@
 #include "actors/runtime/canonical_bytes.hpp"
 #include "actors/runtime/digest.hpp"
 #include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/list_delta.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/limits/queries.hpp"
@@ -299,13 +300,17 @@ void encode_on_worker(io_thread& home, const written_ptr& written,
   form.waiting.push_back(std::move(done));
   if (form.waiting.size() > 1)
     return;
-  const auto made = std::make_shared<messages::EncodedAnswer>();
-  home.run_beside([list, &form, made] { *made = list->encode(form); },
-                  [list, &form, made] {
-                    form.message = std::move(*made);
-                    for (const auto& each : std::exchange(form.waiting, {}))
-                      each();
-                  });
+  // Empty after an exception: put_encoded() tries again.
+  const auto made = std::make_shared<std::optional<messages::EncodedAnswer>>();
+  home.run_beside(
+      [list, &form, made] {
+        (void)completes(fault_area::read, "encoding a list", [&] { *made = list->encode(form); });
+      },
+      [list, &form, made] {
+        form.message = std::move(*made);
+        for (const auto& each : std::exchange(form.waiting, {}))
+          each();
+      });
 }
 
 std::optional<std::string> inflated_data(const messages::EncodedAnswer& encoded) {

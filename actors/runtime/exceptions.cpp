@@ -1,22 +1,19 @@
 #include "actors/runtime/exceptions.hpp"
 
 #include <exception>
-#include <string>
 
-#include "actors/runtime/fatal.hpp"
+#include "actors/telemetry/log.hpp"
 
 namespace troupe::actors {
 
 void exceptions_are_fatal(caf::scheduled_actor& self) {
   self.set_exception_handler([&self](std::exception_ptr& thrown) -> caf::error {
-    std::string why = "an unknown exception";
+    log::error("agent: unexpected exception in the actor {}", self.name());
     try {
       std::rethrow_exception(thrown);
-    } catch (const std::exception& known) {
-      why = known.what();
     } catch (...) {
+      std::terminate();  // its handler reports the current exception
     }
-    fatal("unexpected exception in the actor " + std::string(self.name()) + ": " + why);
   });
 }
 

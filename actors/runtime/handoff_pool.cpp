@@ -1,15 +1,14 @@
 #include "actors/runtime/handoff_pool.hpp"
 
-#include <exception>
-#include <string>
+#include <optional>
 #include <thread>
 #include <utility>
 
 #include <caf/resumable.hpp>
 
 #include "actors/runtime/bell.hpp"
-#include "actors/runtime/fatal.hpp"
 #include "actors/runtime/pool_gate.hpp"
+#include "actors/runtime/watchdog/thread_watch.hpp"
 
 namespace troupe::actors {
 
@@ -20,6 +19,7 @@ struct handoff_pool::worker {
   pool_gate gate;
   bell wakeup;
   caf::resumable* next = nullptr;  // woken by the handler that this thread is running
+  std::optional<thread_watch> watch;
   std::thread thread;
 };
 
@@ -28,13 +28,7 @@ thread_local handoff_pool::worker* handoff_pool::current = nullptr;
 handoff_pool::handoff_pool(caf::actor_system& system, std::size_t actors) {
   for (std::size_t n = 0; n < actors; ++n) {
     auto* const self = workers_.emplace_back(std::make_unique<worker>(*this, system)).get();
-    self->thread = std::thread([this, self] {
-      try {
-        run(*self);
-      } catch (const std::exception& why) {
-        fatal(std::string("unexpected exception on an actor thread: ") + why.what());
-      }
-    });
+    self->thread = std::thread([this, self] { run(*self); });
   }
 }
 
@@ -80,7 +74,9 @@ caf::resumable* handoff_pool::wait_for_actor(worker& self) {
     }
     idle_.push_back(&self);
     lock.unlock();
+    self.watch->set_idle(true);
     self.wakeup.wait();
+    self.watch->set_idle(false);
   }
   return nullptr;
 }
@@ -89,8 +85,10 @@ caf::resumable* handoff_pool::wait_for_actor(worker& self) {
 // it.
 void handoff_pool::run(worker& self) {
   current = &self;
+  self.watch.emplace("raft", nullptr);
   auto* actor = wait_for_actor(self);
   while (actor != nullptr && !is_stopping_) {
+    self.watch->note_progress();
     if (actor->resume(&self.gate, 1) == caf::resumable::resume_later) {
       if (self.next != nullptr)
         give_to_another_thread(std::exchange(self.next, nullptr));
@@ -99,6 +97,7 @@ void handoff_pool::run(worker& self) {
     caf::intrusive_ptr_release(actor);
     actor = self.next != nullptr ? std::exchange(self.next, nullptr) : wait_for_actor(self);
   }
+  self.watch.reset();
   current = nullptr;
   if (actor != nullptr)
     caf::intrusive_ptr_release(actor);

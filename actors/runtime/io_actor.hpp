@@ -5,6 +5,7 @@
 //    public:
 //     kv_shard(caf::actor_config& config, io_thread& home, kv_shard_needs needs)
 //         : io_actor(config, home), needs_(std::move(needs)) {}
+//     const char* name() const override { return "kv_shard"; }
 //     behavior_type make_behavior() override { return {...}; }
 //   };
 //   kv_shard_actor shard = system.spawn<kv_shard>(std::ref(home), needs);
@@ -24,24 +25,22 @@
 #include <caf/message_id.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/metered_actor.hpp"
 
 namespace troupe::actors {
 
 // Home: a handoff_pool for one that has neither sockets nor timers.
 template <class Handle, class Base = typename Handle::base, class Home = io_thread>
-class io_actor : public Base {
+class io_actor : public metered_actor<Base> {
  public:
-  io_actor(caf::actor_config& config, Home& home) : Base(config), home_(&home) {
-    exceptions_are_fatal(*this);
-  }
+  io_actor(caf::actor_config& config, Home& home) : metered_actor<Base>(config), home_(&home) {}
 
   // scheduled_actor hands a reader that has to wake up to the execution unit given: ours leads
   // home.
   void enqueue(caf::mailbox_element_ptr message, caf::execution_unit*) override {
     door to_home{home_, &this->system()};
-    caf::scheduled_actor::enqueue(std::move(message), &to_home);
+    metered_actor<Base>::enqueue(std::move(message), &to_home);
   }
 
   void enqueue(caf::strong_actor_ptr from, caf::message_id id, caf::message content,
@@ -51,15 +50,15 @@ class io_actor : public Base {
 
   void launch(caf::execution_unit*, bool lazy, bool hide) override {
     door to_home{home_, &this->system()};
-    Base::launch(&to_home, lazy, hide);
+    metered_actor<Base>::launch(&to_home, lazy, hide);
   }
 
   // CAF looks for the handler of an answer in a list, from its start. Handlers of blocking queries
   // may be many thousands: those stand in a table until their answer comes.
-  caf::invoke_message_result consume(caf::mailbox_element& message) override {
+  caf::invoke_message_result handle_message(caf::mailbox_element& message) override {
     // CAF compares IDs by signed subtraction, which overflows between a request's and a response's.
     if (!message.mid.is_response())
-      return Base::consume(message);
+      return metered_actor<Base>::handle_message(message);
     auto& listed = this->multiplexed_responses_;
     if (listed.size() > handlers_listed_max) {
       for (auto& [id, handler] : listed)
@@ -68,12 +67,12 @@ class io_actor : public Base {
     }
     if (auto found = handlers_.extract(message.mid))
       listed.emplace(found.key(), std::move(found.mapped()));
-    return Base::consume(message);
+    return metered_actor<Base>::handle_message(message);
   }
 
   bool cleanup(caf::error&& why, caf::execution_unit* host) override {
     handlers_.clear();
-    return Base::cleanup(std::move(why), host);
+    return metered_actor<Base>::cleanup(std::move(why), host);
   }
 
  protected:

@@ -1,8 +1,7 @@
 #include "actors/runtime/io_thread.hpp"
 
 #include <cstdint>
-#include <exception>
-#include <string>
+#include <optional>
 #include <thread>
 
 #include <boost/asio/buffer.hpp>
@@ -14,8 +13,8 @@
 
 #include "actors/runtime/actor_queue.hpp"
 #include "actors/runtime/bell.hpp"
-#include "actors/runtime/fatal.hpp"
 #include "actors/runtime/side_threads.hpp"
+#include "actors/runtime/watchdog/thread_watch.hpp"
 
 namespace troupe::actors {
 
@@ -46,6 +45,8 @@ struct io_thread::parts {
   }
   // Sockets and timers get their turn in between.
   void resume_actors() {
+    if (watch)
+      watch->note_progress();
     if (actors.resume_all())
       boost::asio::post(io, [this] { resume_actors(); });
   }
@@ -57,6 +58,7 @@ struct io_thread::parts {
   actor_queue actors;  // ends before the context that its actors' sockets live on
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{io.get_executor()};
   std::thread thread;
+  std::optional<thread_watch> watch;  // while the thread runs
   std::function<void(std::function<void()>)> post = [this](std::function<void()> done) {
     boost::asio::post(io, std::move(done));
   };
@@ -74,14 +76,12 @@ boost::asio::io_context& io_thread::context() {
   return parts_->io;
 }
 
-void io_thread::start() {
-  parts_->thread = std::thread([this] {
+void io_thread::start(const char* role) {
+  parts_->thread = std::thread([this, role] {
     own_disk_workers = &parts_->disk;
-    try {
-      parts_->io.run();
-    } catch (const std::exception& why) {
-      fatal(std::string("unexpected exception on an I/O thread: ") + why.what());
-    }
+    parts_->watch.emplace(role, &parts_->io);
+    parts_->io.run();
+    parts_->watch.reset();
   });
 }
 

@@ -26,7 +26,8 @@ class io_thread {
 
   boost::asio::io_context& context();
 
-  void start();
+  // `role` names the thread in stacks and metrics.
+  void start(const char* role = "io");
   // Ends the thread; what is still queued is dropped. Idempotent.
   void stop();
 

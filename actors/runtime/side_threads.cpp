@@ -1,15 +1,11 @@
 #include "actors/runtime/side_threads.hpp"
 
-#include <exception>
 #include <memory>
-#include <string>
 #include <system_error>
 #include <utility>
 
 #include <sys/resource.h>
 #include <unistd.h>
-
-#include "actors/runtime/fatal.hpp"
 
 namespace troupe::actors {
 
@@ -25,11 +21,7 @@ thread_local bool has_waiting_work = false;
 void carry_out(const std::function<void()>& work) {
   // On Linux that is the thread's own; refused, it only gives way less.
   (void)setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);
-  try {
-    work();
-  } catch (const std::exception& why) {
-    fatal(std::string("unexpected exception on a worker thread: ") + why.what());
-  }
+  work();
 }
 
 }  // namespace

@@ -12,10 +12,10 @@
 
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/pooled_actor.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/runtime/state_changes.hpp"
 #include "actors/session/requests.hpp"
 #include "actors/session/session_core.hpp"
@@ -276,11 +276,10 @@ class session_keeper_state {
 session_keeper_actor spawn_session_keeper(caf::actor_system& system, session_keeper_needs needs) {
   auto* const threads = needs.threads;
   auto body = [needs = std::move(needs)](session_keeper_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
     return self->state.start(std::move(needs));
   };
   if (threads == nullptr)
-    return system.spawn(std::move(body));
+    return spawn_metered(system, std::move(body));
   return spawn_on<session_keeper_actor, session_keeper_state>(system, *threads, std::move(body));
 }
 

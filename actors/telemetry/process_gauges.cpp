@@ -2,8 +2,10 @@
 
 #include <string>
 
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/process_memory.hpp"
 #include "actors/runtime/seen_state.hpp"
+#include "actors/telemetry/actor_meter.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::actors {
@@ -22,9 +24,11 @@ process_gauges::process_gauges(metrics_registry& metrics)
       .gauge({"version", {{"version", std::string(messages::consul_version)}, {"pre_release", ""}}},
              "Always 1; the label holds the Consul API version.")
       .set(1);
+  register_exception_metrics();
 }
 
 void process_gauges::update() {
+  actor_meter::publish_all();
   const auto memory = read_process_memory();
   allocated_.set(static_cast<double>(memory.anonymous_bytes));
   from_system_.set(static_cast<double>(memory.anonymous_bytes + memory.swapped_bytes));

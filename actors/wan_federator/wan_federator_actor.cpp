@@ -6,8 +6,8 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 
 namespace troupe::actors::wan {
@@ -123,10 +123,10 @@ class wan_federator_state {
 }  // namespace
 
 wan_federator_actor spawn_wan_federator(caf::actor_system& system, wan_federator_needs needs) {
-  return system.spawn([needs = std::move(needs)](wan_federator_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
-    return self->state.start(std::move(needs));
-  });
+  return spawn_metered(system,
+                       [needs = std::move(needs)](wan_federator_state::pointer self) mutable {
+                         return self->state.start(std::move(needs));
+                       });
 }
 
 }  // namespace troupe::actors::wan

@@ -5,6 +5,7 @@
 
 #include <caf/send.hpp>
 
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "gateway/dns/names.hpp"
@@ -132,6 +133,22 @@ void dns_lane::on_exit() {
 
 handled dns_lane::answer(packet_view packet, const asker& who, std::span<std::uint8_t> out,
                          std::size_t& bytes) {
+  auto outcome = handled::ignored;
+  if (actors::completes(actors::fault_area::dns, "a query",
+                        [&] { outcome = answer_packet(packet, who, out, bytes); }))
+    return outcome;
+  // A query that cannot even be parsed or refused gets no response.
+  (void)actors::completes(actors::fault_area::dns, "a query", [&] {
+    if (read_question(packet, question_) != verdict::answer)
+      return;
+    bytes = reply_code_only(reply_code::server_failure, who, out);
+    outcome = handled::replied;
+  });
+  return outcome;
+}
+
+handled dns_lane::answer_packet(packet_view packet, const asker& who, std::span<std::uint8_t> out,
+                                std::size_t& bytes) {
   const auto outcome = read_question(packet, question_);
   if (outcome == verdict::silence || !needs_.router)
     return handled::ignored;
@@ -210,10 +227,13 @@ void dns_lane::resume(const waiting_question& asked) {
 }
 
 void dns_lane::send_server_failure(const waiting_question& asked) {
-  resume(asked);
-  const asker who{*asked.path, asked.from, asked.over_tcp};
-  asked.path->send(asked.from,
-                   {late_.data(), reply_code_only(reply_code::server_failure, who, late_)});
+  std::size_t bytes = 0;
+  (void)actors::completes(actors::fault_area::dns, "a response", [&] {
+    resume(asked);
+    bytes = reply_code_only(reply_code::server_failure, {*asked.path, asked.from, asked.over_tcp},
+                            late_);
+  });
+  asked.path->send(asked.from, {late_.data(), bytes});
 }
 
 handled dns_lane::recurse(packet_view packet, const asker& who, std::span<std::uint8_t> out,
@@ -317,10 +337,15 @@ void dns_lane::release(row_search& search, const m::result<shared_findings>& row
     std::size_t bytes = 0;
     const bool is_others = rows && asked_.kind == asked_kind::reverse &&
                            (*rows)->pointers.empty() && settings_.recurses();
-    const auto outcome = !rows       ? reply_unknown(each.packet, who, late_, bytes)
-                         : is_others ? recurse(each.packet, who, late_, bytes)
-                                     : reply_from(*rows, each.packet, who, late_, bytes);
-    if (outcome != handled::later)
+    auto outcome = handled::ignored;
+    const auto respond = [&] {
+      outcome = !rows       ? reply_unknown(each.packet, who, late_, bytes)
+                : is_others ? recurse(each.packet, who, late_, bytes)
+                            : reply_from(*rows, each.packet, who, late_, bytes);
+    };
+    if (!actors::completes(actors::fault_area::dns, "a response", respond))
+      send_server_failure(each);
+    else if (outcome != handled::later)
       each.path->send(each.from, {late_.data(), bytes});
     if (rows && (outcome != handled::later || is_others))
       count();
@@ -336,9 +361,15 @@ void dns_lane::count() {
 
 // -- CNAME and SRV targets ---------------------------------------------------------------
 
+void dns_lane::advance(std::uint64_t answer) {
+  if (!actors::completes(actors::fault_area::dns, "a response", [&] { resolve_targets(answer); }) &&
+      pending_.contains(answer))
+    fail_pending(answer);
+}
+
 // Starts the lookups that may start. Once all are done it builds the response again, which may name
 // the targets' own targets.
-void dns_lane::advance(std::uint64_t answer) {
+void dns_lane::resolve_targets(std::uint64_t answer) {
   auto& it = pending_.at(answer);
   resume(it.question);
   do {
@@ -400,7 +431,11 @@ bool dns_lane::ask_recursors(const std::string& key, std::string_view host, reco
   if (!packet)
     return false;
   const auto take = [this, key, type](const std::vector<std::uint8_t>& response) {
-    finish(key, std::make_shared<const findings>(found_by_recursor(addresses_in(response, type))));
+    m::result<shared_findings> rows = actors::internal_error();
+    (void)actors::completes(actors::fault_area::dns, "a recursor's response", [&] {
+      rows = std::make_shared<const findings>(found_by_recursor(addresses_in(response, type)));
+    });
+    finish(key, rows);
   };
   return recursion_->ask(
       *packet, false, [this, key, packet, take](const std::vector<std::uint8_t>& over_udp) {

@@ -50,6 +50,7 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   dns_lane(caf::actor_config& config, actors::io_thread& home, dns_settings settings,
            dns_needs needs);
 
+  const char* name() const override { return "dns"; }
   behavior_type make_behavior() override;
   void on_exit() override;
 
@@ -95,6 +96,8 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   using shared_lookup = std::shared_ptr<const lookup>;
 
   // -- answering
+  handled answer_packet(packet_view packet, const asker& who, std::span<std::uint8_t> out,
+                        std::size_t& bytes);
   std::size_t write(const asker& who, std::span<std::uint8_t> out);
   std::size_t reply_code_only(reply_code code, const asker& who, std::span<std::uint8_t> out);
   void build(const findings& found, bool over_tcp, shuffler& random, const target_lookups* targets);
@@ -117,11 +120,16 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
   messages::result<shared_findings> find_or_search(wanted what);
   void resolve_and_ask(wanted what, row_search& search);
   void ask(const shared_lookup& sent);
+  template <class Step>
+  void isolate(const lookup& sent, Step step);
   template <class Query>
   Query read_query(const lookup& sent) const;
   template <class Target, class Query, class Digest>
   void ask_for_rows(const Target& asked, Query query, const shared_lookup& sent,
                     const Digest& digest);
+  template <class Digest>
+  void on_reply(const shared_lookup& sent, const Digest& digest, const shared_findings& known,
+                typename Digest::reply& reply);
   void ask_for_datacenters(const shared_lookup& sent);
   void ask_for_instances(const shared_lookup& sent);
   template <class Query, class Digest>
@@ -144,6 +152,7 @@ class dns_lane : public actors::io_actor<actors::dns_actor>, public dns_entry {
 
   // -- CNAME and SRV targets
   void advance(std::uint64_t answer);
+  void resolve_targets(std::uint64_t answer);
   messages::result<shared_findings> look_up_target(const waiting_target& target);
   bool ask_recursors(const std::string& key, std::string_view host, record_type type);
   void on_target(const waiting_target& target, const messages::result<shared_findings>& rows);

@@ -7,6 +7,7 @@
 #include "actors/rpc/router/failover_order.hpp"
 #include "actors/runtime/encoded_answer.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "actors/wan_federator/requests.hpp"
 #include "gateway/dns/dns_actor.hpp"
@@ -131,8 +132,11 @@ m::result<dns_lane::shared_findings> dns_lane::find_or_search(wanted what) {
     m::limit_reached<"dns_questions_waiting_max">();
     return m::failure{m::errc::overloaded, "too many lookups"};
   }
-  resolve_and_ask(what, search->second);
-  return shared_findings();
+  auto& added = search->second;
+  if (actors::completes(actors::fault_area::dns, "a lookup", [&] { resolve_and_ask(what, added); }))
+    return shared_findings();
+  searches_.erase(search);
+  return actors::internal_error();
 }
 
 template <class Query>
@@ -147,6 +151,42 @@ Query dns_lane::read_query(const lookup& sent) const {
     options.set_max_stale_ms(settings_.max_stale.count());
   }
   return query;
+}
+
+template <class Step>
+void dns_lane::isolate(const lookup& sent, Step step) {
+  if (!actors::completes(actors::fault_area::dns, "a lookup", step))
+    finish(sent.key, actors::internal_error());
+}
+
+template <class Digest>
+void dns_lane::on_reply(const shared_lookup& sent, const Digest& digest,
+                        const shared_findings& known, typename Digest::reply& reply) {
+  auto meta = std::move(*reply.mutable_meta());
+  if (meta.last_contact_ms() > stale_after_ms)
+    stale_answers_.add();
+  if (meta.has_encoded()) {
+    if (known && known->digest == meta.encoded().digest())
+      return on_rows(*sent, known, meta);
+    if constexpr (requires { digest.only_passing; }) {
+      if (known && on_list(sent, *known, digest.only_passing, meta))
+        return;
+    }
+    if (const auto read = actors::decode_answer(meta.encoded(), reply); !read)
+      return on_failure(*sent, read.error());
+  }
+  if (skips_failover(reply, settings_.datacenter))
+    meta.set_failover_failed(true);
+  // A peer's datacenter may have this one's name.
+  if (settings_.uses_wan_addresses)
+    use_wan_addresses(reply, !sent->asked.peer.empty() || is_from_peer(reply)
+                                 ? std::string()
+                                 : settings_.datacenter);
+  m::result<findings> rows = digest(reply);
+  if (!rows)
+    return on_failure(*sent, rows.error());
+  rows->digest = meta.encoded().digest();
+  on_rows(*sent, std::make_shared<const findings>(*std::move(rows)), meta);
 }
 
 template <class Target, class Query, class Digest>
@@ -173,31 +213,7 @@ void dns_lane::ask_for_rows(const Target& asked, Query query, const shared_looku
   request(asked, caf::infinite, std::move(query))
       .then(
           [this, sent, digest, known = std::move(known)](typename Digest::reply& reply) {
-            auto meta = std::move(*reply.mutable_meta());
-            if (meta.last_contact_ms() > stale_after_ms)
-              stale_answers_.add();
-            if (meta.has_encoded()) {
-              if (known && known->digest == meta.encoded().digest())
-                return on_rows(*sent, known, meta);
-              if constexpr (takes_lists) {
-                if (known && on_list(sent, *known, digest.only_passing, meta))
-                  return;
-              }
-              if (const auto read = actors::decode_answer(meta.encoded(), reply); !read)
-                return on_failure(*sent, read.error());
-            }
-            if (skips_failover(reply, settings_.datacenter))
-              meta.set_failover_failed(true);
-            // A peer's datacenter may have this one's name.
-            if (settings_.uses_wan_addresses)
-              use_wan_addresses(reply, !sent->asked.peer.empty() || is_from_peer(reply)
-                                           ? std::string()
-                                           : settings_.datacenter);
-            m::result<findings> rows = digest(reply);
-            if (!rows)
-              return on_failure(*sent, rows.error());
-            rows->digest = meta.encoded().digest();
-            on_rows(*sent, std::make_shared<const findings>(*std::move(rows)), meta);
+            isolate(*sent, [&] { on_reply(sent, digest, known, reply); });
           },
           [this, sent](const caf::error& why) { on_failure(*sent, actors::from_caf(why)); });
 }
@@ -268,7 +284,7 @@ void dns_lane::resolve_and_ask(wanted what, row_search& search) {
             if (sent->epoch == 0)
               invalid_token_ = sent->token;
             asked_ = sent->asked;
-            ask(sent);
+            isolate(*sent, [&] { ask(sent); });
           },
           [this, sent](const caf::error& why) { on_failure(*sent, actors::from_caf(why)); });
 }

@@ -13,6 +13,7 @@
 #include "actors/catalog/requests.hpp"
 #include "actors/rpc/interface.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "gateway/dns/findings.hpp"
 #include "gateway/dns/names.hpp"
 
@@ -69,7 +70,9 @@ class pointer_search : public std::enable_shared_from_this<pointer_search<Self>>
             [it = this->shared_from_this(), take](const Reply& rows) {
               it->meta_.set_last_contact_ms(
                   std::max(it->meta_.last_contact_ms(), rows.meta().last_contact_ms()));
-              take(*it, rows);
+              if (!actors::completes(actors::fault_area::dns, "a reverse lookup",
+                                     [&] { take(*it, rows); }))
+                it->end(actors::internal_error());
             },
             [it = this->shared_from_this()](const caf::error& why) {
               it->end(actors::from_caf(why));

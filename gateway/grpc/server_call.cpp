@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "gateway/grpc/limits.hpp"
 #include "messages/limit_reached.hpp"
@@ -16,6 +17,12 @@ namespace {
 constexpr std::size_t blocking_bytes = 64 << 10;
 // As SETTINGS_MAX_HEADER_LIST_SIZE counts.
 constexpr std::size_t header_overhead_bytes = 32;
+
+template <class Step>
+void isolate_call(server_call& rpc, Step step) {
+  if (!actors::completes(actors::fault_area::grpc, "a call", step))
+    rpc.finish({status_code::internal, actors::internal_error().detail});
+}
 
 }  // namespace
 
@@ -100,7 +107,7 @@ void server_call::on_headers_end(const method_table& methods) {
   const auto found = methods.find(path);
   if (found == methods.end())
     return finish({status_code::unimplemented, fmt::format("unknown method {}", path)});
-  handler_ = found->second(*this);
+  isolate_call(*this, [&] { handler_ = found->second(*this); });
   if (!handler_)
     finish({status_code::internal, "the method did not start"});
 }
@@ -136,7 +143,7 @@ void server_call::on_data(std::string_view data) {
     if (step.refusal)
       finish(*std::move(step.refusal));
     else if (step.message)
-      handler_->on_message(*step.message);
+      isolate_call(*this, [&] { handler_->on_message(*step.message); });
   }
 }
 
@@ -145,7 +152,7 @@ void server_call::on_half_close() {
     return;
   if (reader_.is_inside_message())
     return finish({status_code::internal, "the request ends inside a message"});
-  handler_->on_half_close();
+  isolate_call(*this, [&] { handler_->on_half_close(); });
 }
 
 void server_call::take_unsent(std::size_t bytes, std::string& to) {
@@ -167,7 +174,7 @@ void server_call::notify_handler() {
     handler_.reset();
   } else if (was_blocked_ && is_writable() && handler_) {
     was_blocked_ = false;
-    handler_->on_writable();
+    isolate_call(*this, [&] { handler_->on_writable(); });
   }
 }
 

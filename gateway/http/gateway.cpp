@@ -95,15 +95,13 @@ void serve_ui_file(gateway& self, exchange& what) {
   request.target = what.request.target;
   request.takes_gzip = what.request.takes_gzip;
   const auto ticket = self.wait(what, messages::limits::large_answer_timeout);
-  self.thread().run_beside(
+  self.run_on_worker(
+      ticket,
       [response, request = std::move(request), &options = self.options()] {
         *response = ui_file(request.path, request.target, options);
         pack(*response, request);
       },
-      [&self, alive = self.entry(), ticket, response] {
-        if (auto* waiting = self.take(ticket))
-          waiting->respond(std::move(*response));
-      });
+      [response](exchange& waiting) { waiting.respond(std::move(*response)); });
 }
 
 }  // namespace
@@ -182,7 +180,7 @@ void gateway::handle(exchange& what) {
   what.began = system().clock().now();
   const auto& request = what.request;
   if (!request.own_asker.empty())
-    return run_admitted(what);
+    return isolate(what, [&] { run_admitted(what); });
   const auto token = token_of(request);
   const auto kind = class_of(request);
   const std::string_view address = request.peer.address;
@@ -191,7 +189,7 @@ void gateway::handle(exchange& what) {
                      dependency_of(request, kind)},
                     [this, &what](auto shed) {
                       if (!shed)
-                        return run_admitted(what);
+                        return isolate(what, [&] { run_admitted(what); });
                       respond(what, render_failure(actors::admission::shed_failure(
                                         class_of(what.request), *shed)));
                     });
@@ -205,7 +203,7 @@ void gateway::run_admitted(exchange& what) {
     return when_known({}, [this, ticket = wait(what, messages::limits::rpc_hold_timeout)] {
       options_.acl_enabled = needs_.access->enabled();
       if (auto* waiting = take(ticket))
-        waiting->run(*this, *waiting);
+        isolate(*waiting, [&] { waiting->run(*this, *waiting); });
     });
   }
   log_finished(what.request, 0s);
@@ -213,6 +211,7 @@ void gateway::run_admitted(exchange& what) {
 }
 
 void gateway::abandon(exchange& what) {
+  std::ranges::replace(serving_, &what, nullptr);
   const auto ticket = what.ticket;
   if (const auto* waits = find(ticket); waits != nullptr && waits->is_sent)
     admission_->abandon(admission_key(what.request), ticket);
@@ -310,24 +309,33 @@ void gateway::send_request(target whom, google::protobuf::Message& message, std:
     eq_impl(id.response_id(), ctrl(), context(), caf::make_error(caf::sec::invalid_argument));
 }
 
-caf::invoke_message_result gateway::consume(caf::mailbox_element& message) {
+caf::invoke_message_result gateway::handle_message(caf::mailbox_element& message) {
   if (!message.mid.is_response())
-    return io_actor::consume(message);
+    return io_actor::handle_message(message);
   const auto sent = unanswered_.extract(message.mid);
   if (!sent)
-    return io_actor::consume(message);
+    return io_actor::handle_message(message);
   const auto ticket = sent.mapped().ticket;
-  if (find(ticket) == nullptr)
+  const auto take_response = [&] { on_response(ticket, message, *sent.mapped().how); };
+  if (auto* waits = find(ticket)) {
+    waits->is_sent = false;
+    isolate(*waits->what, take_response);
+  } else {
     admission_->end_abandoned(ticket);
-  const auto& how = *sent.mapped().how;
+    take_response();
+  }
+  return caf::invoke_message_result::consumed;
+}
+
+void gateway::on_response(std::uint64_t ticket, caf::mailbox_element& message,
+                          const renderer& how) {
   const auto* type = m::type_of(message.content());
   auto content = message.move_content_to_message();
   if (type == nullptr || *type != *how.reply_type) {
     const auto why = content.match_elements<caf::error>()
                          ? content.get_as<caf::error>(0)
                          : caf::make_error(caf::sec::unexpected_response);
-    on_failure(ticket, actors::from_caf(why), how);
-    return caf::invoke_message_result::consumed;
+    return on_failure(ticket, actors::from_caf(why), how);
   }
   auto& reply = m::mutable_protobuf_in(content);
   auto* meta = how.meta_of(reply);
@@ -337,7 +345,6 @@ caf::invoke_message_result gateway::consume(caf::mailbox_element& message) {
     on_encoded_answer(ticket, reply, *meta, how, content);
   else
     on_answer(ticket, reply, meta != nullptr && meta->is_large(), how);
-  return caf::invoke_message_result::consumed;
 }
 
 void gateway::on_answer(std::uint64_t ticket, google::protobuf::Message& reply, bool is_large,
@@ -380,25 +387,52 @@ void gateway::render_beside(std::uint64_t ticket, google::protobuf::Message& rep
   all->reply.reset(reply.New());
   reply.GetReflection()->Swap(all->reply.get(), &reply);
   all->request = waits->what->request;
-  thread().run_beside(
+  run_on_worker(
+      ticket,
       [all, &how] {
         all->response = how.answer(*all->reply, all->request);
         all->response.of_the_api = true;
         pack(all->response, all->request);
         all->reply.reset();
       },
-      [this, alive = caf::strong_actor_ptr(ctrl()), ticket, all] {
-        if (auto* what = take(ticket))
-          respond(*what, std::move(all->response));
+      [this, all](exchange& what) { respond(what, std::move(all->response)); });
+}
+
+void gateway::run_on_worker(std::uint64_t ticket, std::function<void()> work,
+                            std::function<void(exchange&)> done) {
+  const auto is_done = std::make_shared<bool>(false);
+  thread().run_beside(
+      [is_done, work = std::move(work), activity = activity_of(*find(ticket)->what)] {
+        *is_done = actors::completes(actors::fault_area::http, activity, work);
+      },
+      [this, alive = caf::strong_actor_ptr(ctrl()), ticket, is_done, done = std::move(done)] {
+        auto* what = take(ticket);
+        if (what == nullptr)
+          return;
+        if (*is_done)
+          isolate(*what, [&] { done(*what); });
+        else
+          fail(*what, actors::internal_error());
       });
 }
 
+std::string_view gateway::activity_of(const exchange& what) {
+  return what.found != nullptr ? what.found->pattern : "a UI file";
+}
+
+void gateway::fail(exchange& what, const messages::failure& why) {
+  abandon(what);
+  respond(what, render_failure(why));
+}
+
 void gateway::note_finished(const exchange& what) {
-  if (what.run == nullptr)  // a file of the UI that timed out
+  std::ranges::replace(serving_, &what, nullptr);
+  if (what.run == nullptr)  // a file of the UI that failed
     return;
   const auto latency = system().clock().now() - what.began;
   times_.add(*what.found, what.request.method, latency);
-  log_finished(what.request, latency);
+  (void)actors::completes(actors::fault_area::http, "the request log",
+                          [&] { log_finished(what.request, latency); });
 }
 
 void gateway::respond(exchange& what, api_response response) {
@@ -436,8 +470,7 @@ void gateway::on_tick() {
     auto* what = waiters_[place].what;
     if (what == nullptr || waiters_[place].due_tick > tick_)
       continue;
-    abandon(*what);
-    respond(*what, render_failure({messages::errc::timed_out, "rpc error: request timed out"}));
+    fail(*what, {messages::errc::timed_out, "rpc error: request timed out"});
   }
   tick_later();
 }

@@ -24,6 +24,7 @@
 #include "actors/gossip_member/interface.hpp"
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/service_list.hpp"
 #include "actors/runtime/shared_answers.hpp"
 #include "gateway/http/endpoint.hpp"
@@ -63,9 +64,10 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   gateway(caf::actor_config& config, actors::io_thread& home, gateway_options options,
           gateway_needs needs, std::uint8_t lane);
 
+  const char* name() const override { return "gateway"; }
   behavior_type make_behavior() override;
   // Responses to send_request(), which may be of any type.
-  caf::invoke_message_result consume(caf::mailbox_element& message) override;
+  caf::invoke_message_result handle_message(caf::mailbox_element& message) override;
 
   // -- for connections of the same io_thread -----------------------------------
 
@@ -114,6 +116,10 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   void on_failure(std::uint64_t ticket, const messages::failure& why, const renderer& how);
   void respond(exchange& what, api_response response);
   void respond_with(exchange& what, api_response head, std::unique_ptr<body_stream> body);
+  // Runs `work` on a worker, and then `done` if the client still waits. After an exception in
+  // either, the client gets a 500.
+  void run_on_worker(std::uint64_t ticket, std::function<void()> work,
+                     std::function<void(exchange&)> done);
   // Where everything of this gateway happens.
   actors::io_thread& thread() const { return home(); }
 
@@ -121,7 +127,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   struct waiter {
     exchange* what = nullptr;  // none: the place is free
     std::uint32_t generation = 0;
-    bool is_sent = false;  // consume() will see its response
+    bool is_sent = false;  // handle_message() will see its response
     std::uint64_t due_tick = 0;
     shared_response_ptr known;  // whose digest was told
   };
@@ -134,6 +140,19 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
 
   // Null: nobody has asked it lately, and it is not to be added.
   question_ptr question_of(const api_request& request, const renderer& how, bool add) const;
+  // After an exception the exchange gets a 500, unless it has ended and may be gone.
+  template <class Step>
+  void isolate(exchange& what, Step step) {
+    serving_.push_back(&what);
+    const bool is_done = actors::completes(actors::fault_area::http, activity_of(what), step);
+    const bool is_open = serving_.back() != nullptr;
+    serving_.pop_back();
+    if (!is_done && is_open)
+      fail(what, actors::internal_error());
+  }
+  static std::string_view activity_of(const exchange& what);
+  void fail(exchange& what, const messages::failure& why);
+  void on_response(std::uint64_t ticket, caf::mailbox_element& message, const renderer& how);
   void on_decoded(const decoding& work);
 
   void run_admitted(exchange& what);
@@ -155,6 +174,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
   std::uint64_t lane_;
   std::shared_ptr<actors::admission::admission_queue> admission_;
   request_times times_;
+  std::vector<const exchange*> serving_;  // of nested isolate() calls; null: it has ended
   std::vector<waiter> waiters_;
   std::vector<std::uint32_t> free_;
   std::unordered_map<caf::message_id, sent_request> unanswered_;

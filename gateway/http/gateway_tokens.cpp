@@ -72,7 +72,7 @@ void gateway::when_allowed(exchange& what, actors::resource of, const std::strin
       return;
     const auto allowed = actors::authorize(needs_.access, asked, of, name, wanted);
     if (allowed)
-      then(*waiting);
+      isolate(*waiting, [&] { then(*waiting); });
     else
       respond(*waiting, render_failure(allowed.error()));
   });

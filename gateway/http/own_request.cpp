@@ -27,7 +27,8 @@ class own_request final : public exchange {
       entry_->handle(*this);
   }
 
-  void respond(api_response response) override {
+  // The caller's exception is not the request's: caught, it would leave a watch stopped for good.
+  void respond(api_response response) noexcept override {
     is_waiting_ = false;
     // Streams share what they derive from a body, so they take it as it is.
     if (!response.memo)

@@ -91,17 +91,14 @@ void parse_on_worker(gateway& self, exchange& what, const body_parser& parser) {
   work->request.body = std::move(body);
   work->buffered.resize(work->request.body.size());
   const auto ticket = self.wait(what, m::limits::large_answer_timeout);
-  self.thread().run_beside(
-      [work, &parser] { work->message = parse_within_limits(work->request, parser); },
-      [&self, alive = self.entry(), ticket, work, &parser] {
-        auto* waiting = self.take(ticket);
-        if (waiting == nullptr)
-          return;
-        waiting->request.body = std::move(work->request.body);
+  self.run_on_worker(
+      ticket, [work, &parser] { work->message = parse_within_limits(work->request, parser); },
+      [&self, work, &parser](exchange& waiting) {
+        waiting.request.body = std::move(work->request.body);
         if (work->message)
-          parser.serve(self, *waiting, **work->message);
+          parser.serve(self, waiting, **work->message);
         else
-          self.respond(*waiting, render_failure(work->message.error()));
+          self.respond(waiting, render_failure(work->message.error()));
       });
 }
 

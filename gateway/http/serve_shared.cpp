@@ -39,6 +39,11 @@ struct gateway::decoding {
     return !is_mostly_rendered && actors::is_slow_to_copy(*list);
   }
   void run() {
+    if (!actors::completes(actors::fault_area::http, "a shared response", [&] { render(); }))
+      made = actors::internal_error();
+  }
+
+  void render() {
     if (list) {
       reply->CopyFrom(*list->head);
       made = render_shared(how, *reply, list->rows, request, previous, list->digest);

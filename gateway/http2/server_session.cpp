@@ -7,6 +7,7 @@
 
 #include <nghttp2/nghttp2.h>
 
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "messages/ensure.hpp"
 #include "messages/text/ascii.hpp"
@@ -59,6 +60,21 @@ std::vector<nghttp2_nv> to_native(const header_fields& fields) {
   }
   return all;
 }
+
+// No exception may pass through nghttp2. This error ends the session.
+template <auto callback>
+struct isolated_callback;
+
+template <class Result, class... Arguments, Result (*callback)(Arguments...)>
+struct isolated_callback<callback> {
+  static Result call(Arguments... arguments) {
+    Result outcome{};
+    return actors::completes(actors::fault_area::http2, "a frame",
+                             [&] { outcome = callback(arguments...); })
+               ? outcome
+               : Result{NGHTTP2_ERR_CALLBACK_FAILURE};
+  }
+};
 
 }  // namespace
 
@@ -194,16 +210,23 @@ struct server_session::callbacks {
     nghttp2_session_callbacks* all = nullptr;
     nghttp2_option* options = nullptr;
     messages::ensure(nghttp2_session_callbacks_new(&all) == 0 && nghttp2_option_new(&options) == 0);
-    nghttp2_session_callbacks_set_on_begin_frame_callback(all, on_begin_frame);
-    nghttp2_session_callbacks_set_on_begin_headers_callback(all, on_begin_headers);
-    nghttp2_session_callbacks_set_on_header_callback2(all, on_header);
-    nghttp2_session_callbacks_set_on_invalid_header_callback2(all, on_invalid_header);
-    nghttp2_session_callbacks_set_on_frame_recv_callback(all, on_frame);
-    nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(all, on_invalid_frame);
-    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(all, on_data);
-    nghttp2_session_callbacks_set_on_frame_send_callback(all, on_frame_sent);
-    nghttp2_session_callbacks_set_on_stream_close_callback(all, on_stream_close);
-    nghttp2_session_callbacks_set_send_data_callback(all, write_data);
+    nghttp2_session_callbacks_set_on_begin_frame_callback(all,
+                                                          isolated_callback<on_begin_frame>::call);
+    nghttp2_session_callbacks_set_on_begin_headers_callback(
+        all, isolated_callback<on_begin_headers>::call);
+    nghttp2_session_callbacks_set_on_header_callback2(all, isolated_callback<on_header>::call);
+    nghttp2_session_callbacks_set_on_invalid_header_callback2(
+        all, isolated_callback<on_invalid_header>::call);
+    nghttp2_session_callbacks_set_on_frame_recv_callback(all, isolated_callback<on_frame>::call);
+    nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(
+        all, isolated_callback<on_invalid_frame>::call);
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(all,
+                                                              isolated_callback<on_data>::call);
+    nghttp2_session_callbacks_set_on_frame_send_callback(all,
+                                                         isolated_callback<on_frame_sent>::call);
+    nghttp2_session_callbacks_set_on_stream_close_callback(
+        all, isolated_callback<on_stream_close>::call);
+    nghttp2_session_callbacks_set_send_data_callback(all, isolated_callback<write_data>::call);
     nghttp2_option_set_no_closed_streams(options, 1);
     nghttp2_option_set_max_deflate_dynamic_table_size(options, 0);
     nghttp2_option_set_max_send_header_block_length(options, sent_header_bytes_max);
@@ -272,7 +295,7 @@ void server_session::send_response(stream_id id, const header_fields& fields, bo
   const nghttp2_extpri in_turns{.urgency = NGHTTP2_EXTPRI_DEFAULT_URGENCY, .inc = 1};
   nghttp2_session_change_extpri_stream_priority(native_, id, &in_turns, 1);
   const auto all = to_native(fields);
-  const nghttp2_data_provider body{{}, callbacks::measure_data};
+  const nghttp2_data_provider body{{}, isolated_callback<callbacks::measure_data>::call};
   if (nghttp2_submit_response(native_, id, all.data(), all.size(), has_body ? &body : nullptr) != 0)
     reset_stream(id, error_code::internal);
 }

@@ -4,6 +4,8 @@
 
 #include <boost/asio/post.hpp>
 
+#include "actors/runtime/isolation.hpp"
+
 namespace troupe::gateway::http2 {
 
 namespace {
@@ -36,10 +38,10 @@ void transport::wait_to_read() {
     self->waits_to_read_ = false;
     if (!self->socket_.is_open())
       return;
-    if (why)
+    if (why ||
+        (!self->is_reading_paused() &&
+         !actors::completes(actors::fault_area::http2, "a connection", [&] { self->read(); })))
       self->close();
-    else if (!self->is_reading_paused())
-      self->read();
   });
 }
 
@@ -61,7 +63,9 @@ void transport::flush() {
       post_flush();
       break;
     }
-    session().produce(unwritten_);
+    if (!actors::completes(actors::fault_area::http2, "a connection",
+                           [&] { session().produce(unwritten_); }))
+      return close();
     if (unwritten_.empty() && session().is_over())
       return on_session_over();
     if (unwritten_.empty())

@@ -36,8 +36,8 @@ BANNED = [
      "threads belong to actors/runtime"),
     (r"caf/all\.hpp", (), "it makes every file slow to compile"),
 ]
-# What an actor begins with; io_actor does it for its own.
-BEGINS_AN_ACTOR = re.compile(r"::pointer self|caf::event_based_actor\(config\)")
+# What an actor begins with; metered_actor does it for its own.
+BEGINS_AN_ACTOR = re.compile(r"\bspawn(<caf::[^>]*>)?\(|caf::event_based_actor\(config\)")
 FOREIGN = [
     # (folder, what it never includes)
     ("messages/", r"<(caf|boost|lmdb)"),

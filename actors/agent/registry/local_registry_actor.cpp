@@ -11,10 +11,11 @@
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/filter_deadline.hpp"
+#include "actors/runtime/isolated_request.hpp"
 #include "actors/runtime/patience.hpp"
 #include "actors/runtime/query_time.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/filter/expression.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -81,11 +82,11 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
       [this](const m::DeregisterCheck& request) { return on_deregister_check(request); },
       [this](const m::UpdateTtlCheck& report) { return on_ttl_report(report); },
       [this](const m::SetMaintenance& request) { return on_maintenance(request); },
-      [this](const m::LocalServicesQuery& query) { return on_services(query); },
-      [this](const m::LocalServicesJsonQuery& query) { return on_services_json(query); },
-      [this](const m::LocalServiceQuery& query) { return on_service(query); },
-      [this](const m::LocalChecksQuery& query) { return on_checks(query); },
-      [this](const m::LocalHealthQuery& query) { return on_health(query); },
+      isolated(self_, &local_registry_state::on_services),
+      isolated(self_, &local_registry_state::on_services_json),
+      isolated(self_, &local_registry_state::on_service),
+      isolated(self_, &local_registry_state::on_checks),
+      isolated(self_, &local_registry_state::on_health),
       [this](const m::CancelQuery& cancel) { on_cancel(cancel); },
       // From the node, at the start and on a reload.
       [this](const m::ConfiguredDefinitions& all) { return on_configured(all); },
@@ -438,7 +439,13 @@ bool local_registry_state::answer_if_due(hash_waiter& waiter) {
 }
 
 void local_registry_state::answer_waiters() {
-  std::erase_if(waiters_, [this](hash_waiter& waiter) { return answer_if_due(waiter); });
+  std::erase_if(waiters_, [this](hash_waiter& waiter) {
+    bool is_answered = true;
+    if (!completes(fault_area::read, "LocalServiceQuery",
+                   [&] { is_answered = answer_if_due(waiter); }))
+      waiter.promise.deliver(to_caf(internal_error()));
+    return is_answered;
+  });
 }
 
 local_registry_state::time_point local_registry_state::next_deadline() const {
@@ -461,10 +468,10 @@ local_registry_actor spawn_local_registry(caf::actor_system& system,
   const bool own_thread = settings.own_thread;
   auto body = [settings = std::move(settings),
                needs = std::move(needs)](local_registry_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
     return self->state.start(std::move(settings), std::move(needs));
   };
-  return own_thread ? system.spawn<caf::detached>(std::move(body)) : system.spawn(std::move(body));
+  return own_thread ? spawn_metered<caf::detached>(system, std::move(body))
+                    : spawn_metered(system, std::move(body));
 }
 
 }  // namespace troupe::actors

@@ -19,8 +19,10 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/filter_deadline.hpp"
+#include "actors/runtime/isolated_request.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/patience.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/host_facts.hpp"
 #include "actors/telemetry/host_gauges.hpp"
 #include "actors/telemetry/metrics_intervals.hpp"
@@ -97,10 +99,10 @@ class agent_self_state {
     start_metrics();
     return {
         // From the gateway.
-        [this](const m::AgentSelfQuery& query) { return on_self(query); },
-        [this](const m::MembersQuery& query) { return on_members(query); },
-        [this](const m::AgentMetricsQuery& query) { return on_metrics(query); },
-        [this](const m::AgentHostQuery& query) { return on_host(query); },
+        isolated(self_, &agent_self_state::on_self),
+        isolated(self_, &agent_self_state::on_members),
+        isolated(self_, &agent_self_state::on_metrics),
+        isolated(self_, &agent_self_state::on_host),
         // From itself.
         [this](const m::MetricsTick&) { on_metrics_tick(); },
     };
@@ -198,11 +200,17 @@ class agent_self_state {
                        promise](const m::Members& all) mutable {
       const filter_deadline deadline(until);
       m::Members answer;
-      for (const auto& each : all.members()) {
-        if (who && !who->may.allow(resource::node, each.name(), access::read))
-          answer.set_filtered(is_named(*who));
-        else if (filter.matches(each))
-          *answer.add_members() = each;
+      const auto select = [&] {
+        for (const auto& each : all.members()) {
+          if (who && !who->may.allow(resource::node, each.name(), access::read))
+            answer.set_filtered(is_named(*who));
+          else if (filter.matches(each))
+            *answer.add_members() = each;
+        }
+      };
+      if (!completes(fault_area::read, "MembersQuery", select)) {
+        promise.deliver(to_caf(internal_error()));
+        return;
       }
       if (wan) {  // the API lists exactly Consul's tags
         for (auto& each : *answer.mutable_members())
@@ -255,7 +263,11 @@ class agent_self_state {
     if (!query.prometheus())
       return to_report(needs_.metrics->last_interval(), *needs_.naming->load());
     auto promise = self_->make_response_promise<m::AgentMetrics>();
-    count_state([this, promise]() mutable { promise.deliver(present_values()); });
+    count_state([this, promise]() mutable {
+      if (!completes(fault_area::read, "AgentMetricsQuery",
+                     [&] { promise.deliver(present_values()); }))
+        promise.deliver(to_caf(internal_error()));
+    });
     return promise;
   }
 
@@ -358,8 +370,7 @@ class agent_self_state {
 }  // namespace
 
 agent_self_actor spawn_agent_self(caf::actor_system& system, agent_self_needs needs) {
-  return system.spawn([needs = std::move(needs)](agent_self_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
+  return spawn_metered(system, [needs = std::move(needs)](agent_self_state::pointer self) mutable {
     return self->state.start(std::move(needs));
   });
 }

@@ -16,8 +16,8 @@
 #include "actors/cluster/upgrade/upgrade_survey.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/session/requests.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -425,8 +425,7 @@ class autopilot_state {
 }  // namespace
 
 autopilot_actor spawn_autopilot(caf::actor_system& system, autopilot_needs needs) {
-  return system.spawn([needs = std::move(needs)](autopilot_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
+  return spawn_metered(system, [needs = std::move(needs)](autopilot_state::pointer self) mutable {
     return self->state.start(std::move(needs));
   });
 }

@@ -24,9 +24,9 @@
 #include "actors/config_entry/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/runtime/state_changes.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/ca/authority.hpp"
@@ -669,9 +669,8 @@ class leader_duties_state {
 
 leader_duties_actor spawn_leader_duties(caf::actor_system& system, leader_duties_settings settings,
                                         leader_duties_needs needs) {
-  return system.spawn([settings = std::move(settings),
-                       needs = std::move(needs)](leader_duties_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
+  return spawn_metered(system, [settings = std::move(settings), needs = std::move(needs)](
+                                   leader_duties_state::pointer self) mutable {
     return self->state.start(std::move(settings), std::move(needs));
   });
 }

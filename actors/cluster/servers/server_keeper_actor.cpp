@@ -11,9 +11,9 @@
 #include "actors/cluster/servers/first_servers.hpp"
 #include "actors/cluster/servers/server_changes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits/gossip.hpp"
 #include "messages/limits/raft.hpp"
@@ -288,10 +288,10 @@ class server_keeper_state {
 }  // namespace
 
 server_keeper_actor spawn_server_keeper(caf::actor_system& system, server_keeper_needs needs) {
-  return system.spawn([needs = std::move(needs)](server_keeper_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
-    return self->state.start(std::move(needs));
-  });
+  return spawn_metered(system,
+                       [needs = std::move(needs)](server_keeper_state::pointer self) mutable {
+                         return self->state.start(std::move(needs));
+                       });
 }
 
 }  // namespace troupe::actors::servers

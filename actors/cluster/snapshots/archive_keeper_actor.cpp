@@ -14,6 +14,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/nameless_file.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/storage.hpp"
 #include "storage/archive/archive.hpp"
@@ -181,9 +182,8 @@ class archive_keeper_state {
 }  // namespace
 
 archive_keeper_actor spawn_archive_keeper(caf::actor_system& system, archive_keeper_needs needs) {
-  return system.spawn<caf::detached>(
-      [needs = std::move(needs)](archive_keeper_state::pointer self) mutable {
-        exceptions_are_fatal(*self);
+  return spawn_metered<caf::detached>(
+      system, [needs = std::move(needs)](archive_keeper_state::pointer self) mutable {
         return self->state.start(std::move(needs));
       });
 }

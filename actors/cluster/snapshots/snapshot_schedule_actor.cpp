@@ -7,10 +7,10 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/nameless_file.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/server_facts.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "storage/archive/archive.hpp"
 
@@ -154,9 +154,8 @@ class snapshot_schedule_state {
 
 snapshot_schedule_actor spawn_snapshot_schedule(caf::actor_system& system,
                                                 snapshot_schedule_needs needs) {
-  return system.spawn<caf::detached>(
-      [needs = std::move(needs)](snapshot_schedule_state::pointer self) mutable {
-        exceptions_are_fatal(*self);
+  return spawn_metered<caf::detached>(
+      system, [needs = std::move(needs)](snapshot_schedule_state::pointer self) mutable {
         return self->state.start(std::move(needs));
       });
 }

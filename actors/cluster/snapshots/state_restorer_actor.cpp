@@ -11,7 +11,7 @@
 #include "actors/cluster/snapshots/restore_source.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/command.pb.h"
@@ -215,9 +215,8 @@ class state_restorer_state {
 }  // namespace
 
 state_restorer_actor spawn_state_restorer(caf::actor_system& system, state_restorer_needs needs) {
-  return system.spawn<caf::detached>(
-      [needs = std::move(needs)](state_restorer_state::pointer self) mutable {
-        exceptions_are_fatal(*self);
+  return spawn_metered<caf::detached>(
+      system, [needs = std::move(needs)](state_restorer_state::pointer self) mutable {
         return self->state.start(std::move(needs));
       });
 }

@@ -11,8 +11,8 @@
 #include "actors/gossip_member/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/command.pb.h"
 #include "messages/limits.hpp"
@@ -85,10 +85,10 @@ class coordinate_batcher_state {
 
 coordinate_batcher_actor spawn_coordinate_batcher(caf::actor_system& system,
                                                   coordinate_batcher_needs needs) {
-  return system.spawn([needs = std::move(needs)](coordinate_batcher_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
-    return self->state.start(std::move(needs));
-  });
+  return spawn_metered(system,
+                       [needs = std::move(needs)](coordinate_batcher_state::pointer self) mutable {
+                         return self->state.start(std::move(needs));
+                       });
 }
 
 }  // namespace troupe::actors::coordinates

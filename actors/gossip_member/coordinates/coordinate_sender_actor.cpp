@@ -10,8 +10,8 @@
 #include "actors/gossip_member/coordinates/coordinate_interval.hpp"
 #include "actors/gossip_member/requests.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits.hpp"
 
@@ -76,10 +76,10 @@ class coordinate_sender_state {
 
 coordinate_sender_actor spawn_coordinate_sender(caf::actor_system& system,
                                                 coordinate_sender_needs needs) {
-  return system.spawn([needs = std::move(needs)](coordinate_sender_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
-    return self->state.start(std::move(needs));
-  });
+  return spawn_metered(system,
+                       [needs = std::move(needs)](coordinate_sender_state::pointer self) mutable {
+                         return self->state.start(std::move(needs));
+                       });
 }
 
 }  // namespace troupe::actors::coordinates

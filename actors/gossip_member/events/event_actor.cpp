@@ -20,10 +20,11 @@
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/isolated_request.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/query_time.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/agent/remote_exec.hpp"
 #include "messages/limit_reached.hpp"
@@ -58,7 +59,7 @@ class event_state {
     return {
         // From the gateway.
         [this](m::FireEvent& fire) { return on_fire(fire); },
-        [this](const m::EventsQuery& query) { return on_list(query); },
+        isolated(self_, &event_state::on_list),
         [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
         // From the gossip_member.
         [this](const m::UserEvent& event) { on_event(event); },
@@ -274,8 +275,7 @@ class event_state {
 }  // namespace
 
 event_actor spawn_events(caf::actor_system& system, event_needs needs) {
-  return system.spawn([needs = std::move(needs)](event_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
+  return spawn_metered(system, [needs = std::move(needs)](event_state::pointer self) mutable {
     return self->state.start(std::move(needs));
   });
 }

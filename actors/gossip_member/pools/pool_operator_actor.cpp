@@ -11,8 +11,8 @@
 #include "actors/gossip_member/requests.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::pools {
@@ -223,10 +223,10 @@ class pool_operator_state {
 }  // namespace
 
 pool_operator_actor spawn_pool_operator(caf::actor_system& system, pool_operator_needs needs) {
-  return system.spawn([needs = std::move(needs)](pool_operator_state::pointer self) mutable {
-    exceptions_are_fatal(*self);
-    return self->state.start(std::move(needs));
-  });
+  return spawn_metered(system,
+                       [needs = std::move(needs)](pool_operator_state::pointer self) mutable {
+                         return self->state.start(std::move(needs));
+                       });
 }
 
 }  // namespace troupe::actors::pools

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <csignal>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "actors/mesh_proxy/host/forwarded_metrics.hpp"
 #include "actors/mesh_proxy/host/sidecar_set.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/runtime/watchdog/thread_watch.hpp"
 
 namespace troupe::actors::mesh_proxy {
 
@@ -59,7 +61,9 @@ class host_process {
     }
     connect(std::move(agent));
     timer_.start(host_heartbeat_interval);
+    watch_.emplace("proxy", context_.get(), thread_watch::copy::to_stderr);
     context_->run();
+    watch_.reset();
   }
 
  private:
@@ -133,6 +137,7 @@ class host_process {
   }
 
   void on_timer() {
+    watch_->note_progress();
     timer_.start(host_heartbeat_interval);
     if (!link_ && !expects_agent())
       context_->stop();
@@ -162,6 +167,7 @@ class host_process {
   std::size_t held_bytes_ = 0;
   std::size_t dropped_lines_ = 0;
   metrics_exporter metrics_;
+  std::optional<thread_watch> watch_;
   sidecar_set sidecars_{*context_};  // last: its ports are free by the time that the link closes
 };
 

@@ -47,6 +47,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
   hosted_sidecars(caf::actor_config& config, io_thread& thread, hosted_sidecars_needs needs)
       : io_actor(config, thread), needs_(std::move(needs)), core_(agent_description(needs_)) {}
 
+  const char* name() const override { return "hosted_sidecars"; }
   behavior_type make_behavior() override {
     const host_directory directory(needs_.data_dir);
     store_.emplace(directory, std::bind_front(&io_thread::post, &home()));

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/peering/sync/sync_window.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "actors/telemetry/metrics.hpp"
@@ -122,8 +123,11 @@ void peer_replication::on_commit(std::uint64_t number, const m::result<void>& ou
 bool peer_replication::advance(const storage::read_transaction* txn, bool is_mesh_indexed) {
   if (!std::exchange(has_proposed_barrier_, true))
     propose({});
-  const bool has_more =
-      !failure_ && is_past_barrier_ && txn != nullptr && read_state(*txn, is_mesh_indexed);
+  bool has_more = false;
+  const auto read = [&] { has_more = read_state(*txn, is_mesh_indexed); };
+  if (!failure_ && is_past_barrier_ && txn != nullptr &&
+      !completes(fault_area::peering, "reading the catalog", read))
+    fail("internal error");
   if (!failure_)
     flush();
   else if (!std::exchange(has_reported_failure_, true))

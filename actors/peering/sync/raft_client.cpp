@@ -24,6 +24,7 @@ class raft_client::actor final : public io_actor<change_subscriber> {
         raft_peer_(std::move(raft_peer)),
         on_change_(std::move(on_change)) {}
 
+  const char* name() const override { return "peering_sync"; }
   behavior_type make_behavior() override {
     return {
         // From the state machine.

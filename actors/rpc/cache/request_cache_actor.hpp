@@ -56,6 +56,7 @@ class request_cache_state : public io_actor<whole_request_cache> {
  public:
   request_cache_state(caf::actor_config& config, io_thread& home, request_cache_needs needs);
 
+  const char* name() const override { return "request_cache"; }
   behavior_type make_behavior() override;
   void on_exit() override;
 

@@ -5,6 +5,7 @@
 #include "actors/rpc/cache/request_key.hpp"
 #include "actors/runtime/encoded_answer.hpp"
 #include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/protobuf_messages.hpp"
 #include "actors/runtime/received_list.hpp"
 #include "messages/catalog/catalog.pb.h"
@@ -112,7 +113,8 @@ void held_lists::decode(const std::string& name, m::EncodedAnswer encoded, const
   run(
       is_slow,
       [made, encoded = std::move(encoded), &type, base = std::move(base)] {
-        *made = decode_list(encoded, *type.is.response, base.get());
+        (void)completes(fault_area::rpc, type.name(),
+                        [&] { *made = decode_list(encoded, *type.is.response, base.get()); });
       },
       [alive = shared_from_this(), &known, made] {
         known.list = *made;
@@ -127,8 +129,14 @@ void held_lists::deliver_copy(const list_ptr& list, m::QueryMeta meta, on_respon
   meta_of_list(m::mutable_protobuf_in(*response)) = std::move(meta);
   run(
       is_slow_to_copy(*list),
-      [list, response] { list->copy_into(m::mutable_protobuf_in(*response)); },
-      [response, done = std::move(done)] { done(std::move(*response)); });
+      [list, response] {
+        if (!completes(fault_area::rpc, "copying a list",
+                       [&] { list->copy_into(m::mutable_protobuf_in(*response)); }))
+          *response = {};
+      },
+      [response, done = std::move(done)] {
+        done(response->empty() ? std::nullopt : std::optional(std::move(*response)));
+      });
 }
 
 void held_lists::deliver_decoded(caf::message response, on_response done) {
@@ -138,7 +146,11 @@ void held_lists::deliver_decoded(caf::message response, on_response done) {
   run(
       encoded->size() > decoded_inline_bytes_max,
       [made, encoded] {
-        if (!decode_answer(*encoded, m::mutable_protobuf_in(**made)))
+        const auto decode_rows = [&] {
+          if (!decode_answer(*encoded, m::mutable_protobuf_in(**made)))
+            made->reset();
+        };
+        if (!completes(fault_area::rpc, "decoding a list", decode_rows))
           made->reset();
       },
       [made, done = std::move(done)] { done(std::move(*made)); });

@@ -10,6 +10,7 @@
 #include "actors/rpc/router/state_check.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/isolated_request.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/request_limits.hpp"
 #include "actors/runtime/seen_state.hpp"
@@ -87,7 +88,8 @@ router_actor::behavior_type router_state::make_behavior() {
         const auto* type = find_request_type(m::type_of(view.content()));
         if (type == nullptr)
           return caf::print_and_drop(self, view);
-        handle(*type, view.move_content_to_message());
+        isolate_request(*this, fault_area::rpc, type->name(),
+                        [&] { handle(*type, view.move_content_to_message()); });
         return caf::delegated<caf::message>();
       });
   return {[](const any_request<answerer::router>&) {},
@@ -156,7 +158,11 @@ void router_state::settle_on_worker(const request_type& type, caf::message conte
   work->here.random_number = random_seed;
   home().run_beside(
       [work, &type] {
-        work->outcome = type.settle(m::mutable_protobuf_in(work->content), work->here);
+        const auto settle = [&] {
+          work->outcome = type.settle(m::mutable_protobuf_in(work->content), work->here);
+        };
+        if (!completes(fault_area::rpc, type.name(), settle))
+          work->outcome = internal_error();
       },
       [this, alive = keep_alive(), work, is_certain, response = make_response_promise()]() mutable {
         if (has_exited_)
@@ -380,12 +386,12 @@ void router_state::send_away(const router_actor& whom, const caf::message& conte
       caf::make_mailbox_element(caf::strong_actor_ptr(ctrl()), id, {}, content), context());
 }
 
-caf::invoke_message_result router_state::consume(caf::mailbox_element& message) {
+caf::invoke_message_result router_state::handle_message(caf::mailbox_element& message) {
   if (!message.mid.is_response())
-    return io_actor::consume(message);
+    return io_actor::handle_message(message);
   const auto answered = unanswered_.extract(message.mid);
   if (!answered)
-    return io_actor::consume(message);
+    return io_actor::handle_message(message);
   answered.mapped()->on_answer(message.move_content_to_message());
   return caf::invoke_message_result::consumed;
 }

@@ -82,9 +82,10 @@ class router_state : public io_actor<router_actor> {
  public:
   router_state(caf::actor_config& config, io_thread& home, router_needs needs);
 
+  const char* name() const override { return "router"; }
   behavior_type make_behavior() override;
   // Answers to forwarded requests, which may be of any type.
-  caf::invoke_message_result consume(caf::mailbox_element& message) override;
+  caf::invoke_message_result handle_message(caf::mailbox_element& message) override;
   void on_exit() override;
 
   // -- for a forwarded_request --------------------------------------------------

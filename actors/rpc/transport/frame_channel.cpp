@@ -10,6 +10,7 @@
 #include <boost/asio/post.hpp>
 
 #include "actors/net/async_stream.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "messages/limit_reached.hpp"
 
 namespace troupe::actors::link {
@@ -132,8 +133,10 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
 
   void wait_to_read() {
     stream_.wait_to_read([self = shared_from_this()](const error_code& why) {
-      if (!why)
-        self->read();
+      if (why || completes(fault_area::rpc, "a connection", [&] { self->read(); }))
+        return;
+      self->end_telling();
+      self->end("internal error");
     });
   }
 
@@ -199,6 +202,10 @@ class frame_channel::parts : public std::enable_shared_from_this<parts> {
   void tell() {
     is_telling_ = true;
     needs_.on_frame(spare.frame);
+    end_telling();
+  }
+
+  void end_telling() {
     is_telling_ = false;
     if (is_closed_)
       needs_ = {};

@@ -23,6 +23,7 @@
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/rpc/transport/handshake_queue.hpp"
 #include "actors/runtime/go_words.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/error_reason.hpp"
@@ -158,8 +159,9 @@ class exchange : public std::enable_shared_from_this<exchange> {
         [self = shared_from_this(), then = std::move(then)](const error_code& why, std::size_t) {
           if (why)
             self->fail(go_words(why), net::handshake_reason(why));
-          else if (!self->over_)
-            then(self->incoming_);
+          else if (!self->over_ &&
+                   !completes(fault_area::rpc, "a handshake", [&] { then(self->incoming_); }))
+            self->fail("internal error");
         });
   }
 

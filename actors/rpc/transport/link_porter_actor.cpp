@@ -15,6 +15,7 @@
 #include "actors/rpc/transport/request_class.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "messages/ca/enrollment.pb.h"
 #include "messages/limit_reached.hpp"
@@ -97,13 +98,13 @@ m::LinkAnswer refusal_of(std::uint64_t ticket, const failure& why) {
 
 caf::behavior link_porter::make_behavior() {
   set_default_handler(caf::drop);
-  return {[](const caf::unit_t&) {}};  // its messages are answers: see consume()
+  return {[](const caf::unit_t&) {}};  // its messages are answers: see handle_message()
 }
 
-caf::invoke_message_result link_porter::consume(caf::mailbox_element& message) {
+caf::invoke_message_result link_porter::handle_message(caf::mailbox_element& message) {
   if (message.mid.is_response() && on_answer(message))
     return caf::invoke_message_result::consumed;
-  return io_actor::consume(message);
+  return io_actor::handle_message(message);
 }
 
 // -- connections ----------------------------------------------------------------------
@@ -288,7 +289,10 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request,
                   {errc::forbidden, "only servers may make this request"});
   if (is_draining_ && !request.for_raft_peer() && !kind->one_way)
     return refuse(number, request.ticket(), shutting_down());
-  auto content = kind->from_bytes(request.content(), from.peer);
+  caf::message content;
+  if (!completes(fault_area::rpc, kind->name,
+                 [&] { content = kind->from_bytes(request.content(), from.peer); }))
+    return refuse(number, request.ticket(), internal_error());
   if (content.empty())
     return refuse(number, request.ticket(), {errc::bad_request, "malformed RPC request"});
   if (needs_.limits && !request.for_raft_peer() && !kind->one_way) {
@@ -377,11 +381,14 @@ bool link_porter::on_answer(caf::mailbox_element& message) {
            why == caf::sec::request_receiver_down ? connection_lost() : from_caf(why));
     return true;
   }
-  auto bytes = request.kind->answer_to_bytes(content);
+  std::optional<std::string> bytes;
+  const bool has_thrown = !completes(fault_area::rpc, request.kind->name,
+                                     [&] { bytes = request.kind->answer_to_bytes(content); });
   admission_->leave(id,
                     bytes ? std::max(bytes->size(), plain_rows_size(*request.kind, content)) : 0);
   if (!bytes) {
-    refuse(request.by, request.ticket, {errc::failed, "unexpected RPC response type"});
+    refuse(request.by, request.ticket,
+           has_thrown ? internal_error() : failure{errc::failed, "unexpected RPC response type"});
     return true;
   }
   // Sending it would close the connection, and fail every other request on it.

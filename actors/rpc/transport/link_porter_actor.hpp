@@ -65,7 +65,7 @@ class link_porter : public io_actor<untyped_actor> {
         admission_(std::make_shared<admission::admission_queue>(home)) {}
 
   caf::behavior make_behavior() override;
-  caf::invoke_message_result consume(caf::mailbox_element& message) override;
+  caf::invoke_message_result handle_message(caf::mailbox_element& message) override;
   const char* name() const override { return "link_porter"; }
   void on_exit() override;
 

@@ -17,6 +17,7 @@
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -97,7 +98,7 @@ peer_link::peer_link(caf::actor_config& config, io_thread& home, peer_link_needs
 
 caf::behavior peer_link::make_behavior() {
   set_default_handler(caf::drop);
-  // All else is passed on: see consume().
+  // All else is passed on: see handle_message().
   return {[this](const m::LinkStatusQuery&) { return status(); }};
 }
 
@@ -107,8 +108,8 @@ void peer_link::on_exit() {
 
 // -- messages -------------------------------------------------------------------------
 
-caf::invoke_message_result peer_link::consume(caf::mailbox_element& message) {
-  return take(message) ? caf::invoke_message_result::consumed : io_actor::consume(message);
+caf::invoke_message_result peer_link::handle_message(caf::mailbox_element& message) {
+  return take(message) ? caf::invoke_message_result::consumed : io_actor::handle_message(message);
 }
 
 bool peer_link::take(caf::mailbox_element& message) {
@@ -315,7 +316,10 @@ void peer_link::on_answer(const m::LinkAnswer& answer) {
 void peer_link::respond(held_request& held, const m::LinkAnswer& answer) {
   if (answer.has_failure())
     return held.promise.deliver(to_caf(decode_failure(answer.failure())));
-  auto content = held.kind->answer_from_bytes(answer.content());
+  caf::message content;
+  if (!completes(fault_area::rpc, held.kind->name,
+                 [&] { content = held.kind->answer_from_bytes(answer.content()); }))
+    return held.promise.deliver(to_caf(internal_error()));
   if (content.empty())
     held.promise.deliver(to_caf(malformed_answer()));
   else

@@ -85,7 +85,7 @@ class peer_link : public io_actor<untyped_actor> {
   peer_link(caf::actor_config& config, io_thread& home, peer_link_needs needs);
 
   caf::behavior make_behavior() override;
-  caf::invoke_message_result consume(caf::mailbox_element& message) override;
+  caf::invoke_message_result handle_message(caf::mailbox_element& message) override;
   const char* name() const override { return "peer_link"; }
   void on_exit() override;
 

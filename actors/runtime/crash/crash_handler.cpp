@@ -153,4 +153,8 @@ void record_throw() {
   last_throw = current_stack();
 }
 
+const stack& recorded_throw() {
+  return last_throw;
+}
+
 }  // namespace troupe::actors::crash

@@ -4,6 +4,7 @@
 
 #include <string_view>
 
+#include "actors/runtime/crash/stack.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors::crash {
@@ -13,5 +14,7 @@ messages::result<void> report_crashes(std::string_view process);
 
 // Records the caller's stack for the report, since a catch block has lost it.
 void record_throw();
+// The calling thread's last one. Empty where throws are not intercepted, as under a sanitizer.
+const stack& recorded_throw();
 
 }  // namespace troupe::actors::crash

@@ -73,7 +73,7 @@ void node::parts::start_mesh() {
   mesh_actors started{caf::actor_cast<caf::actor>(configs), nullptr};
   if (config.hosted_sidecars) {
     sidecar_thread = std::make_unique<actors::io_thread>(*system);
-    sidecar_thread->start();
+    sidecar_thread->start("sidecars");
     started.hosted = caf::actor_cast<caf::actor>(
         actors::mesh_proxy::spawn_hosted_sidecars(*system, *sidecar_thread,
                                                   {.configs = configs,

@@ -124,7 +124,7 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
     made->threads.back()->start();
   }
   made->control_thread = std::make_unique<actors::io_thread>(*made->system);
-  made->control_thread->start();
+  made->control_thread->start("control");
   made->open_grpc();
   if (auto started = made->start_gossip(); !started)
     return started.error();

@@ -10,8 +10,8 @@
 
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/config/agent_changes.hpp"
 #include "deploy/agent/config/agent_files.hpp"
@@ -173,10 +173,10 @@ messages::ConfiguredDefinitions definitions_of(const agent_config& config) {
 }
 
 actors::node_actor spawn_node_keeper(caf::actor_system& system, node_keeper_needs needs) {
-  return system.spawn<caf::detached>([needs = std::move(needs)](node_keeper::pointer self) mutable {
-    actors::exceptions_are_fatal(*self);
-    return self->state.start(std::move(needs));
-  });
+  return actors::spawn_metered<caf::detached>(
+      system, [needs = std::move(needs)](node_keeper::pointer self) mutable {
+        return self->state.start(std::move(needs));
+      });
 }
 
 }  // namespace troupe::agent

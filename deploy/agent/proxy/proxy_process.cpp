@@ -12,7 +12,9 @@
 #include "actors/mesh_proxy/settings_core.hpp"
 #include "actors/mesh_proxy/sidecar.hpp"
 #include "actors/mesh_proxy/status_server.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/joined_thread.hpp"
+#include "actors/runtime/watchdog/thread_watch.hpp"
 #include "actors/telemetry/limit_metrics.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/proxy/config_watch.hpp"
@@ -83,6 +85,7 @@ class proxy_process {
 messages::result<void> proxy_process::run() {
   actors::export_limit_metrics({"client_hello_bytes_max", "mesh_series_max", "observed_sources_max",
                                 "pending_handshakes_max", "queued_access_bytes_max"});
+  actors::register_exception_metrics();
   signal_events_.assign(signals_.descriptor());
   await_signal();
   serve_status(plan_.metrics_address);
@@ -90,7 +93,10 @@ messages::result<void> proxy_process::run() {
   const actors::joined_thread control([this] { control_.run(); });
   const actors::joined_thread watch(
       [this] { watch_proxy_config(watching_, plan_.subject, events()); });
-  data_.run();
+  {
+    const actors::thread_watch watched("proxy", &data_);
+    data_.run();
+  }
   sidecar_.reset();
   if (!outcome_)  // a gateway that cannot start leaves no registration
     deregister();

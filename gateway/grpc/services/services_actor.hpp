@@ -15,6 +15,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/freshness.hpp"
 #include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "gateway/grpc/services/services.hpp"
 #include "gateway/grpc/services/single_request.hpp"
 #include "gateway/grpc/services/watch_feed.hpp"
@@ -26,22 +27,29 @@ class services_actor : public actors::io_actor<caf::actor, caf::event_based_acto
   enum class token_rule : std::uint8_t { may_be_anonymous, must_be_named };
 
   services_actor(caf::actor_config& config, actors::io_thread& home, services_needs needs);
+  const char* name() const override { return "grpc_services"; }
   caf::behavior make_behavior() override;
   void on_exit() override;
 
   const services_needs& needs() const { return needs_; }
 
   // `then` takes a result of the request's response type. It is not called after the exit.
+  // If it throws, it is called again with a failure.
   template <class Request, class Then>
   void ask(Request query, Then then) {
     using response = actors::answer_to<Request>;
     if (!needs_.router)
       return;
     request(needs_.router, caf::infinite, std::move(query))
-        .then([then](response& found) { then(messages::result<response>(std::move(found))); },
-              [then](const caf::error& why) {
-                then(messages::result<response>(actors::from_caf(why)));
-              });
+        .then(
+            [then](response& found) {
+              if (!actors::completes(actors::fault_area::grpc, Request::descriptor()->name(),
+                                     [&] { then(messages::result<response>(std::move(found))); }))
+                then(messages::result<response>(actors::internal_error()));
+            },
+            [then](const caf::error& why) {
+              then(messages::result<response>(actors::from_caf(why)));
+            });
   }
 
   // Counts the call as a read for the rate limits and resolves its token. Then it calls `then`, or

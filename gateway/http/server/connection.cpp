@@ -59,7 +59,7 @@ void connection::read_more() {
     return;
   reading_ = true;
   client_.wait_to_read([this](const boost::system::error_code& failed) {
-    on_readable(failed);
+    isolate([&] { on_readable(failed); });
     release_if_over();
   });
 }
@@ -150,7 +150,7 @@ bool connection::parse_some() {
   if (phase_ == phase::header)
     on_header();
   const auto stored = [this] {
-    on_body_stored();
+    isolate([&] { on_body_stored(); });
     release_if_over();
   };
   if (phase_ == phase::body && stored_body && store_body(parser_->is_done(), stored))

@@ -17,6 +17,7 @@
 
 #include "actors/net/async_stream.hpp"
 #include "actors/rpc/interface.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "gateway/http/gateway_options.hpp"
 #include "gateway/http/server/request_parser.hpp"
 #include "gateway/http/server/server_exchange.hpp"
@@ -45,6 +46,12 @@ class connection final : public server_exchange {
   bool is_over() const { return phase_ == phase::closed && !reading_ && !writing_ && !storing_; }
 
  private:
+  template <class Step>
+  void isolate(Step step) {
+    if (!actors::completes(actors::fault_area::http, "a connection", step))
+      close();
+  }
+
   void begin_request();
   void read_more();
   bool read_some();
@@ -63,6 +70,8 @@ class connection final : public server_exchange {
 
   // -- connection_write.cpp --------------------------------------------------
   void put_head(const api_response& response);
+  void write_response(api_response& response);
+  void begin_stream(api_response& head, std::unique_ptr<body_stream> body);
   void stream_more();
   void begin_chunk(std::size_t bytes);
   void make_chunk(std::string& piece, bool is_last);

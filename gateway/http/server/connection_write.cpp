@@ -37,6 +37,10 @@ void connection::put_head(const api_response& response) {
 }
 
 void connection::respond(api_response response) {
+  isolate([&] { write_response(response); });
+}
+
+void connection::write_response(api_response& response) {
   actors::prefetch(*this);  // with those below and the reader's, a watcher costs 4 % less
   if (phase_ == phase::closed)
     return;
@@ -67,6 +71,10 @@ void connection::respond(api_response response) {
 }
 
 void connection::respond_with(api_response head, std::unique_ptr<body_stream> body) {
+  isolate([&] { begin_stream(head, std::move(body)); });
+}
+
+void connection::begin_stream(api_response& head, std::unique_ptr<body_stream> body) {
   if (phase_ == phase::closed)
     return;
   begin_response(head);
@@ -77,7 +85,7 @@ void connection::respond_with(api_response head, std::unique_ptr<body_stream> bo
   phase_ = phase::streaming;
   stream_ = std::move(body);
   write_more();
-  stream_->start([this] { stream_more(); });
+  stream_->start([this] { isolate([this] { stream_more(); }); });
 }
 
 // The next piece, unless the client has not taken the last one yet.
@@ -138,7 +146,7 @@ void connection::write_more() {
       asio::buffer(out_.data() + head, out_.size() - head),
       asio::buffer(body().data() + of_body, body().size() - of_body)};
   const auto done = [this](const boost::system::error_code& failed, std::size_t bytes) {
-    on_written(failed, bytes);
+    isolate([&] { on_written(failed, bytes); });
     release_if_over();
   };
   if (body().empty())
@@ -160,7 +168,7 @@ void connection::write_segments(const boost::system::error_code& failed) {
       step.what == byte_stream::outcome::wants_write)
     return client_.wait_to_write(
         [this](const boost::system::error_code& why) { write_segments(why); });
-  on_written(step.why, step.bytes);
+  isolate([&] { on_written(step.why, step.bytes); });
   release_if_over();
 }
 

@@ -87,12 +87,14 @@ void http2_stream::wake() {
 
 void http2_stream::advance() {
   is_awake_ = false;
-  if (phase_ == phase::header && has_all_headers_)
-    begin_request();
-  if (phase_ == phase::body && !storing_)
-    read_body();
-  if (phase_ == phase::streaming && unsent_bytes() == 0)
-    stream_more();
+  isolate([&] {
+    if (phase_ == phase::header && has_all_headers_)
+      begin_request();
+    if (phase_ == phase::body && !storing_)
+      read_body();
+    if (phase_ == phase::streaming && unsent_bytes() == 0)
+      stream_more();
+  });
 }
 
 void http2_stream::begin_request() {
@@ -131,12 +133,14 @@ void http2_stream::read_body() {
 void http2_stream::respond(api_response response) {
   if (phase_ == phase::closed)
     return;
-  begin_response(response);
-  const auto length = std::to_string(response.body_size());
-  if (request.method != http_method::head)
-    hold_body(response);
-  phase_ = phase::writing;
-  send_head(response, length, unsent_bytes() > 0);
+  isolate([&] {
+    begin_response(response);
+    const auto length = std::to_string(response.body_size());
+    if (request.method != http_method::head)
+      hold_body(response);
+    phase_ = phase::writing;
+    send_head(response, length, unsent_bytes() > 0);
+  });
   // A refused request is in no budget, and the client can keep the stream open by not reading.
   if (body_is_left_) {
     std::ignore = std::exchange(request, {});  // an assignment would keep the memory
@@ -148,11 +152,13 @@ void http2_stream::respond(api_response response) {
 void http2_stream::respond_with(api_response head, std::unique_ptr<body_stream> body) {
   if (phase_ == phase::closed)
     return;
-  begin_response(head);
-  phase_ = phase::streaming;
-  stream_ = std::move(body);
-  send_head(head, {}, true);
-  stream_->start([this] { wake(); });
+  isolate([&] {
+    begin_response(head);
+    phase_ = phase::streaming;
+    stream_ = std::move(body);
+    send_head(head, {}, true);
+    stream_->start([this] { wake(); });
+  });
 }
 
 void http2_stream::send_head(const api_response& response, std::string_view length, bool has_body) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "actors/runtime/isolation.hpp"
 #include "gateway/http/server/server_exchange.hpp"
 #include "gateway/http2/server_session.hpp"
 
@@ -44,6 +45,12 @@ class http2_stream final : public server_exchange {
 
  private:
   void wake();
+  template <class Step>
+  void isolate(Step step) {
+    if (!actors::completes(actors::fault_area::http2, "a stream", step))
+      cancel(http2::error_code::internal);
+  }
+
   void begin_request();
   void read_body();
   void send_head(const api_response& response, std::string_view length, bool has_body);

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "gateway/http/audit/record.hpp"
@@ -57,6 +58,14 @@ std::uint64_t number_in(std::string_view text) {
 std::string explicit_token(api_request request) {
   request.default_token.clear();
   return token_of(request);
+}
+
+// Null: it threw.
+event_text try_events(event_maker& maker, const api_response& answer, answer_indexes indexes) {
+  event_text made;
+  (void)actors::completes(actors::fault_area::http, "a stream",
+                          [&] { made = maker.events_of(answer, indexes); });
+  return made;
 }
 
 class answer_stream final : public body_stream, public std::enable_shared_from_this<answer_stream> {
@@ -184,8 +193,7 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
       stream_bodies_read().add();
     if (reads_body && answer->shared_body->size() > m::limits::io_thread_bytes_max)
       return read_on_worker(answer, indexes, then);
-    asked_ = nullptr;
-    ready_ = events_->events_of(*answer, indexes);
+    take_events(try_events(*events_, *answer, indexes));
     then();
   }
 
@@ -194,18 +202,27 @@ class answer_stream final : public body_stream, public std::enable_shared_from_t
     asked_ = answer;
     answer->memo->is_busy = true;
     const auto made = std::make_shared<event_text>();
-    home_.run_beside(
-        [events = events_, answer, indexes, made] { *made = events->events_of(*answer, indexes); },
-        [self = weak_from_this(), &home = home_, answer, made, then] {
-          answer->memo->is_busy = false;
-          for (auto& waiter : std::exchange(answer->memo->waiters, {}))
-            home.post(std::move(waiter));
-          if (const auto alive = self.lock()) {
-            alive->asked_ = nullptr;
-            alive->ready_ = *made;
-            then();
-          }
-        });
+    home_.run_beside([events = events_, answer, indexes,
+                      made] { *made = try_events(*events, *answer, indexes); },
+                     [self = weak_from_this(), &home = home_, answer, made, then] {
+                       answer->memo->is_busy = false;
+                       for (auto& waiter : std::exchange(answer->memo->waiters, {}))
+                         home.post(std::move(waiter));
+                       if (const auto alive = self.lock()) {
+                         alive->take_events(*made);
+                         then();
+                       }
+                     });
+  }
+
+  // Without them the stream ends, and its client resumes after the last event.
+  void take_events(event_text events) {
+    asked_ = nullptr;
+    is_over_ = !events;
+    ready_ =
+        events
+            ? std::move(events)
+            : std::make_shared<const std::string>(comment_event(actors::internal_error().detail));
   }
 
   void take_refusal(const api_response& answer) {

@@ -15,6 +15,7 @@
 #include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/acl_outage.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "gateway/xds/ads/ads_stream.hpp"
@@ -49,6 +50,7 @@ class ads final : public ads_base {
     register_stream_metrics();
   }
 
+  const char* name() const override { return "xds"; }
   behavior_type make_behavior() override {
     access_changes_ = actors::send_on_change<m::XdsAccessChanged>(needs_.access, this);
     return {
@@ -79,6 +81,13 @@ class ads final : public ads_base {
     return last_id_;
   }
 
+  // An exception ends the stream, so nothing half built is sent.
+  template <class Step>
+  void isolate(stream_id id, Step step) {
+    if (!actors::completes(actors::fault_area::xds, "a stream", step))
+      end(id, actors::internal_error());
+  }
+
   void on_message(stream_id id, std::string_view message) {
     auto* entry = find(id);
     if (entry == nullptr)
@@ -96,8 +105,10 @@ class ads final : public ads_base {
     auto* entry = find(id);
     if (entry == nullptr || entry->awaits_services)
       return;
-    if (entry->stream.flush(now(), pool_))
-      waiting_.insert(id);
+    isolate(id, [&] {
+      if (entry->stream.flush(now(), pool_))
+        waiting_.insert(id);
+    });
   }
 
   // Sends nothing: a handler may be destroyed while the node shuts down.
@@ -160,7 +171,7 @@ class ads final : public ads_base {
     catalog_.retry_failed();
     watch_catalog();
     for (const auto id : std::exchange(retrying_, {}))
-      advance(id);
+      isolate(id, [&] { advance(id); });
     for (const auto id : std::exchange(waiting_, {}))
       flush(id);
     report_rejections();
@@ -218,7 +229,7 @@ class ads final : public ads_base {
         return;
       resolved->phase = stage::finding_record;
       tokens_.add(resolved->token, id);
-      advance(id);
+      isolate(id, [&] { advance(id); });
     };
     if (needs_.access &&
         (needs_.access->needs_resolution(entry.token) || !tokens_.caller_of(entry.token)))
@@ -257,14 +268,17 @@ class ads final : public ads_base {
     auto lookup = actors::as_this_node<m::LocalServiceQuery>();
     lookup.set_service_id(proxy_id);
     request(needs_.registry, caf::infinite, std::move(lookup))
-        .then([this, id](const m::LocalService& found) { follow(id, found.service()); },
-              [this, id, proxy_id](const caf::error& error) {
-                auto why = actors::from_caf(error);
-                if (why.code == m::errc::not_found)
-                  why.detail = "no proxy with the service ID " + m::go_quote(proxy_id) +
-                               " is registered on this agent";
-                end(id, why);
-              });
+        .then(
+            [this, id](const m::LocalService& found) {
+              isolate(id, [&] { follow(id, found.service()); });
+            },
+            [this, id, proxy_id](const caf::error& error) {
+              auto why = actors::from_caf(error);
+              if (why.code == m::errc::not_found)
+                why.detail = "no proxy with the service ID " + m::go_quote(proxy_id) +
+                             " is registered on this agent";
+              end(id, why);
+            });
   }
 
   void watch_catalog() {
@@ -277,7 +291,7 @@ class ads final : public ads_base {
           .then(
               [this, node, ticket](m::NodeServices& response) {
                 for (const auto id : catalog_.on_response(node, ticket, std::move(response)))
-                  on_catalog_change(id);
+                  isolate(id, [&] { on_catalog_change(id); });
                 watch_catalog();
               },
               [this, node, ticket](const caf::error&) { catalog_.on_failure(node, ticket); });
@@ -358,7 +372,7 @@ class ads final : public ads_base {
               once(is_build_due_, 0s, &ads::build_some);
             },
             [this, id, ticket = entry.ticket](const caf::error& why) {
-              on_failure(id, ticket, actors::from_caf(why));
+              isolate(id, [&] { on_failure(id, ticket, actors::from_caf(why)); });
             });
   }
 
@@ -375,10 +389,12 @@ class ads final : public ads_base {
       auto due = std::move(builds_.front());
       builds_.pop_front();
       auto* entry = take_query(due.id, due.ticket);
-      if (entry != nullptr && due.found.has_config())
-        on_config(due.id, *entry, due.found.config());
-      else if (entry != nullptr)
-        on_endpoints(due.id, *entry, due.found);
+      isolate(due.id, [&] {
+        if (entry != nullptr && due.found.has_config())
+          on_config(due.id, *entry, due.found.config());
+        else if (entry != nullptr)
+          on_endpoints(due.id, *entry, due.found);
+      });
     }
     if (!builds_.empty())
       once(is_build_due_, 0s, &ads::build_some);
@@ -484,7 +500,9 @@ class ads_call final : public grpc::call_handler {
   ads_call(const ads_call&) = delete;
   ads_call& operator=(const ads_call&) = delete;
 
-  void on_message(std::string_view message) override { service_->on_message(id_, message); }
+  void on_message(std::string_view message) override {
+    service_->isolate(id_, [&] { service_->on_message(id_, message); });
+  }
   void on_half_close() override {
     service_->forget(id_);
     call_.finish({});
