@@ -56,4 +56,4 @@ foreach(folder faults fuzz gossip simulation)
   add_subdirectory(${folder})
 endforeach()
 add_dependencies(test_programs bench_fleet bench_overload check_history gossip_node gossip_scale odd_peer
-  shifted_clock simulate slow_disk)
+  faulty_calls shifted_clock simulate slow_disk)

@@ -4,6 +4,7 @@
 #include <system_error>
 #include <utility>
 
+#include <pthread.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -19,6 +20,7 @@ constexpr int niceness = 10;
 thread_local bool has_waiting_work = false;
 
 void carry_out(const std::function<void()>& work) {
+  ::pthread_setname_np(::pthread_self(), "worker");  // it has inherited that of its I/O thread
   // On Linux that is the thread's own; refused, it only gives way less.
   (void)setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);
   work();
