@@ -8,7 +8,7 @@ import socket
 
 import pytest
 
-from support.access import DENY, ROOT, ask, made
+from support.access import DENY, ROOT, ask, made, token_for
 from support.agent import wait_for
 from support.api_gateway import PARENTS, gateway_token, http_listener, reasons, rule, start_gateway
 from support.envoy_mesh import ENVOY, ENVOY_TYPE, answered_with, call, reaches, socket_address, start_envoy, xds_agent
@@ -131,12 +131,14 @@ def test_a_write_is_refused_exactly_if_envoy_rejects_it(agents, envoys):
     errors = envoy_errors(envoys, [log_case(f"%{each}%")[1] for each in words])
     names = [word for word, error in zip(words, errors, strict=True) if "Not supported field" not in error]
     assert 150 < len(names) < 300
+    names.remove("ENVIRONMENT")  # refused in headers for another reason
     mirrored = {each.replace(one, other) for each in names for one, other in (("UP", "DOWN"), ("DOWN", "UP"))}
     cases = [header_case({"x": f"%{name}{rest}%"}) for name in names for rest in ("(a)", ":3", "(a):3")]
     cases += [header_case({"x": f"%{name}%"}) for name in sorted({*names, *mirrored})]
     texts = [f"%{name}({each})%" for name, arguments in ARGUMENTS.items() for each in arguments]
     for text in [*texts, "%STATUS%", "%REMOTE_ADDR%", "%%STATUS%%", "%PROTOCOL%%STATUS%", f"%REQ(a):{'9' * 20}%"]:
         cases += [header_case({"x": text}), log_case(text)]
+    cases += [log_case(f"%ENVIRONMENT{rest}%") for rest in ("", "(a)", ":3", "(a):3")]
     cases += [header_case({"x": '%DYNAMIC_METADATA([""])%'}), *other_cases()]
 
     agent = xds_agent(agents)
@@ -169,6 +171,38 @@ def test_each_place_is_checked_and_the_error_names_the_cause(agents):
         assert why in refusal(agent, written), written
     record = {"Kind": "api-gateway", "Name": "edge", "Proxy": {"AccessLogs": logs(TextFormat="%STATUS%")["AccessLogs"]}}
     assert "%STATUS%" in ask(agent, "PUT", "/v1/agent/service/register", ROOT, record).text
+
+
+@pytest.mark.safety
+def test_a_header_cannot_read_the_secrets_of_a_caller(agents, envoys, monkeypatch):
+    leaks = [
+        "%ENVIRONMENT(DUMMY)%",
+        '%COALESCE({"operators": [{"command": "ENVIRONMENT", "param": "DUMMY"}]})%',
+        r'%COALESCE({"operators": [{"command": "\u0045NVIRONMENT", "param": "DUMMY"}]})%',
+        '%COALESCE({"operators": [{"command": "CEL", "param": "xds.node.metadata.dummy"}]})%',
+        "%CEL(xds.node.metadata.dummy)%",
+        "%TYPED_CEL(xds['no' + 'de'].metadata.dummy)%",
+        r'%DYNAMIC_METADATA(["a\u0029\u0025\u0025ENVIRONMENT(DUMMY"])%',
+        r'%%UPSTREAM_METADATA(["\u0025ENVIRONMENT(DUMMY)\u0025"])%%',
+        "%FILE_CONTENT(/dev/null)%",
+        "%SECRET(connect-roots)%",
+    ]
+    kept = {"x-host": "%HOSTNAME%", "x-cluster": "%CEL(xds.cluster_name)%", "x-method": "%REQ(:METHOD)%"}
+    stored = [logs(), router(RequestHeaders={"Set": kept | {f"x-leak{i}": each for i, each in enumerate(leaks)}})]
+    agent = xds_agent(agents, config=DENY | {"config_entries": {"bootstrap": stored}})
+    wait_for(lambda: api(agent, "GET", "config/service-router"), what="the entries")
+    intentions(agent, "web", {"front": "allow"})
+    web, front = envoys.web(agent, "web", hosted=True, start=False), envoys.service(agent, "front", ["web"], start=False)
+    monkeypatch.setenv("DUMMY", "private")
+    own = made(agent, "token", ServiceIdentities=[{"ServiceName": "front"}])["SecretID"]
+    start_envoy(envoys, agent, "front", "front-sidecar-proxy", own, dummy="private")
+    received = reaches(front.to["web"], web).received
+    assert not {name: value for name, value in received.items() if "leak" in name}
+    assert kept.keys() <= received.keys()
+    writer = token_for(agent, 'service "other" { policy = "write" }')["SecretID"]
+    for value in (*leaks, *kept.values()):
+        response = ask(agent, "PUT", "/v1/config", writer, router(name="other", ResponseHeaders={"Add": {"x": value}}))
+        assert 'header "x"' in response.text if value in leaks else response.status == 200, value
 
 
 def test_stored_values_harm_only_their_own_entry(agents, envoys):

@@ -168,6 +168,35 @@ TEST(ingress_inputs, the_certificate_has_the_hosts_of_tls_listeners_and_no_name_
   EXPECT_EQ(inputs.build(ingress_record, &first)->ingress_leaf().serial_number(), "1");
 }
 
+TEST(ingress_inputs, a_service_keeps_its_instances_between_its_name_and_a_wildcard) {
+  given_inputs inputs;
+  inputs.set_upstream("web", "instances { service { address: '10.0.0.1' port: 1 } }");
+  std::optional<m::ProxyConfig> config;
+  // The entry and its links arrive separately. An empty text: the links are still unknown.
+  for (const auto& [name, links] :
+       std::vector<std::pair<std::string, std::string>>{{"web", ""},
+                                                        {"*", ""},
+                                                        {"*", "false"},
+                                                        {"*", "true"},
+                                                        {"*", "false"},
+                                                        {"web", "true"}}) {
+    SCOPED_TRACE(name + " " + links);
+    inputs.set<m::ConfigEntries>(
+        "ingress-gateway/own",
+        "entries { ingress_gateway { listeners { port: 1 protocol: 'http' services { name: '" +
+            name + "' } } } }");
+    if (!links.empty())
+      inputs.set<m::GatewayServices>(
+          "GatewayServicesQuery",
+          "services { service { name: 'web' } port: 1 protocol: 'http' from_wildcard: " + links +
+              " }");
+    config = *inputs.build(ingress_record, config ? &*config : nullptr);
+    ASSERT_EQ(config->ingress().listeners(0).services_size(), 1);
+    ASSERT_EQ(config->upstreams_size(), 1);
+    EXPECT_EQ(config->upstreams(0).targets().at("t").endpoints_size(), 1);
+  }
+}
+
 TEST(ingress_names, a_server_grants_only_what_the_entry_has) {
   using m::certificates::check_ingress_names;
   auto gateway = from_text<m::IngressGateway>("listeners { services { hosts: 'a.example' } }");

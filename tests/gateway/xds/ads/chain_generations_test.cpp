@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "gateway/xds/resources/authorization.hpp"
+#include "gateway/xds/resources/dead_instances.hpp"
 #include "gateway/xds/resources/tls.hpp"
 #include "messages/envoy/tcp_proxy.pb.h"
 
@@ -84,7 +85,7 @@ TEST(chain_generations, after_an_agent_without_notes_only_changed_intentions_rep
   }
 }
 
-TEST(chain_generations, a_listener_of_an_older_agent_gets_no_connect_attempts) {
+TEST(chain_generations, a_listener_of_an_older_agent_gets_no_retry_settings) {
   const auto listener_to = [](const std::string& cluster, bool has_attempts) {
     envoy::extensions::filters::network::tcp_proxy::v3::TcpProxy proxy;
     proxy.set_cluster(cluster);
@@ -92,6 +93,10 @@ TEST(chain_generations, a_listener_of_an_older_agent_gets_no_connect_attempts) {
       proxy.mutable_max_connect_attempts()->set_value(3);
     listener_v3::Listener listener;
     pack(proxy, *listener.add_filter_chains()->add_filters()->mutable_typed_config());
+    http_manager manager;
+    if (has_attempts)
+      mark_undelivered(manager);
+    add_http_manager(manager, *listener.add_filter_chains());
     return serialized(listener);
   };
   for (const bool had_attempts : {false, true}) {

@@ -1,0 +1,93 @@
+"""With Envoy, a dead instance whose checks still pass fails no HTTP request, and none is delivered twice."""
+
+import collections
+import concurrent.futures
+import socket
+import ssl
+
+from test_envoy_intentions import own_token
+from test_mesh_failures import drop_packets
+from test_mesh_gateways import identity_token
+
+from support.agent import wait_for
+from support.api_gateway import PARENTS, http_listener, http_mesh, rule, start_gateway
+from support.envoy_mesh import Web, answered_with, call, reaches
+from support.mesh_traffic import HOST, entry, intentions
+from support.ports import free_port
+from support.xds_client import in_sync
+
+MARK = "x-troupe-undelivered"
+
+
+class Failing(Web):
+    """Receives the request, and then closes the connection or responds with 503 and the mark that it was given."""
+
+    def do_POST(self):
+        if self.path not in ("/close", "/relay"):
+            return self.do_GET()
+        self.server.hits += 1
+        self.close_connection = True
+        if self.path == "/relay":
+            self.wfile.write(f"HTTP/1.1 503 No\r\n{MARK}: {self.headers['mark']}\r\nConnection: close\r\n\r\n".encode())
+
+
+def stop(application):
+    application.shutdown()
+    application.server_close()
+
+
+def statuses(port, path="/", **headers):
+    """Of more concurrent requests than Envoy retries by default."""
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        return collections.Counter(pool.map(lambda _: call(port, path, "POST", headers).status, range(64)))
+
+
+def test_a_request_is_retried_only_if_no_application_has_received_it(agents, envoys):
+    agent, edge = http_mesh(agents), free_port()
+    intentions(agent, "back", {"front": "allow", "plain": "allow"})
+    token = own_token(agent, "back")
+    live, dead = (envoys.web(agent, "back", ID=name, handler=Failing, token=token) for name in ("live", "dead"))
+    stop(dead)
+    policies = {"/own": {"RetryOnStatusCodes": [429]}, "/connect": {"RetryOnConnectFailure": True}}
+    routes = [{"Match": {"HTTP": {"PathExact": path}}, "Destination": each} for path, each in policies.items()]
+    entry(agent, "service-router", "back", Routes=routes)
+    entry(agent, "api-gateway", "edge", Listeners=[http_listener(edge)])
+    entry(agent, "http-route", "all", Parents=PARENTS, Rules=[rule("/", "back")])
+    start_gateway(agent, envoys)
+    front = envoys.service(agent, "front", ["back"], identity_token(agent, "front")).to["back"]
+    plain = envoys.service(agent, "plain", ["back"], hosted=True).to["back"]
+    mark = wait_for(lambda: call(plain).headers.get(MARK), seconds=30, what="the dead instance's response to another caller")
+
+    for port in (front, edge):
+        reaches(port, live)
+        answered_with(503, port, "/own")
+        assert not any(MARK in call(port, "/own").headers for _ in range(4))
+        assert {call(port, "/connect").status for _ in range(4)} == {200}
+        for path, status in (("/", 200), ("/relay", 503), ("/close", 503)):
+            live.hits = 0
+            assert statuses(port, path, mark=mark) == {status: 64}
+            assert live.hits == 64, path
+
+    dead.proxy.kill()
+    wait_for(lambda: envoys.stat("front", r"back\..*connect_fail") or not call(front, "/own"), seconds=30, what="a refused connection")
+    assert statuses(front) == {200: 64}
+
+
+def test_unacknowledged_data_ends_a_connection(agents, envoys):
+    agent = http_mesh(agents)
+    entry(agent, "service-defaults", "back", Protocol="tcp")
+    back, settings = envoys.service(agent, "back", start=False), {"Config": {"unacknowledged_timeout_ms": 500}}
+    port = envoys.service(agent, "front", ["back"], identity_token(agent, "front"), proxy=settings).to["back"]
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(envoys.identity(agent, "back"))
+    wait_for(lambda: f":{back.public}::health_flags::healthy" in envoys.admin("front", "/clusters"), seconds=30, what="the instance")
+    wait_for(lambda: "LIVE" in envoys.admin("front", "/ready"), seconds=30, what="the listener")
+    in_sync(agent, "front-sidecar-proxy")
+    with context.wrap_socket(socket.create_server((HOST, back.public)), server_side=True) as sidecar:
+        sidecar.settimeout(20)
+        with socket.create_connection((HOST, port), 20) as client, sidecar.accept()[0] as accepted:
+            accepted.sendall(b"x")
+            assert client.recv(1) == b"x"
+            drop_packets(accepted)
+            client.sendall(b"x")
+            assert client.recv(1) == b""
