@@ -65,7 +65,8 @@ void on_set(void* field, const std::string& value, void* arena) asm(
     "_ZN6google8protobuf8internal14ArenaStringPtr3SetERKNSt7__cxx1112basic_stringIcSt11char_"
     "traitsIcESaIcEEEPNS0_5ArenaE");
 ssize_t on_recv(int socket, void* data, std::size_t size, int flags) asm("recv");
-int on_encrypt(void* session, const void* data, int size) asm("SSL_write");
+int on_encrypt(void* session, const void* data, std::size_t size,
+               std::size_t* count) asm("SSL_write_ex");
 int on_header(const char* value, std::size_t size) asm("nghttp2_check_header_value");
 
 bool on_parse(const char* data, std::size_t size, const char* field) {
@@ -91,8 +92,8 @@ ssize_t on_recv(int socket, void* data, std::size_t size, int flags) {
 }
 
 // Afterwards, when the ciphertext is in a buffer.
-int on_encrypt(void* session, const void* data, int size) {
-  const int written = real<on_encrypt>()(session, data, size);
+int on_encrypt(void* session, const void* data, std::size_t size, std::size_t* count) {
+  const int written = real<on_encrypt>()(session, data, size, count);
   on_call("encrypt", data, size);
   return written;
 }

@@ -130,4 +130,8 @@ class agent:
         for host in hosts_of(self.data_dir):
             check_for_leaks(host)
         kill_hosts(self.data_dir)
+        log = self.log_text() if (self.home / "log").is_file() else ""
         shutil.rmtree(self.home, ignore_errors=True)
+        # The agent survives one, so a test that retries would hide it.
+        _, found, rest = log.partition(": unexpected exception ")
+        assert not found or "FAULTY_CALLS" in self.environment, found + rest[:4000]
