@@ -8,6 +8,7 @@
 #include "actors/rpc/router/server_fault.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "messages/error_reason.hpp"
@@ -134,6 +135,11 @@ void forwarded_request::move() {
 }
 
 void forwarded_request::on_answer(caf::message content) {
+  if (!completes(fault_area::rpc, "a forwarded request", [&] { take_answer(std::move(content)); }))
+    end(internal_error());
+}
+
+void forwarded_request::take_answer(caf::message content) {
   if (std::exchange(is_moving_, false)) {
     probes_ = history_ != 0;
     return resume();

@@ -76,6 +76,7 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
  private:
   void end(caf::message answer);
   void end(const messages::failure& why);
+  void take_answer(caf::message content);
   void on_list(caf::message response);
   void require_current_server();
   void cancel_at_server();
