@@ -84,8 +84,8 @@ result<std::string> read_file(const std::string& path, const file_limits& limits
   std::string bytes;
   for (std::size_t filled = 0;;) {
     pollfd readable{file.value(), POLLIN, 0};
-    const bool is_ready =
-        ::poll(&readable, 1, static_cast<int>(limits.writer_timeout.count())) != 0;
+    const bool is_ready = TEMP_FAILURE_RETRY(::poll(
+                              &readable, 1, static_cast<int>(limits.writer_timeout.count()))) != 0;
     bytes.resize(filled + piece_bytes);
     const auto count = ::read(file.value(), bytes.data() + filled, piece_bytes);
     if (count < 0 && errno != EAGAIN && errno != EINTR)

@@ -50,7 +50,7 @@ ucred credentials_of_peer(int socket) {
 bool ends_on(const host_connection& host, int signal) {
   host.signal(signal);
   pollfd closed{host.socket.value(), POLLRDHUP, 0};
-  return ::poll(&closed, 1, host_exit_timeout_ms) > 0;
+  return TEMP_FAILURE_RETRY(::poll(&closed, 1, host_exit_timeout_ms)) > 0;
 }
 
 }  // namespace
