@@ -22,8 +22,9 @@ THROWN = r"Uncaught exception: {}\n(?s:.*)thrown at:\n(?s:.*) faults::{}\n"
 pytestmark = pytest.mark.no_sanitizer("the sanitizer reports the crash")
 
 
-def crash(directory, fault, thread="main", stderr=subprocess.PIPE):
-    return subprocess.run([BUILD / "tests/crashing_program", fault, thread, directory], stderr=stderr, text=True, timeout=60, check=False)
+def crash(directory, fault, thread="main", stderr=subprocess.PIPE, under=()):
+    command = [*under, BUILD / "tests/crashing_program", fault, thread, directory]
+    return subprocess.run(command, stderr=stderr, text=True, timeout=60, check=False)
 
 
 def saved(directory):
@@ -76,6 +77,12 @@ def test_a_crash_does_not_wait_for_standard_error(tmp_path, reader):
 def test_a_deadlocked_handler_is_killed(tmp_path):
     ended = crash(tmp_path, "locked_loader")
     assert ended.returncode == -SIGKILL and "Build ID" in ended.stderr
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root may create a PID namespace")
+@pytest.mark.parametrize(("fault", "signal"), [("null_write", SIGSEGV), ("locked_loader", SIGKILL)])
+def test_the_first_process_of_a_container_ends_too(tmp_path, fault, signal):
+    assert crash(tmp_path, fault, under=["unshare", "--pid", "--kill-child", "--mount-proc"]).returncode == 128 + signal
 
 
 def test_a_report_that_cannot_be_saved_is_still_printed(tmp_path):

@@ -40,11 +40,11 @@ std::atomic<pid_t> reporting_thread = 0;
 constinit thread_local stack last_throw;
 constinit thread_local const char* uncaught_type = nullptr;
 
-// SIGKILL, because no handler runs in a thread that waits for a dead disk.
+// SIGKILL, because no handler runs in a thread that waits for a dead disk. PID 1 would ignore it.
 void kill_after_timeout() {
   sigevent event{};
   event.sigev_notify = SIGEV_SIGNAL;
-  event.sigev_signo = SIGKILL;
+  event.sigev_signo = ::getpid() == 1 ? SIGTRAP : SIGKILL;
   const itimerspec once{{}, {report_timeout_seconds, 0}};
   if (timer_t timer{}; ::timer_create(CLOCK_MONOTONIC, &event, &timer) == 0)
     ::timer_settime(timer, 0, &once, nullptr);
@@ -61,6 +61,8 @@ void kill_after_timeout() {
 }
 
 void on_fatal_signal(int number, siginfo_t* signal, void* interrupted) {
+  if (signal->si_code == SI_TIMER)
+    ::_exit(128 + SIGKILL);
   const bool is_fault = signal->si_code > 0 && std::ranges::count(fault_signals, number) != 0;
   if (is_fault)
     abandon_unwinding();
