@@ -196,7 +196,8 @@ void health_prober::judge_alias() {
 }
 
 void health_prober::on_tick() {
-  armed_for_ = check_core::time_point::max();
+  if (armed_for_ <= now())
+    armed_for_ = check_core::time_point::max();
   for (auto& view : remote_views_) {
     if (now() >= view.checks.due())
       view.checks.ask();
@@ -247,6 +248,9 @@ void health_prober::arm() {
     due = std::min(due, local_rights_->due());
   if (unchecked_from_)
     due = std::min(due, *unchecked_from_);
+  // A pending tick keeps the prober in memory after its check is removed, and a TTL may be years.
+  if (due != check_core::time_point::max())
+    due = std::min(due, now() + std::chrono::minutes{1});
   if (due >= armed_for_)
     return;
   armed_for_ = due;

@@ -12,6 +12,7 @@ from support.xds_client import DeltaStream
 
 # Cached responses and leaf certificates stay for days, up to limits that an hour does not reach. Their names repeat.
 CACHED_NAMES = 20
+KEYS = 16  # enough to fill the buffers of change streams during the warm-up
 NEVER = f"index={1 << 40}"
 
 
@@ -53,8 +54,8 @@ class Round(contextlib.ExitStack):
         session = self.call("PUT", "session/create", {"Name": self.name, "TTL": "1h", "Behavior": "delete"})["ID"]
         assert self.call("PUT", f"kv/{self.name}/lock?acquire={session}", "x" * 1000)
         self.call("PUT", f"session/renew/{session}")
-        self.call("PUT", "txn", [{"KV": {"Verb": "set", "Key": f"{self.name}/{key}", "Value": "eA=="}} for key in "ab"])
-        assert len(self.call("GET", f"kv/{self.name}/?recurse&consistent")) == 3
+        self.call("PUT", "txn", [{"KV": {"Verb": "set", "Key": f"{self.name}/{key}", "Value": "eA=="}} for key in range(KEYS)])
+        assert len(self.call("GET", f"kv/{self.name}/?recurse&consistent")) == KEYS + 1
         self.call("PUT", f"session/destroy/{session}")
         self.call("DELETE", f"kv/{self.name}/?recurse")
 
