@@ -69,6 +69,7 @@ class recovery {
   log_files& files_;
   std::size_t sector_bytes_;
   recovered_log found_;
+  bool has_begun_ = false;
   bool has_unknown_record_ = false;
   // The segment read last, with what remains to be said of it once it is known whether it is the
   // last one.
@@ -127,6 +128,9 @@ std::string recovery::take(const log_batch& batch) {
   std::vector<entry_place> places;
   log_index first;
   for (const auto& record : batch.records) {
+    // The places are applied last, so nothing may move the log's start before then.
+    if (!places.empty() && (record.kind == record_kind::cut || record.kind == record_kind::reset))
+      return "a record is out of sequence";
     const auto wrong =
         record.kind == record_kind::entry ? take_entry(record, places, first) : take_other(record);
     if (!wrong.empty())
@@ -168,7 +172,7 @@ std::string recovery::take_other(const log_record& record) {
       const auto last = decode_number(record.payload);
       if (!last)
         return unreadable;
-      if (content.segments.size() == 1)
+      if (!std::exchange(has_begun_, true))
         content.begin_behind({*last});
       else if (*last != content.last().index.value)
         return "the segment is not contiguous with the previous one";
@@ -181,8 +185,10 @@ std::string recovery::take_other(const log_record& record) {
         return unreadable;
       if (record.kind == record_kind::reset)
         content.reset(*position);
-      else
+      else if (position->index <= content.last().index)
         content.cut(*position);
+      else
+        return "it is compacted beyond its last entry";
       return {};
     }
     case record_kind::hard_state:

@@ -73,7 +73,10 @@ grpc_outcome grpc_answer(const http_response& response, std::string_view body) {
             "cardinality violation: received no response message from non-server-streaming RPC",
             ""};
   }
-  return {0, "", std::string(body.substr(frame_prefix_bytes))};
+  const auto message = body.substr(frame_prefix_bytes);
+  if (body != framed(message))
+    return {static_cast<int>(grpc_code::internal), "the response is not one whole message", ""};
+  return {0, "", std::string(message)};
 }
 
 std::string grpc_code_name(int code) {

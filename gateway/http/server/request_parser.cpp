@@ -168,6 +168,8 @@ void request_parser::on_response_impl(int /*status*/, text /*reason*/, int /*ver
 }
 
 void request_parser::on_field_impl(http::field name, text name_text, text value, error& failed) {
+  if (is_header_done())
+    return;  // a trailer, which a proxy in front may have passed on unchecked
   if (name == http::field::expect) {
     expects_continue_ = iequals(value, "100-continue");
   } else if (name == http::field::transfer_encoding) {
