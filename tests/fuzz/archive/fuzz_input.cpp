@@ -15,7 +15,6 @@
 #include <string_view>
 
 #include <google/protobuf/stubs/logging.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "messages/cluster/restore.pb.h"
@@ -23,27 +22,19 @@
 #include "messages/json/json_codec.hpp"
 #include "messages/json/json_scanner.hpp"
 #include "storage/archive/archive.hpp"
-#include "storage/archive/digest.hpp"
-#include "storage/archive/packed_file.hpp"
 #include "storage/archive/table_rows.hpp"
 #include "storage/archive/tar_header.hpp"
 #include "storage/assembly/tables.hpp"
+#include "tests/fuzz/archive/archive_file.hpp"
 
 namespace troupe::tests::fuzz {
 
 namespace {
 
-namespace words = storage::archive_words;
 using messages::ensure;
 
 // By table slot and key.
 using archive_rows = std::map<std::size_t, std::map<std::string, std::string>>;
-
-int emptied_archive_file() {
-  static const int file = ::memfd_create("archive", MFD_CLOEXEC);
-  ensure(::ftruncate(file, 0) == 0 && ::lseek(file, 0, SEEK_SET) == 0);
-  return file;
-}
 
 // What `snapshot inspect` and the state check do with an accepted row.
 void check_archive_row(std::size_t slot, const messages::StoredRow& row) {
@@ -59,7 +50,7 @@ void check_archive_row(std::size_t slot, const messages::StoredRow& row) {
 // Unset if the reader rejects the file.
 std::optional<archive_rows> read_archive_file(int file) {
   constexpr std::size_t batch_bytes = 100;
-  const auto reader = storage::archive_reader::open("/proc/self/fd/" + std::to_string(file));
+  const auto reader = storage::archive_reader::open(descriptor_path(file));
   if (!reader)
     return std::nullopt;
   archive_rows rows;
@@ -89,28 +80,7 @@ std::optional<archive_rows> read_archive_file(int file) {
 }
 
 std::optional<archive_rows> read_tar_archive(std::string_view tar) {
-  const int file = emptied_archive_file();
-  storage::packing_file gzip(file, {});
-  ensure(gzip.write(tar) && gzip.finish());
-  return read_archive_file(file);
-}
-
-std::string tar_entry(const char* name, std::string_view content) {
-  return storage::tar_header({name, content.size()}, 0) + std::string(content) +
-         std::string(storage::tar_padding(content.size()), '\0');
-}
-
-std::string sha256sum_line(const char* name, std::string_view content) {
-  storage::running_digest sum;
-  sum.add(content);
-  return sum.text() + "  " + name + "\n";
-}
-
-std::string tar_archive_of(std::string_view meta, std::string_view state) {
-  return tar_entry(words::facts_name, meta) + tar_entry(words::state_name, state) +
-         tar_entry(words::sums_name, sha256sum_line(words::facts_name, meta) +
-                                         sha256sum_line(words::state_name, state)) +
-         std::string(2 * storage::tar_block_bytes, '\0');
+  return read_archive_file(gzip_file_of(tar));
 }
 
 void check_tar_header(std::string_view bytes) {

@@ -1,5 +1,6 @@
 // The first byte selects the frame limit and the size of each write; the rest is what a peer sends:
 // an optional greeting, then frames. The channel reads them from a socket pair and echoes them.
+// After the selector 'L' come two parts instead: EncodedAnswers with a list, and a delta to it.
 #include "tests/fuzz/fuzz_input.hpp"
 
 #include <array>
@@ -17,9 +18,13 @@
 #include "actors/net/connected_socket.hpp"
 #include "actors/rpc/transport/frame_channel.hpp"
 #include "actors/rpc/transport/greeting.hpp"
+#include "actors/runtime/list_delta.hpp"
+#include "actors/runtime/received_list.hpp"
+#include "messages/catalog/catalog.pb.h"
 #include "messages/cluster/link.pb.h"
 #include "messages/ensure.hpp"
 #include "messages/limits/rpc.hpp"
+#include "tests/fuzz/input_parts.hpp"
 
 namespace troupe::tests::fuzz {
 
@@ -134,6 +139,32 @@ void check_frame_channel(std::string_view bytes, link::frame_limits limits, std:
     ensure(reference_frames(echoed, limits.frame_bytes_max).frames == expected.frames);
 }
 
+// Corrects the size and the digest first. Null: it is refused.
+actors::received_list_ptr check_list_delta(std::string_view part,
+                                           const actors::received_list* base) {
+  constexpr int field = messages::ServiceHealth::kInstancesFieldNumber;
+  messages::EncodedAnswer encoded;
+  if (!encoded.ParseFromString(wire_bytes<messages::EncodedAnswer>(part)))
+    return nullptr;
+  encoded.set_size(encoded.data().size());
+  messages::ServiceHealth parsed;
+  const auto sent = actors::split_rows(encoded.data(), field);
+  if (parsed.ParseFromString(encoded.data()))
+    ensure(sent && std::ssize(sent->rows) == parsed.instances_size());
+  const auto known = base != nullptr ? base->row_digests : std::vector<actors::row_digest>();
+  std::vector<actors::row_digest> rows;
+  const auto keep = [&](std::size_t from, std::size_t count) {
+    while (count-- > 0)
+      rows.push_back(known.at(from++));
+  };
+  const auto add = [&](std::string_view row) { rows.push_back(actors::digest_of_row(row)); };
+  if (sent && actors::walk_delta(encoded.copies(), known.size(), *sent, keep, add))
+    encoded.set_digest(actors::list_digest(field, sent->head, rows));
+  auto list = actors::decode_list(encoded, parsed, base);
+  ensure(!list || (list->row_digests == rows && rows.size() <= known.size() + sent->rows.size()));
+  return list;
+}
+
 }  // namespace
 
 void fuzz_input(std::string_view bytes) {
@@ -141,6 +172,12 @@ void fuzz_input(std::string_view bytes) {
   if (bytes.empty())
     return;
   const auto selector = static_cast<unsigned char>(bytes.front());
+  if (selector == 'L') {
+    bytes.remove_prefix(1);
+    const auto base = check_list_delta(take_part(bytes), nullptr);
+    check_list_delta(bytes, base.get());
+    return;
+  }
   std::string frames(take_rpc_greeting(bytes.substr(1)));
   link::frame_limits limits;
   if ((selector & 1U) != 0)
@@ -150,11 +187,7 @@ void fuzz_input(std::string_view bytes) {
   if (selector == 0xfe) {
     messages::LinkFrame large;
     large.add_requests()->set_content(std::string(300'000 + frames.size(), 'x'));
-    const auto body = large.SerializeAsString();
-    std::string header;
-    for (const unsigned shift : {24U, 16U, 8U, 0U})
-      header.push_back(static_cast<char>(body.size() >> shift));
-    frames.insert(0, header + body);
+    frames.insert(0, with_length(4, large.SerializeAsString()));
   }
   check_frame_channel(frames, limits, step);
 }
