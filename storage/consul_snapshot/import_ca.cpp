@@ -7,6 +7,7 @@
 #include "messages/ca/parts.hpp"
 #include "messages/ca/written_config.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/text/utf8.hpp"
 #include "storage/ca/tables.hpp"
 #include "storage/consul_snapshot/fill_row.hpp"
 #include "storage/consul_snapshot/importer.hpp"
@@ -33,7 +34,7 @@ bool attach_key(const ca_records& ca, CaRoot& root) {
     });
     if (state == ca.keys.end())
       continue;
-    root.set_private_key(state->private_key);
+    root.set_private_key(messages::to_valid_utf8(state->private_key));
     root.set_signing_cert(*link);
     std::rotate(chain.begin(), std::prev(link.base()), link.base());
     return true;
@@ -42,7 +43,7 @@ bool attach_key(const ca_records& ca, CaRoot& root) {
     return certificates::open_authority(root.root_cert(), each.private_key).has_value();
   });
   if (state != ca.keys.end())
-    root.set_private_key(state->private_key);
+    root.set_private_key(messages::to_valid_utf8(state->private_key));
   return state != ca.keys.end();
 }
 
@@ -96,7 +97,7 @@ result<void> import_ca_provider_state(importer& to, value record) {
 }
 
 result<void> import_ca_configuration(importer& to, value record) {
-  to.ca.cluster_id = record["ClusterID"].bytes;
+  to.ca.cluster_id = messages::to_valid_utf8(record["ClusterID"].bytes);
   to.ca.provider = record["Provider"].bytes;
   // Another provider's configuration has its credentials.
   if (to.ca.provider != "consul")

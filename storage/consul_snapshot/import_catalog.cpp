@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "messages/text/ascii.hpp"
+#include "messages/text/utf8.hpp"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/tables.hpp"
 #include "storage/consul_snapshot/importer.hpp"
@@ -106,7 +107,7 @@ result<void> import_coordinates(importer& to, value record) {
 
 result<void> import_virtual_ip(importer& to, value record) {
   const auto service = record.take("Service");
-  const auto& name = service["ServiceName"]["Name"].bytes;
+  const auto name = messages::to_valid_utf8(service["ServiceName"]["Name"].bytes);
   const auto number = virtual_ip_number(record["IP"]);
   if (!number || name.empty())
     return missing("IP or service name");
@@ -116,7 +117,7 @@ result<void> import_virtual_ip(importer& to, value record) {
   messages::AssignVirtualIps manual;
   manual.set_service(name);
   for (const auto& address : record["ManualIPs"].items)
-    manual.add_addresses(address.bytes);
+    manual.add_addresses(messages::to_valid_utf8(address.bytes));
   if (!manual.addresses().empty())
     to.txn().put<virtual_ip_table>(virtual_ip_table::given_to(name), manual.SerializeAsString());
   return {};

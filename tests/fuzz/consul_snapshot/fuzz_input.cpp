@@ -38,7 +38,10 @@ void check_conversion(std::string_view meta, std::string_view state, bool rename
 }  // namespace
 
 void fuzz_input(std::string_view bytes) {
-  const google::protobuf::LogSilencer no_utf8_warnings;
+  // Protobuf only logs that it has serialized invalid UTF-8, which it cannot parse again.
+  google::protobuf::SetLogHandler([](auto, const char*, int, const std::string& line) {
+    ensure(line.find("when serializing") == std::string::npos);
+  });
   const auto selector = take_byte(bytes);
   if (selector == 'm') {
     const auto meta = take_part(bytes);
