@@ -56,7 +56,12 @@ def test_a_report_names_the_function(tmp_path, thread, fault, signal, detail):
     report = saved(tmp_path)
     assert re.search(detail, report), report
     assert report.endswith(END) and ended.stderr.endswith(report) and ended.stderr.count("terminated by") == 1
-    assert "a secret" not in report and "41414141" not in report
+    assert "a secret" not in ended.stderr and "41414141" not in report
+
+
+def test_a_system_error_shows_its_code_and_not_its_text(tmp_path):
+    printed = crash(tmp_path, "system_error").stderr
+    assert "cannot continue: No space left on device\n" in printed and "a secret" not in printed
 
 
 @pytest.mark.parametrize("reader", ["stalled", "gone"])

@@ -8,6 +8,7 @@
 #include <ctime>
 #include <exception>
 #include <string>
+#include <system_error>
 #include <typeinfo>
 
 #include <cxxabi.h>
@@ -87,16 +88,16 @@ void on_fatal_signal(int number, siginfo_t* signal, void* interrupted) {
   end_by_signal(number);
 }
 
-// An exception's text may quote a request, so the report has only its type.
+// Never what(): a library may quote a token there.
 [[noreturn]] void on_terminate() {
   if (const auto* type = abi::__cxa_current_exception_type()) {
     fixed_text<1024> why;
     try {
       throw;
-    } catch (const std::exception& error) {
-      why.add("the {} cannot continue: {}", process_kind, error.what());
+    } catch (const std::system_error& error) {
+      why.add("the {} cannot continue: {}", process_kind, error.code().message());
     } catch (...) {
-      why.add("the {} cannot continue: an unknown exception", process_kind);
+      why.add("the {} cannot continue: {}", process_kind, demangled(type->name()).view());
     }
     // Not a bug: fatal() names the limit to raise.
     if (std::exchange(uncaught_type, type->name()) == nullptr && storage::address_space_limit() &&

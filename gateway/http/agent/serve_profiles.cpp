@@ -7,7 +7,6 @@
 
 #include "actors/runtime/crash/saved_reports.hpp"
 #include "actors/runtime/outside.hpp"
-#include "actors/runtime/side_threads.hpp"
 #include "actors/telemetry/profiles/cpu_profile.hpp"
 #include "actors/telemetry/profiles/process_facts.hpp"
 #include "actors/telemetry/profiles/thread_trace.hpp"
@@ -56,16 +55,12 @@ void answer_after(gateway& self, exchange& what, std::chrono::seconds time,
   });
 }
 
-// `run` takes the work, for another thread, and what follows it on this one.
-template <class Runner>
-void respond_from_worker(gateway& self, exchange& what, Runner run, api_response (*make)()) {
-  const auto ticket = self.wait(what, messages::limits::large_answer_timeout);
+void respond_from_worker(gateway& self, exchange& what, api_response (*make)()) {
   const auto response = std::make_shared<api_response>();
-  run([response, make] { *response = make(); },
-      [&self, alive = self.entry(), ticket, response] {
-        if (auto* waiting = self.take(ticket))
-          self.respond(*waiting, std::move(*response));
-      });
+  self.run_on_worker(
+      self.wait(what, messages::limits::large_answer_timeout),
+      [response, make] { *response = make(); },
+      [&self, response](exchange& waiting) { self.respond(waiting, std::move(*response)); });
 }
 
 api_response crash_reports_response() {
@@ -89,7 +84,7 @@ void give_profile(gateway& self, exchange& what) {
     return self.respond(what, file_response(profiles::memory_profile()));
   if (name == "goroutine" || name == "threadcreate")
     return respond_from_worker(self, what,
-                               std::bind_front(&actors::io_thread::run_beside, &self.thread()),
+
                                [] { return file_response(profiles::thread_profile()); });
   if (name == "profile") {
     const std::shared_ptr<profiles::cpu_profile> profile = profiles::cpu_profile::begin();
@@ -120,9 +115,8 @@ void serve_profile(gateway& self, exchange& what) {
 
 void serve_crash_reports(gateway& self, exchange& what) {
   self.when_allowed(
-      what, actors::resource::operator_, {}, actors::access::read, [&self](exchange& allowed) {
-        respond_from_worker(self, allowed, actors::run_disk_work, crash_reports_response);
-      });
+      what, actors::resource::operator_, {}, actors::access::read,
+      [&self](exchange& allowed) { respond_from_worker(self, allowed, crash_reports_response); });
 }
 
 }  // namespace troupe::gateway

@@ -60,6 +60,10 @@ void exception() {
   throw std::runtime_error("a secret");
 }
 
+void system_error() {
+  throw std::system_error(ENOSPC, std::generic_category(), "a secret");
+}
+
 void library_exception() {
   zero = std::vector<int>(zero).at(0);
 }
@@ -95,13 +99,19 @@ void locked_loader() {
   *no_object = 1;
 }
 
-const std::map<std::string, void (*)()> by_name{
-    {"null_write", null_write},   {"null_call", null_call},
-    {"overflow", overflow},       {"smashed_stack", smashed_stack},
-    {"invariant", invariant},     {"assertion", assertion},
-    {"exception", exception},     {"library_exception", library_exception},
-    {"in_malloc", in_malloc},     {"no_descriptors", no_descriptors},
-    {"two_threads", two_threads}, {"locked_loader", locked_loader}};
+const std::map<std::string, void (*)()> by_name{{"null_write", null_write},
+                                                {"null_call", null_call},
+                                                {"overflow", overflow},
+                                                {"smashed_stack", smashed_stack},
+                                                {"invariant", invariant},
+                                                {"assertion", assertion},
+                                                {"exception", exception},
+                                                {"system_error", system_error},
+                                                {"library_exception", library_exception},
+                                                {"in_malloc", in_malloc},
+                                                {"no_descriptors", no_descriptors},
+                                                {"two_threads", two_threads},
+                                                {"locked_loader", locked_loader}};
 
 #ifndef TROUPE_SANITIZE
 void* libc_malloc(std::size_t bytes) asm("__libc_malloc");
