@@ -41,7 +41,7 @@ void add_format_errors(const google::protobuf::Value& value, format_origin origi
 
 class defect_finder {
  public:
-  explicit defect_finder(format_origin origin) : origin_(origin) {}
+  defect_finder(format_use use, format_origin origin) : use_(use), origin_(origin) {}
 
   std::set<std::string> take() {
     all_.erase("");
@@ -54,7 +54,7 @@ class defect_finder {
   void visit(const HeaderModifiers& modifiers) {
     for (const auto* headers : {&modifiers.add(), &modifiers.set()}) {
       for (const auto& [name, value] : *headers)
-        all_.insert(header_defect(name, value, origin_));
+        all_.insert(header_defect(name, value, use_, origin_));
     }
     for (const auto& name : modifiers.remove())
       all_.insert(header_defect(name));
@@ -193,6 +193,7 @@ class defect_finder {
       all_.insert(field + " must be a host name of at most 255 bytes");
   }
 
+  format_use use_;
   format_origin origin_;
   std::set<std::string> all_;
 };
@@ -200,24 +201,26 @@ class defect_finder {
 }  // namespace
 
 std::set<std::string> envoy_defects(const ConfigEntry& entry, format_origin origin) {
-  defect_finder finder(origin);
+  const bool is_gateway = entry.has_ingress_gateway() || entry.has_http_route();
+  defect_finder finder(is_gateway ? format_use::gateway_header : format_use::header, origin);
   with_definition(entry, [&](const auto& definition) { finder.visit(definition); });
   return finder.take();
 }
 
-std::set<std::string> envoy_defects(const HeaderModifiers& modifiers) {
-  defect_finder finder(format_origin::stored);
+std::set<std::string> envoy_defects(const HeaderModifiers& modifiers, format_use use) {
+  defect_finder finder(use, format_origin::stored);
   finder.visit(modifiers);
   return finder.take();
 }
 
-std::string header_defect(const std::string& name, std::string_view value, format_origin origin) {
+std::string header_defect(const std::string& name, std::string_view value, format_use use,
+                          format_origin origin) {
   constexpr std::size_t longest = 16384;
   if (name.size() > longest)
     return fmt::format("a header name is longer than {} bytes", longest);
   if (name.empty() || name.starts_with(':') || folded(name) == "host" || has_line_break(name))
     return "Envoy cannot change the header " + go_quote(name);
-  const auto format = parse_envoy_format(value.substr(0, longest + 1), format_use::header, origin);
+  const auto format = parse_envoy_format(value.substr(0, longest + 1), use, origin);
   if (has_line_break(value) || format.escaped.size() > longest)
     return fmt::format("header {}: its value must be one line of at most {} bytes", go_quote(name),
                        longest);

@@ -22,10 +22,11 @@ inline constexpr int envoy_header_additions = 1000;
 
 // They name no position, so they stay the same when other parts of the entry change.
 std::set<std::string> envoy_defects(const ConfigEntry& entry, format_origin origin);
-std::set<std::string> envoy_defects(const HeaderModifiers& modifiers);
+std::set<std::string> envoy_defects(const HeaderModifiers& modifiers, format_use use);
 
 // Each: why Envoy would reject it; empty: it would not.
 std::string header_defect(const std::string& name, std::string_view value = {},
+                          format_use use = format_use::header,
                           format_origin origin = format_origin::stored);
 std::string match_defect(const ServiceRoute& route);
 std::string match_defect(const HttpRuleMatch& match);

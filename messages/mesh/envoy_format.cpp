@@ -158,8 +158,7 @@ std::string operator_error(const format_operator& used, format_origin origin) {
   return RE2::FullMatch(used.length, length) ? "" : "has an invalid length";
 }
 
-// A service's entries are evaluated by its callers' proxies. Their environment and their node's
-// metadata hold ACL tokens.
+// The environment and the node's metadata hold ACL tokens.
 bool reads_proxy_secrets(const format_operator& used) {
   static const RE2 environment(R"("ENVIRONMENT")");
   static const RE2 harmless(R"(\bxds\.(cluster|filter_chain|listener|route|upstream|virtual)_)");
@@ -172,11 +171,13 @@ bool reads_proxy_secrets(const format_operator& used) {
          (used.name == "COALESCE" && RE2::PartialMatch(rest, environment));
 }
 
-std::string header_operator_error(format_operator used, format_origin origin) {
-  if (used.name == "PER_REQUEST_STATE" && used.length.empty())
+std::string usage_error(format_operator used, format_use use, format_origin origin) {
+  if (use != format_use::access_log && used.name == "PER_REQUEST_STATE" && used.length.empty())
     used = {"FILTER_STATE", used.argument + ":PLAIN", {}};
+  if (use != format_use::header)
+    return operator_error(used, origin);
   if (reads_proxy_secrets(used))
-    return "is not allowed in a header: it would reveal the proxy's environment or node metadata";
+    return "is not allowed here: it would reveal a caller's environment or node metadata";
   // JSON that is not verified could hide an operator's name in escapes.
   return operator_error(used, used.name == "COALESCE" ? format_origin::written : origin);
 }
@@ -226,8 +227,7 @@ envoy_format parse_envoy_format(std::string_view format, format_use use, format_
       at += rest.starts_with("%%") ? 2 : 1;
       continue;
     }
-    const auto why = use == format_use::header ? header_operator_error(used, origin)
-                                               : operator_error(used, origin);
+    const auto why = usage_error(used, use, origin);
     for (const char c : rest.substr(0, size))
       out.escaped.append(c == '%' && !why.empty() ? 2 : 1, c);
     if (!why.empty() && out.error.empty())

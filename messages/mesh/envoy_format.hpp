@@ -9,7 +9,9 @@
 
 namespace troupe::messages {
 
-enum class format_use : std::uint8_t { access_log, header };
+// A service's header is evaluated by its callers' proxies, so it must not read their secrets. A
+// gateway's needs mesh:write, which controls all proxies anyway.
+enum class format_use : std::uint8_t { access_log, header, gateway_header };
 // Of CEL and JSON arguments only a subset can be verified. Others may be in use, so they are
 // refused in a write, but passed to Envoy if they are stored.
 enum class format_origin : std::uint8_t { stored, written };

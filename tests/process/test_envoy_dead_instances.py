@@ -4,7 +4,9 @@ import collections
 import concurrent.futures
 import socket
 import ssl
+import urllib.request
 
+import grpc
 from test_envoy_intentions import own_token
 from test_mesh_failures import drop_packets
 from test_mesh_gateways import identity_token
@@ -12,7 +14,7 @@ from test_mesh_gateways import identity_token
 from support.agent import wait_for
 from support.api_gateway import PARENTS, http_listener, http_mesh, rule, start_gateway
 from support.envoy_mesh import Web, answered_with, call, reaches
-from support.mesh_traffic import HOST, entry, intentions
+from support.mesh_traffic import HOST, entry, intentions, set_health
 from support.ports import free_port
 from support.xds_client import in_sync
 
@@ -23,6 +25,7 @@ class Failing(Web):
     """Receives the request, and then closes the connection or responds with 503 and the mark that it was given."""
 
     def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
         if self.path not in ("/close", "/relay"):
             return self.do_GET()
         self.server.hits += 1
@@ -71,6 +74,33 @@ def test_a_request_is_retried_only_if_no_application_has_received_it(agents, env
     dead.proxy.kill()
     wait_for(lambda: envoys.stat("front", r"back\..*connect_fail") or not call(front, "/own"), seconds=30, what="a refused connection")
     assert statuses(front) == {200: 64}
+    set_health(agent, dead, "fail")
+    wait_for(lambda: envoys.stat("front", r"back\..*membership_healthy") == 1, seconds=30, what="the failed check")
+    with urllib.request.urlopen(f"http://{HOST}:{front}", bytes(8 << 20), 20) as upload:  # more than the retry buffer
+        assert upload.status == 200
+
+
+def test_a_grpc_call_is_retried_and_may_exceed_the_retry_buffer(agents, envoys):
+    methods = {"Echo": grpc.stream_unary_rpc_method_handler(lambda requests, _: b"".join(requests))}
+    server = grpc.server(concurrent.futures.ThreadPoolExecutor(2), [grpc.method_handlers_generic_handler("test.Api", methods)])
+    agent, ports = http_mesh(agents), {"live": server.add_insecure_port(f"{HOST}:0"), "dead": free_port()}
+    server.start()
+    entry(agent, "service-defaults", "back", Protocol="grpc")
+    intentions(agent, "back", {"front": "allow"})
+    token = own_token(agent, "back")
+    _, dead = (envoys.service(agent, "back", ID=name, token=token, proxy={"LocalServicePort": port}) for name, port in ports.items())
+    port = envoys.service(agent, "front", ["back"], identity_token(agent, "front")).to["back"]
+    wait_for(lambda: all("LIVE" in envoys.admin(name, "/ready") for name in envoys.admin_ports), seconds=60, what="the proxies")
+    wait_for(lambda: envoys.stat("front", r"back\..*membership_healthy") == 2, seconds=30, what="both instances")
+    with grpc.insecure_channel(f"{HOST}:{port}") as channel:
+        echo = channel.stream_unary("/test.Api/Echo")
+        assert {echo(iter([b"a"]), 20, wait_for_ready=True) for _ in range(8)} == {b"a"}
+        assert envoys.stat("dead", "local_app.upstream_cx_connect_fail") > 0
+        set_health(agent, dead, "fail")
+        wait_for(lambda: envoys.stat("front", r"back\..*membership_healthy") == 1, seconds=30, what="the failed check")
+        assert len(echo(iter([bytes(4096)] * 768), 20)) == 3 << 20
+    assert '"int_value": "30000"' in envoys.admin("front", "/config_dump?resource=dynamic_active_clusters")
+    server.stop(0)
 
 
 def test_unacknowledged_data_ends_a_connection(agents, envoys):

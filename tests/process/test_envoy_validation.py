@@ -131,7 +131,7 @@ def test_a_write_is_refused_exactly_if_envoy_rejects_it(agents, envoys):
     errors = envoy_errors(envoys, [log_case(f"%{each}%")[1] for each in words])
     names = [word for word, error in zip(words, errors, strict=True) if "Not supported field" not in error]
     assert 150 < len(names) < 300
-    names.remove("ENVIRONMENT")  # refused in headers for another reason
+    names.remove("ENVIRONMENT")  # refused in a router for another reason
     mirrored = {each.replace(one, other) for each in names for one, other in (("UP", "DOWN"), ("DOWN", "UP"))}
     cases = [header_case({"x": f"%{name}{rest}%"}) for name in names for rest in ("(a)", ":3", "(a):3")]
     cases += [header_case({"x": f"%{name}%"}) for name in sorted({*names, *mirrored})]
@@ -203,6 +203,24 @@ def test_a_header_cannot_read_the_secrets_of_a_caller(agents, envoys, monkeypatc
     for value in (*leaks, *kept.values()):
         response = ask(agent, "PUT", "/v1/config", writer, router(name="other", ResponseHeaders={"Add": {"x": value}}))
         assert 'header "x"' in response.text if value in leaks else response.status == 200, value
+
+
+def test_only_a_gateways_own_entries_read_its_environment(agents, envoys, monkeypatch):
+    own, foreign = ({"Set": {name: "%ENVIRONMENT(DUMMY)%"}} for name in ("x-own", "x-foreign"))
+    splitter = {"Kind": "service-splitter", "Name": "web", "Splits": [{"Weight": 100, "RequestHeaders": foreign}]}
+    agent, port, door = xds_agent(agents, config=DENY | {"config_entries": {"bootstrap": [logs(), splitter]}}), free_port(), free_port()
+    wait_for(lambda: api(agent, "GET", "config/service-splitter"), what="the entries")
+    intentions(agent, "web", {"*": "allow"})
+    web, writer = envoys.web(agent, "web", hosted=True, start=False), token_for(agent, 'service_prefix "" { policy = "write" }')["SecretID"]
+    entry(agent, "api-gateway", "edge", Listeners=[http_listener(port)])
+    for each in (ingress({"Name": "web", "RequestHeaders": own}, port=door), http_route("a", rule("/", "web", Headers=[own]))):
+        assert ask(agent, "PUT", "/v1/config", writer, each).status == 403 and not refusal(agent, each)
+    monkeypatch.setenv("DUMMY", "pod")
+    start_gateway(agent, envoys)
+    envoys.gateway(agent, "ingress", "door")
+    for at in (port, door):
+        received = reaches(at, web, headers={"Host": "web.ingress.consul"}).received
+        assert received["x-own"] == "pod" and "x-foreign" not in received
 
 
 def test_stored_values_harm_only_their_own_entry(agents, envoys):

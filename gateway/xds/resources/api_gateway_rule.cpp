@@ -135,7 +135,7 @@ void prepend_header_filters(const google::protobuf::RepeatedPtrField<m::HeaderMo
   for (int place = filters.size() - 1; place >= 0; --place) {
     header_additions earlier;
     google::protobuf::RepeatedPtrField<std::string> removed;
-    add_header_changes(filters[place], earlier, removed);
+    add_header_changes(filters[place], m::format_use::gateway_header, earlier, removed);
     const auto is_removed_later = [&](const auto& addition) {
       return std::ranges::count(removals, m::folded(addition.header().key()), m::folded) > 0;
     };

@@ -50,7 +50,7 @@ void for_each_header_list(route_v3::RouteConfiguration& routes, const auto& visi
 // Envoy parses a list of metadata keys even where it is escaped.
 bool is_unverified_header(const std::string& value) {
   return value.find("_METADATA(") != std::string::npos ||
-         !m::parse_envoy_format(value, m::format_use::header, m::format_origin::written)
+         !m::parse_envoy_format(value, m::format_use::gateway_header, m::format_origin::written)
               .error.empty();
 }
 

@@ -167,8 +167,10 @@ class ingress_chains {
     host.set_name(service.name());
     host.mutable_domains()->Assign(domains.begin(), domains.end());
     for (const auto* headers : {&service.request_headers(), &service.response_headers()})
-      report_header_changes("service " + m::go_quote(service.name()) + ": ", *headers, out_);
-    change_headers(service.request_headers(), service.response_headers(), host);
+      report_header_changes("service " + m::go_quote(service.name()) + ": ", *headers, out_,
+                            m::format_use::gateway_header);
+    change_headers(service.request_headers(), service.response_headers(), host,
+                   m::format_use::gateway_header);
     add_chain_routes(*upstreams_.at(service.name()), host);
     if (!host.routes().empty())
       return;

@@ -12,7 +12,6 @@
 #include "gateway/xds/resources/envoy_values.hpp"
 #include "gateway/xds/resources/settings_report.hpp"
 #include "messages/config_entry/envoy_defects.hpp"
-#include "messages/mesh/envoy_format.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::xds {
@@ -107,11 +106,12 @@ void set_hash_cookie(const m::HashPolicy& wanted, route_v3::RouteAction::HashPol
 }
 
 void add_header_values(const google::protobuf::Map<std::string, std::string>& wanted,
-                       header_option::HeaderAppendAction action, header_additions& additions,
+                       m::format_use use, header_option::HeaderAppendAction action,
+                       header_additions& additions,
                        google::protobuf::RepeatedPtrField<std::string>& removals) {
   const std::map<std::string, std::string> sorted(wanted.begin(), wanted.end());
   for (const auto& [name, value] : sorted) {
-    if (!header_defect(name, value).empty() ||
+    if (!header_defect(name, value, use).empty() ||
         additions.size() >= m::config_entries::envoy_header_additions) {
       // The receiver must not take the sender's value for the one that was to replace it.
       if (action == header_option::OVERWRITE_IF_EXISTS_OR_ADD && header_defect(name).empty())
@@ -120,7 +120,7 @@ void add_header_values(const google::protobuf::Map<std::string, std::string>& wa
     }
     auto& added = *additions.Add();
     added.mutable_header()->set_key(name);
-    added.mutable_header()->set_value(m::parse_envoy_format(value, m::format_use::header).escaped);
+    added.mutable_header()->set_value(m::parse_envoy_format(value, use).escaped);
     added.set_append_action(action);
     added.set_keep_empty_value(value.empty());
   }
@@ -214,10 +214,12 @@ void set_retry_policy(const m::RouteDestination& wanted, route_v3::RouteAction& 
     policy.mutable_num_retries()->set_value(wanted.num_retries());
 }
 
-void add_header_changes(const m::HeaderModifiers& wanted, header_additions& additions,
+void add_header_changes(const m::HeaderModifiers& wanted, m::format_use use,
+                        header_additions& additions,
                         google::protobuf::RepeatedPtrField<std::string>& removals) {
-  add_header_values(wanted.add(), header_option::APPEND_IF_EXISTS_OR_ADD, additions, removals);
-  add_header_values(wanted.set(), header_option::OVERWRITE_IF_EXISTS_OR_ADD, additions, removals);
+  add_header_values(wanted.add(), use, header_option::APPEND_IF_EXISTS_OR_ADD, additions, removals);
+  add_header_values(wanted.set(), use, header_option::OVERWRITE_IF_EXISTS_OR_ADD, additions,
+                    removals);
   for (const auto& name : wanted.remove()) {
     if (header_defect(name).empty())
       *removals.Add() = name;
@@ -225,8 +227,8 @@ void add_header_changes(const m::HeaderModifiers& wanted, header_additions& addi
 }
 
 void report_header_changes(const std::string& owner, const m::HeaderModifiers& wanted,
-                           resource_set& out) {
-  for (const auto& why : m::config_entries::envoy_defects(wanted))
+                           resource_set& out, m::format_use use) {
+  for (const auto& why : m::config_entries::envoy_defects(wanted, use))
     out.warn(owner + "a header change is left out: " + why);
 }
 

@@ -5,6 +5,7 @@
 
 #include "gateway/xds/resources/proxy_resources.hpp"
 #include "messages/envoy/route.pb.h"
+#include "messages/mesh/envoy_format.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -23,20 +24,21 @@ void set_retry_policy(const m::RouteDestination& wanted, route_v3::RouteAction& 
 void report_routes(const m::ProxyUpstream& upstream, resource_set& out);
 // Warns of what add_header_changes() leaves out. `owner` starts the text.
 void report_header_changes(const std::string& owner, const m::HeaderModifiers& wanted,
-                           resource_set& out);
+                           resource_set& out, m::format_use use = m::format_use::header);
 
 using header_additions =
     google::protobuf::RepeatedPtrField<envoy::config::core::v3::HeaderValueOption>;
-void add_header_changes(const m::HeaderModifiers& wanted, header_additions& additions,
+void add_header_changes(const m::HeaderModifiers& wanted, m::format_use use,
+                        header_additions& additions,
                         google::protobuf::RepeatedPtrField<std::string>& removals);
 
 // `Scope` is a Route, a VirtualHost or a ClusterWeight.
 template <class Scope>
 void change_headers(const m::HeaderModifiers& request, const m::HeaderModifiers& response,
-                    Scope& scope) {
-  add_header_changes(request, *scope.mutable_request_headers_to_add(),
+                    Scope& scope, m::format_use use = m::format_use::header) {
+  add_header_changes(request, use, *scope.mutable_request_headers_to_add(),
                      *scope.mutable_request_headers_to_remove());
-  add_header_changes(response, *scope.mutable_response_headers_to_add(),
+  add_header_changes(response, use, *scope.mutable_response_headers_to_add(),
                      *scope.mutable_response_headers_to_remove());
 }
 
