@@ -1,5 +1,8 @@
-"""Memory is released after abandoned blocking queries and after a burst. tests/soak has the long run."""
+"""Memory stays where it was: under blocking queries that their askers give up, and under an even load for hours."""
+import concurrent.futures
+import os
 import socket
+import time
 
 import pytest
 
@@ -15,6 +18,13 @@ BATCH = 200
 QUERIES = 10_000
 BYTES_EACH_MAX = 100
 BURST_BYTES = 150_000_000
+
+# 21600000 is what 600 a second make in ten hours.
+EVEN_LOAD = int(os.environ.get("EVEN_LOAD_REQUESTS", "0"))
+ASKED = ["/v1/kv/a", "/v1/health/service/web", "/v1/catalog/services", "/v1/status/leader", "/v1/kv/?keys", "/v1/health/state/any"]
+ASKERS = 32
+ANSWERED = 19  # then one more that is given up
+MEGABYTES_MORE = 5
 
 
 def text_of(line, body=""):
@@ -36,9 +46,12 @@ class impatient:
         if len(self.waiting) > AT_ONCE:
             self.waiting.pop(0).close()
 
-    def give_up(self):
+    def close_all(self):
         while self.waiting:
             self.waiting.pop().close()
+
+    def give_up(self):
+        self.close_all()
         wait_for(lambda: descriptors(self.agent.process.pid) <= self.descriptors, seconds=30, what="the end of the last connection")
 
 
@@ -86,3 +99,39 @@ def test_memory_of_a_burst_goes_back_to_the_system(agents):
     for each in asking:
         each.close()
     wait_for(lambda: anonymous_bytes(agent.process.pid) < before + BURST_BYTES / 10, seconds=30, what="the memory")
+
+
+def ask_evenly(agent, requests):
+    """One connection that is answered always, in pieces of 19 requests, and one that gives up after each piece."""
+    asker = impatient(agent)
+    with socket.create_connection(("127.0.0.1", agent.port), 30) as steady:
+        least = 1  # bytes of all answers to a piece: to wake up for each of them would be most of the work
+        for n in range(requests // (ANSWERED + 1)):
+            lines = b"".join(text_of("GET " + ASKED[(n + i) % len(ASKED)]) for i in range(ANSWERED - 1))
+            steady.sendall(lines + text_of("PUT /v1/kv/a", str(n)))
+            got = b""
+            steady.setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, least)
+            while got.count(b"HTTP/1.1 200 OK\r\n") < ANSWERED or not got.endswith(b"true"):
+                got += steady.recv(1 << 18)
+                assert b"HTTP/1.1 5" not in got, got[-500:]
+                steady.setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, 1)
+            least = len(got) - 100
+            asker.ask(GIVEN_UP[n % len(GIVEN_UP)])
+    return asker
+
+
+@pytest.mark.skipif(not EVEN_LOAD, reason="takes hours: set EVEN_LOAD_REQUESTS=21600000 and run it with pytest")
+def test_an_even_load_leaves_memory_where_it_was(agent):
+    def go_on(requests):
+        with concurrent.futures.ThreadPoolExecutor(ASKERS) as askers:
+            for asker in list(askers.map(lambda _: ask_evenly(agent, requests // ASKERS), range(ASKERS))):
+                asker.close_all()
+        wait_for(lambda: descriptors(agent.process.pid) <= at_rest, seconds=30, what="the end of the last connection")
+        return anonymous_bytes(agent.process.pid) / (1 << 20)
+
+    at_rest = descriptors(agent.process.pid) + 5
+    began = time.monotonic()
+    before = go_on(EVEN_LOAD // 60)
+    after = go_on(EVEN_LOAD)
+    print(f"{EVEN_LOAD} requests in {time.monotonic() - began:.0f} s: {before:.1f} MB before, {after:.1f} MB after")
+    assert after < before + MEGABYTES_MORE
