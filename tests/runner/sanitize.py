@@ -23,7 +23,7 @@ def sanitizer_options(reports):
         # The fault tests preload libraries, none of which replaces the allocator.
         "ASAN_OPTIONS": f"{log}:verify_asan_link_order=0",
         # Linked with ASan, GCC's UBSan writes its details to stderr, and only the summary to the file.
-        "UBSAN_OPTIONS": f"{log}:print_summary=1:report_error_type=1:print_stacktrace=1:suppressions={TESTS}/support/ubsan.supp",
+        "UBSAN_OPTIONS": f"{log}:print_summary=1:report_error_type=1:print_stacktrace=1",
         "TSAN_OPTIONS": f"{log}:second_deadlock_stack=1:suppressions={TESTS}/support/tsan.supp",
     }
 
