@@ -270,7 +270,7 @@ def test_a_full_disk_is_survived_and_a_failed_fsync_is_not(mesh, agents, kind):
     served_by(port, back, added)
     if kind == "configuration":
         temporary.unlink()
-    wait_for(lambda: b"full-sidecar-proxy" in file.read_bytes(), 60, what="the retry")
+    wait_for(lambda: "full-sidecar-proxy" in file.read_text() if kind == "ports" else file.exists(), 60, what="the retry")
     with contextlib.suppress(OSError):
         change_with("/dev/null")  # takes the write, and fails the fsync
     assert agent.process.wait(60) == 1 and f"syncing {temporary}" in agent.log_text()
