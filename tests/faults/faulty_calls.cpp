@@ -64,6 +64,9 @@ bool on_serialize(const char* data, int size, int operation, const char* field) 
 void on_set(void* field, const std::string& value, void* arena) asm(
     "_ZN6google8protobuf8internal14ArenaStringPtr3SetERKNSt7__cxx1112basic_stringIcSt11char_"
     "traitsIcESaIcEEEPNS0_5ArenaE");
+void on_move(void* field, std::string&& value, void* arena) asm(
+    "_ZN6google8protobuf8internal14ArenaStringPtr3SetEONSt7__cxx1112basic_stringIcSt11char_"
+    "traitsIcESaIcEEEPNS0_5ArenaE");
 ssize_t on_recv(int socket, void* data, std::size_t size, int flags) asm("recv");
 int on_encrypt(void* session, const void* data, std::size_t size,
                std::size_t* count) asm("SSL_write_ex");
@@ -82,6 +85,10 @@ bool on_serialize(const char* data, int size, int operation, const char* field) 
 void on_set(void* field, const std::string& value, void* arena) {
   on_call("set", value.data(), value.size());
   real<on_set>()(field, value, arena);
+}
+
+void on_move(void* field, std::string&& value, void* arena) {
+  on_set(field, value, arena);
 }
 
 ssize_t on_recv(int socket, void* data, std::size_t size, int flags) {
@@ -106,6 +113,11 @@ int on_header(const char* value, std::size_t size) {
 int deflate(z_streamp stream, int flush) {
   on_call("deflate", stream->next_in, stream->avail_in);
   return real<deflate>()(stream, flush);
+}
+
+int mdb_cursor_get(MDB_cursor* cursor, MDB_val* key, MDB_val* value, MDB_cursor_op step) {
+  on_call("scan", "", 0);
+  return real<mdb_cursor_get>()(cursor, key, value, step);
 }
 
 int mdb_put(MDB_txn* txn, MDB_dbi table, MDB_val* key, MDB_val* value, unsigned flags) {

@@ -51,15 +51,21 @@ def test_a_blocked_control_thread_is_reported(agents, faults):
     wait_for_recovery(node.log_text, thread)
 
 
-def test_a_blocked_state_machine_shows_its_stack_and_queue(agents, faults):
+def test_a_blocked_state_machine_is_reported(agents, faults):
     node = agents(config=METRICS, environment=faults.environment)
     with concurrent.futures.ThreadPoolExecutor() as pool, faults("hang call=store poison"):
         pool.submit(node.put, "/v1/kv/poison")
         thread = wait_for_stall(node.log_text, "raft", "storage::")
-        pool.submit(node.put, "/v1/kv/next")
-        wait_for(lambda: agent_series(node, "actor_queue_length")["state_machine"] > 0)
     wait_for_recovery(node.log_text, thread)
-    wait_for(lambda: agent_series(node, "actor_queue_length")["state_machine"] == 0)
+
+
+def test_the_queue_of_a_blocked_actor_is_visible(agents, faults):
+    node = agents(config=METRICS, environment=faults.environment)
+    with concurrent.futures.ThreadPoolExecutor() as pool, faults("hang thread=caf call=set poison"):
+        for _ in range(4):
+            pool.submit(node.put, "/v1/agent/service/register", {"Name": "poison"})
+        wait_for(lambda: agent_series(node, "actor_queue_length")["local_registry"] >= 3)
+    wait_for(lambda: agent_series(node, "actor_queue_length")["local_registry"] == 0)
     times = agent_series(node, "actor_handling_time_sum")
     assert all(times[kind] > 0 for kind in ("gateway", "router", "raft_peer", "agent_self", "local_registry"))
     assert "scheduled_actor" not in times, "every kind has a name"
