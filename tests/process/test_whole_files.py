@@ -120,6 +120,17 @@ def test_services_register_names_what_it_does_not_apply(server):
     assert server.get("/v1/agent/service/s").json()["Tags"] == ["a", "b"]
 
 
+def test_services_register_warns_of_a_mistyped_mode(server):
+    text = 'service { name = "typo" port = 80 connect { sidecar_service { proxy { mode = "transparnt" } } } }'
+    assert 'invalid Mode "transparnt"' in succeeds(server, "services register {}", text)
+
+
+@pytest.mark.parametrize(("address", "port"), [("[::1]:80", 80), ("::1:80", 80), ("::1", 0), ("[::1]", 0)])
+def test_a_tagged_address_may_be_ipv6(server, address, port):
+    succeeds(server, f"services register -name=v6 -tagged-address=wan={address}", "")
+    assert server.get("/v1/agent/service/v6").json()["TaggedAddresses"]["wan"] == {"Address": "::1", "Port": port}
+
+
 def test_a_repeated_check_id_in_a_service_is_a_warning(server):
     text = 'service { name = "t" checks = [{ id = "k" ttl = "5s" }, { id = "k" ttl = "6s" }] }'
     text += ' bind_addr = "127.0.0.1" data_dir = "/nowhere"'

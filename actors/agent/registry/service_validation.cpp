@@ -12,13 +12,13 @@
 #include "messages/catalog/tag_limit.hpp"
 #include "messages/command.pb.h"
 #include "messages/config_entry/envoy_defects.hpp"
-#include "messages/config_entry/kinds/setting_rules.hpp"
 #include "messages/extensions/extension.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/catalog.hpp"
 #include "messages/mesh/central_config.hpp"
+#include "messages/mesh/proxy_modes.hpp"
 #include "messages/network/ip_address.hpp"
 #include "messages/readable.hpp"
 #include "messages/text/utf8.hpp"
@@ -297,22 +297,12 @@ result<void> validate_nesting(const NodeService& service) {
   return bytes ? result<void>() : bytes.error();
 }
 
-std::string unknown_mode_in(const messages::ServiceProxy& proxy) {
-  namespace rules = messages::config_entries::settings;
-  auto why =
-      rules::first_error({rules::validate_one_of("Mode", proxy.mode(), {"direct", "transparent"}),
-                          rules::validate_gateway_mode(proxy.mesh_gateway())});
-  for (const auto& upstream : proxy.upstreams())
-    why = rules::first_error({why, rules::validate_gateway_mode(upstream.mesh_gateway())});
-  return why;
-}
-
 result<void> validate_support(const ServiceDefinition& d, planned_service& planned,
                               const service_plan_context& context) {
   const auto& service = planned.service;
   const auto named = "service " + messages::go_quote(service.id());
   // Consul's API accepts any mode, as did earlier releases.
-  if (const auto why = unknown_mode_in(service.proxy()); !why.empty())
+  if (const auto why = messages::unknown_mode_in(service.proxy()); !why.empty())
     planned.warnings.push_back(why + "; " + named + " runs without that mode");
   const auto extensions = messages::extensions::validate_registered(service);
   const auto defect = messages::config_entries::registration_defect(service.proxy());

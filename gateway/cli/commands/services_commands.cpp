@@ -12,6 +12,9 @@
 #include "messages/hcl/config_text.hpp"
 #include "messages/json/json_encoder.hpp"
 #include "messages/limits/config.hpp"
+#include "messages/mesh/proxy_modes.hpp"
+#include "messages/network/host_port.hpp"
+#include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::cli {
@@ -57,8 +60,13 @@ messages::result<void> add_services_of(const std::string& path, registrations& f
     return failure{errc::bad_request, fmt::format("{} has no service", path)};
   if (!config->checks().empty())
     with.err(fmt::format("Warning: {}: checks outside a service definition are ignored\n", path));
-  for (const auto& each : config->services())
+  for (const auto& each : config->services()) {
     found.push_back(registration_of(each));
+    for (const auto* proxy : {&each.proxy(), &each.connect().sidecar_service().proxy()}) {
+      if (const auto why = messages::unknown_mode_in(*proxy); !why.empty())
+        with.err(fmt::format("Warning: {}: {}; the proxy runs without that mode\n", path, why));
+    }
+  }
   for (const auto& warning : findings.warnings)
     with.err(fmt::format("Warning: {}: {}\n", path, warning));
   return {};
@@ -79,11 +87,13 @@ messages::result<registrations> services_of_files(const std::vector<std::string>
 json::object tagged_addresses_of(const std::map<std::string, std::string>& given) {
   json::object out;
   for (const auto& [tag, address] : given) {
-    const auto colon = address.rfind(':');
+    auto parts = messages::cut_port(address);
+    if (parts.is_ambiguous && !messages::is_ip(parts.host))
+      parts = {address, std::nullopt};
     json::object each;
-    each["address"] = address.substr(0, colon);
-    if (colon != std::string::npos)
-      each["port"] = std::atoi(address.c_str() + colon + 1);
+    each["address"] = std::string(parts.host);
+    if (parts.port)
+      each["port"] = std::atoi(std::string(*parts.port).c_str());
     out[tag] = each;
   }
   return out;
