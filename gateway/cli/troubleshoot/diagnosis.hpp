@@ -29,7 +29,8 @@ class diagnosis {
 // For an update that Envoy has rejected.
 inline constexpr const char* rejection_remedy =
     "Correct the setting that it names. Until then Envoy keeps the previous version of that "
-    "resource. A listener with a new address has none: its old address is closed.";
+    "resource, or runs it without the rejected part. Requests that need a rejected script or key "
+    "set fail. If a listener's address has changed, the old one is closed.";
 
 // One line of bounded length, for text that a peer or a check has produced.
 std::string excerpt(const std::string& text);

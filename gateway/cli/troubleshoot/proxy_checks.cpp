@@ -68,7 +68,7 @@ void check_built_in_settings(const messages::ProxyConfig& config, diagnosis& to)
   const auto report_refusal = [&to](const std::string& listener, const std::string& why) {
     if (!why.empty())
       to.fail(fmt::format("The built-in proxy keeps {} closed: {}", listener, why),
-              "Correct that setting, or run Envoy.");
+              "Correct that setting. If it is an L7 rule or an extension, run Envoy.");
   };
   report_refusal("its public listener", settings.inbound.refusal);
   for (const auto& upstream : settings.upstreams)
