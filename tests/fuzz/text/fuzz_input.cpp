@@ -13,6 +13,7 @@
 
 #include "actors/gossip_member/serf/member_snapshot.hpp"
 #include "deploy/agent/config/address_template/address_template.hpp"
+#include "deploy/agent/config/address_template/simple_templates.hpp"
 #include "gateway/http/page_template.hpp"
 #include "gateway/xds/bootstrap/bootstrap_template.hpp"
 #include "messages/auth/variables.hpp"
@@ -44,6 +45,8 @@ void check_go_templates(const std::string& text) {
   const auto bootstrap = gateway::xds::expand_bootstrap_template(text, values);
   ensure(bootstrap || bootstrap.error().detail.find(secret) == std::string::npos);
 
+  const auto simple = agent::address_template::expand_simple(text, local);
+  ensure(!simple || simple->find('{') == std::string::npos);
   const auto address = agent::address_template::expand(text, local);
   const auto page = gateway::fill_in_page(text, {});
   if (text.find("{{") == std::string::npos)
