@@ -117,7 +117,8 @@ std::string serialized_entries(const storage::raft_log_reader& log) {
   ensure(log.first_index().value == index + 1);
   std::string all;
   for (const auto& entry : log.entries(log.first_index(), SIZE_MAX, SIZE_MAX)) {
-    ensure(entry.index() == ++index && log.term_at({index}) == messages::term{entry.term()});
+    ++index;
+    ensure(entry.index() == index && log.term_at({index}) == messages::term{entry.term()});
     entry.AppendToString(&all);
   }
   ensure(log.last_index().value == index);
