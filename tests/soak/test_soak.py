@@ -90,11 +90,17 @@ def run_period(soak, numbers, processes):
     return medians
 
 
+def trend(values):
+    """The growth from the first value to the last at the median slope of all pairs (Theil-Sen), so that no single period decides."""
+    pairs = itertools.combinations(range(len(values)), 2)
+    return statistics.median((values[b] - values[a]) / (b - a) for a, b in pairs) * (len(values) - 1)
+
+
 @pytest.mark.timeout(SECONDS + 600)
 def test_memory_descriptors_and_threads_stay_flat(agents, tmp_path):
     with contextlib.closing(Mesh(tmp_path)) as mesh:
         soak = Soak(sealed_datacenter(agents, tmp_path), mesh)
         numbers, processes = itertools.count(1), soak.processes()
         periods = [run_period(soak, numbers, processes) for _ in range(PERIODS)]
-    growth = {key: last - periods[WARM_UP_PERIODS][key] for key, last in periods[-1].items()}
+    growth = {key: trend([period[key] for period in periods[WARM_UP_PERIODS:]]) for key in periods[0]}
     assert not {(name, measure.__name__): more for (name, measure), more in growth.items() if more > GROWTH_MAX[measure]}
