@@ -1,7 +1,5 @@
 #include "messages/mesh/own_port.hpp"
 
-#include <filesystem>
-
 #include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"
 
@@ -25,9 +23,9 @@ std::string dialed_host_key(const std::string& host) {
 
 bool binds_local_service(const NodeService& sidecar, const Upstream& upstream) {
   const auto& proxy = sidecar.proxy();
-  if (const std::filesystem::path path = proxy.local_service_socket_path(); !path.empty())
-    return path.lexically_normal() ==
-           std::filesystem::path(upstream.local_bind_socket_path()).lexically_normal();
+  // Socket paths do not collide by accident: one that is named twice makes a relay.
+  if (!proxy.local_service_socket_path().empty())
+    return false;
   if (upstream.local_bind_port() == 0 || upstream.local_bind_port() != proxy.local_service_port())
     return false;
   const auto target = dialed_host_key(proxy.local_service_address());

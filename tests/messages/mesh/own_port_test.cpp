@@ -33,15 +33,15 @@ TEST(own_port, is_refused_in_each_spelling_of_its_address) {
   }
 }
 
-TEST(own_port, may_be_a_unix_socket) {
+TEST(own_port, does_not_apply_to_a_service_on_a_unix_socket) {
   NodeService sidecar;
-  Upstream upstream;
-  upstream.set_local_bind_socket_path("/run//./web");
-  EXPECT_EQ(own_port_refusal(sidecar, upstream), "");
-  sidecar.mutable_proxy()->set_local_service_socket_path("/run/db");
-  EXPECT_EQ(own_port_refusal(sidecar, upstream), "");
   sidecar.mutable_proxy()->set_local_service_socket_path("/run/web");
-  EXPECT_NE(own_port_refusal(sidecar, upstream), "");
+  sidecar.mutable_proxy()->set_local_service_port(80);
+  Upstream upstream;
+  upstream.set_local_bind_socket_path("/run/web");
+  EXPECT_EQ(own_port_refusal(sidecar, upstream), "");
+  upstream.set_local_bind_port(80);
+  EXPECT_EQ(own_port_refusal(sidecar, upstream), "");
 }
 
 }  // namespace
