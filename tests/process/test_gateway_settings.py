@@ -137,10 +137,9 @@ def test_service_defaults_limit_a_gateways_upstreams(agents, envoys, kind):
     def applied():
         dump = json.loads(envoys.admin("edge", "/config_dump?resource=dynamic_active_clusters") or "{}")
         clusters = {each["cluster"]["name"].split(".")[0]: each["cluster"] for each in dump.get("configs", [])}
-        return {
-            name: each.get("circuit_breakers", {"thresholds": [{}]})["thresholds"][0] | each["outlier_detection"]
-            for name, each in clusters.items()
-        }
+        limits = {name: each["circuit_breakers"]["thresholds"][0] | each["outlier_detection"] for name, each in clusters.items()}
+        assert all(each.pop("max_retries") == 1024 for each in limits.values())
+        return limits
 
     defaults = {"Limits": {"MaxConnections": 5000, "MaxConcurrentRequests": 6000}, "PassiveHealthCheck": {"MaxFailures": 2}}
     override = {"Name": "db", "Limits": {"MaxConnections": 0, "MaxPendingRequests": 7}, "ConnectTimeoutMs": 1}

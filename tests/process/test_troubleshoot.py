@@ -184,7 +184,7 @@ def test_impossible_handshakes_a_dead_application_and_a_taken_port_are_reported(
     moved["Upstreams"] = [{"DestinationName": "back", "LocalBindPort": agent.port}]
     record = {"Kind": "connect-proxy", "Name": "front-sidecar-proxy", "Address": HOST, "Port": front.public, "Proxy": moved}
     api(agent, "PUT", "agent/service/register", record)
-    reports(agent, r"FAILED Envoy rejected the listener update.*\n.*its old address is closed", *to_back)
+    reports(agent, r"FAILED Envoy rejected the listener update.*\n.*the old one is closed", *to_back)
     refused(front.to["back"], back)
 
 

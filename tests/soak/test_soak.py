@@ -11,7 +11,7 @@ import pytest
 
 from soak.load import Round
 from support.access import ROOT, made
-from support.mesh_traffic import Mesh, api, caller_of, echoes, intentions, opened
+from support.mesh_traffic import Mesh, api, caller_of, echoes, intentions, opened, set_health
 from support.ports import free_port
 from support.sealed import sealed_datacenter
 from support.sidecar_hosts import hosts_of
@@ -71,6 +71,7 @@ class Soak:
             load.reconfigure()
         assert caller_of(self.upstream) == "back" and echoes(self.connection)
         if number % RESTART_ROUNDS == 0:
+            set_health(self.loaded["client"], self.back, "pass")  # its TTL is an hour
             self.restarted.kill()
             self.restarted.start()
             self.datacenter.wait_until_serving(self.restarted)
