@@ -53,9 +53,9 @@ struct gossip_disk::parts {
 
 gossip_disk::gossip_disk(paths where, std::function<void(std::string)> on_failure)
     : parts_(std::make_unique<parts>(std::move(where), std::move(on_failure))) {
-  // A thread's first allocation can adopt the heap of a finished worker, which then stays resident
-  // while the thread is idle. So this one starts and allocates before any request is served.
-  parts_->order_snapshot([] { ::operator delete(::operator new(1)); });
+  // Started during a burst, it could adopt a finished worker's heap and keep it resident.
+  if (!parts_->where.snapshot.empty())
+    parts_->at_work();
 }
 
 gossip_disk::~gossip_disk() {

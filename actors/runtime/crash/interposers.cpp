@@ -60,6 +60,9 @@ void* run_thread(void* data) {
   const alternate_stack own;
   const auto start = *static_cast<thread_start*>(data);
   delete static_cast<thread_start*>(data);
+  // A first allocation can adopt a finished worker's heap, which an idle thread would keep
+  // resident. Long-lived threads start before any worker, so they allocate now.
+  ::operator delete(::operator new(1));
   return start.function(start.argument);
 }
 
