@@ -16,8 +16,11 @@ m::result<void> resolve_auth_method(m::Propose& request, const access_control& c
   auto& name = write.has_auth_method_set()
                    ? *write.mutable_auth_method_set()->mutable_method()->mutable_name()
                    : *write.mutable_auth_method_delete();
-  const auto stored =
+  const auto found =
       read_state(control, [&](const auto& txn) { return storage::find_auth_method(txn, name); });
+  if (!found)
+    return found.error();
+  const auto& stored = *found;
   if (!stored)
     return {};
   // The lookup ignores case, but binding rules and tokens refer to the stored spelling.

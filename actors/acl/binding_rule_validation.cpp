@@ -15,6 +15,8 @@ messages::result<void> validate_binding_rule(const messages::AclBindingRule& rul
   // Apply reports a missing method. A race with a write to the method is safe, because every login
   // validates the rule again.
   const auto method = storage::find_auth_method(*txn, rule.auth_method());
+  if (const auto& failed = txn->failed())
+    return *failed;
   if (!method)
     return {};
   const auto config = messages::auth::decode_stored_config(method->type(), method->config());

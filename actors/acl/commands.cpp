@@ -37,10 +37,11 @@ bool is_for_all_datacenters(const messages::AclWrite& write, access_control& fac
 
 }  // namespace
 
-bool is_local_secret(const access_control& rules, const std::string& secret) {
-  const auto token = read_state(
-      rules, [&](const auto& txn) { return storage::find_acl_token_by_secret(txn, secret); });
-  return token && token->local();
+m::result<bool> is_local_secret(const access_control& rules, const std::string& secret) {
+  return read_state(rules, [&](const auto& txn) {
+    const auto token = storage::find_acl_token_by_secret(txn, secret);
+    return token && token->local();
+  });
 }
 
 m::result<void> command_rule<m::AclWrite>::validate(m::AclWrite& command,
@@ -71,9 +72,12 @@ bool command_rule<m::AclWrite>::is_for_the_primary(const m::AclWrite& command,
                                                    const router::router_state& router) {
   const auto& given = router.needs();
   // Only the leader is certain to know a local token that a login has just created.
-  if (command.has_logout())
-    return given.resolution.tokens && given.leads->leads() &&
-           !is_local_secret(*given.access, command.logout());
+  if (command.has_logout()) {
+    if (!given.resolution.tokens || !given.leads->leads())
+      return false;
+    const auto is_local = is_local_secret(*given.access, command.logout());
+    return is_local && !*is_local;  // a secret that may be local stays in this datacenter
+  }
   return given.access && is_for_all_datacenters(command, *given.access);
 }
 

@@ -5,7 +5,7 @@
 
 namespace troupe::actors {
 
-bool is_local_secret(const access_control& rules, const std::string& secret);
+m::result<bool> is_local_secret(const access_control& rules, const std::string& secret);
 
 template <>
 struct command_rule<m::AclWrite> {

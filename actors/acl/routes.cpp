@@ -10,6 +10,7 @@
 #include "actors/acl/requests.hpp"
 #include "actors/rpc/request_types.hpp"
 #include "actors/rpc/stored_rows.hpp"
+#include "actors/runtime/errors.hpp"
 #include "storage/acl/node_trust.hpp"
 
 namespace troupe::actors {
@@ -40,9 +41,12 @@ void ask_primary(router::router_state& router, Request query, const m::QueryMeta
           std::move(otherwise));
 }
 
-bool replicates_tokens(const router::router_needs& given) {
-  const auto settings = read_state(*given.access, storage::find_node_trust);
-  return given.token_replication.value_or(settings && settings->upgraded());
+m::result<bool> lists_tokens_locally(const router::router_needs& given, const std::string& secret) {
+  const auto replicates = read_state(*given.access, [&](const auto& txn) {
+    const auto settings = storage::find_node_trust(txn);
+    return given.token_replication.value_or(settings && settings->upgraded());
+  });
+  return !replicates || *replicates ? replicates : is_local_secret(*given.access, secret);
 }
 
 }  // namespace
@@ -56,10 +60,16 @@ m::result<void> rule<m::AclTokenGet>::permit(const m::AclTokenGet& request, cons
 bool rule<m::AclTokenGet>::route(m::AclTokenGet& request, router::router_state& router) {
   const auto& given = router.needs();
   const auto& secret = request.context().token();
-  if (!given.resolution.tokens || request.context().this_node() ||
-      is_local_secret(*given.access, secret))
+  if (!given.resolution.tokens || request.context().this_node())
+    return false;
+  const auto is_local = is_local_secret(*given.access, secret);
+  if (is_local && *is_local)
     return false;
   auto response = router.make_response_promise<m::AclTokens>();
+  if (!is_local) {
+    response.deliver(to_caf(is_local.error()));
+    return true;
+  }
   const auto fail = [response](const caf::error& why) mutable { response.deliver(why); };
   const auto on_primary = [response](m::AclTokens& found) mutable {
     retain_tokens(found, false);
@@ -84,10 +94,16 @@ bool rule<m::AclTokenGet>::route(m::AclTokenGet& request, router::router_state& 
 // Without token replication the list consists of the primary's global tokens and the local ones.
 bool rule<m::AclTokensQuery>::route(m::AclTokensQuery& request, router::router_state& router) {
   const auto& given = router.needs();
-  if (!given.resolution.tokens || request.context().this_node() || replicates_tokens(given) ||
-      is_local_secret(*given.access, request.context().token()))
+  if (!given.resolution.tokens || request.context().this_node())
+    return false;
+  const auto is_local = lists_tokens_locally(given, request.context().token());
+  if (is_local && *is_local)
     return false;
   auto response = router.make_response_promise<m::AclTokens>();
+  if (!is_local) {
+    response.deliver(to_caf(is_local.error()));
+    return true;
+  }
   const auto fail = [response](const caf::error& why) mutable { response.deliver(why); };
   request.mutable_context()->clear_question();
   request.mutable_context()->clear_takes_encoded();

@@ -163,7 +163,7 @@ bool state_access::needs_resolution(const std::string& secret) {
   if (known_without_policies(rules_, context))
     return false;  // the recovery token never leaves this agent
   const auto txn = read_transaction::open(*state_);
-  return txn && !storage::find_acl_token_by_secret(*txn, secret);
+  return txn && !storage::find_acl_token_by_secret(*txn, secret) && !txn->failed();
 }
 
 void state_access::complete(const messages::RequestContext& context, messages::AclRights& rights) {
@@ -204,7 +204,7 @@ bool state_access::is_local_token(const std::string& accessor) {
     return true;  // keeps the request in this datacenter, whose leader decides again
   const auto txn = read_transaction::open(*state_);
   const auto found = txn ? storage::find_acl_token(*txn, accessor) : std::nullopt;
-  return found && found->local();
+  return !txn || txn->failed() || (found && found->local());
 }
 
 }  // namespace troupe::actors::tokens

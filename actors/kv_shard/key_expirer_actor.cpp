@@ -21,6 +21,7 @@
 #include "storage/change_set.hpp"
 #include "storage/kv/read_kv.hpp"
 #include "storage/kv/tables.hpp"
+#include "storage/lmdb/checked_read.hpp"
 
 namespace troupe::actors::expiry {
 
@@ -85,10 +86,13 @@ class key_expirer_state {
   void look() {
     const auto unix_now = needs_.unix_now_ns();
     storage::ended_keys ended;
-    if (const auto txn = storage::read_transaction::open(*needs_.state); txn) {
-      ended = storage::read_ended_keys(*txn, unix_now, m::limits::key_ends_at_once);
+    auto found = storage::checked_read(*needs_.state, [&](const auto& txn) {
+      return storage::read_ended_keys(txn, unix_now, m::limits::key_ends_at_once);
+    });
+    if (found) {
+      ended = *std::move(found);
     } else {
-      log::error("kv: failed to read expired keys: {}", txn.error().detail);
+      log::error("kv: failed to read expired keys: {}", found.error().detail);
       ended.next = unix_now + nanoseconds(m::limits::key_end_retry_max).count();
     }
     core_.found(ended.keys.size(),

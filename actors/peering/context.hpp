@@ -11,6 +11,7 @@
 #include "actors/peering/sync_session.hpp"
 #include "actors/runtime/name_lookup.hpp"
 #include "messages/peering/peering_api.pb.h"
+#include "storage/lmdb/checked_read.hpp"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::actors::peering {
@@ -46,15 +47,8 @@ struct peering_context {
 
   // What `reader` returns for the current state.
   template <class Reader>
-  auto read(Reader reader) const
-      -> m::result<std::invoke_result_t<Reader, const storage::read_transaction&>> {
-    const auto txn = storage::read_transaction::open(state);
-    if (!txn)
-      return txn.error();
-    auto found = reader(*txn);
-    if (const auto& failed = txn->failed())
-      return *failed;
-    return found;
+  auto read(Reader reader) const {
+    return storage::checked_read(state, reader);
   }
 };
 

@@ -45,7 +45,7 @@ std::string rule<m::PreparedQueryExecute>::unresolved_token(const m::PreparedQue
       found = storage::find_query_by_name(txn, request.id_or_name());
     return found ? found : storage::find_query_template(txn, request.id_or_name());
   });
-  return query ? unresolved(query->token()) : std::string();
+  return query && *query ? unresolved((*query)->token()) : std::string();
 }
 
 template void add_request_types<prepared_query_requests>(request_types& all);

@@ -1,10 +1,8 @@
 // For rules that depend on stored rows.
 #pragma once
 
-#include <optional>
-
 #include "actors/rpc/request_rule.hpp"
-#include "storage/lmdb/transaction.hpp"
+#include "storage/lmdb/checked_read.hpp"
 
 namespace troupe::actors {
 
@@ -14,20 +12,15 @@ m::result<void> with_state(const asking& who, Decide decide) {
   const auto* state = who.facts.state();
   if (state == nullptr)
     return m::failure{m::errc::unavailable, "only a server can authorize this request"};
-  const auto txn = storage::read_transaction::open(*state);
-  if (!txn)
-    return txn.error();
-  auto decision = decide(*txn);
-  if (const auto& failed = txn->failed())
-    return *failed;
-  return decision;
+  const auto decision = storage::checked_read(*state, decide);
+  if (!decision)
+    return decision.error();
+  return *decision;
 }
 
-// Returns nothing if the state cannot be read.
 template <class Read>
 auto read_state(const access_control& acl, Read read) {
-  const auto txn = storage::read_transaction::open(*acl.state());
-  return txn ? read(*txn) : std::nullopt;
+  return storage::checked_read(*acl.state(), read);
 }
 
 }  // namespace troupe::actors

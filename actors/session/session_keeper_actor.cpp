@@ -25,6 +25,7 @@
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "storage/change_set.hpp"
+#include "storage/lmdb/checked_read.hpp"
 #include "storage/session/read_session.hpp"
 #include "storage/session/tables.hpp"
 #include "storage/txn/read_txn.hpp"
@@ -35,6 +36,7 @@ namespace {
 
 // Above the hold timeout, after which the raft_peer answers a request without a leader.
 constexpr std::chrono::seconds answer_margin{3};
+constexpr std::chrono::seconds reload_retry_interval{1};
 
 // 0: it has none. A text that is in the state was once accepted.
 nanoseconds ttl_of(const m::Session& session) {
@@ -85,7 +87,8 @@ class session_keeper_state {
     if (command.has_txn() || command.has_newer_txn()) {
       const auto& txn = command.has_txn() ? command.txn() : command.newer_txn();
       add_delayed_locks(txn, *refused.mutable_txn());
-      add_large_trees(txn, *refused.mutable_txn());
+      if (const auto checked = add_large_trees(txn, *refused.mutable_txn()); !checked)
+        return to_caf(checked.error());
       if (!refused.txn().errors().empty())
         return refused;
     }
@@ -110,12 +113,15 @@ class session_keeper_state {
     }
   }
 
-  void add_large_trees(const m::Txn& txn, m::TxnOutcome& refused) const {
+  m::result<void> add_large_trees(const m::Txn& txn, m::TxnOutcome& refused) const {
     const auto reads_a_tree = [](const m::TxnOp& op) { return op.kv().verb() == "get-tree"; };
     if (std::none_of(txn.ops().begin(), txn.ops().end(), reads_a_tree))
-      return;
-    if (const auto state = open_state())
-      storage::refuse_large_trees(*state, txn, refused);
+      return {};
+    const auto read = storage::checked_read(*needs_.state, [&](const auto& state) {
+      storage::refuse_large_trees(state, txn, refused);
+      return true;
+    });
+    return read ? m::result<void>() : read.error();
   }
 
   // -- renewals --------------------------------------------------------------------
@@ -131,21 +137,23 @@ class session_keeper_state {
         .then(
             [this, id, promise, since = now()](const m::ReadIndexReply&) mutable {
               renewals_->add(now() - since);
-              if (core_.leads())
-                promise.deliver(renewed(id));
+              if (auto found = renewed(id))
+                promise.deliver(*std::move(found));
               else
-                promise.deliver(to_caf({m::errc::no_leader, "No cluster leader"}));
+                promise.deliver(to_caf(found.error()));
             },
             [promise](const caf::error& why) mutable { promise.deliver(why); });
     return promise;
   }
 
-  m::Sessions renewed(const std::string& id) {
+  m::result<m::Sessions> renewed(const std::string& id) {
+    if (!core_.leads())
+      return m::failure{m::errc::no_leader, "No cluster leader"};
+    auto stored = read_session(id);
+    if (!stored)
+      return stored.error();
+    auto& session = *stored;
     m::Sessions found;
-    const auto txn = open_state();
-    if (!txn)
-      return found;
-    auto session = storage::find_session(*txn, id);
     if (!session)
       return found;
     const auto ttl = ttl_of(*session);
@@ -165,17 +173,18 @@ class session_keeper_state {
       return;
     term_ = change.term();
     if (change.is_leader())
-      core_.lead(all_lifetimes(), now());
+      core_.lead({}, now());
     else
       core_.follow();
+    reload();
     schedule_tick();
   }
 
   void on_change(const m::ChangeSet& change) {
     for (const auto& lost : change.lock_delays())
       core_.delay_lock(lost.key(), nanoseconds(lost.delay_ns()), now());
-    if (change.everything() && core_.leads())
-      core_.replaced(all_lifetimes(), now());
+    if (change.everything())
+      reload();
     else if (core_.leads())
       look_at_touched(change);
     schedule_tick();
@@ -185,14 +194,12 @@ class session_keeper_state {
   void look_at_touched(const m::ChangeSet& change) {
     constexpr auto prefix = storage::topics::session_prefix;
     auto topic = std::lower_bound(change.topics().begin(), change.topics().end(), prefix);
-    if (topic == change.topics().end() || !topic->starts_with(prefix))
-      return;
-    const auto txn = open_state();
-    if (!txn)
-      return;
     for (; topic != change.topics().end() && topic->starts_with(prefix); ++topic) {
       const auto id = topic->substr(prefix.size());
-      const auto session = storage::find_session(*txn, id);
+      const auto stored = read_session(id);
+      if (!stored)
+        return reload_later(stored.error());
+      const auto& session = *stored;
       const auto ttl = session ? ttl_of(*session) : nanoseconds{0};
       if (!session)
         core_.ended(id);
@@ -201,32 +208,41 @@ class session_keeper_state {
     }
   }
 
-  std::vector<lifetime> all_lifetimes() const {
+  void reload() {
+    reload_due_ = time_point::max();
+    if (!core_.leads())
+      return;
+    const auto stored = storage::checked_read(*needs_.state, [](const auto& txn) {
+      m::Sessions sessions;
+      storage::read_sessions(txn, sessions);
+      return sessions;
+    });
+    if (!stored)
+      return reload_later(stored.error());
     std::vector<lifetime> all;
-    const auto txn = open_state();
-    if (!txn)
-      return all;
-    m::Sessions sessions;
-    storage::read_sessions(*txn, sessions);
-    for (const auto& session : sessions.sessions()) {
+    for (const auto& session : stored->sessions()) {
       if (const auto ttl = ttl_of(session); ttl > nanoseconds{0})
         all.push_back({session.id(), ttl});
     }
-    return all;
+    core_.replaced(all, now());
   }
 
-  std::optional<storage::read_transaction> open_state() const {
-    auto txn = storage::read_transaction::open(*needs_.state);
-    if (txn)
-      return *std::move(txn);
-    log::error("sessions: failed to read sessions: {}", txn.error().detail);
-    return std::nullopt;
+  void reload_later(const m::failure& why) {
+    log::error("sessions: failed to read sessions, will retry: {}", why.detail);
+    reload_due_ = std::min(reload_due_, now() + reload_retry_interval);
+  }
+
+  m::result<std::optional<m::Session>> read_session(const std::string& id) const {
+    return storage::checked_read(*needs_.state,
+                                 [&](const auto& txn) { return storage::find_session(txn, id); });
   }
 
   // -- time ------------------------------------------------------------------------
 
   void on_tick() {
     tick_.came(now());
+    if (reload_due_ <= now())
+      reload();
     core_.forget_past_delays(now());
     for (const auto& id : core_.take_expired(now()))
       destroy(id);
@@ -259,6 +275,7 @@ class session_keeper_state {
     active_->set(static_cast<double>(core_.counted()));
     if (const auto next = core_.next_deadline())
       tick_.send_at(self_, *next);
+    tick_.send_at(self_, reload_due_);
   }
 
   pointer self_;
@@ -268,6 +285,7 @@ class session_keeper_state {
   sample_metric* invalidations_ = nullptr;
   sample_metric* renewals_ = nullptr;
   std::uint64_t term_ = 0;
+  time_point reload_due_ = time_point::max();  // after a failed read
   next_tick<m::SessionTick> tick_;
 };
 
