@@ -138,7 +138,8 @@ class capture {
   capture(const api_client& client, const capture_wishes& wanted, const terminal& with)
       : client_(client), wanted_(&wanted), with_(&with), folder_(wanted.output) {}
 
-  void carry_out(const std::string& version) {
+  // False: every capture failed.
+  bool carry_out(const std::string& version) {
     for (const auto& each : facts) {
       if (wanted_->has(each.target))
         keep_answer(each);
@@ -155,14 +156,16 @@ class capture {
                               {"Duration", to_go_duration(wanted_->duration)}};
     index["Targets"] = boost::json::array(captured_.begin(), captured_.end());
     write("index.json", boost::json::serialize(index));
+    return !captured_.empty() || !has_failure_;
   }
 
  private:
-  void warn(std::string_view target, const std::string& why) const {
+  void warn(std::string_view target, const std::string& why) {
+    has_failure_ = true;
     with_->err(fmt::format("==> {} could not be captured: {}\n", target, why));
   }
 
-  void write(const std::string& name, std::string_view json) const {
+  void write(const std::string& name, std::string_view json) {
     std::ofstream file(folder_ / name);
     file << gateway::cli::indented_json(json, "\t") << '\n';
     if (!file.flush())
@@ -279,6 +282,7 @@ class capture {
   const terminal* with_;
   std::filesystem::path folder_;
   std::set<std::string> captured_;
+  bool has_failure_ = false;
 };
 
 int debug(const command& self, const std::vector<std::string>& args, const terminal& with) {
@@ -325,7 +329,10 @@ int debug(const command& self, const std::vector<std::string>& args, const termi
       "     Agent Version: '{}'\n          Interval: '{}'\n"
       "          Duration: '{}'\n            Output: '{}'\n",
       version, to_go_duration(wanted.interval), to_go_duration(wanted.duration), archive));
-  capture(client, wanted, with).carry_out(version);
+  if (!capture(client, wanted, with).carry_out(version)) {
+    std::filesystem::remove_all(wanted.output, failed);
+    return refuse("Nothing was captured");
+  }
   if (wanted.is_packed) {
     if (const auto packed = pack_folder(wanted.output, archive); !packed)
       return refuse("Archive creation failed: " + packed.error().detail);
