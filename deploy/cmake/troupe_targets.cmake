@@ -35,6 +35,11 @@ if(SANITIZE)
   add_compile_options(-fsanitize=${SANITIZE} ${sanitizer_options})
   add_link_options(-fsanitize=${SANITIZE})
   add_compile_definitions(TROUPE_SANITIZE)
+  if(SANITIZE MATCHES "undefined")
+    # These instrument every member access, and dominate the build time. ASan reports most of the
+    # same faults, and the sanitized libraries and the fuzzers keep them.
+    add_compile_options(-fno-sanitize=null,alignment,pointer-overflow,object-size,vptr)
+  endif()
   if(SANITIZE MATCHES "thread")
     # Protobuf's headers lay map fields out differently under it than Debian's library was built.
     # Asio's fences are not understood by it, and not needed: its locks are.
