@@ -132,8 +132,8 @@ result<snapshot_file> snapshot_store::take(const environment& state) const {
     auto copied = state.copy_to(out.value());
     if (copied)
       copied = append_footer(out.value(), temporary);
-    if (copied && ::fsync(out.value()) != 0)
-      copied = file_failure(errno, "syncing", temporary);
+    if (copied)
+      copied = sync_descriptor(out.value(), temporary);
     if (!copied) {
       std::filesystem::remove(temporary, ignored);
       return copied.error();
@@ -146,8 +146,10 @@ result<snapshot_file> snapshot_store::adopt(const std::filesystem::path& receive
   if (auto sound = verify_snapshot(received); !sound)
     return sound.error();
   const owned_descriptor file(::open(received.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.valid() || ::fsync(file.value()) != 0)
+  if (!file.valid())
     return file_failure(errno, "syncing", received);
+  if (auto synced = sync_descriptor(file.value(), received); !synced)
+    return synced.error();
   return publish(received, adopted_only);
 }
 
@@ -239,6 +241,17 @@ std::optional<snapshot_file> snapshot_store::newest_valid(
     rejected.push_back(sound.error().detail);
   }
   return std::nullopt;
+}
+
+result<void> snapshot_store::check_readable() const {
+  std::error_code error;
+  if (const std::filesystem::directory_iterator first(directory_, error); error)
+    return file_failure(error.value(), "reading", directory_);
+  for (const auto& each : list()) {
+    if (auto sound = verify_snapshot(each.path); !sound && sound.error().code != errc::corrupt)
+      return sound;
+  }
+  return {};
 }
 
 // One name for all, so that damaged files cannot fill the disk.

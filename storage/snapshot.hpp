@@ -46,6 +46,8 @@ class snapshot_store {
   std::vector<snapshot_file> list() const;
   // The newest whose content is what was written; `rejected` collects why newer ones are not it.
   std::optional<snapshot_file> newest_valid(std::vector<std::string>& rejected) const;
+  // Fails if an I/O error may hide an intact snapshot.
+  messages::result<void> check_readable() const;
   // Renames a damaged one, so that it is not listed any more.
   void set_aside(const snapshot_file& damaged_file) const;
   // Where a file that is being received may be written.

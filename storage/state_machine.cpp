@@ -162,14 +162,17 @@ result<void> state_machine::open_state(const data_directory& directory,
 // False: it was not closed cleanly. Fails with errc::corrupt if it has changed since.
 result<bool> state_machine::verify_closed_state(const data_directory& directory) {
   const auto file = directory.state() / "data.mdb";
-  const auto marker = read_checked_file(marker_);
+  const auto text = read_if_present(marker_);
+  if (!text)
+    return text.error();
+  const auto marker = parse_checked_file(*text);
   if (marker)
     mark_ = read_mark(*marker, marker->contains(state_hash_field));
   std::error_code error;
   if (!std::filesystem::exists(file, error))
     return false;
   if (!marker || !marker->contains(state_hash_field))
-    return read_small_file(marker_) == closed_cleanly;
+    return *text == closed_cleanly;
   const auto digest = file_digest(file);
   if (!digest)
     return digest.error();
@@ -230,6 +233,8 @@ result<void> state_machine::match_with(const log_view& log) {
   if (applied_.index < cut) {
     const auto snapshot = snapshots_.newest_valid(report_.rejected);
     if (!snapshot || snapshot->position.index < cut) {
+      if (auto readable = snapshots_.check_readable(); !readable)
+        return readable;
       std::string why = "the Raft log begins after entry " + std::to_string(cut.value) +
                         ", but no intact snapshot reaches that index";
       for (const auto& rejected : report_.rejected)

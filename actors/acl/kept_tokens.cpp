@@ -3,10 +3,10 @@
 #include <string>
 #include <system_error>
 
+#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "messages/hcl/hcl.hpp"
 #include "messages/json/json_writer.hpp"
-#include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::actors::tokens {
 
@@ -36,7 +36,7 @@ messages::result<void> keep_tokens(agent_tokens& all, const std::filesystem::pat
         out.key(name_of(static_cast<agent_token>(i))).text(secrets[i]);
     }
     out.end_object();
-    return storage::write_durably(file, text);
+    return persist_file(file, text);
   });
   return {};
 }

@@ -9,9 +9,9 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include "actors/gossip_member/serf/snapshot_file.hpp"
+#include "actors/runtime/failed_sync.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/gossip.hpp"
-#include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::actors::gossip {
 
@@ -75,14 +75,14 @@ void gossip_disk::append_snapshot(std::string lines) {
 void gossip_disk::rewrite_snapshot(std::string text) {
   parts_->order_snapshot([own = parts_.get(), text = std::move(text)] {
     own->is_open = true;
-    own->tell(own->snapshot.rewrite(text));
+    own->tell(exit_if_sync_failed(own->snapshot.rewrite(text)));
   });
 }
 
 void gossip_disk::write_keys(std::string contents, std::function<void(std::string)> done) {
   boost::asio::post(parts_->at_work(),
                     [own = parts_.get(), contents = std::move(contents), done = std::move(done)] {
-                      const auto outcome = storage::write_durably(own->where.keys, contents);
+                      const auto outcome = persist_file(own->where.keys, contents);
                       done(outcome ? std::string{} : outcome.error().detail);
                     });
 }

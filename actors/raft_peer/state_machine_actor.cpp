@@ -10,6 +10,7 @@
 
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
@@ -62,7 +63,7 @@ snapshot_taker_actor::behavior_type snapshot_taker(snapshot_taker_actor::pointer
   exceptions_are_fatal(*self);
   return {[machine = std::move(machine), log_writer = std::move(log_writer)](
               const m::TakeSnapshot& request) -> caf::result<m::SnapshotTaken> {
-    auto taken = machine->take_snapshot();
+    auto taken = exit_if_sync_failed(machine->take_snapshot());
     if (!taken)
       return to_caf(taken.error());
     m::CompactLog cut;
@@ -180,7 +181,7 @@ caf::result<m::SnapshotTaken> state_machine_state::on_take_snapshot(
 caf::result<m::SnapshotInstalled> state_machine_state::on_install(
     const m::InstallReceived& request) {
   const auto& snapshots = needs_.machine->snapshots();
-  const auto adopted = snapshots.adopt(snapshots.receiving_path());
+  const auto adopted = exit_if_sync_failed(snapshots.adopt(snapshots.receiving_path()));
   if (!adopted)
     return to_caf(adopted.error());
   const storage::log_position expected{{request.index()}, {request.term()}};

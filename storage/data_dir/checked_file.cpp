@@ -30,8 +30,7 @@ messages::result<void> write_checked_file(const std::filesystem::path& file,
   return write_durably(file, with_checksum_line(fields));
 }
 
-std::optional<checked_fields> read_checked_file(const std::filesystem::path& file) {
-  const auto text = read_small_file(file);
+std::optional<checked_fields> parse_checked_file(const std::string& text) {
   checked_fields fields;
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {

@@ -20,8 +20,8 @@ std::string with_checksum_line(const checked_fields& fields);
 // Durably.
 messages::result<void> write_checked_file(const std::filesystem::path& file,
                                           const checked_fields& fields);
-// Unset: missing or damaged.
-std::optional<checked_fields> read_checked_file(const std::filesystem::path& file);
+// Unset: empty or damaged.
+std::optional<checked_fields> parse_checked_file(const std::string& text);
 
 // 0 if the field is absent.
 std::uint64_t number_field(const checked_fields& fields, std::string_view name, int base = 10);

@@ -7,8 +7,8 @@
 
 namespace troupe::storage {
 
-std::optional<cluster_identity> read_cluster_identity(const std::filesystem::path& file) {
-  const auto fields = read_checked_file(file);
+std::optional<cluster_identity> parse_cluster_identity(const std::string& text) {
+  const auto fields = parse_checked_file(text);
   if (!fields)
     return std::nullopt;
   return cluster_identity{

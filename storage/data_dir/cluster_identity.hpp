@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <optional>
+#include <string>
 
 #include "messages/result.hpp"
 
@@ -20,8 +21,8 @@ struct cluster_identity {
   bool operator==(const cluster_identity&) const = default;
 };
 
-// Unset: missing or damaged.
-std::optional<cluster_identity> read_cluster_identity(const std::filesystem::path& file);
+// Unset: empty or damaged.
+std::optional<cluster_identity> parse_cluster_identity(const std::string& text);
 messages::result<void> write_cluster_identity(const std::filesystem::path& file,
                                               const cluster_identity& identity);
 

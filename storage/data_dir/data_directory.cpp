@@ -101,14 +101,21 @@ result<void> sync_directory(const std::filesystem::path& directory) {
   return sync_descriptor(opened.value(), directory);
 }
 
-std::string read_small_file(const std::filesystem::path& file) {
+result<std::string> read_if_present(const std::filesystem::path& file) {
   const owned_descriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!in.valid())
-    return {};
+    return errno == ENOENT ? result<std::string>("") : file_failure(errno, "reading", file);
   std::string content(small_file_bytes_max, '\0');
   const ssize_t size = ::read(in.value(), content.data(), content.size());
-  content.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
+  if (size < 0)
+    return file_failure(errno, "reading", file);
+  content.resize(static_cast<std::size_t>(size));
   return content;
+}
+
+std::string read_small_file(const std::filesystem::path& file) {
+  auto content = read_if_present(file);
+  return content ? *std::move(content) : std::string();
 }
 
 }  // namespace troupe::storage

@@ -46,7 +46,9 @@ messages::result<void> sync_descriptor(int descriptor, const std::filesystem::pa
 messages::result<void> write_durably(const std::filesystem::path& file, std::string_view content);
 // Makes the names in a directory durable: what was created, renamed or removed there.
 messages::result<void> sync_directory(const std::filesystem::path& directory);
-// Empty if it is not there or cannot be read; at most 4 KiB.
+// Empty if it does not exist; at most 4 KiB.
+messages::result<std::string> read_if_present(const std::filesystem::path& file);
+// Also empty if it cannot be read.
 std::string read_small_file(const std::filesystem::path& file);
 
 // errc::io with the path and what the system says of `error`.

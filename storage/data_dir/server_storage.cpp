@@ -113,7 +113,10 @@ result<server_storage> open_server_storage(const data_directory& directory,
   const auto identity_file = directory.cluster_identity();
   std::error_code ignored;
   const bool was_member = std::filesystem::exists(identity_file, ignored);
-  if (const auto identity = read_cluster_identity(identity_file))
+  const auto text = read_if_present(identity_file);
+  if (!text)
+    return with_detail(text.error(), remedy_at_start(text.error()));
+  if (const auto identity = parse_cluster_identity(*text))
     opened.identity = *identity;
   else if (was_member)
     opened.warnings.push_back(identity_file.string() + " is damaged, and will be written again");

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "messages/error_reason.hpp"
 #include "messages/limits/gossip.hpp"
 
 namespace troupe::actors::gossip::serf {
@@ -127,10 +128,14 @@ result<void> snapshot_file::rewrite(std::string_view text) {
       ::open(fresh_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, owner_only);
   if (fresh < 0)
     return io_failure("rewrite");
-  const bool is_written = write_all(fresh, text) && ::fsync(fresh) == 0;
+  const bool is_written = write_all(fresh, text);
+  const bool is_synced = is_written && ::fsync(fresh) == 0;
+  const bool has_sync_failed = is_written && !is_synced && errno != ENOSPC && errno != EDQUOT;
   ::close(fresh);
-  if (!is_written || ::rename(fresh_path.c_str(), path_.c_str()) != 0) {
-    const failure why = io_failure("rewrite");
+  if (!is_synced || ::rename(fresh_path.c_str(), path_.c_str()) != 0) {
+    failure why = io_failure("rewrite");
+    if (has_sync_failed)
+      why.reason = messages::error_reason::sync_failed;
     ::unlink(fresh_path.c_str());
     return why;
   }

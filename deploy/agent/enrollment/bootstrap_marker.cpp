@@ -2,6 +2,7 @@
 
 #include <system_error>
 
+#include "actors/runtime/failed_sync.hpp"
 #include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::agent {
@@ -40,7 +41,7 @@ result<void> remove_bootstrap_marker(const fs::path& folder) {
     return {};
   if (fs::remove(marker, why); why)
     return storage::file_failure(why.value(), "removing", marker);
-  return storage::sync_directory(folder);
+  return actors::exit_if_sync_failed(storage::sync_directory(folder));
 }
 
 }  // namespace troupe::agent

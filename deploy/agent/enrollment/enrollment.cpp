@@ -16,6 +16,7 @@
 #include "actors/gossip_member/wire/keyring.hpp"
 #include "actors/net/tls_stream.hpp"
 #include "actors/rpc/transport/enrolling.hpp"
+#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/node_certificate.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
@@ -62,7 +63,7 @@ result<void> save_previous_certificate(const credential_files& own, const std::s
   if (!begin || !next_begin ||
       std::abs(*next_begin - *begin) < certificates::clock_slack_of_nodes_s)
     return {};
-  return storage::write_durably(own.previous_certificate, *pem);
+  return actors::persist_file(own.previous_certificate, *pem);
 }
 
 // After a rename or a change of role, or with another node's credentials.
@@ -90,7 +91,7 @@ result<certificates::leaf_request> request_with_kept_key(const credential_files&
     return made;
   std::error_code ignored;
   fs::create_directories(own.folder, ignored);
-  if (auto written = storage::write_durably(own.asking_key, made->key); !written)
+  if (auto written = actors::persist_file(own.asking_key, made->key); !written)
     return written.error();
   return made;
 }
@@ -348,12 +349,12 @@ result<void> keep_enrollment(const agent_config& config, const enrollment_attemp
   if (kept && attempt.request.federates())
     kept = keep_intermediate(config.data_dir, enrolled.intermediate(), attempt.key);
   if (kept && enrolled.has_secondary())
-    kept = storage::write_durably(files.secondary, enrolled.secondary().SerializeAsString());
+    kept = actors::persist_file(files.secondary, enrolled.secondary().SerializeAsString());
   if (kept && config.enrollment.by_token)
-    kept = storage::write_durably(files.configuration, enrolled.configuration());
+    kept = actors::persist_file(files.configuration, enrolled.configuration());
   if (kept && attempt.by.said) {
     discard_stale_keyrings(config.data_dir, enrolled.configuration());
-    kept = storage::write_durably(files.token_id, attempt.by.said->id);
+    kept = actors::persist_file(files.token_id, attempt.by.said->id);
   }
   if (!kept)
     return kept;
@@ -440,13 +441,13 @@ result<void> keep_credentials(const fs::path& data_dir,
   std::string authorities;
   for (const auto& each : credentials.authorities())
     authorities += each;
-  if (auto written = storage::write_durably(own.authorities, authorities); !written)
+  if (auto written = actors::persist_file(own.authorities, authorities); !written)
     return written;
   if (credentials.certificate().empty())
     return {};
   if (auto saved = save_previous_certificate(own, credentials.certificate()); !saved)
     return saved;
-  return storage::write_durably(own.certificate, credentials.certificate());
+  return actors::persist_file(own.certificate, credentials.certificate());
 }
 
 result<void> enroll(const agent_config& config, const enrollment_pause& wait) {

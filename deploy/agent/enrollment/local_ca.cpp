@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "actors/ca/enrollment.hpp"
+#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "actors/telemetry/log.hpp"
@@ -35,7 +36,7 @@ result<void> trust_root(const credential_files& files, const messages::CaRoot& r
   const auto trusted = known ? *known : std::string();
   if (trusted.find(root.root_cert()) != std::string::npos)
     return {};
-  return storage::write_durably(files.authorities, trusted + root.root_cert());
+  return actors::persist_file(files.authorities, trusted + root.root_cert());
 }
 
 }  // namespace
@@ -57,7 +58,7 @@ result<void> save_local_ca(const fs::path& data_dir, const messages::CaRootSet& 
     return {};
   std::error_code ignored;
   fs::create_directories(files.folder, ignored);
-  return storage::write_durably(files.ca, bytes);
+  return actors::persist_file(files.ca, bytes);
 }
 
 result<void> import_new_ca(const fs::path& data_dir) {
@@ -109,11 +110,22 @@ result<bool> renew_with_local_ca(const agent_config& config, const messages::CaR
     return leaf.error();
   auto written = trust_root(files, ca.root());
   if (written)
-    written = storage::write_durably(files.certificate, own->key + leaf->cert_pem());
+    written = actors::persist_file(files.certificate, own->key + leaf->cert_pem());
   if (!written)
     return written.error();
   actors::log::info("agent: renewed the server certificate with the local copy of the CA");
   return true;
+}
+
+bool predates_replacement(const messages::OwnCredentials& credentials,
+                          const messages::CaRootSet& ca, std::int64_t now_unix_s) {
+  const auto is_valid = [&](const std::string& root) {
+    const auto begin = certificates::begin_of(root);
+    const auto end = certificates::end_of(root);
+    return begin && end && *begin <= now_unix_s && now_unix_s < *end;
+  };
+  return is_valid(ca.root().root_cert()) &&
+         std::ranges::none_of(credentials.authorities(), is_valid);
 }
 
 }  // namespace troupe::agent

@@ -7,10 +7,10 @@
 #include <caf/event_based_actor.hpp>
 
 #include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/failed_sync.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/cluster/server_tags.hpp"
 #include "messages/network/host_port.hpp"
-#include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::agent {
 
@@ -58,7 +58,7 @@ class server_recorder : public caf::event_based_actor {
   void write(std::string text) {
     std::error_code ignored;
     std::filesystem::create_directories(needs_.file.parent_path(), ignored);
-    if (auto saved = storage::write_durably(needs_.file, text); !saved)
+    if (auto saved = actors::persist_file(needs_.file, text); !saved)
       actors::log::warn("agent: failed to save the server addresses: {}", saved.error().detail);
     else
       written_ = std::move(text);

@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/line_writer.hpp"
 #include "actors/runtime/text_file.hpp"
 #include "actors/telemetry/log.hpp"
@@ -42,7 +43,7 @@ bool store_acl_settings(const std::filesystem::path& file, const std::string& js
   messages::result<void> stored;
   std::error_code failed;
   if (!json.empty())
-    stored = storage::write_durably(file, json);
+    stored = actors::persist_file(file, json);
   else if (!std::filesystem::remove(file, failed) && failed)
     stored = storage::file_failure(failed.value(), "remove", file);
   if (!stored)

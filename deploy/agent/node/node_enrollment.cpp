@@ -131,6 +131,10 @@ void node::parts::keep(const m::OwnCredentials& credentials, const agent_config&
     // Without roots there is no CA yet, and a federated server must go on trusting the primary.
     if (credentials.authorities().empty() || (stored && !follow_stored_ca(config, *stored)))
       return;
+    const auto local = keeps_ca ? load_local_ca(config.data_dir) : std::nullopt;
+    if (local && predates_replacement(credentials, *local,
+                                      actors::unix_now_ns() / m::certificates::ns_a_second))
+      return;
     if (auto kept = keep_credentials(directory->path(), credentials); !kept) {
       actors::log::error("agent: failed to persist the renewed certificate: {}",
                          kept.error().detail);

@@ -75,7 +75,10 @@ std::string random_uuid() {
 messages::result<std::string> node_id(const agent_config& config,
                                       const std::filesystem::path& data_dir) {
   const auto file = data_dir / "node-id";
-  std::string kept = storage::read_small_file(file);
+  auto stored = storage::read_if_present(file);
+  if (!stored && config.node_id.empty())
+    return stored;
+  std::string kept = stored ? *stored : "";
   while (!kept.empty() && (kept.back() == '\n' || kept.back() == ' '))
     kept.pop_back();
   const std::string id = !config.node_id.empty() ? config.node_id

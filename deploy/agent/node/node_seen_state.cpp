@@ -5,6 +5,7 @@
 #include <string>
 
 #include "actors/rpc/transport/peer_link_actor.hpp"
+#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "actors/runtime/side_threads.hpp"
 #include "actors/telemetry/log.hpp"
@@ -29,10 +30,10 @@ struct stored_position {
   bool has_failed = false;
 
   void write() {
-    const auto done =
+    const auto done = actors::exit_if_sync_failed(
         storage::write_checked_file(file, {{"cluster_id", std::to_string(position.cluster_id)},
                                            {"generation", std::to_string(position.generation)},
-                                           {"index", std::to_string(position.index)}});
+                                           {"index", std::to_string(position.index)}}));
     if (!std::exchange(has_failed, !done) && !done)
       actors::log::warn("agent: cannot store {}: {}", file.string(), done.error().detail);
   }
@@ -46,7 +47,10 @@ void node::parts::track_seen_state(actors::link::link_options& options) {
   options.server = config.server ? &leads : nullptr;
   seen.reset(config.datacenter, options.server);
   seen_state_guard = {nullptr, [](void*) { actors::process_seen_state().reset({}, nullptr); }};
-  if (const auto stored = storage::read_checked_file(seen_state_file(config)))
+  const auto text = storage::read_if_present(seen_state_file(config));
+  if (!text)
+    actors::log::warn("agent: {}; an outdated server may go unnoticed", text.error().detail);
+  else if (const auto stored = storage::parse_checked_file(*text))
     seen.restore({storage::number_field(*stored, "cluster_id"),
                   storage::number_field(*stored, "generation"),
                   storage::number_field(*stored, "index")});

@@ -20,7 +20,7 @@ class commit_mark_test : public ::testing::Test {
     store.machine().set_complete(is_complete);
     store.run_all({put("a", "1"), put("b", "2")});
     EXPECT_TRUE(store.log().append(std::vector{command_entry(3, put("c", "3"))}));
-    return read_checked_file(folder.path() / "state.trusted").value();
+    return parse_checked_file(read_small_file(folder.path() / "state.trusted")).value();
   }
   committed_and_target plan_with(const checked_fields& marker) {
     store.close();

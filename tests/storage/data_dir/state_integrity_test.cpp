@@ -236,13 +236,15 @@ TEST_F(state_integrity_test, only_the_newest_damaged_copies_are_kept) {
 TEST_F(state_integrity_test, every_changed_bit_of_a_checked_file_is_noticed) {
   const auto file = folder.path() / "checked";
   ASSERT_TRUE(write_checked_file(file, {{"id", "12"}}));
-  EXPECT_EQ(number_field(read_checked_file(file).value_or(checked_fields()), "id"), 12U);
+  EXPECT_EQ(
+      number_field(parse_checked_file(read_small_file(file)).value_or(checked_fields()), "id"),
+      12U);
   const auto whole = content_of(file);
   for (std::size_t bit = 0; bit < whole.size() * 8; ++bit) {
     auto changed = whole;
     changed[bit / 8] = static_cast<char>(changed[bit / 8] ^ (1 << (bit % 8)));
     std::ofstream(file, std::ios::binary | std::ios::trunc) << changed;
-    EXPECT_FALSE(read_checked_file(file)) << bit;
+    EXPECT_FALSE(parse_checked_file(read_small_file(file))) << bit;
   }
 }
 
@@ -255,7 +257,7 @@ TEST_F(state_integrity_test, a_repeated_recovery_replaces_the_first_one) {
   ASSERT_TRUE(recover_quorum(*directory, *server, servers_named({"s1"}), 1));
   EXPECT_EQ(server->log->view().last_index().value, 4U);
   EXPECT_EQ(latest_configuration(*server).servers_size(), 1);
-  EXPECT_EQ(read_cluster_identity(directory->cluster_identity()),
+  EXPECT_EQ(parse_cluster_identity(read_small_file(directory->cluster_identity())),
             (cluster_identity{.id = 7, .generation = 1, .recovery_index = 4}));
 }
 
