@@ -1,3 +1,4 @@
+#include <list>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -368,6 +369,36 @@ TEST_F(https_proxy_test, is_led_there_by_socks5) {
   const relay refusing(io_, server_.port(), {"\x05\x00"s, "\x05\x05\x00\x01\x00"s});
   EXPECT_EQ(run_by("socks5://" + refusing.address()).output,
             "Get \"https://db.example/\": unknown error connection refused");
+}
+
+TEST_F(https_proxy_test, rejects_the_socks5_responses_that_go_rejects) {
+  using namespace std::string_literals;
+  const std::pair<relay::greeting, std::string> cases[] = {
+      {{"HTTP/1.1 400 Bad Request\r\n\r\n"}, "unexpected protocol version 72"},
+      {{"\4\2"}, "unexpected protocol version 4"},
+      {{"\5\xff"}, "no acceptable authentication methods"},
+      {{"\5\1"}, "unsupported authentication method 1"},
+      {{"\5\2", "\5\0"s}, "invalid username/password version"},
+      {{"\5\2", "\1\1"}, "username/password authentication failed"},
+      {{"\5\0"s, "\4\0\0\1hostpp"s}, "unexpected protocol version 4"},
+      {{"\5\0"s, "\5\0\1\1hostpp"s}, "non-zero reserved field"},
+      {{"\5\0"s, "\5\0\0\2\0pp"s}, "unknown address type 2"},
+      {{"\5\0"s, "\5\4\0\1"s}, "unknown error host unreachable"}};
+  std::list<relay> proxies;  // each must outlive its coroutine
+  for (const auto& [responses, error] : cases) {
+    const auto& proxy = proxies.emplace_back(io_, server_.port(), responses);
+    EXPECT_EQ(run_by("socks5://me:secret@" + proxy.address()).output,
+              "Get \"https://db.example/\": " + error);
+  }
+}
+
+TEST_F(https_proxy_test, accepts_the_socks5_handshakes_that_go_accepts) {
+  using namespace std::string_literals;
+  const relay unoffered_method(io_, server_.port(), {"\5\2", "\5\0\0\3\4namepp"s});
+  EXPECT_EQ(run_by("socks5://" + unoffered_method.address()), safe_);
+  const std::string longest(255, 'x');
+  const relay ipv6(io_, server_.port(), {"\5\2", "\1\0"s, "\5\0\0\4"s + std::string(18, 'a')});
+  EXPECT_EQ(run_by("socks5://" + longest + ":" + longest + "@" + ipv6.address()), safe_);
 }
 
 TEST_F(https_probe_test, says_that_a_peer_speaks_no_tls) {
