@@ -73,7 +73,8 @@ class Round(contextlib.ExitStack):
         api(self.agent, "GET", f"health/service/{self.cached_name}?cached")
 
     def http2(self):
-        client = self.enter_context(ApiClient(self.agent.https_port, self.agent.data_dir / "credentials/authorities.pem"))
+        port = int(self.agent.command[-1].removeprefix("-https-port="))
+        client = self.enter_context(ApiClient(port, self.agent.data_dir / "credentials/authorities.pem"))
         headers = {"X-Consul-Token": self.token}
         cancelled, _ = (client.start("GET", f"/v1/kv/{self.name}/{key}?{NEVER}", headers) for key in "ab")
         assert client.call("GET", "/v1/health/state/any", headers=headers).status == 200

@@ -26,6 +26,10 @@ WARM_UP_PERIODS = 4
 GROWTH_MAX = {anonymous_bytes: 1 << 20, descriptors: 4, threads: 1}
 
 
+def own_ports():
+    return {"grpc_tls": -1, "serf_wan": -1, **{each: free_port() for each in ("http", "dns", "grpc")}}
+
+
 class Soak:
     """Three servers and two clients, of which one is restarted. Each client has a sidecar: one hosted, one in its own process."""
 
@@ -34,7 +38,10 @@ class Soak:
         datacenter.wait_until_serving(datacenter.first)
         api(datacenter.first, "PUT", "acl/token", {"SecretID": ROOT, "Policies": [{"Name": "global-management"}]}, datacenter.token)
         self.dns_token = made(datacenter.first, "token", TemplatedPolicies=[{"TemplateName": "builtin/dns"}])["SecretID"]
-        self.loaded = {"second": self.join("second", "-server"), "third": self.join("third", "-server"), "client": self.join("client")}
+        api(datacenter.first, "PUT", "agent/token/dns", {"Token": self.dns_token})
+        # The leader too: a thread that gets only forwarded streams drops and refills its buffer of changes as connections move.
+        self.loaded = {"first": datacenter.first, **{name: self.join(name, "-server") for name in ("second", "third")}}
+        self.loaded["client"] = self.join("client")
         self.restarted = self.join("restarted")
         datacenter.wait_for_voters(3)
         intentions(datacenter.first, "back", {"front": "allow"})
@@ -46,17 +53,14 @@ class Soak:
         self.connection = opened(self.upstream)
 
     def join(self, name, *flags):
-        ports = {"grpc_tls": -1, "serf_wan": -1, **{each: free_port() for each in ("http", "dns", "grpc")}}
         line = self.datacenter.new_line(*flags)
-        agent = self.datacenter.join(name, *flags, line=line, ports=ports, acl={"tokens": {"dns": self.dns_token}})
-        agent.https_port = int(agent.command[-1].removeprefix("-https-port="))
+        agent = self.datacenter.join(name, *flags, line=line, ports=own_ports(), acl={"tokens": {"dns": self.dns_token}})
         self.datacenter.wait_until_serving(agent)
         return agent
 
     def processes(self):
         [host] = hosts_of(self.restarted.data_dir)
-        agents = {"first": self.datacenter.first, **self.loaded}
-        return {name: each.process.pid for name, each in agents.items()} | {"sidecar host": host, "proxy": self.back.proxy.pid}
+        return {name: each.process.pid for name, each in self.loaded.items()} | {"sidecar host": host, "proxy": self.back.proxy.pid}
 
     def run_round(self, number):
         agents = [*self.loaded.values(), self.restarted]
@@ -100,7 +104,7 @@ def trend(values):
 @pytest.mark.timeout(SECONDS + 600)
 def test_memory_descriptors_and_threads_stay_flat(agents, tmp_path):
     with contextlib.closing(Mesh(tmp_path)) as mesh:
-        soak = Soak(sealed_datacenter(agents, tmp_path), mesh)
+        soak = Soak(sealed_datacenter(agents, tmp_path, ports=own_ports()), mesh)
         numbers, processes = itertools.count(1), soak.processes()
         periods = [run_period(soak, numbers, processes) for _ in range(PERIODS)]
     growth = {key: trend([period[key] for period in periods[WARM_UP_PERIODS:]]) for key in periods[0]}

@@ -57,7 +57,7 @@ def logs(agent, text, seconds=60):
 class sealed_datacenter:
     """`clock`: see days_ago(). With `primary`, a secondary of that one."""
 
-    def __init__(self, agents, folder, uses=1, clock=None, wan=False, primary=None):
+    def __init__(self, agents, folder, uses=1, clock=None, wan=False, primary=None, **settings):
         self.agents, self.folder, self.clock, self.wan = agents, folder, clock or {}, wan or bool(primary)
         self.address = own_address()
         where = [f"-config-dir={folder / 'first'}", f"-bind={self.address}"]
@@ -73,7 +73,7 @@ class sealed_datacenter:
             self.line = "join", re.search(r"secure join (eyJ\S+)", made.stdout)[1]
             self.server_line = "join", re.search(r"secure join -server (\S+)", made.stdout)[1]
         self.headers = {"X-Consul-Token": self.token}
-        self.first = self.start("first", self.address)
+        self.first = self.start("first", self.address, **settings)
 
     def start(self, name, address, wait=True, **settings):
         """The agent whose configuration lies in that folder."""
