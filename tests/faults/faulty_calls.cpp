@@ -1,8 +1,8 @@
-// Makes chosen library calls of an agent or proxy throw or hang (LD_PRELOAD), as a bug would.
+// Makes chosen library calls of an agent or proxy fail, throw or hang (LD_PRELOAD).
 //
-// The file that FAULTY_CALLS names holds "throw" or "hang", and then words. A call is chosen if its
-// description has all of them: "thread=io call=parse troupe.messages.Node.node DATA". A hang lasts
-// until the file is removed.
+// The file that FAULTY_CALLS names holds "fail", "throw" or "hang", and then words. A call is
+// chosen if its description has all of them: "thread=io call=parse troupe.messages.Node.node DATA".
+// A hang lasts until the file is removed.
 #include <array>
 #include <cerrno>
 #include <cstdlib>
@@ -19,11 +19,14 @@
 
 namespace {
 
-void on_call(std::string_view call, const void* data, std::size_t size, const char* field = "") {
+thread_local MDB_txn* write_txn = nullptr;
+
+// True: the call is to fail with EIO.
+bool on_call(std::string_view call, const void* data, std::size_t size, const char* field = "") {
   static const char* const path = std::getenv("FAULTY_CALLS");
   if (const int saved = errno; ::access(path, F_OK) != 0) {
     errno = saved;
-    return;
+    return false;
   }
   std::array<char, 16> thread{};
   ::prctl(PR_GET_NAME, thread.data());
@@ -35,12 +38,26 @@ void on_call(std::string_view call, const void* data, std::size_t size, const ch
   rule >> action;
   for (std::string word; rule >> word;) {
     if (description.find(word) == std::string::npos)
-      return;
+      return false;
   }
   if (action == "throw")
     throw std::out_of_range("the exception's text");
   while (action == "hang" && ::access(path, F_OK) == 0)
     ::usleep(20'000);
+  return action == "fail";
+}
+
+// The description ends with the file's path and "$".
+bool on_file(std::string_view call, int descriptor) {
+  std::array<char, 512> path{};
+  const auto link = "/proc/self/fd/" + std::to_string(descriptor);
+  if (::readlink(link.c_str(), path.data(), path.size() - 1) <= 0 || path.front() != '/')
+    return false;
+  const auto text = std::string(path.data()) + "$";
+  if (!on_call(call, text.data(), text.size()))
+    return false;
+  errno = EIO;
+  return true;
 }
 
 // The library's function of the same symbol.
@@ -71,6 +88,26 @@ ssize_t on_recv(int socket, void* data, std::size_t size, int flags) asm("recv")
 int on_encrypt(void* session, const void* data, std::size_t size,
                std::size_t* count) asm("SSL_write_ex");
 int on_header(const char* value, std::size_t size) asm("nghttp2_check_header_value");
+int on_fsync(int file) asm("fsync");
+int on_fdatasync(int file) asm("fdatasync");
+ssize_t on_pread(int file, void* data, std::size_t size, off_t offset) asm("pread");
+ssize_t on_pwrite(int file, const void* data, std::size_t size, off_t offset) asm("pwrite");
+
+int on_fsync(int file) {
+  return on_file("sync", file) ? -1 : real<on_fsync>()(file);
+}
+
+int on_fdatasync(int file) {
+  return on_file("sync", file) ? -1 : real<on_fdatasync>()(file);
+}
+
+ssize_t on_pread(int file, void* data, std::size_t size, off_t offset) {
+  return on_file("pread", file) ? -1 : real<on_pread>()(file, data, size, offset);
+}
+
+ssize_t on_pwrite(int file, const void* data, std::size_t size, off_t offset) {
+  return on_file("pwrite", file) ? -1 : real<on_pwrite>()(file, data, size, offset);
+}
 
 bool on_parse(const char* data, std::size_t size, const char* field) {
   on_call("parse", data, size, field);
@@ -115,12 +152,30 @@ int deflate(z_streamp stream, int flush) {
   return real<deflate>()(stream, flush);
 }
 
+int mdb_txn_begin(MDB_env* env, MDB_txn* parent, unsigned flags, MDB_txn** txn) {
+  const bool reads = (flags & MDB_RDONLY) != 0;
+  if (reads && on_call("begin", "", 0))
+    return EIO;
+  const int code = real<mdb_txn_begin>()(env, parent, flags, txn);
+  if (code == 0 && !reads)
+    write_txn = *txn;
+  return code;
+}
+
 int mdb_cursor_get(MDB_cursor* cursor, MDB_val* key, MDB_val* value, MDB_cursor_op step) {
-  on_call("scan", "", 0);
-  return real<mdb_cursor_get>()(cursor, key, value, step);
+  return on_call(mdb_cursor_txn(cursor) == write_txn ? "modify" : "scan", "", 0)
+             ? EIO
+             : real<mdb_cursor_get>()(cursor, key, value, step);
+}
+
+int mdb_get(MDB_txn* txn, MDB_dbi table, MDB_val* key, MDB_val* value) {
+  return on_call(txn == write_txn ? "modify" : "get", key->mv_data, key->mv_size)
+             ? EIO
+             : real<mdb_get>()(txn, table, key, value);
 }
 
 int mdb_put(MDB_txn* txn, MDB_dbi table, MDB_val* key, MDB_val* value, unsigned flags) {
-  on_call("store", key->mv_data, key->mv_size);
-  return real<mdb_put>()(txn, table, key, value, flags);
+  return on_call("store", key->mv_data, key->mv_size)
+             ? EIO
+             : real<mdb_put>()(txn, table, key, value, flags);
 }

@@ -112,3 +112,12 @@ def test_since_saves_the_journal(debug, tmp_path, monkeypatch, status):
     assert "--unit=troupe --unit=consul --since=-3600s" in (tmp_path / "a b" / "journal.log").read_text()
     index = json.loads((tmp_path / "a b" / "index.json").read_text())
     assert (index["Duration"], "journal" in index["Targets"], "journalctl: exit status 1" in err) == ("30s", status == 0, status == 1)
+
+
+def test_it_fails_if_nothing_was_captured(debug, agents, tmp_path):
+    blocking = agents(config={"http_config": {"block_endpoints": ["/v1/agent/crashes"]}})
+    command = debug("-capture=crashes", agent=blocking)
+    assert "crashes could not be captured" in command.communicate(timeout=30)[1]
+    assert command.returncode == 1 and not list(tmp_path.iterdir())
+    without_crashes = debug("-capture=crashes")
+    assert without_crashes.communicate(timeout=30)[1] == "" and without_crashes.returncode == 0

@@ -1,4 +1,4 @@
-"""Makes library calls of a running agent or proxy throw or hang: see tests/faults/faulty_calls.cpp."""
+"""Makes library calls of a running agent or proxy fail, throw or hang: see tests/faults/faulty_calls.cpp."""
 
 import contextlib
 import re
