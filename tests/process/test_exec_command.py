@@ -80,7 +80,11 @@ def test_what_fails_is_told_by_the_exit_code(agents):
     assert (done.returncode, done.stdout) == (2, "==> n1: finished with exit code 3\n1 / 1 node(s) completed / acknowledged\n")
     done = run(agent, "kill -9 $$")
     assert done.returncode == 2 and "finished with exit code -1" in done.stdout
-    done = run(agent, "-shell=false", "/nosuch/program", "x")
+
+
+@pytest.mark.no_sanitizer("TSan hides the error of a failed exec", only="thread")
+def test_a_missing_program_is_named(agents):
+    done = run(agents(config=ALLOWED), "-shell=false", "/nosuch/program", "x")
     assert done.returncode == 2 and "finished with exit code 255" in done.stdout
     assert "    n1: fork/exec /nosuch/program: no such file or directory\n" in done.stdout
 

@@ -200,16 +200,20 @@ def test_a_signal_ends_the_wait_for_a_hung_agent(server, lock):
         assert end_of(command)[0] == 1
 
 
-def test_exit_codes_input_and_arguments(server, lock):
-    failed = (0, "", "Error running handler: exit status 3\n")
-    assert end_of(lock("job", "exit 3")) == failed
-    assert end_of(lock("-child-exit-code", "job", "exit 3")) == (2, *failed[1:])
-    assert end_of(lock("-shell=false", "job", "printf", "%s|", "a b", "$c")) == (0, "a b|$c|", "")
+@pytest.mark.no_sanitizer("TSan hides the error of a failed exec", only="thread")
+def test_a_missing_program_is_named(server, lock):
     assert end_of(lock("-shell=false", "job", "/no/such")) == (
         0,
         "",
         "Error starting handler: fork/exec /no/such: no such file or directory\n",
     )
+
+
+def test_exit_codes_input_and_arguments(server, lock):
+    failed = (0, "", "Error running handler: exit status 3\n")
+    assert end_of(lock("job", "exit 3")) == failed
+    assert end_of(lock("-child-exit-code", "job", "exit 3")) == (2, *failed[1:])
+    assert end_of(lock("-shell=false", "job", "printf", "%s|", "a b", "$c")) == (0, "a b|$c|", "")
     assert end_of(lock("job", "cat", stdin=subprocess.DEVNULL)) == (0, "", "")
     reading = lock("-pass-stdin", "job", "cat", stdin=subprocess.PIPE)
     assert reading.communicate("given", timeout=40) == ("given", "")

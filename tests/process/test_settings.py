@@ -282,6 +282,7 @@ def test_an_answer_that_is_not_fetched_in_time_is_given_up(agents):
         client.settimeout(10)
         client.connect(("127.0.0.1", agent.port))
         client.sendall(b"GET /v1/kv/large?recurse HTTP/1.1\r\n\r\n")
+        client.recv(1, socket.MSG_PEEK)  # the timeout starts when the response is ready
         got = 0
         slow_until = time.monotonic() + 4
         with contextlib.suppress(ConnectionResetError):

@@ -90,9 +90,13 @@ def test_a_service_of_the_agent_is_watched_by_its_hash(watch):
     assert json.loads(command.stdout.readline())["Port"] == 2
 
 
+@pytest.mark.no_sanitizer("TSan hides the error of a failed exec", only="thread")
+def test_a_missing_program_is_named(watch):
+    assert refusal(watch("-type=nodes", "-shell=false", "/no/such")).startswith("Error starting handler: fork/exec /no/such: ")
+
+
 def test_the_watch_ends_with_a_child_that_fails_or_is_ended_by_a_signal(watch, tmp_path):
     assert refusal(watch("-type=nodes", "exit 3")) == "Error executing handler: exit status 3"
-    assert refusal(watch("-type=nodes", "-shell=false", "/no/such")).startswith("Error starting handler: fork/exec /no/such: ")
     command = watch("-type=nodes", "trap 'echo heard; exit 0' TERM; touch in; while :; do sleep 0.05; done")
     wait_for(lambda: (tmp_path / "in").exists(), what="the child")
     command.terminate()

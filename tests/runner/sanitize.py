@@ -24,7 +24,8 @@ def sanitizer_options(reports):
         "ASAN_OPTIONS": f"{log}:verify_asan_link_order=0",
         # Linked with ASan, GCC's UBSan writes its details to stderr, and only the summary to the file.
         "UBSAN_OPTIONS": f"{log}:print_summary=1:report_error_type=1:print_stacktrace=1",
-        "TSAN_OPTIONS": f"{log}:second_deadlock_stack=1:suppressions={TESTS}/support/tsan.supp",
+        # A second signal or a fatal error exits at once, without joining threads. The soak counts threads instead.
+        "TSAN_OPTIONS": f"{log}:report_thread_leaks=0:second_deadlock_stack=1:suppressions={TESTS}/support/tsan.supp",
     }
 
 

@@ -10,7 +10,7 @@ import tempfile
 import time
 
 from support.ports import free_port
-from support.sanitizers import TIMEOUT_FACTOR, check_for_leaks, end_process
+from support.sanitizers import TIMEOUT_FACTOR, end_process, stop_if_instrumented
 from support.sealing import IS_WANTED, sealing
 from support.sidecar_hosts import hosts_of, kill_hosts
 
@@ -128,7 +128,7 @@ class agent:
         if self.process:
             end_process(self.process)
         for host in hosts_of(self.data_dir):
-            check_for_leaks(host)
+            stop_if_instrumented(host)
         kill_hosts(self.data_dir)
         log = self.log_text() if (self.home / "log").is_file() else ""
         shutil.rmtree(self.home, ignore_errors=True)

@@ -6,7 +6,7 @@ import pathlib
 import pytest
 
 from support.isolation import enter_loopback_network
-from support.sanitizers import IS_SANITIZED
+from support.sanitizers import SANITIZER
 
 
 def pytest_addoption(parser):
@@ -25,7 +25,8 @@ def pytest_configure(config):
 def pytest_collection_modifyitems(items):
     items.sort(key=lambda item: not item.get_closest_marker("long"))
     for item in items:
-        if IS_SANITIZED and (marker := item.get_closest_marker("no_sanitizer")):
+        marker = SANITIZER and item.get_closest_marker("no_sanitizer")
+        if marker and marker.kwargs.get("only", SANITIZER) == SANITIZER:
             item.add_marker(pytest.mark.skip(reason=f"runs only without a sanitizer: {marker.args[0]}"))
 
 

@@ -1,4 +1,4 @@
-"""What tests do differently under `tests/run --sanitize`."""
+"""What tests do differently under `tests/run --sanitize` and `tests/coverage/run`."""
 
 import contextlib
 import os
@@ -6,7 +6,9 @@ import pathlib
 import select
 import signal
 
-IS_SANITIZED = bool(os.environ.get("TROUPE_SANITIZER"))
+SANITIZER = os.environ.get("TROUPE_SANITIZER")
+IS_SANITIZED = bool(SANITIZER)
+COUNTS_COVERAGE = bool(os.environ.get("TROUPE_COVERAGE"))
 TIMEOUT_FACTOR = 4 if IS_SANITIZED else 1
 # For a process that gets an environment of its own: its reports must reach the same folder.
 SANITIZER_OPTIONS = {name: os.environ[name] for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS") if name in os.environ}
@@ -24,9 +26,12 @@ def exits_on(pid, *signals, seconds=None):
     return True
 
 
-def check_for_leaks(pid):
-    """Stops a sanitized process, since only a normal exit runs the check. One that does not exit is reported like a leak."""
-    if IS_SANITIZED and not exits_on(pid, signal.SIGTERM, signal.SIGCONT, seconds=EXIT_SECONDS):
+def stop_if_instrumented(pid):
+    """Only a normal exit checks for leaks and writes coverage. A sanitized process that does not exit is reported like a leak."""
+    if not (IS_SANITIZED or COUNTS_COVERAGE):
+        return
+    # A later SIGCONT could cancel the stop that LeakSanitizer waits for.
+    if not exits_on(pid, signal.SIGCONT, signal.SIGTERM, seconds=EXIT_SECONDS) and IS_SANITIZED:
         report = pathlib.Path(os.environ["SANITIZER_REPORTS"], f"shutdown.{pid}")
         report.write_text(f"no exit within {EXIT_SECONDS} s of SIGTERM, in {os.environ.get('PYTEST_CURRENT_TEST')}\n")
 
@@ -34,6 +39,6 @@ def check_for_leaks(pid):
 def end_process(process):
     """For the teardown of a fixture."""
     if process.poll() is None:
-        check_for_leaks(process.pid)
+        stop_if_instrumented(process.pid)
         process.kill()
         process.wait()
