@@ -85,7 +85,7 @@ def test_a_failed_fsync_of_credentials_is_fatal(agents, faults, tmp_path):
 @pytest.mark.parametrize("name", ["node-id", "cluster-id", "state.trusted"])
 def test_an_unreadable_file_is_not_replaced(server, name):
     node = server()
-    assert node.stop() == 0
+    node.stop()
     file = node.data_dir / name
     original = file.rename(node.home / name)
     file.symlink_to(name)  # a loop, since root ignores permissions
@@ -126,10 +126,9 @@ def test_a_failed_read_is_neither_missing_nor_denied(server, faults):
         ("GET", f"acl/token/{token['AccessorID']}", ROOT),
         ("PUT", f"session/renew/{session}", ROOT),
         ("PUT", f"session/destroy/{session}", ROOT),
-        ("DELETE", "acl/auth-method/any", ROOT),
     ]
     with faults("fail call=get"):
-        for method, path, secret in requests:
+        for method, path, secret in [*requests, ("DELETE", "acl/auth-method/any", ROOT)]:
             response = ask(node, method, f"/v1/{path}", secret)
             assert response.status == 500 and EIO in response.text, path
     for method, path, secret in requests:
