@@ -33,6 +33,11 @@ add_link_options(LINKER:--allow-multiple-definition)
 troupe_fuzz(archive LINK troupe_storage
   INSTRUMENT storage/archive/archive_reader.cpp storage/archive/packed_file.cpp storage/archive/table_rows.cpp storage/archive/tar_*.cpp)
 
+set(snapshots actors/cluster/snapshots)
+troupe_fuzz(cloud LINK troupe_messages troupe_agent
+  SOURCES ${snapshots}/aws_*.cpp ${snapshots}/s3_bucket.cpp deploy/agent/cloud_join/*.cpp
+  INSTRUMENT actors/net/http_client/retries.cpp actors/runtime/target_url.cpp messages/go_compat/go_time.cpp)
+
 troupe_fuzz(consul_snapshot LINK troupe_storage
   INSTRUMENT storage/consul_snapshot/*.cpp)
 
@@ -83,6 +88,10 @@ troupe_fuzz(rpc_frame LINK troupe_messages troupe_actors
   SOURCES actors/net/byte_stream.cpp actors/rpc/transport/frame_channel.cpp actors/rpc/transport/greeting.cpp
     actors/runtime/list_delta.cpp
   INSTRUMENT actors/runtime/received_list.cpp)
+
+troupe_fuzz(sockets LINK troupe_messages troupe_gateway
+  SOURCES ${probes}/socks5.cpp gateway/http/server/http2_*.cpp gateway/http/server/server_exchange.cpp gateway/http2/*.cpp
+  INSTRUMENT deploy/cmake/asio.cpp)
 
 troupe_fuzz(text LINK troupe_protocols troupe_messages troupe_config_text troupe_agent
   SOURCES deploy/agent/config/address_template/*.cpp gateway/http/page_template.cpp gateway/xds/bootstrap/bootstrap_template.cpp
