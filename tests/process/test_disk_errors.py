@@ -82,17 +82,30 @@ def test_a_failed_fsync_of_credentials_is_fatal(agents, faults, tmp_path):
         assert "/credentials/" in exit_message(dc.first)
 
 
-@pytest.mark.parametrize("name", ["node-id", "cluster-id", "state.trusted"])
+@pytest.mark.parametrize("name", ["node-id", "cluster-id", "state.trusted", "services/*", "checks/[0-9a-f]*"])
 def test_an_unreadable_file_is_not_replaced(server, name):
     node = server()
+    assert succeeds(node, "PUT", "agent/service/register", {"Name": "web", "Check": {"TTL": "1h"}})
     node.stop()
-    file = node.data_dir / name
-    original = file.rename(node.home / name)
-    file.symlink_to(name)  # a loop, since root ignores permissions
+    [file] = node.data_dir.glob(name)
+    original = file.rename(node.home / "original")
+    file.symlink_to(file)  # a loop, since root ignores permissions
     node.start(wait=False)
-    assert f"reading {file}" in exit_message(node) and file.is_symlink()
+    assert f"{file}: Too many levels" in exit_message(node) and file.is_symlink()
     original.rename(file)
     node.start()
+    assert node.get("/v1/agent/checks").json()["service:web"]["Status"] == "critical"
+
+
+def test_unreadable_credentials_are_named(agents, tmp_path):
+    node = sealed_datacenter(agents, tmp_path).first
+    node.stop()
+    assert "unreadable credentials" not in node.log_text()
+    file = node.data_dir / "credentials/authorities.pem"
+    file.unlink(missing_ok=True)
+    file.symlink_to(file)
+    node.start(wait=False)
+    logs(node, f"unreadable credentials: reading {file}")
 
 
 def test_a_client_starts_with_an_unreadable_seen_state_and_warns(agents, tmp_path):

@@ -3,6 +3,7 @@
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
 #include "actors/agent/registry/sidecar.hpp"
+#include "actors/runtime/fatal.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/catalog/check_ids.hpp"
 #include "messages/mesh/central_config.hpp"
@@ -105,6 +106,10 @@ void local_registry_state::restore_services() {
   }
   store_.emplace(*std::move(opened));
   auto kept = store_->load();
+  // Without its checks a service would pass, and checks without their service would be deleted.
+  if (!kept.io_error.empty())
+    fatal("failed to restore services and checks: " + kept.io_error +
+          "; check the permissions and the disk, then start the agent again");
   for (const auto& warning : kept.warnings)
     log::warn("agent: skipped a persisted service or check file: {}", warning);
   restore_ports(std::move(kept.ports));

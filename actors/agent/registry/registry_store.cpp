@@ -168,7 +168,7 @@ result<Message> load_message(const fs::path& path) {
 
 // Sorted, so that a restart is the same every time. What a killed process left half written is
 // removed.
-std::vector<fs::path> files_in(const fs::path& folder, std::vector<std::string>& warnings) {
+std::vector<fs::path> files_in(const fs::path& folder, std::string& io_error) {
   std::vector<fs::path> files;
   std::error_code error;
   auto entry = fs::directory_iterator(folder, error);
@@ -176,12 +176,12 @@ std::vector<fs::path> files_in(const fs::path& folder, std::vector<std::string>&
     std::error_code ignored;
     if (entry->path().native().ends_with(unfinished_suffix))
       fs::remove(entry->path(), ignored);
-    else if (entry->is_regular_file(ignored))
+    else if (entry->is_regular_file(ignored) || !fs::status_known(entry->status(ignored)))
       files.push_back(entry->path());
     entry.increment(error);
   }
   if (error)
-    warnings.push_back("cannot list " + folder.string() + ": " + error.message());
+    io_error = "cannot list " + folder.string() + ": " + error.message();
   std::sort(files.begin(), files.end());
   return files;
 }
@@ -189,18 +189,20 @@ std::vector<fs::path> files_in(const fs::path& folder, std::vector<std::string>&
 template <class Message, class Id>
 std::vector<Message> load_folder(const fs::path& folder, Id id_of,
                                  Message (*read_consuls)(const std::string& text),
-                                 std::vector<std::string>& warnings) {
+                                 stored_definitions& report) {
   std::vector<Message> messages;
-  for (const auto& path : files_in(folder, warnings)) {
+  for (const auto& path : files_in(folder, report.io_error)) {
     auto message = load_message<Message>(path);
     if (message && id_of(*message).empty()) {
-      if (const auto text = read_whole(path))
-        message = read_consuls(*text);
+      const auto text = read_whole(path);
+      message = text ? result<Message>(read_consuls(*text)) : text.error();
     }
-    if (!message)
-      warnings.push_back(message.error().detail);
+    if (!message && message.error().code == errc::io)
+      report.io_error = message.error().detail;
+    else if (!message)
+      report.warnings.push_back(message.error().detail);
     else if (id_of(*message).empty())
-      warnings.push_back(path.string() + ": missing ID");
+      report.warnings.push_back(path.string() + ": missing ID");
     else
       messages.push_back(*std::move(message));
   }
@@ -278,10 +280,10 @@ stored_definitions registry_store::load() const {
   stored_definitions loaded;
   loaded.services = load_folder<messages::KeptService>(
       services_, [](const auto& message) { return message.service().id(); }, read_consuls_service,
-      loaded.warnings);
+      loaded);
   loaded.checks = load_folder<messages::KeptCheck>(
       checks_, [](const auto& message) { return message.check().id(); }, read_consuls_check,
-      loaded.warnings);
+      loaded);
   if (auto ports = load_message<messages::KeptPorts>(ports_))
     loaded.ports = *std::move(ports);
   else if (std::error_code ignored; fs::exists(ports_, ignored))

@@ -36,6 +36,7 @@ struct stored_definitions {
   std::vector<messages::KeptCheck> checks;
   messages::KeptPorts ports;
   std::vector<std::string> warnings;  // a file that was passed over, and why
+  std::string io_error;               // set if a service or check could not be read
 };
 
 class registry_store {
@@ -59,7 +60,7 @@ class registry_store {
   // Its last report stays: the configuration names this check now.
   messages::result<void> remove_definition(std::string_view check_id) const;
 
-  // Everything that can be read; what cannot is left where it is and named in the warnings.
+  // Everything that can be read; what cannot is left where it is and named in the result.
   stored_definitions load() const;
   // None if there is none, or it cannot be read.
   std::optional<stored_check_state> load_state(std::string_view check_id) const;

@@ -113,6 +113,24 @@ void add_remembered_servers(agent_config& config) {
     wan = with_remembered_servers(std::move(wan), files.primary_servers);
 }
 
+// Not fatal, since a server can recreate most of them. Later errors show only the symptoms.
+void log_unreadable_credentials(const fs::path& folder) {
+  const auto report = [](const failure& why) {
+    actors::log::error("agent: continuing without unreadable credentials: {}", why.detail);
+  };
+  std::error_code error;
+  for (fs::directory_iterator file(folder, error), end; !error && file != end;
+       file.increment(error)) {
+    std::error_code unknown;
+    if (!file->is_regular_file(unknown) && !unknown)
+      continue;
+    if (const auto text = storage::read_if_present(file->path()); !text)
+      report(text.error());
+  }
+  if (error && error != std::errc::no_such_file_or_directory)
+    report(storage::file_failure(error.value(), "reading", folder));
+}
+
 }  // namespace
 
 result<agent_config> prepare_enrolled_start(agent_config config, const enrollment_pause& wait) {
@@ -122,6 +140,7 @@ result<agent_config> prepare_enrolled_start(agent_config config, const enrollmen
   const auto directory = storage::data_directory::open(config.data_dir);
   if (!directory)
     return directory.error();
+  log_unreadable_credentials(credential_files(config.data_dir).folder);
   if (auto imported = config.server ? import_new_ca(config.data_dir) : result<void>(); !imported)
     return imported.error();
   const auto bootstraps = check_first_server(config, *directory);
