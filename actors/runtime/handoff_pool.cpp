@@ -8,6 +8,7 @@
 
 #include "actors/runtime/bell.hpp"
 #include "actors/runtime/pool_gate.hpp"
+#include "actors/runtime/thread_heap.hpp"
 #include "actors/runtime/watchdog/thread_watch.hpp"
 
 namespace troupe::actors {
@@ -65,6 +66,7 @@ void handoff_pool::give_to_another_thread(caf::resumable* actor) {
 }
 
 caf::resumable* handoff_pool::wait_for_actor(worker& self) {
+  collect_heap_if_due();
   while (!is_stopping_) {
     std::unique_lock lock(mutex_);
     if (!runnable_.empty()) {

@@ -14,6 +14,7 @@
 #include "actors/runtime/actor_queue.hpp"
 #include "actors/runtime/bell.hpp"
 #include "actors/runtime/side_threads.hpp"
+#include "actors/runtime/thread_heap.hpp"
 #include "actors/runtime/watchdog/thread_watch.hpp"
 
 namespace troupe::actors {
@@ -49,6 +50,7 @@ struct io_thread::parts {
       watch->note_progress();
     if (actors.resume_all())
       boost::asio::post(io, [this] { resume_actors(); });
+    collect_heap_if_due();
   }
 
   boost::asio::io_context io{1};

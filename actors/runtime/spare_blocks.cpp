@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <cstdlib>
 
-// Null in programs without mimalloc.
-extern "C" [[gnu::weak]] void mi_collect(bool force) noexcept;
-
 namespace troupe::actors {
 
 void* spare_blocks::take(std::size_t bytes) {
@@ -34,9 +31,6 @@ void spare_blocks::release() {
   const std::lock_guard lock(mutex_);
   while (count_ > 0)
     std::free(remove(count_ - 1));
-  // Otherwise a block that outlived the worker that allocated it stays resident after it is freed.
-  if (mi_collect != nullptr)
-    mi_collect(false);
 }
 
 void* spare_blocks::remove(std::size_t at) {
