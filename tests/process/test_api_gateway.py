@@ -51,12 +51,14 @@ def test_status_follows_other_entries_and_is_never_stored(agents):
             gauges = api(agent, "GET", "agent/metrics")["Gauges"]
             return sum(each["Value"] for each in gauges if each["Name"].endswith("rpc.queries_blocking"))
 
-        index, before = ask(agent, "GET", f"/v1/config/{path}", ROOT).headers["x-consul-index"], blocked()
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            began, waiting = time.monotonic(), pool.submit(api, agent, "GET", f"config/{path}?index={index}&wait=25s")
-            wait_for(lambda: blocked() > before, what="a blocking query")
+        index = ask(agent, "GET", f"/v1/config/{path}", ROOT).headers["x-consul-index"]
+        many = 20  # more than the agent's own queries, which come and go
+        with concurrent.futures.ThreadPoolExecutor(many) as pool:
+            began = time.monotonic()
+            waiting = [pool.submit(api, agent, "GET", f"config/{path}?index={index}&wait=25s") for _ in range(many)]
+            wait_for(lambda: blocked() >= many, what="the blocking queries")
             change()
-            assert [each["Reason"] for each in waiting.result()["Status"]["Conditions"]][-1] == expected
+            assert {each.result()["Status"]["Conditions"][-1]["Reason"] for each in waiting} == {expected}
             assert time.monotonic() - began < 25
 
     wakes("http-route/site", lambda: entry(agent, "api-gateway", "edge", Listeners=listeners), "FailedToBind")

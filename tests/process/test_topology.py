@@ -195,6 +195,8 @@ def test_a_refusal_by_the_last_server_does_not_make_a_datacenter_unreachable(age
     wait_for(lambda: len(ok(here, "GET", "agent/members?wan=1")) == 3, seconds=30, what="all servers in the WAN pool")
     for lost in there.servers:  # either may be the nearest
         lost.kill()
+        # The link to a server that has just restarted may still be backing off.
+        wait_for(lambda: here.get("/v1/catalog/nodes?dc=dc2&stale").status == 200, what="the other server")
         for _ in range(8):
             assert here.get("/v1/catalog/nodes?dc=dc2&stale&filter=Nothing==1").status != 200
         response = here.get("/v1/internal/ui/datacenter?dc=dc2")
