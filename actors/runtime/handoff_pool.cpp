@@ -1,6 +1,7 @@
 #include "actors/runtime/handoff_pool.hpp"
 
 #include <optional>
+#include <shared_mutex>
 #include <thread>
 #include <utility>
 
@@ -19,6 +20,7 @@ struct handoff_pool::worker {
   handoff_pool* pool;
   pool_gate gate;
   bell wakeup;
+  std::shared_mutex ringing;       // shared by callers: the pool may end before they return
   caf::resumable* next = nullptr;  // woken by the handler that this thread is running
   std::optional<thread_watch> watch;
   std::thread thread;
@@ -37,8 +39,10 @@ handoff_pool::~handoff_pool() {
   is_stopping_ = true;
   for (const auto& each : workers_)
     each->wakeup.ring();
-  for (const auto& each : workers_)
+  for (const auto& each : workers_) {
     each->thread.join();
+    const std::lock_guard await_callers(each->ringing);
+  }
   // Releasing an actor may schedule another.
   while (!runnable_.empty()) {
     auto* const actor = runnable_.front();
@@ -61,6 +65,7 @@ void handoff_pool::give_to_another_thread(caf::resumable* actor) {
     return;  // a thread is between two actors
   auto* const sleeper = idle_.back();
   idle_.pop_back();
+  const std::shared_lock keep_alive(sleeper->ringing);
   lock.unlock();  // or the thread would wake only to wait for the lock
   sleeper->wakeup.ring();
 }

@@ -1,7 +1,9 @@
 #include "actors/runtime/io_thread.hpp"
 
 #include <cstdint>
+#include <mutex>
 #include <optional>
+#include <shared_mutex>
 #include <thread>
 
 #include <boost/asio/buffer.hpp>
@@ -53,6 +55,9 @@ struct io_thread::parts {
     collect_heap_if_due();
   }
 
+  // Shared during schedule(). Once its actor is queued, that may finish and let the owner destroy
+  // this thread before the call has returned.
+  std::shared_mutex scheduling;
   boost::asio::io_context io{1};
   bell door;  // Asio's own is rung with a lock held that the woken thread needs
   boost::asio::posix::stream_descriptor rung{io, door.duplicate()};
@@ -72,6 +77,7 @@ io_thread::io_thread(caf::actor_system& system) : parts_(std::make_unique<parts>
 
 io_thread::~io_thread() {
   stop();
+  const std::lock_guard await_callers(parts_->scheduling);
 }
 
 boost::asio::io_context& io_thread::context() {
@@ -113,9 +119,10 @@ void io_thread::run_beside(std::function<void()> work, std::function<void()> don
 }
 
 void io_thread::schedule(caf::resumable* actor) {
+  const std::shared_lock keep_alive(parts_->scheduling);
   if (!parts_->actors.push(actor))
     return;
-  if (std::this_thread::get_id() == parts_->thread.get_id())
+  if (parts_->io.get_executor().running_in_this_thread())
     return boost::asio::post(parts_->io, [this] { parts_->resume_actors(); });
   parts_->door.ring();
 }
