@@ -336,7 +336,8 @@ def test_hostile_packets_get_the_right_code_or_silence(start):
             for _ in range(drawn.randrange(6)):
                 packet[drawn.randrange(2, len(packet))] = drawn.randrange(256)
             client.sendto(packet[:drawn.randrange(1, 60)], ("127.0.0.1", port))
-    assert b"\x7f\0\0\x01" in ask_udp(port, good)
+    # The kernel drops queries until the agent has drained its socket.
+    assert b"\x7f\0\0\x01" in wait_for(lambda: ask_udp(port, good), what="a response")
     assert agent.process.poll() is None
 
 

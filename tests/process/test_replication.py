@@ -89,6 +89,8 @@ def test_acl_changes_cost_only_their_difference_and_a_lost_token_removes_nothing
     put_resolver(primary, "web", ROOT)
     secondary = secondary_of(agents, primary, acl={**acls(replication=ROOT), "enable_token_replication": True})
     wait_for_state(secondary, "ok")
+    # Resolving the token in the primary can time out while that is busy with the large policies.
+    wait_for(lambda: ask(secondary, "GET", "/v1/acl/policies", ROOT).status == 200, 30, what="the token in the secondary")
     assert len(ask(secondary, "GET", "/v1/acl/policies", ROOT).json()) == len(ask(primary, "GET", "/v1/acl/policies", ROOT).json())
     assert gauge(secondary, "leader_replication_acl_tokens_index") == replicators(secondary)["acl"]["ReplicatedIndex"] > 0
 

@@ -57,6 +57,8 @@ def sanitize_jobs(kinds, files, slots):
     needs = ("prepare python", "prepare seaweedfs", "prepare kubernetes", "build test_programs")
     suites = {"process": {"arguments": files or [TESTS / "process"], "workers": slots // 4}}
     if not files:
+        suites["process"]["options"] = ("-m", "not alone")
+        suites["alone"] = {"arguments": [TESTS / "process"], "options": ("-m", "alone")}
         suites["chaos"] = {"arguments": [TESTS / "faults/test_chaos.py"], "as_root": True}
     return [
         SanitizedPytest(

@@ -12,6 +12,7 @@ def three_servers(agents, **settings):
     """With a cluster ID on all of them. Dead servers stay voters."""
     three = datacenter(agents, {"cleanup_dead_servers": False}, **settings)
     for server in three.servers.values():
+        wait_for(lambda server=server: server.get("/v1/agent/self").status == 200, seconds=30, what="token resolution")
         wait_for(lambda server=server: cluster_id(server) != "none", seconds=30, what="a cluster ID")
     return three
 
