@@ -74,6 +74,9 @@ int load(const program& wanted, pid_t& pid) {
   if (child == 0)
     become(wanted, failed);
   const int error = child < 0 ? errno : failed;
+  // Where vfork() does not wait, as under TSan, the group must still exist when this returns.
+  if (child > 0 && wanted.has_own_group)
+    setpgid(child, child);
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (child > 0 && error != 0)
     take_exit_code(child);
