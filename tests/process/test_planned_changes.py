@@ -6,6 +6,8 @@ import signal
 import subprocess
 import threading
 
+import pytest
+
 from support.agent import BINARY, wait_for
 from support.datacenter import datacenter, peers, voters
 from support.sites import site, wan_address
@@ -113,10 +115,14 @@ def test_a_removal_that_loses_the_quorum_must_be_forced(agents):
     assert "agent: timed out" not in leader.log_text() + needed.log_text()
 
 
-def test_a_server_that_returns_as_a_client_leaves_raft(agents):
+@pytest.mark.parametrize("fails_first", [False, True])
+def test_a_server_that_returns_as_a_client_leaves_raft(agents, fails_first):
     dc = datacenter(agents, KEEP_DEAD)
     former = dc.servers.pop(dc.follower())
+    wait_for(lambda: len(dc.client.get("/v1/catalog/service/consul").json()) == 3, what="three servers in the catalog")
     former.stop()
+    if fails_first:
+        wait_for(lambda: dc.client.get("/v1/health/state/critical").json(), what="the failure")
     former.command = [word for word in former.command if word not in ("-server", "-bootstrap-expect=3")]
     former.start()
     wait_for(lambda: sorted(peers(former)) == sorted(dc.servers), what="the removal")

@@ -322,18 +322,12 @@ class leader_duties_state {
   void bring_in_line(const m::Member& member, const member_rows& rows) {
     // Who left may have come back since the pool was asked.
     const bool is_back = member.status() == m::Member::LEFT && heard_->is_present(member.name());
-    auto command = is_back || round_.names.has_another(member, rows)
-                       ? std::nullopt
-                       : reconcile_member(member, rows, settings_.self);
-    if (!command || (member.status() == m::Member::LEFT && !may_remove(member.name())))
+    if (is_back || round_.names.has_another(member, rows))
       return member_ended();
-    auto before = free_name(member, rows);
-    if (!before)
-      return propose_member(*std::move(command));
-    propose(
-        *std::move(before),
-        [this, next = *std::move(command)](const m::CommandResult&) { propose_member(next); },
-        [this](const caf::error& why) { member_failed(why); });
+    auto steps = reconcile_steps(member, rows, settings_.self);
+    if (steps.empty() || (member.status() == m::Member::LEFT && !may_remove(member.name())))
+      return member_ended();
+    propose_steps(steps, 0);
   }
 
   bool may_remove(const std::string& node) {
@@ -356,9 +350,12 @@ class leader_duties_state {
     return first;
   }
 
-  void propose_member(m::Command command) {
+  void propose_steps(const std::vector<m::Command>& steps, std::size_t next) {
+    if (next == steps.size())
+      return member_ended();
     propose(
-        std::move(command), [this](const m::CommandResult&) { member_ended(); },
+        steps[next],
+        [this, steps, next](const m::CommandResult&) { propose_steps(steps, next + 1); },
         [this](const caf::error& why) { member_failed(why); });
   }
 

@@ -259,4 +259,21 @@ std::optional<messages::Command> reconcile_member(const Member& member, const me
   }
 }
 
+std::vector<messages::Command> reconcile_steps(const Member& member, const member_rows& rows,
+                                               const Node& self) {
+  const auto command = reconcile_member(member, rows, self);
+  if (!command)
+    return {};
+  std::vector<messages::Command> steps;
+  // First, or a former server would be healthy in that service again.
+  if (command->has_register_() && !is_server(member) && member.status() != Member::FAILED) {
+    if (const auto drop = drop_server_service(rows, wanted_node(member, rows, self)))
+      steps.push_back(*drop);
+  }
+  if (const auto freed = free_name(member, rows))
+    steps.push_back(*freed);
+  steps.push_back(*command);
+  return steps;
+}
+
 }  // namespace troupe::actors

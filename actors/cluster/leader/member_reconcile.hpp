@@ -32,6 +32,10 @@ std::optional<messages::Command> reconcile_member(const messages::Member& member
 // free. None otherwise.
 std::optional<messages::Command> free_name(const messages::Member& member, const member_rows& rows);
 
+// All commands that bring the catalog in line, in order.
+std::vector<messages::Command> reconcile_steps(const messages::Member& member,
+                                               const member_rows& rows, const messages::Node& self);
+
 // Nodes that were members, for they have the check serfHealth, and are none any more. `checks`: all
 // of the catalog.
 std::vector<std::string> forgotten_members(const std::vector<messages::Member>& members,
