@@ -82,7 +82,7 @@ def test_a_failed_fsync_of_credentials_is_fatal(agents, faults, tmp_path):
         assert "/credentials/" in exit_message(dc.first)
 
 
-@pytest.mark.parametrize("name", ["node-id", "cluster-id", "state.trusted", "services/*", "checks/[0-9a-f]*"])
+@pytest.mark.parametrize("name", ["node-id", "cluster-id", "state.trusted", "services/*", "checks/[0-9a-f]*", "services", "checks/state"])
 def test_an_unreadable_file_is_not_replaced(server, name):
     node = server()
     assert succeeds(node, "PUT", "agent/service/register", {"Name": "web", "Check": {"TTL": "1h"}})
@@ -92,6 +92,7 @@ def test_an_unreadable_file_is_not_replaced(server, name):
     file.symlink_to(file)  # a loop, since root ignores permissions
     node.start(wait=False)
     assert f"{file}: Too many levels" in exit_message(node) and file.is_symlink()
+    file.unlink()
     original.rename(file)
     node.start()
     assert node.get("/v1/agent/checks").json()["service:web"]["Status"] == "critical"

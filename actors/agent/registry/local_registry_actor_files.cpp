@@ -96,8 +96,14 @@ void local_registry_state::forget_file(removal remove, const std::string& id) {
 void local_registry_state::restore_services() {
   if (settings_.data_dir.empty())
     return;
+  const auto fail_to_restore = [](const std::string& why) {
+    fatal("failed to restore services and checks: " + why +
+          "; check the permissions and the disk, then start the agent again");
+  };
   auto opened = registry_store::open(settings_.data_dir);
   if (!opened) {
+    if (registry_store::may_have_files(settings_.data_dir))
+      fail_to_restore(opened.error().detail);
     log::error(
         "agent: cannot persist services and checks, so they will be lost at restart; check the "
         "data directory: {}",
@@ -108,8 +114,7 @@ void local_registry_state::restore_services() {
   auto kept = store_->load();
   // Without its checks a service would pass, and checks without their service would be deleted.
   if (!kept.io_error.empty())
-    fatal("failed to restore services and checks: " + kept.io_error +
-          "; check the permissions and the disk, then start the agent again");
+    fail_to_restore(kept.io_error);
   for (const auto& warning : kept.warnings)
     log::warn("agent: skipped a persisted service or check file: {}", warning);
   restore_ports(std::move(kept.ports));

@@ -223,6 +223,21 @@ registry_store::registry_store(const fs::path& data_dir)
       states_(data_dir / "checks" / "state"),
       ports_(data_dir / "ports.json") {}
 
+bool registry_store::may_have_files(const fs::path& data_dir) {
+  const registry_store store(data_dir);
+  for (const auto& folder : {store.services_, store.checks_}) {
+    std::error_code error;
+    for (fs::directory_iterator each(folder, error), end; each != end; each.increment(error)) {
+      if (each->path() != store.states_)
+        return true;
+    }
+    if (error && error != std::errc::no_such_file_or_directory &&
+        error != std::errc::not_a_directory)
+      return true;
+  }
+  return false;
+}
+
 result<registry_store> registry_store::open(const fs::path& data_dir) {
   registry_store store(data_dir);
   for (const auto& folder : {store.services_, store.states_}) {

@@ -43,6 +43,8 @@ class registry_store {
  public:
   // Makes the folders. Fails with errc::io.
   static messages::result<registry_store> open(const std::filesystem::path& data_dir);
+  // Also true if a folder cannot be listed.
+  static bool may_have_files(const std::filesystem::path& data_dir);
 
   // Durable once they return. Fail with errc::io, and then all is as it was: a service is never
   // kept without its checks, which would make it healthy.

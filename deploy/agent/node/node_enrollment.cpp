@@ -16,6 +16,7 @@
 #include "messages/json/json_writer.hpp"
 #include "messages/network/host_port.hpp"
 #include "storage/ca/read_authority.hpp"
+#include "storage/lmdb/checked_read.hpp"
 
 namespace troupe::agent {
 
@@ -81,9 +82,12 @@ std::vector<std::string> lan_addresses(const agent_config& config, const credent
   return all;
 }
 
-std::optional<m::CaRootSet> stored_ca(const storage::state_machine& machine) {
-  const auto txn = storage::read_transaction::open(machine.state());
-  return txn ? storage::signing_root(*txn) : std::nullopt;
+m::result<std::optional<m::CaRootSet>> stored_ca(const storage::state_machine& machine) {
+  auto found = storage::checked_read(machine.state(),
+                                     [](const auto& txn) { return storage::signing_root(txn); });
+  if (!found)
+    actors::log::error("agent: failed to read the CA: {}", found.error().detail);
+  return found;
 }
 
 // False: the leader has yet to install the CA that this server's certificate is of.
@@ -104,8 +108,12 @@ bool follow_stored_ca(const agent_config& config, const m::CaRootSet& stored) {
 // Returns whether there is a new certificate.
 bool renew_without_leader(const agent_config& config, const storage::state_machine& machine) {
   auto ca = load_local_ca(config.data_dir);
-  if (!ca)
-    ca = stored_ca(machine);
+  if (!ca) {
+    const auto stored = stored_ca(machine);
+    if (!stored)
+      return false;
+    ca = *stored;
+  }
   const auto renewed = ca ? renew_with_local_ca(config, *ca)
                           : m::failure{m::errc::failed, "this server has no copy of the CA"};
   const auto end = certificate_end_unix_s(credential_files(config.data_dir).certificate);
@@ -127,9 +135,10 @@ void node::parts::keep(const m::OwnCredentials& credentials, const agent_config&
                  : !restore_previous_certificate(config))
       return;
   } else {
-    const auto stored = keeps_ca ? stored_ca(*storage.machine) : std::nullopt;
+    const auto stored = keeps_ca ? stored_ca(*storage.machine) : std::optional<m::CaRootSet>();
     // Without roots there is no CA yet, and a federated server must go on trusting the primary.
-    if (credentials.authorities().empty() || (stored && !follow_stored_ca(config, *stored)))
+    if (credentials.authorities().empty() || !stored ||
+        (*stored && !follow_stored_ca(config, **stored)))
       return;
     const auto local = keeps_ca ? load_local_ca(config.data_dir) : std::nullopt;
     if (local && predates_replacement(credentials, *local,
