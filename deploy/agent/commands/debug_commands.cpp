@@ -271,9 +271,9 @@ class capture {
                                        [&log](std::string_view text) { log << text; });
     log.flush();
     const bool is_over = minding.is_called() || attention::clock::now() >= end;
-    if (ended || is_over)
+    if (ended || is_over || log.tellp() > 0)
       captured_.emplace("logs");
-    else
+    if (!ended && !is_over)
       warn("logs", ended.error().detail);
   }
 
