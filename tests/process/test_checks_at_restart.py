@@ -59,6 +59,7 @@ def test_checks_run_at_once_and_keep_their_status_until_then(agents, target):
 
     # After a leave the catalog has no status to keep.
     restart(lambda: client.stop(seconds=60), "first")
+    wait_for(lambda: "serfHealth" in server.get("/v1/health/node/n2").text, 30, what="the leader to see it rejoin")
     wait_for(lambda: len(rows()) == 5 and not failing(), 30, what="passing checks")
     before = {name: row["ModifyIndex"] for name, row in rows().items()}
 

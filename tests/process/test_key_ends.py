@@ -6,6 +6,7 @@ import time
 
 from support.access import run
 from support.agent import wait_for
+from support.sanitizers import TIMEOUT_FACTOR
 from support.sites import site
 
 
@@ -63,8 +64,9 @@ def test_each_write_says_anew_whether_there_is_an_end(agents):
 def test_thousands_end_together_and_a_restart_forgets_none(agents):
     server = agents()
     names = [f"many/{n}" for n in range(3000)]
+    ttl = f"{4 * TIMEOUT_FACTOR}s"  # outlasts the writes
     for start in range(0, len(names), 100):
-        ops = [{"KV": {"Verb": "set", "Key": name, "Value": "MQ==", "TTL": "4s"}} for name in names[start : start + 100]]
+        ops = [{"KV": {"Verb": "set", "Key": name, "Value": "MQ==", "TTL": ttl}} for name in names[start : start + 100]]
         assert server.put("/v1/txn", ops).status == 200
     server.put("/v1/kv/many/kept", "1")
     assert len(server.get("/v1/kv/many/?keys").json()) == len(names) + 1

@@ -175,6 +175,7 @@ def test_too_many_dns_connections_are_closed(server):
 
 
 @pytest.mark.alone  # under load the client can give up on the busy server and repeat the read
+@pytest.mark.no_sanitizer("encoding 66 MiB is so slow that the client repeats the read", only="thread")
 def test_a_response_too_large_for_rpc_is_refused_by_name(server):
     for n in range(22):
         assert server.put(f"/v1/kv/large/{n}", os.urandom(3 << 20)).text == "true"

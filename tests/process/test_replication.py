@@ -79,6 +79,10 @@ def acls(**tokens):
     return {"enabled": True, "default_policy": "deny", "tokens": tokens}
 
 
+def acl_list(agent, kind):
+    return wait_for(lambda: (got := ask(agent, "GET", f"/v1/acl/{kind}", ROOT)).status == 200 and got, 30, what=f"the {kind}").json()
+
+
 @pytest.mark.safety
 def test_acl_changes_cost_only_their_difference_and_a_lost_token_removes_nothing(agents):
     primary = site(agents, "dc1").server(config={"primary_datacenter": "dc1", "acl": acls(initial_management=ROOT)})
@@ -90,8 +94,7 @@ def test_acl_changes_cost_only_their_difference_and_a_lost_token_removes_nothing
     secondary = secondary_of(agents, primary, acl={**acls(replication=ROOT), "enable_token_replication": True})
     wait_for_state(secondary, "ok")
     # Resolving the token in the primary can time out while that is busy with the large policies.
-    wait_for(lambda: ask(secondary, "GET", "/v1/acl/policies", ROOT).status == 200, 30, what="the token in the secondary")
-    assert len(ask(secondary, "GET", "/v1/acl/policies", ROOT).json()) == len(ask(primary, "GET", "/v1/acl/policies", ROOT).json())
+    assert len(acl_list(secondary, "policies")) == len(acl_list(primary, "policies"))
     assert gauge(secondary, "leader_replication_acl_tokens_index") == replicators(secondary)["acl"]["ReplicatedIndex"] > 0
 
     def logged(token):
@@ -99,7 +102,7 @@ def test_acl_changes_cost_only_their_difference_and_a_lost_token_removes_nothing
         return sum(file.read_bytes().count(token["AccessorID"].encode()) for file in files)
 
     def tokens():
-        return {row["AccessorID"] for row in ask(secondary, "GET", "/v1/acl/tokens", ROOT).json()}
+        return {row["AccessorID"] for row in acl_list(secondary, "tokens")}
 
     added = made(primary, "token")
     assert ask(primary, "DELETE", f"/v1/acl/token/{deleted['AccessorID']}", ROOT).text == "true"

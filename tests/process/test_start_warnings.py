@@ -61,6 +61,7 @@ def test_validate(tmp_path, config, code, text):
     assert done.returncode == code and text in done.stdout + done.stderr, done.stderr
 
 
+@pytest.mark.no_sanitizer("parsing 5 MiB outlasts the timeout of a reload", only="thread")
 def test_a_taken_grpc_port_and_definitions_over_the_limits(agents):
     server = agents()
     ports = {name: free_port() for name in ("http", "serf_lan", "grpc")}

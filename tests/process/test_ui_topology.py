@@ -10,6 +10,7 @@ from support.access import DENY, ROOT, ask, token_for
 from support.agent import agent as start_agent
 from support.agent import wait_for
 from support.browser import browser
+from support.sanitizers import TIMEOUT_FACTOR
 from support.topology import intentions, make_large, make_shop, observe, ok, register, write
 from support.ui import HOSTILE, UI_FLAG, Tab
 
@@ -216,7 +217,7 @@ def test_five_thousand_services_are_drawn_in_part_and_worst_first(agents, chromi
     tab.go("#/topology")
     drawn(tab, *(f"svc-{i:04}: down" for i in range(499, 5000, 500)))
     elapsed = time.monotonic() - began
-    assert elapsed < 20  # on a loaded machine; an unbounded layout takes minutes
+    assert elapsed < 20 * TIMEOUT_FACTOR  # on a loaded machine; an unbounded layout takes minutes
     tab.shows("5,001 services and 15,000 connections.", "The graph shows only 40 services", "50 of 15,000 rows")
     assert tab.run("document.querySelectorAll('main *').length") < 3000
     assert tab.run("performance.getEntriesByType('resource').filter(e => e.name.includes('svc-')).length") == 0
