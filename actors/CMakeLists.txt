@@ -10,7 +10,8 @@ list(FILTER protocols EXCLUDE REGEX "${dns_io}")
 
 # The failure detector and its wire format: all that the gossip simulator needs of this folder.
 file(GLOB swim CONFIGURE_DEPENDS
-  gossip_member/endpoint.cpp gossip_member/packet_messages.cpp gossip_member/swim/*.cpp gossip_member/wire/*.cpp)
+  gossip_member/endpoint.cpp gossip_member/packet_messages.cpp gossip_member/swim/*.cpp gossip_member/wire/*.cpp
+  gossip_member/exclusion/*_core.cpp gossip_member/exclusion/observer_ring.cpp)
 troupe_library(troupe_swim SOURCES ${swim})
 target_link_libraries(troupe_swim PUBLIC troupe_config_text OpenSSL::Crypto ZLIB::ZLIB)
 troupe_sanitized(troupe_swim)

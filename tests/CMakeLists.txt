@@ -23,7 +23,7 @@ troupe_test(messages SANITIZED FOLDERS messages LINK troupe_test_helpers troupe_
 troupe_test(storage SANITIZED FOLDERS storage LINK troupe_storage)
 # libmsgpuck is an independent msgpack implementation to compare ours with.
 set(gossip actors/gossip_member)
-troupe_test(protocols SANITIZED FOLDERS ${gossip}/pool ${gossip}/serf ${gossip}/swim ${gossip}/wire gateway/dns
+troupe_test(protocols SANITIZED FOLDERS ${gossip}/exclusion ${gossip}/pool ${gossip}/serf ${gossip}/swim ${gossip}/wire gateway/dns
   LINK troupe_test_helpers troupe_protocols msgpuck)
 
 # A node in a process of its own, to be killed and stopped; and one that sends a server every kind of RPC.

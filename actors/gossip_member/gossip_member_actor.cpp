@@ -78,6 +78,11 @@ gossip_member::behavior_type gossip_member::make_behavior() {
       },
       [this, subscribe](const m::SubscribeToUserEvents&) { subscribe(event_subscribers_); },
       [this, subscribe](const m::SubscribeToQueries&) { subscribe(query_subscribers_); },
+      [this](const router_actor& router) { router_ = router; },
+      [this](const m::AnnounceStop&) {
+        pool_->announce_stop();
+        return m::Done();
+      },
   };
 }
 
@@ -88,6 +93,7 @@ void gossip_member::on_exit() {
   parts_->sockets.reset();  // its callbacks name this actor
   pool_.reset();            // here, for others on this thread may share its directory
   disk_.reset();
+  router_ = nullptr;
 }
 
 // -- asked ---------------------------------------------------------------------------------
@@ -215,6 +221,10 @@ void gossip_member::on_tick() {
   pool_->tick(now());
   metrics_.health_score.set(static_cast<double>(pool_->swim().health_score()));
   metrics_.set_totals(pool_->swim().counters().suspicions, pool_->serf().counters().flaps);
+  if (const auto& observer = pool_->observer())
+    process_metrics()
+        .gauge({"exclusion.observed", {}}, "Nodes that this agent would report if unresponsive.")
+        .set(static_cast<double>(observer->armed_subjects()));
   if (now() >= snapshot_due_)
     flush_snapshot();
   if (now() >= leave_due_) {
@@ -232,6 +242,7 @@ void gossip_member::carry_out() {
     dial();
     answer_held();
     tell_subscribers();
+    send_report();
     count_members();
     finish_queries();
     write_files();

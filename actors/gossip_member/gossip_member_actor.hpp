@@ -99,6 +99,7 @@ class gossip_member : public io_actor<gossip_member_actor> {
   void dial();
   void answer_held();
   void tell_subscribers();
+  void send_report();
   void count_members();
   void finish_queries();
   void write_files();
@@ -116,6 +117,7 @@ class gossip_member : public io_actor<gossip_member_actor> {
   std::unique_ptr<gossip::gossip_disk> disk_;
   gossip::pool_output output_;
   gossip::gossip_metrics metrics_;
+  router_actor router_;  // set on an observer
 
   std::map<gossip::exchange_number, joined_handler> joins_;
   std::map<gossip::serf::query_ticket, running_query> queries_;

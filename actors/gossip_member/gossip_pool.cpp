@@ -79,6 +79,7 @@ void pool_output::clear() {
   held_answer.reset();
   serf = {};
   warnings.clear();
+  report.reset();
 }
 
 result<void> validate(const pool_settings& settings) {
@@ -126,6 +127,8 @@ gossip_pool::gossip_pool(pool_settings settings, keyring* ring, serf::recovered_
   const auto empty_room = wire::piggyback_room(frames, ring, 0);
   swim_.set_packet_overhead(frames.packet_bytes_max - empty_room - swim::compound_header_bytes);
   swim_.set_ack_payload_bytes(serf_.ack_payload().size());
+  if (settings_.exclusion)
+    observer_.emplace(*settings_.exclusion, exclusion::position_of(name()), now);
 }
 
 void gossip_pool::warn(std::string text) {
@@ -149,7 +152,8 @@ void gossip_pool::tick(swim::time_point now) {
 }
 
 swim::time_point gossip_pool::next_deadline() const {
-  return std::min({swim_.next_deadline(), serf_.next_deadline(), leave_due_});
+  return std::min({swim_.next_deadline(), serf_.next_deadline(), leave_due_,
+                   observer_ ? observer_->next_deadline() : swim::time_point::max()});
 }
 
 // -- output ------------------------------------------------------------------------------
@@ -161,6 +165,7 @@ void gossip_pool::take_output(pool_output& into, swim::time_point now) {
   do
     carry_swim(now);
   while (carry_serf(now));
+  carry_observer(now);
   const auto queued = serf_.stats();
   swim_.set_user_messages_waiting(queued.intent_queue + queued.query_queue + queued.event_queue > 0,
                                   now);

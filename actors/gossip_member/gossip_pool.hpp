@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "actors/gossip_member/endpoint.hpp"
+#include "actors/gossip_member/exclusion/observer_core.hpp"
 #include "actors/gossip_member/packet_fill.hpp"
 #include "actors/gossip_member/pool_directory.hpp"
 #include "actors/gossip_member/serf/member_filter.hpp"
@@ -47,6 +48,7 @@ struct pool_settings {
   std::shared_ptr<pool_directory> directory;  // null: one of its own
   // Where members may advertise themselves, and alive messages may come from.
   messages::allowed_networks allowed_cidrs{};
+  std::optional<messages::exclusion_timing> exclusion{};  // unset: it is no observer
 };
 
 // errc::bad_request and one line for people.
@@ -74,7 +76,8 @@ struct pool_output {
   std::vector<exchange> exchanges;         // each ends in on_answer() or on_no_answer()
   std::optional<std::string> held_answer;  // framed, for all requests that wait
   serf::serf_output serf;  // what is for the application and for the disk; the rest is done
-  std::vector<std::string> warnings;  // for the log; bounded
+  std::vector<std::string> warnings;                 // for the log; bounded
+  std::optional<exclusion::observer_report> report;  // for the leader
 
   std::string_view bytes_of(const datagram& one) const {
     return std::string_view{bytes}.substr(one.offset, one.size);
@@ -133,6 +136,7 @@ class gossip_pool {
   serf::serf_core& serf() { return serf_; }
   const serf::serf_core& serf() const { return serf_; }
   void tick(swim::time_point now);
+  void announce_stop();
 
   // -- output -----------------------------------------------------------------
 
@@ -144,6 +148,7 @@ class gossip_pool {
   const std::string& name() const { return settings_.serf.node_name; }
   const pool_settings& settings() const { return settings_; }
   const swim::swim_core& swim() const { return swim_; }
+  const std::optional<exclusion::observer_core>& observer() const { return observer_; }
   const pool_counters& counters() const { return counters_; }
 
  private:
@@ -183,6 +188,12 @@ class gossip_pool {
   std::optional<exchange_number> ask(const endpoint& to, const exchange_kind& kind,
                                      std::string_view message, swim::time_point deadline);
 
+  // -- gossip_pool_observer.cpp ---------------------------------------------------
+
+  void take_probe(wire::observer_probe probe, const endpoint& from, swim::time_point now);
+  void send_probe(const wire::observer_probe& probe, const endpoint& to);
+  void carry_observer(swim::time_point now);
+
   // -- gossip_pool.cpp: the cores to bytes --------------------------------------------
 
   void carry_swim(swim::time_point now);
@@ -206,6 +217,8 @@ class gossip_pool {
   wire::packet_reader reader_;
   wire::packet_writer writer_;
   packet_fill fill_;
+  std::optional<exclusion::observer_core> observer_;
+  std::map<exclusion::ring_position, endpoint> observer_ring_;
 
   std::vector<swim::update> waiting_alive_;
   std::vector<std::variant<swim::update, std::string>> waiting_rest_;

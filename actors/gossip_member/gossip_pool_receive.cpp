@@ -43,7 +43,10 @@ void gossip_pool::on_datagram(std::string_view bytes, const endpoint& from, swim
 
 void gossip_pool::take(const wire::packet_message& message, const endpoint& from,
                        swim::time_point now) {
-  if (const auto* ping = std::get_if<wire::ping>(&message))
+  const auto* user = std::get_if<wire::user>(&message);
+  if (const auto probe = user ? wire::decode_observer_probe(user->payload) : std::nullopt)
+    take_probe(*probe, from, now);
+  else if (const auto* ping = std::get_if<wire::ping>(&message))
     take_ping(*ping, from);
   else if (const auto* indirect = std::get_if<wire::indirect_ping>(&message))
     take_indirect_ping(*indirect, from, now);

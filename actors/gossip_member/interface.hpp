@@ -3,7 +3,9 @@
 
 #include "actors/rpc/interface.hpp"
 #include "messages/agent/agent.pb.h"
+#include "messages/cluster/raft.pb.h"
 #include "messages/gossip/event.pb.h"
+#include "messages/gossip/exclusion.pb.h"
 #include "messages/gossip/gossip.pb.h"
 
 namespace troupe::actors {
@@ -22,7 +24,17 @@ using gossip_member_actor = caf::typed_actor<
     caf::replies_to<m::PoolQuery>::with<m::PoolQueryResult>, caf::reacts_to<m::AnswerQuestion>,
     // From now on the sender is sent MemberEvent, UserEvent or PoolQuestion.
     caf::reacts_to<m::SubscribeToMembers>, caf::reacts_to<m::SubscribeToUserEvents>,
-    caf::reacts_to<m::SubscribeToQueries>>;
+    caf::reacts_to<m::SubscribeToQueries>,
+    // exclude_unresponsive_nodes: where reports go, and the notice of a planned stop.
+    caf::reacts_to<router_actor>, caf::replies_to<m::AnnounceStop>::with<m::Done>>;
+
+// On the leader, excludes the instances of unresponsive nodes from discovery.
+using node_excluder_actor =
+    caf::typed_actor<caf::replies_to<m::ObserverReport>::with<m::Done>,
+                     caf::reacts_to<m::LeadershipChanged>, caf::reacts_to<m::MemberEvent>,
+                     caf::reacts_to<m::ChangeSet>,
+                     // INTERNAL: a decision or a retry is due.
+                     caf::reacts_to<m::ExclusionTick>>;
 
 // What concerns more than one pool, or a pool from outside: joins and forced leaves by an operator,
 // the keyrings, the map of all datacenters.
@@ -56,6 +68,7 @@ using coordinate_sender_actor = caf::typed_actor<
     // INTERNAL: it is time to.
     caf::reacts_to<m::CoordinateTick>>;
 
-static_assert(are_told_who_asks<pool_operator_actor, event_actor, coordinate_batcher_actor>);
+static_assert(are_told_who_asks<pool_operator_actor, event_actor, coordinate_batcher_actor,
+                                node_excluder_actor>);
 
 }  // namespace troupe::actors

@@ -4,6 +4,7 @@
 #include "actors/rpc/request_rule.hpp"
 #include "actors/runtime/authorize_writes.hpp"
 #include "messages/agent/agent.pb.h"
+#include "messages/gossip/exclusion.pb.h"
 #include "messages/gossip/gossip.pb.h"
 
 namespace troupe::actors {
@@ -40,7 +41,20 @@ struct rule<m::UpdateCoordinate> : answered<m::Done, answerer::coordinates> {
   }
 };
 
+template <>
+struct rule<m::ObserverReport> : answered<m::Done, answerer::node_excluder> {
+  static m::result<void> permit(const m::ObserverReport& request, const asking& who) {
+    return authorize_name_write(who.by, resource::node, request.observer());
+  }
+  static constexpr rate_class rate = rate_class::write;
+  static early_response<answer> settle(m::ObserverReport& request, const router::settling& here);
+  static agent_scope scope(const m::ObserverReport& /*request*/, const m::OtherNode& /*agent*/) {
+    return agent_scope::own_node;
+  }
+};
+
 using gossip_member_requests =
-    request_list<m::DatacenterMapsQuery, m::OperateKeyrings, m::FireUserEvent, m::UpdateCoordinate>;
+    request_list<m::DatacenterMapsQuery, m::OperateKeyrings, m::FireUserEvent, m::UpdateCoordinate,
+                 m::ObserverReport>;
 
 }  // namespace troupe::actors

@@ -3,10 +3,12 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/gossip_member/exclusion/observer_ring.hpp"
 #include "actors/gossip_member/interface.hpp"
 #include "actors/gossip_member/pools/all_keyrings.hpp"
 #include "actors/gossip_member/requests.hpp"
 #include "actors/rpc/request_types.hpp"
+#include "actors/rpc/router/settling.hpp"
 #include "messages/catalog/coordinate_distance.hpp"
 #include "messages/gossip/event_names.hpp"
 
@@ -48,6 +50,20 @@ early_response<m::Done> rule<m::UpdateCoordinate>::settle(m::UpdateCoordinate& r
   return std::nullopt;
 }
 
+early_response<m::Done> rule<m::ObserverReport>::settle(m::ObserverReport& request,
+                                                        const router::settling& here) {
+  if (std::cmp_greater(request.unresponsive_size(), gossip::exclusion::subjects_max))
+    return m::failure{m::errc::bad_request, "the report names too many nodes"};
+  const auto& context = request.context();
+  const auto& sender = context.other_node();
+  if (!context.this_node() &&
+      (sender.name() != request.observer() || sender.datacenter() != here.datacenter))
+    return m::failure{m::errc::forbidden, "Permission denied: an agent reports only as itself"};
+  return std::nullopt;
+}
+
+static_assert(answers_all<node_excluder_actor,
+                          requests_for<answerer::node_excluder, gossip_member_requests>>);
 static_assert(
     answers_all<pool_operator_actor, requests_for<answerer::pools, gossip_member_requests>>);
 static_assert(answers_all<coordinate_batcher_actor,

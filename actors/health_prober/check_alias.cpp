@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "messages/catalog/check_ids.hpp"
 #include "messages/catalog/node_rows.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
@@ -34,6 +35,8 @@ check_result evaluate_alias(const alias_target& target, const alias_view& view) 
   check_result worst{check_status::passing, "No checks found."};
   for (const auto& check : view.checks) {
     if (!check.service_id().empty() && check.service_id() != target.service_id)
+      continue;
+    if (messages::is_exclusion(check))  // a session may depend on the alias
       continue;
     const auto status = parse_check_status(check.status()).value_or(check_status::critical);
     if (status == check_status::passing) {

@@ -39,6 +39,7 @@ enum class answerer : std::uint8_t {
   session_keeper,
   autopilot,
   coordinates,
+  node_excluder,
   // The router itself, of whichever node.
   router,
 };

@@ -21,4 +21,13 @@ inline std::string xds_rejection_id(const std::string& service_id) {
   return "_xds_rejection:" + service_id;
 }
 
+// Written by the leader: see storage/catalog/exclusion_plan.hpp.
+inline constexpr std::string_view exclusion_prefix = "_node_unresponsive:";
+inline constexpr std::string_view exclusion_type = "exclusion";
+
+template <class Check>
+bool is_exclusion(const Check& check) {
+  return check.type() == exclusion_type && check.check_id().starts_with(exclusion_prefix);
+}
+
 }  // namespace troupe::messages

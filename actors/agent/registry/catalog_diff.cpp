@@ -105,7 +105,7 @@ void compare_checks(local_state& state, const messages::HealthChecks& catalog) {
     seen.insert(row.check_id());
     const auto* own = state.find_check(row.check_id());
     if (own == nullptr) {
-      if (row.check_id() != leaders_check &&
+      if (row.check_id() != leaders_check && !messages::is_exclusion(row) &&
           row.check_id() != messages::xds_rejection_id(row.service_id()))
         state.note_stray_check(row.check_id(), row.service_id());
       continue;

@@ -191,9 +191,9 @@ void router_state::dispatch(const request_type& type, caf::message content,
     return make_response_promise().deliver(m::to_actor_message(std::move(**outcome)));
   if (type.route(request, *this))
     return;
-  // The batcher responds before it proposes, so the sender would never learn who leads.
-  if (type.is.by == answerer::coordinates && type.context(request).to_leader() &&
-      needs_.leads != nullptr && !needs_.leads->leads()) {
+  // These respond before they propose, so the sender would never learn who leads.
+  if ((type.is.by == answerer::coordinates || type.is.by == answerer::node_excluder) &&
+      type.context(request).to_leader() && needs_.leads != nullptr && !needs_.leads->leads()) {
     const auto leader = needs_.leads->leader();
     return fail({errc::not_leader, leader ? *leader : ""});
   }
@@ -246,6 +246,8 @@ caf::actor router_state::handle_of(answerer who) const {
       return needs_.autopilot;
     case answerer::coordinates:
       return needs_.coordinates;
+    case answerer::node_excluder:
+      return needs_.node_excluder;
     case answerer::router:
       break;
   }
@@ -434,6 +436,7 @@ void router_state::on_exit() {
   needs_.raft_peer = nullptr;
   needs_.session_keeper = nullptr;
   needs_.coordinates = nullptr;
+  needs_.node_excluder = nullptr;
   needs_.pools = nullptr;
   needs_.autopilot = nullptr;
   needs_.archives = nullptr;

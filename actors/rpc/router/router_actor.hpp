@@ -48,6 +48,7 @@ struct router_needs {
   caf::actor coordinates = {};  // none: no leader to tell them to
   caf::actor pools = {};        // none: this node is in no pool
   caf::actor autopilot = {};
+  caf::actor node_excluder = {};
   caf::actor archives = {};
   const leadership* leads = nullptr;  // outlives the actor; null: no server, or one that is alone
   other_servers others = {};

@@ -279,7 +279,7 @@ result<agent_config> make_agent_config(Config given, bool dev) {
   for (const auto step :
        {take_bootstrap, take_raft, take_autopilot, take_limits, take_dns, take_ui, take_checks,
         take_watches, take_replicates, take_acl, take_audit, take_allowed_networks,
-        take_saved_snapshots, take_grpc, take_mesh, take_bootstrap_entries}) {
+        take_saved_snapshots, take_grpc, take_mesh, take_exclusion, take_bootstrap_entries}) {
     if (const auto done = step(all, out); !done)
       return done.error();
   }

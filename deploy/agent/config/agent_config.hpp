@@ -21,6 +21,7 @@
 #include "messages/agent/agent.pb.h"
 #include "messages/agent/config.pb.h"
 #include "messages/ca/connect.pb.h"
+#include "messages/gossip/exclusion_timing.hpp"
 #include "messages/limits.hpp"
 #include "messages/network/allowed_networks.hpp"
 #include "messages/result.hpp"
@@ -286,6 +287,8 @@ struct agent_config {
                             .suspicion_multiplier = 6};
   gossip_encryption encryption;
   bool coordinates_enabled = true;
+  bool exclude_unresponsive_nodes = false;
+  messages::exclusion_timing exclusion;
   bool translate_wan_addrs = false;  // other datacenters' nodes are shown by their WAN addresses
   duration reconnect_timeout = 72h;  // a failed member is forgotten after it
   duration reconnect_timeout_wan = 72h;

@@ -118,6 +118,14 @@ void take_gossip(const messages::GossipConfig& from, gossip_options& to) {
   take(from.has_suspicion_mult(), from.suspicion_mult(), to.suspicion_multiplier);
 }
 
+result<void> take_exclusion(const Config& from, agent_config& to) {
+  to.exclude_unresponsive_nodes = from.exclude_unresponsive_nodes();
+  take_time(from.has_exclusion_probe_interval(), from.exclusion_probe_interval(),
+            to.exclusion.probe_interval);
+  take_time(from.has_exclusion_timeout(), from.exclusion_timeout(), to.exclusion.timeout);
+  return messages::check_exclusion_timing(to.exclusion);
+}
+
 void limit_probe_timeouts(agent_config& config) {
   for (const auto& [name, gossip] :
        {std::pair("gossip_lan", &config.gossip_lan), std::pair("gossip_wan", &config.gossip_wan)}) {

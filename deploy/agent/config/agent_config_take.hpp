@@ -21,6 +21,7 @@ inline void take_time(bool given, std::int64_t from, duration& to) {
 void take_ports(const messages::Config& config, agent_config& out);
 void take_joining(const messages::Config& from, agent_config& to);
 void take_encryption(const messages::Config& from, agent_config& to);
+messages::result<void> take_exclusion(const messages::Config& from, agent_config& to);
 void take_gossip(const messages::GossipConfig& from, gossip_options& to);
 void limit_probe_timeouts(agent_config& config);
 void take_http(const messages::Config& config, agent_config& out);

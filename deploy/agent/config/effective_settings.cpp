@@ -136,6 +136,9 @@ void put_membership(const agent_config& config, setting_values& to) {
   to.put("reconnect_timeout_wan", config.reconnect_timeout_wan);
   to.put("advertise_reconnect_timeout", config.advertise_reconnect_timeout);
   to.put("disable_coordinates", !config.coordinates_enabled);
+  to.put("exclude_unresponsive_nodes", config.exclude_unresponsive_nodes);
+  to.put("exclusion_probe_interval", config.exclusion.probe_interval);
+  to.put("exclusion_timeout", config.exclusion.timeout);
   to.put("encrypt", config.encryption.key);
   to.put("encrypt_verify_incoming", config.encryption.verify_incoming);
   to.put("encrypt_verify_outgoing", config.encryption.verify_outgoing);

@@ -151,6 +151,10 @@ result<actors::gossip_member_settings> member_settings(const agent_config& confi
   auto& serf = made.pool.serf;
   serf.node_name = plan.self.name();
   serf.tags.insert(plan.self.tags().begin(), plan.self.tags().end());
+  if (config.exclude_unresponsive_nodes && plan.kind == gossip::serf::pool_kind::lan) {
+    made.pool.exclusion = config.exclusion;
+    serf.tags[gossip::exclusion::observer_tag] = "1";
+  }
   serf.reconnect_timeout = plan.reconnect_timeout;
   serf.coordinates = config.coordinates_enabled;
   serf.rejoin_after_leave = config.rejoin_after_leave;

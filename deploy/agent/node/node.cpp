@@ -64,6 +64,7 @@ void node::parts::stop_listening() {
 void node::parts::stop() {
   if (!system)
     return;
+  announce_stop();
   ends->ring();
   stop_listening();
   http.reset();
@@ -77,8 +78,8 @@ void node::parts::stop() {
     };
     (end_one(actors), ...);
   };
-  end(peering, autopilot, federator, server_keeper, duties, coordinate_sender, events, leaves, self,
-      registry, keeper, cache, links);
+  end(peering, autopilot, node_excluder, federator, server_keeper, duties, coordinate_sender,
+      events, leaves, self, registry, keeper, cache, links);
   for (auto& replicator : replicators)
     end(replicator);
   for (auto* each : {&routers, &own_routers}) {
@@ -133,6 +134,7 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
       return started.error();
     made->start_readers();
     made->start_autopilot();
+    made->start_node_excluder();
     made->start_archives();
     made->start_peering();
     if (auto started = made->start_snapshot_schedule(); !started)
@@ -141,6 +143,7 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
   made->start_routers();
   if (auto started = made->start_links(); !started)
     return started.error();
+  made->start_observer();
   made->start_federator();
   if (made->config.server)
     made->start_replicators();

@@ -43,6 +43,7 @@ std::optional<raft_departure> node::parts::departure() const {
 
 void node::drain() {
   parts_->hosting.is_agent_stopping = true;
+  parts_->announce_stop();
   const auto departure = parts_->departure();
   if (!departure)
     return;

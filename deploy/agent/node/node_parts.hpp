@@ -132,6 +132,7 @@ struct node::parts {
       std::make_shared<actors::latest<actors::m::AclReplication>>(
           std::make_shared<actors::m::AclReplication>());
   actors::autopilot_actor autopilot;
+  actors::node_excluder_actor node_excluder;
   actors::archive_keeper_actor archives;  // of a server
   actors::state_restorer_actor restorer;
   actors::snapshot_schedule_actor snapshot_schedule;  // none, if none is asked for
@@ -150,6 +151,7 @@ struct node::parts {
   shared_mesh_actors mesh = std::make_shared<actors::latest<mesh_actors>>();
   actors::mesh_proxy::hosting_status hosting;
   bool is_leaving = false;
+  bool is_observed = false;  // other agents would report it if it stopped now
   actors::agent_self_actor self;
   actors::leader_duties_actor duties;
   actors::node_actor keeper;
@@ -168,6 +170,9 @@ struct node::parts {
   messages::result<void> start_servers_actors();
   void start_readers();
   void start_autopilot();
+  void start_node_excluder();
+  void start_observer();
+  void announce_stop();
   void start_archives();
   void start_peering();
   messages::result<void> start_snapshot_schedule();

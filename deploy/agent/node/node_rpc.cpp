@@ -101,6 +101,7 @@ void node::parts::start_routers() {
       needs.searches_for_relays = i == 0;
       needs.signing = signing;
       needs.autopilot = caf::actor_cast<caf::actor>(autopilot);
+      needs.node_excluder = caf::actor_cast<caf::actor>(node_excluder);
       needs.archives = caf::actor_cast<caf::actor>(archives);
       if (config.enrollment.gives_certificates())
         needs.enrollment = [this] { return enrollment_terms(); };

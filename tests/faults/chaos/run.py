@@ -42,6 +42,7 @@ class Run:
                         self.history.progress = number / len(self.episodes)
                         self.play(episode, pool)
                     self.wait_until_stable()
+                self.topology.wait_for_exclusions_to_end()
                 self.verdicts.append(self.writes.verdict())
         except Exception:  # the history so far often has the cause
             self.errors.append(traceback.format_exc())
@@ -52,7 +53,7 @@ class Run:
                 self.errors.append(f"too little evidence that {verdict.claim}: {sources}")
 
     def start(self, cleanup):
-        self.topology = Topology(self.home, cleanup)
+        self.topology = Topology(self.home, cleanup, exclude_unresponsive_nodes=self.seed % 2 == 1)
         self.topology.start()
         self.revocations = Revocations(self.topology, self.history, self.seconds)
         discovery = Discovery(self.topology, self.history, self.seconds)
@@ -103,6 +104,8 @@ class Run:
             lines.append(f"invariant {verdict.invariant}, {verdict.claim}: {outcome}; {verdict.judged.total()} judged")
             for description, events in verdict.violations[:VIOLATIONS_SHOWN]:
                 lines += [f"  {description}", *(f"    {event}" for event in events)]
+        found = sum(log.read_bytes().count(b" is unresponsive to ") for log in self.home.glob("dc?/*/log"))
+        lines.append(f"leaders found a node unresponsive {found} times")
         return "\n".join(lines + self.errors)
 
     def keep_logs(self, folder):

@@ -48,12 +48,12 @@ def configure(node, ca):
 class Topology:
     """Each node also has a `datacenter` and a unique `label`, and each client agent an `application`. `cleanup` is an ExitStack."""
 
-    def __init__(self, home, cleanup):
+    def __init__(self, home, cleanup, **settings):
         self.home, self.cleanup, self.datacenters = home, cleanup, {}
         (home / "tls").mkdir()
         ca = certificate(home / "tls", "ca", *CA)
         for name, net in NETWORKS.items():
-            made = datacenter(home / name, clients=len(CLIENTS[name]), net=net, is_sealed=False, datacenter=name, **SETTINGS)
+            made = datacenter(home / name, clients=len(CLIENTS[name]), net=net, is_sealed=False, datacenter=name, **SETTINGS, **settings)
             self.datacenters[name] = made
             cleanup.callback(made.close)
             for node in made.nodes:
@@ -110,6 +110,10 @@ class Topology:
         for each in self.datacenters.values():
             retry(each.servers, "GET", "/v1/operator/autopilot/health", until=has_three_voters)
             each.wait_until_whole(RECOVERY_SECONDS)
+
+    def wait_for_exclusions_to_end(self):
+        for each in self.datacenters.values():
+            retry(each.servers, "GET", "/v1/health/state/critical", until=lambda got: got.status == 200 and '"exclusion"' not in got.text)
 
     def wait_for_traffic(self):
         for node in self.clients:

@@ -3,7 +3,7 @@ import {action} from "../core/actions.js";
 import {get, part, write} from "../core/api.js";
 import {notify, prompt} from "../core/dialogs.js";
 import {card, h, link, note, quiet, redraw, status, table, tag, user_text} from "../core/dom.js";
-import {is_down, worst} from "../core/health.js";
+import {is_down, is_exclusion, worst} from "../core/health.js";
 import {decoded} from "../core/names.js";
 import {here, place} from "../core/route.js";
 import {force_leave_action, round_trip_ms} from "../cluster/gossip.js";
@@ -114,8 +114,11 @@ export function open(here, frame) {
   function draw() {
     if (!node) return;
     const own = node.Checks.filter(check => !check.ServiceID);
-    const state = has_failed
-      ? status("critical", "failed")
+    const exclusion = !is_down(own) && node.Checks.find(is_exclusion);
+    if (exclusion) own.push(exclusion);
+    const problem = has_failed ? "failed" : exclusion && "unresponsive";
+    const state = problem
+      ? status("critical", problem)
       : [status(worst(own)), " ", quiet(since_text(frame.timeline.of_member(name)))];
     const labels = Object.entries(node.Meta || {}).filter(([, value]) => value);
     redraw(head, h("h2", {}, user_text(name), " ", state), actions(node));

@@ -1,6 +1,6 @@
 // Failing checks, grouped by their cause and ordered by their impact.
 import {url_pattern} from "../core/dom.js";
-import {by_text, is_down, is_maintenance} from "../core/health.js";
+import {by_text, is_down, is_exclusion, is_maintenance} from "../core/health.js";
 
 /** @typedef {import("../core/health.js").Check} Check */
 /** @typedef {import("../core/shapes.js").ServiceRow} ServiceRow */
@@ -19,7 +19,7 @@ function cause_of(check, down) {
   const service = check.ServiceName;
   if (is_maintenance(check)) return {key: `maintenance/${check.Node}/${check.ServiceID}`, kind: "maintenance", service};
   if (down.has(check.Node)) return {key: `node/${check.Node}`, kind: "down", service: ""};
-  if (!check.ServiceID) return {key: `node/${check.Node}`, kind: "node", service: ""};
+  if (!check.ServiceID || is_exclusion(check)) return {key: `node/${check.Node}`, kind: "node", service: ""};
   return {key: `service/${service}`, kind: "service", service};
 }
 
@@ -74,6 +74,7 @@ export const runbook_of = cause =>
 export function title_of(cause) {
   const {kind, node, service} = cause;
   if (kind === "down") return `Node ${node} is down`;
+  if (kind === "node" && is_exclusion(main_check(cause))) return `Node ${node} is unresponsive`;
   if (kind === "node") return `Node ${node}: ${main_check(cause).Name}`;
   if (kind === "service") return service;
   return service ? `${service} is in maintenance on ${node}` : `Node ${node} is in maintenance`;

@@ -1,7 +1,7 @@
 // Health states and their order. The worker uses this too.
 
 /** @typedef {{Node: string, CheckID: string, Name: string, Status: string, Notes: string, Output: string,
- *   ServiceID: string, ServiceName: string}} Check */
+ *   ServiceID: string, ServiceName: string, Type: string}} Check */
 
 /** @type {Record<string, number>} */
 export const rank = {critical: 0, warning: 1, maintenance: 2, unknown: 3, passing: 4};
@@ -15,6 +15,9 @@ export const is_down = checks => checks.some(check => check.CheckID === "serfHea
 
 /** @param {Check} check */
 export const is_maintenance = ({CheckID: id}) => id === "_node_maintenance" || id.startsWith("_service_maintenance:");
+
+/** @param {Check} check Whether it excludes an instance of an unresponsive node. */
+export const is_exclusion = check => check.Type === "exclusion";
 
 /** Not localeCompare(), which takes a browser long to initialize. @param {string} a @param {string} b */
 export const by_text = (a, b) => (a < b ? -1 : a > b ? 1 : 0);

@@ -1,0 +1,256 @@
+#include "actors/gossip_member/exclusion/node_excluder_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <caf/actor_clock.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/gossip_member/exclusion/verdict_core.hpp"
+#include "actors/rpc/writes.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
+#include "actors/runtime/state_changes.hpp"
+#include "actors/telemetry/log.hpp"
+#include "actors/telemetry/metrics.hpp"
+#include "messages/cluster/feature_level.hpp"
+#include "messages/command.pb.h"
+#include "storage/catalog/exclusion_plan.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/lmdb/checked_read.hpp"
+#include "storage/meta.hpp"
+
+namespace troupe::actors::gossip::exclusion {
+
+namespace {
+
+constexpr std::chrono::seconds retry_delay{1};
+// Under constant catalog writes, planning takes at most a fifth of a thread.
+constexpr int pause_per_planning_time = 4;
+
+std::string explanation(const verdict& of) {
+  auto text = of.observers == 0 ? std::string("the node's observers")
+                                : fmt::format("{} of the node's {} observers",
+                                              std::min(of.reports, of.observers), of.observers);
+  text += " get no response from it.";
+  if (of.hold.count() > 0)
+    text += fmt::format(" It has failed repeatedly, so it must respond for {}s to return.",
+                        of.hold / std::chrono::seconds{1});
+  return "Excluded from discovery: " + text;
+}
+
+class node_excluder_state {
+ public:
+  using pointer = node_excluder_actor::stateful_pointer<node_excluder_state>;
+  static constexpr const char* name = "node_excluder";
+
+  explicit node_excluder_state(pointer self) : self_(self) {}
+
+  node_excluder_actor::behavior_type start(node_excluder_needs needs) {
+    needs_ = std::move(needs);
+    self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
+    if (needs_.timing) {
+      core_ = verdict_core(*needs_.timing);
+      self_->send(needs_.pool, m::SubscribeToMembers{});
+      self_->send(needs_.state_machine,
+                  subscription_to({storage::topics::checks, storage::topics::services}));
+    } else {
+      self_->send(needs_.state_machine, subscription_to_everything());
+    }
+    return {
+        [this](const m::ObserverReport& report) { return on_report(report); },
+        [this](const m::LeadershipChanged& change) { on_leadership(change); },
+        [this](const m::MemberEvent& event) { on_members(event); },
+        [this](const m::ChangeSet& change) { on_change(change); },
+        [this](const m::ExclusionTick&) { on_tick(); },
+    };
+  }
+
+ private:
+  caf::result<m::Done> on_report(const m::ObserverReport& report) {
+    if (auto enabled = check_enabled(); !enabled)
+      return to_caf(enabled.error());
+    const auto& nodes = report.unresponsive();
+    core_.on_report(report.observer(), {report.sequence(), {nodes.begin(), nodes.end()}}, now());
+    advance();
+    return m::Done();
+  }
+
+  // An older leader would never remove the exclusions.
+  m::result<void> check_enabled() const {
+    if (!needs_.timing)
+      return m::failure{m::errc::failed, "exclude_unresponsive_nodes is off on the leader"};
+    const auto format = storage::checked_read(*needs_.state, [](const auto& txn) {
+      return storage::meta_number(txn, storage::meta_rows::format);
+    });
+    if (!format)
+      return format.error();
+    if (*format <= storage::compatible_state_format)
+      return m::needs_finalized_upgrade();
+    return {};
+  }
+
+  void on_leadership(const m::LeadershipChanged& change) {
+    const auto term = change.is_leader() ? change.term() : 0;
+    if (std::exchange(term_, term) == term)
+      return;
+    core_.reset();
+    publish({});
+    must_adopt_ = needs_.timing.has_value();
+    is_outdated_ = true;
+    advance();
+  }
+
+  void on_members(const m::MemberEvent& event) {
+    const bool is_alive =
+        event.kind() == m::MemberEvent::JOINED || event.kind() == m::MemberEvent::UPDATED;
+    for (const auto& member : event.members())
+      core_.set_member(member.name(), is_alive && member.status() == m::Member::ALIVE &&
+                                          member.tags().contains(observer_tag));
+  }
+
+  void on_change(const m::ChangeSet& change) {
+    is_outdated_ = is_outdated_ || change.everything() || !core_.verdicts().empty();
+    advance();
+  }
+
+  void on_tick() {
+    tick_.came(now());
+    advance();
+  }
+
+  void advance() {
+    if (term_ == 0)
+      return;
+    if (!core_.is_idle() && now() >= next_decision_)
+      decide();
+    if (is_outdated_ && !is_waiting_ && now() >= next_plan_)
+      update_catalog();
+    if (!core_.is_idle())
+      tick_.send_at(self_, next_decision_);
+    if (is_outdated_ && !is_waiting_)
+      tick_.send_at(self_, next_plan_);
+  }
+
+  void decide() {
+    const auto changes = core_.decide(now());
+    next_decision_ = now() + decision_interval;
+    for (const auto& each : changes.unresponsive)
+      log::warn("exclusion: node {} is unresponsive to {} of its {} observers", each.node,
+                each.reports, each.observers);
+    for (const auto& node : changes.returned)
+      log::info("exclusion: node {} is no longer reported as unresponsive", node);
+    is_outdated_ = is_outdated_ || !changes.unresponsive.empty() || !changes.returned.empty();
+  }
+
+  // A new leader has yet to apply its predecessor's last writes.
+  void await_state() {
+    send_to_raft<m::ReadIndexReply>(m::ReadIndexQuery{},
+                                    [this, term = term_](const auto&) { applied_term_ = term; });
+  }
+
+  void update_catalog() {
+    if (applied_term_ != term_)
+      return await_state();
+    const auto began = now();
+    auto plan = storage::checked_read(*needs_.state, [&](const auto& txn) {
+      if (must_adopt_) {
+        for (const auto& check : storage::read_exclusions(txn))
+          core_.adopt(check.node(), began);
+      }
+      std::map<std::string, std::string> nodes;
+      for (const auto& [position, each] : core_.verdicts())
+        nodes.emplace(each.node, explanation(each));
+      return storage::plan_exclusions(txn, nodes);
+    });
+    if (!plan)
+      return retry_later(plan.error().detail);
+    next_plan_ = now() + (now() - began) * pause_per_planning_time;
+    must_adopt_ = false;
+    publish(*plan);
+    // Another plan follows each write, which may conflict with a deregistration or be partial.
+    is_outdated_ = !plan->changes.ops().empty();
+    if (is_outdated_)
+      write(std::move(plan->changes));
+  }
+
+  void write(m::Txn changes) {
+    auto proposal = as_this_node<m::Propose>();
+    *proposal.mutable_command()->mutable_txn() = std::move(changes);
+    send_to_raft<m::CommandResult>(std::move(proposal), [this](const auto& outcome) {
+      if (!outcome.done())
+        next_plan_ = std::max(next_plan_, now() + decision_interval);
+    });
+  }
+
+  template <class Response, class Request, class Then>
+  void send_to_raft(Request request, Then then) {
+    is_waiting_ = true;
+    self_->request(needs_.raft_peer, caf::infinite, std::move(request))
+        .then(
+            [this, then](const Response& response) {
+              is_waiting_ = false;
+              then(response);
+              advance();
+            },
+            [this](const caf::error& why) {
+              is_waiting_ = false;
+              retry_later(text_of(why));
+              advance();
+            });
+  }
+
+  void retry_later(const std::string& why) {
+    if (!core_.verdicts().empty())
+      log::warn("exclusion: failed to update the catalog, will retry: {}", why);
+    next_plan_ = now() + retry_delay;
+  }
+
+  void publish(const storage::exclusion_plan& plan) {
+    if (std::exchange(retained_, plan.retained) < plan.retained)
+      log::warn(
+          "exclusion: {} instances on unresponsive nodes stay in discovery, because at most half "
+          "of a service's healthy instances are excluded",
+          plan.retained);
+    if (!needs_.timing)
+      return;
+    auto& all = process_metrics();
+    all.gauge({"exclusion.nodes", {}}, "Unresponsive nodes; 0 on followers.")
+        .set(static_cast<double>(core_.verdicts().size()));
+    all.gauge({"exclusion.instances.excluded", {}},
+              "Otherwise healthy instances that are excluded from discovery; 0 on followers.")
+        .set(static_cast<double>(plan.excluded));
+    all.gauge({"exclusion.instances.retained", {}},
+              "Instances on unresponsive nodes that their service cannot spare; 0 on followers.")
+        .set(static_cast<double>(plan.retained));
+  }
+
+  time_point now() const { return self_->clock().now(); }
+
+  pointer self_;
+  node_excluder_needs needs_;
+  verdict_core core_{m::exclusion_timing{}};
+  std::uint64_t term_ = 0;  // 0: this server does not lead
+  std::uint64_t applied_term_ = 0;
+  bool must_adopt_ = false;
+  bool is_outdated_ = false;  // the catalog may differ from the verdicts
+  bool is_waiting_ = false;
+  std::size_t retained_ = 0;
+  time_point next_decision_;
+  time_point next_plan_;
+  next_tick<m::ExclusionTick> tick_;
+};
+
+}  // namespace
+
+node_excluder_actor spawn_node_excluder(caf::actor_system& system, node_excluder_needs needs) {
+  return spawn_metered(system,
+                       [needs = std::move(needs)](node_excluder_state::pointer self) mutable {
+                         return self->state.start(std::move(needs));
+                       });
+}
+
+}  // namespace troupe::actors::gossip::exclusion

@@ -1,0 +1,28 @@
+// The settings of exclude_unresponsive_nodes.
+#pragma once
+
+#include <chrono>
+
+#include "messages/result.hpp"
+
+namespace troupe::messages {
+
+struct exclusion_timing {
+  std::chrono::nanoseconds probe_interval = std::chrono::milliseconds{300};
+  // From the first probe without a response, so a shorter pause never counts.
+  std::chrono::nanoseconds timeout = std::chrono::milliseconds{750};
+
+  bool operator==(const exclusion_timing&) const = default;
+};
+
+inline result<void> check_exclusion_timing(const exclusion_timing& timing) {
+  if (timing.probe_interval < std::chrono::milliseconds{50} ||
+      timing.probe_interval > std::chrono::seconds{2})
+    return failure{errc::bad_request, "exclusion_probe_interval must be between 50ms and 2s"};
+  if (timing.timeout < 2 * timing.probe_interval || timing.timeout > std::chrono::minutes{1})
+    return failure{errc::bad_request,
+                   "exclusion_timeout must be between twice exclusion_probe_interval and 1m"};
+  return {};
+}
+
+}  // namespace troupe::messages
