@@ -45,6 +45,8 @@ gossip_world::gossip_world(const world_options& options)
   }
   if (options_.as_agents)
     scale_ = std::make_unique<wire_scale>(directory_);
+  if (options_.exclusion)
+    start_exclusion(*options_.exclusion);
   const auto base = options_.acquainted ? acquainted_view() : nullptr;
   for (std::uint32_t i = 0; i < options_.members; ++i) {
     const auto spread = options_.start_spread.count();
@@ -83,6 +85,10 @@ void gossip_world::make_core(member_number number, std::shared_ptr<const swim::b
       swim::swim_core::needs{directory_, core_random_, nullptr, std::move(base), &output_}, now_);
   if (scale_)
     made.core->set_ack_payload_bytes(scale_->ack_payload_bytes());
+  if (options_.exclusion)  // agents start at different times
+    made.observer = std::make_unique<exclusion::observer_core>(
+        *options_.exclusion, exclusion::position_of(directory_.name(number)),
+        now_ + options_.exclusion->probe_interval * static_cast<int>(core_random_() % 1000) / 1000);
   carry_out(number);
 }
 
@@ -141,6 +147,9 @@ void gossip_world::happen(const event& next) {
     case event_kinds::serve:
       serve({next.subject});
       return;
+    case event_kinds::decision:
+      decide();
+      return;
     default:
       arrive(next);
   }
@@ -161,7 +170,8 @@ void gossip_world::wake(member_number number) {
 
 void gossip_world::reschedule(member_number number) {
   auto& about = members_[number.value];
-  const auto due = std::max(about.core->next_deadline(), now_);
+  const auto observer_due = about.observer ? about.observer->next_deadline() : time_point::max();
+  const auto due = std::max(std::min(about.core->next_deadline(), observer_due), now_);
   // Waking early does no harm, so an earlier wake is left in place.
   if (about.wakes <= due && about.wakes > now_)
     return;
@@ -259,6 +269,8 @@ void gossip_world::carry_out(member_number number) {
     begin_stream({.kind = stream_kind::push_pull, .from = number, .to = wanted.member});
   if (output_.held_answers_due && !acting.is_still)
     answer_held(number);
+  if (acting.observer)
+    run_observer(number);
   output_.clear();
   reschedule(number);
 }

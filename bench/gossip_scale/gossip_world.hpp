@@ -8,10 +8,13 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
+#include "actors/gossip_member/exclusion/observer_core.hpp"
+#include "actors/gossip_member/exclusion/verdict_core.hpp"
 #include "actors/gossip_member/swim/swim_core.hpp"
 #include "bench/gossip_scale/agent_words.hpp"
 #include "bench/gossip_scale/event_queue.hpp"
@@ -20,6 +23,8 @@
 namespace troupe::gossip_scale {
 
 namespace swim = actors::gossip::swim;
+namespace exclusion = actors::gossip::exclusion;
+using actors::gossip::wire::observer_probe;
 using swim::time_point;
 
 struct world_options {
@@ -35,6 +40,8 @@ struct world_options {
   nanoseconds start_spread{0};
   // What a member needs for each packet it receives; the next ones wait meanwhile.
   nanoseconds handling_time{0};
+  std::optional<messages::exclusion_timing> exclusion{};
+  member_number leader{0};  // receives the observers' reports
 };
 
 // What a member holds back while it is blocked: the paper's anomaly (Lifeguard, V), or a stopped
@@ -62,6 +69,7 @@ struct traffic {
   std::uint64_t streams = 0;             // push/pulls and stream pings begun
   std::uint64_t stream_bytes = 0;        // of push/pulls' records, of both sides
   std::uint64_t merged_records = 0;
+  std::uint64_t report_bytes = 0;  // of observers, to the leader
   // Packets and streams as agents send them, compressed, from a sample; 0 if not weighed.
   std::uint64_t wire_bytes = 0;
 };
@@ -114,6 +122,7 @@ class gossip_world {
   swim::member_state belief(member_number observer, member_number about) const {
     return core(observer).record(about).state();
   }
+  bool is_in_view(member_number observer, member_number about) const;
   const swim::member_directory& directory() const { return directory_; }
   traffic total() const;
   // Of all that happened so far; equal for equal runs.
@@ -122,6 +131,8 @@ class gossip_world {
   void observe(std::function<void(const observation&)> observer) {
     observer_ = std::move(observer);
   }
+  using verdict_handler = std::function<void(const exclusion::verdict_core::changes&)>;
+  void on_verdicts(verdict_handler handler) { on_verdicts_ = std::move(handler); }
 
  private:
   struct flight;
@@ -139,6 +150,9 @@ class gossip_world {
     std::vector<std::uint32_t> outgoing{};          // flights held back
     std::vector<std::uint32_t> outgoing_streams{};  // and streams
     std::vector<std::uint32_t> held_answers{};      // streams that wait for the others of a storm
+    std::unique_ptr<exclusion::observer_core> observer{};
+    std::vector<exclusion::observer_report> reports{};  // held back
+    bool has_view_changed = true;
   };
 
   void make_core(member_number member, std::shared_ptr<const swim::base_view> base);
@@ -164,9 +178,17 @@ class gossip_world {
   void wake(member_number member);
   void carry_out(member_number member);
   void send_packets(member_number member);
+  std::uint32_t new_flight(member_number from, member_number to);
   void launch(std::uint32_t slot);
   void reschedule(member_number member);
   void mix(std::uint64_t what) { fingerprint_ = (fingerprint_ ^ what) * 0x100000001b3ULL; }
+
+  void start_exclusion(const messages::exclusion_timing& timing);
+  void decide();
+  void run_observer(member_number number);
+  void send_probe(member_number from, member_number to, const observer_probe& probe);
+  void deliver_probe(std::uint32_t slot, const observer_probe& probe);
+  void send_report(member_number from, exclusion::observer_report report);
 
   const world_options options_;
   const std::shared_ptr<const swim::swim_settings> settings_;
@@ -189,6 +211,9 @@ class gossip_world {
   std::uint64_t fingerprint_ = 0xcbf29ce484222325ULL;
   std::function<void(const observation&)> observer_;
   std::function<bool(const swim::update&)> filter_;
+  std::map<exclusion::ring_position, member_number> ring_;
+  std::unique_ptr<exclusion::verdict_core> verdicts_;
+  verdict_handler on_verdicts_;
 };
 
 }  // namespace troupe::gossip_scale

@@ -40,15 +40,8 @@ void gossip_world::send_packets(member_number number) {
                            std::span{output_.updates}.subspan(each.first_update, each.update_count),
                            bytes);
     }
-    if (free_flights_.empty()) {
-      free_flights_.push_back(static_cast<std::uint32_t>(flights_.size()));
-      flights_.emplace_back();
-    }
-    const auto slot = free_flights_.back();
-    free_flights_.pop_back();
+    const auto slot = new_flight(number, each.to.member);
     auto& made = flights_[slot];
-    made.from = number;
-    made.to = each.to.member;
     made.primary = each.primary;
     const auto first = output_.updates.begin() + each.first_update;
     made.updates.assign(first, first + each.update_count);
@@ -62,6 +55,20 @@ void gossip_world::send_packets(member_number number) {
          std::holds_alternative<swim::indirect_ping>(each.primary)))
       sender.core->hold_probe(true);
   }
+}
+
+std::uint32_t gossip_world::new_flight(member_number from, member_number to) {
+  if (free_flights_.empty()) {
+    free_flights_.push_back(static_cast<std::uint32_t>(flights_.size()));
+    flights_.emplace_back();
+  }
+  const auto slot = free_flights_.back();
+  free_flights_.pop_back();
+  auto& made = flights_[slot];
+  made.from = from;
+  made.to = to;
+  made.probe.reset();
+  return slot;
 }
 
 void gossip_world::launch(std::uint32_t slot) {
@@ -130,6 +137,8 @@ void gossip_world::drop_arrival(const event& lost) {
 
 void gossip_world::deliver_packet(std::uint32_t slot) {
   const auto& arrived = flights_[slot];
+  if (const auto probe = arrived.probe)
+    return deliver_probe(slot, *probe);
   const auto receiver = arrived.to;
   auto& core = *members_[receiver.value].core;
   ++traffic_.packets_delivered;

@@ -9,11 +9,12 @@
 namespace troupe::gossip_scale {
 
 namespace event_kinds {
-inline constexpr std::uint32_t wake = 0;    // of a member
-inline constexpr std::uint32_t packet = 1;  // a flight arrives
-inline constexpr std::uint32_t stream = 2;  // a stream's next leg ends
-inline constexpr std::uint32_t action = 3;  // of the experiment
-inline constexpr std::uint32_t serve = 4;   // a member is free for what waits
+inline constexpr std::uint32_t wake = 0;      // of a member
+inline constexpr std::uint32_t packet = 1;    // a flight arrives
+inline constexpr std::uint32_t stream = 2;    // a stream's next leg ends
+inline constexpr std::uint32_t action = 3;    // of the experiment
+inline constexpr std::uint32_t serve = 4;     // a member is free for what waits
+inline constexpr std::uint32_t decision = 5;  // of the leader
 }  // namespace event_kinds
 
 // A datagram in the air, or held back.
@@ -21,7 +22,8 @@ struct gossip_world::flight {
   member_number from = swim::no_member;
   member_number to = swim::no_member;
   swim::primary_message primary;
-  std::vector<swim::update> updates;  // its memory is used again
+  std::vector<swim::update> updates;    // its memory is used again
+  std::optional<observer_probe> probe;  // instead of both
 };
 
 enum class stream_kind : std::uint8_t { ping, push_pull };

@@ -10,6 +10,7 @@ namespace {
 
 using swim::event_kind;
 using swim::member_state;
+using node_state = discovery_meter::node_state;
 
 double seconds(nanoseconds time) {
   return std::chrono::duration<double>(time).count();
@@ -20,6 +21,13 @@ void append(std::vector<Value>& to, const std::vector<Value>& more) {
   to.insert(to.end(), more.begin(), more.end());
 }
 
+std::vector<std::uint32_t> shuffled_members(std::uint32_t members, swim::prng& random) {
+  std::vector<std::uint32_t> order(members);
+  std::iota(order.begin(), order.end(), 0U);
+  std::shuffle(order.begin(), order.end(), random);
+  return order;
+}
+
 // A world, who in it is struck by what, and what the others say of it.
 class experiment {
  public:
@@ -27,17 +35,27 @@ class experiment {
       : plan_(what),
         share_(share),
         random_(seed ^ 0x73636e6172696fULL),
+        order_(shuffled_members(what.members, random_)),
+        discovery_(what.members),
         world_({.members = what.members,
                 .settings = what.settings,
                 .network = what.network,
                 .seed = seed,
                 .acquainted = !what.bootstrap,
                 .as_agents = what.as_agents,
-                .handling_time = what.handling_time}),
+                .handling_time = what.handling_time,
+                .exclusion = what.exclusion,
+                .leader = {order_.back()}}),
         struck_(what.members, false),
         gone_(what.members, false),
         told_(what.members) {
     world_.observe([this](const observation& seen) { see(seen); });
+    world_.on_verdicts([this](const exclusion::verdict_core::changes& changes) {
+      for (const auto& each : changes.unresponsive)
+        note(world_.directory().find(each.node).value, &node_state::is_excluded, true);
+      for (const auto& node : changes.returned)
+        note(world_.directory().find(node).value, &node_state::is_excluded, false);
+    });
   }
 
   figures carry_out(const std::atomic<bool>& stop) {
@@ -71,8 +89,18 @@ class experiment {
     std::uint32_t healthy = 0;  // who know
   };
 
+  bool is_leader(std::uint32_t member) const {
+    return plan_.measures_discovery && member == order_.back();
+  }
+
+  void note(std::uint32_t member, bool node_state::*field, bool value) {
+    discovery_.set(member, field, value, seconds(world_.elapsed()));
+  }
+
   void see(const observation& seen) {
     const auto about = seen.event.about.value;
+    if (is_leader(seen.observer.value))
+      note(about, &node_state::is_failed, !world_.is_in_view(seen.observer, {about}));
     if (seen.event.kind == event_kind::joined)
       return note_view(seen);
     if (seen.event.kind == event_kind::suspected)
@@ -165,10 +193,7 @@ class experiment {
 
   void strike() {
     struck_at_ = world_.elapsed();
-    std::vector<std::uint32_t> order(plan_.members);
-    std::iota(order.begin(), order.end(), 0U);
-    std::shuffle(order.begin(), order.end(), random_);
-    auto next = order.begin();
+    auto next = order_.begin();
     for (std::uint32_t i = 0; i < plan_.anomalies.members; ++i)
       anomalous_.push_back({*next++});
     for (const auto each : anomalous_)
@@ -209,6 +234,8 @@ class experiment {
       gone_[*next] = true;
       world_.leave({*next});
     }
+    for (auto each = order_.begin(); each != next; ++each)
+      note(*each, &node_state::is_faulty, true);
   }
 
   void cut_links() {
@@ -236,13 +263,15 @@ class experiment {
   void churn() {
     constexpr int intervals_away = 3;
     const auto next = 1 + static_cast<std::uint32_t>(random_() % (plan_.members - 1));
-    if (!struck_[next] && !gone_[next] && world_.is_running({next})) {
+    if (!struck_[next] && !gone_[next] && world_.is_running({next}) && !is_leader(next)) {
       gone_[next] = true;
+      note(next, &node_state::is_faulty, true);
       world_.crash({next});
       world_.at(world_.elapsed() + intervals_away * plan_.churn_interval, [this, next] {
         world_.restart({next});
         world_.join({next}, {0});
         gone_[next] = false;
+        note(next, &node_state::is_faulty, false);
       });
     }
     world_.at(world_.elapsed() + plan_.churn_interval, [this] { churn(); });
@@ -319,6 +348,8 @@ class experiment {
     found_.distinct_view_sizes = view_sizes_.size();
     found_.virtual_s = seconds(world_.elapsed());
     found_.total = world_.total();
+    if (plan_.measures_discovery)
+      found_.discovery = discovery_.finish(found_.virtual_s);
   }
 
   // By counts, for views of all by all are too many to look at.
@@ -342,6 +373,8 @@ class experiment {
   const scenario plan_;
   std::atomic<double>* share_;
   swim::prng random_;
+  std::vector<std::uint32_t> order_;  // faults take members from the front
+  discovery_meter discovery_;
   figures found_;
   gossip_world world_;
   std::vector<bool> struck_;  // slow or cut off: what they say and what is said of them is expected
@@ -387,6 +420,8 @@ void figures::add(const figures& other) {
   total.stream_bytes += other.total.stream_bytes;
   total.merged_records += other.total.merged_records;
   total.wire_bytes += other.total.wire_bytes;
+  total.report_bytes += other.total.report_bytes;
+  discovery.add(other.discovery);
 }
 
 double figures::faulty_out_in_quarter(int quarter) const {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "bench/gossip_scale/discovery_meter.hpp"
 #include "bench/gossip_scale/gossip_world.hpp"
 
 namespace troupe::gossip_scale {
@@ -58,6 +59,9 @@ struct scenario {
   // knows anybody.
   bool bootstrap = false;
   nanoseconds join_time{0};
+  // At a leader, which is spared all faults.
+  bool measures_discovery = false;
+  std::optional<messages::exclusion_timing> exclusion{};
 };
 
 struct figures {
@@ -90,6 +94,7 @@ struct figures {
   std::vector<std::pair<double, double>> faulty_out;
   double virtual_s = 0;
   traffic total;
+  discovery_figures discovery;
 
   void add(const figures& other);
   // The mean of faulty_out in that quarter of the run, 0 to 3; NaN if there is nobody faulty.

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "bench/gossip_scale/discovery_report.hpp"
 #include "bench/gossip_scale/progress_line.hpp"
 #include "bench/gossip_scale/run_many.hpp"
 #include "bench/gossip_scale/simulate_options.hpp"
@@ -31,6 +32,39 @@ pool_report run_pool(const simulate_options& options, std::uint32_t members,
   return made;
 }
 
+std::vector<pool_report> run_pools(const simulate_options& options, const std::atomic<bool>& stop) {
+  std::vector<pool_report> pools;
+  for (const auto members : options.sizes)
+    if (auto made = run_pool(options, members, stop); !made.runs.done.empty())
+      pools.push_back(std::move(made));
+  return pools;
+}
+
+// Repeats the runs without exclusion.
+int compare_detectors(const simulate_options& options, const std::vector<pool_report>& pools,
+                      const std::atomic<bool>& stop) {
+  std::vector<detector_report> detectors;
+  auto baseline = options;
+  baseline.what.exclusion.reset();
+  for (const auto& [name, settings] :
+       {std::pair("SWIM", swim::swim_settings::paper_swim()),
+        std::pair("Lifeguard", swim::swim_settings::paper()),
+        std::pair(options.settings_name.c_str(), options.what.settings)}) {
+    baseline.what.settings = settings;
+    detectors.push_back({name, run_pools(baseline, stop)});
+  }
+  detectors.push_back({options.settings_name + "+exclusion", pools});
+  if (stop) {
+    fmt::print(stderr, "interrupted before the comparison was complete\n");
+    return 1;
+  }
+  print_discovery_table(detectors);
+  if (options.plot_folder.empty() || write_discovery_plots(options.plot_folder, detectors))
+    return 0;
+  fmt::print(stderr, "cannot write plots into {}\n", options.plot_folder);
+  return 1;
+}
+
 }  // namespace
 
 int simulate_command(const std::vector<std::string>& args, const std::atomic<bool>& stop) {
@@ -45,10 +79,7 @@ int simulate_command(const std::vector<std::string>& args, const std::atomic<boo
       fmt::print(stderr, "cannot write {}\n", file);
       return 1;
     }
-  std::vector<pool_report> pools;
-  for (const auto members : options->sizes)
-    if (auto made = run_pool(*options, members, stop); !made.runs.done.empty())
-      pools.push_back(std::move(made));
+  const auto pools = run_pools(*options, stop);
   if (pools.empty()) {
     fmt::print(stderr, "interrupted before any run completed\n");
     return 1;
@@ -58,7 +89,7 @@ int simulate_command(const std::vector<std::string>& args, const std::atomic<boo
     fmt::print(stderr, "{}\n", written.error().detail);
     return 1;
   }
-  return 0;
+  return options->what.exclusion ? compare_detectors(*options, pools, stop) : 0;
 }
 
 }  // namespace troupe::gossip_scale

@@ -39,6 +39,7 @@ struct raw_options {
   std::uint64_t slow = 0;
   bool stopped = false;
   bool as_agents = false;
+  messages::exclusion_timing exclusion;
   nanoseconds anomaly_length = std::chrono::seconds{16};
   nanoseconds anomaly_interval{0};
 };
@@ -56,6 +57,11 @@ void declare_pool(messages::go_flags& flags, raw_options& raw, simulate_options&
            "start with empty views; all members join through one")
       .add("join-time", &made.what.join_time,
            "time from the first of these joins to the last (0s)");
+  flags.heading("Discovery")
+      .add("exclusion", &made.what.measures_discovery,
+           "turn exclude_unresponsive_nodes on, and compare what callers see with other detectors")
+      .add("exclusion-probe-interval", &raw.exclusion.probe_interval, "as exclusion_probe_interval")
+      .add("exclusion-timeout", &raw.exclusion.timeout, "as exclusion_timeout");
   flags.heading("Network")
       .add("loss", &raw.loss, "fraction of UDP packets lost, 0 to 1 (0)")
       .add("latency", &made.what.network.latency_min, "minimum one-way latency (100us)")
@@ -198,7 +204,8 @@ result<void> refuse_unused(const messages::go_flags& flags) {
         std::pair("stopped", "anomalies"), std::pair("lossy-inbound", "lossy"),
         std::pair("lossy-outbound", "lossy"), std::pair("flapping-period", "flapping"),
         std::pair("flip-flop-period", "flip-flop"), std::pair("slow-handling", "slow"),
-        std::pair("join-time", "bootstrap")}) {
+        std::pair("join-time", "bootstrap"), std::pair("exclusion-probe-interval", "exclusion"),
+        std::pair("exclusion-timeout", "exclusion")}) {
     if (flags.given(detail) && !flags.given(fault))
       return failure{errc::bad_request, std::string("-") + detail + " requires -" + fault};
   }
@@ -232,6 +239,10 @@ result<simulate_options> parse_simulate_options(const std::vector<std::string>& 
     return filled.error();
   if (const auto used = refuse_unused(flags); !used)
     return used.error();
+  if (const auto valid = check_exclusion_timing(raw.exclusion); !valid)
+    return valid.error();
+  if (made.what.measures_discovery)
+    made.what.exclusion = raw.exclusion;
   made.settings_name = raw.settings;
   return made;
 }

@@ -140,7 +140,9 @@ constexpr const char* columns[] = {"members",
                                    "streams",
                                    "stream_bytes",
                                    "wire_bytes",
-                                   "virtual_s"};
+                                   "virtual_s",
+                                   "exclusion_median_s",
+                                   "wrongly_excluded_node_s"};
 
 // An absent figure is empty.
 std::vector<std::string> cells_of(std::uint32_t members, const figures& one) {
@@ -164,7 +166,11 @@ std::vector<std::string> cells_of(std::uint32_t members, const figures& one) {
           fmt::format("{}", one.total.streams),
           fmt::format("{}", one.total.stream_bytes),
           one.total.wire_bytes == 0 ? std::string{} : fmt::format("{}", one.total.wire_bytes),
-          fmt::format("{:.3f}", one.virtual_s)};
+          fmt::format("{:.3f}", one.virtual_s),
+          median(one.discovery.exclusion_s),
+          one.discovery.healthy_node_s == 0
+              ? std::string{}
+              : fmt::format("{:.3f}", one.discovery.wrongly_excluded_node_s)};
 }
 
 // All runs, of all sizes.

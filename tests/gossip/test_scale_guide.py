@@ -13,7 +13,7 @@ from support.agent import BINARY, wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or ROOT / "build")
-ENVIRONMENT = {**os.environ, "GOSSIP_SCALE": str(BUILD.resolve() / "bench/gossip_scale/gossip_scale")}
+ENVIRONMENT = {**os.environ, "TROUPE": BINARY, "GOSSIP_SCALE": str(BUILD.resolve() / "bench/gossip_scale/gossip_scale")}
 RUN = ROOT / "bench/gossip_scale/run"
 GUIDE = (ROOT / "bench/gossip_scale/README.md").read_text()
 LIVE_GUIDE = (ROOT / "bench/gossip_scale/live/README.md").read_text()

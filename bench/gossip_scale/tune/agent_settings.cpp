@@ -53,7 +53,7 @@ messages::result<std::vector<fs::path>> files_at(const fs::path& path) {
   return files;
 }
 
-messages::result<void> merge_file(const fs::path& file, bool is_wan, messages::GossipConfig& into) {
+messages::result<void> merge_file(const fs::path& file, messages::Config& into) {
   const auto text =
       actors::read_text_file(file.string(), {.bytes_max = messages::limits::config_file_bytes_max});
   if (!text)
@@ -62,7 +62,7 @@ messages::result<void> merge_file(const fs::path& file, bool is_wan, messages::G
       file.string(), *text, extension_of(file) == ".json", messages::hcl::skip_secret);
   if (!config)
     return config.error();
-  into.MergeFrom(is_wan ? config->gossip_wan() : config->gossip_lan());
+  into.MergeFrom(*config);
   return {};
 }
 
@@ -95,24 +95,31 @@ void override_with(const messages::GossipConfig& given, swim_settings& settings,
 
 }  // namespace
 
-messages::result<swim_settings> read_agent_settings(const std::vector<std::string>& paths,
-                                                    bool is_wan,
-                                                    std::vector<std::string>& warnings) {
-  messages::GossipConfig given;
+messages::result<agent_settings> read_agent_settings(const std::vector<std::string>& paths,
+                                                     bool is_wan,
+                                                     std::vector<std::string>& warnings) {
+  messages::Config given;
   for (const auto& path : paths) {
     const auto files = files_at(path);
     if (!files)
       return files.error();
     for (const auto& file : *files) {
-      if (auto merged = merge_file(file, is_wan, given); !merged)
+      if (auto merged = merge_file(file, given); !merged)
         return merged.error();
     }
   }
   auto settings = is_wan ? swim_settings::wan() : swim_settings::lan();
-  override_with(given, settings, warnings);
+  override_with(is_wan ? given.gossip_wan() : given.gossip_lan(), settings, warnings);
   if (auto valid = validate(settings); !valid)
     return valid.error();
-  return settings;
+  messages::exclusion_timing timing;
+  if (given.has_exclusion_probe_interval())
+    timing.probe_interval = std::chrono::nanoseconds{given.exclusion_probe_interval()};
+  if (given.has_exclusion_timeout())
+    timing.timeout = std::chrono::nanoseconds{given.exclusion_timeout()};
+  if (auto valid = check_exclusion_timing(timing); !valid)
+    return valid.error();
+  return agent_settings{settings, timing};
 }
 
 std::string settings_block(const swim_settings& settings, bool is_wan) {

@@ -51,6 +51,8 @@ class settings_search {
   // Sorts them by detection time. Null if none is tolerated.
   const candidate* choose(std::vector<candidate>& all) const;
   fault_outcomes try_faults(const swim::swim_settings& settings) const;
+  scenario pool_with(const swim::swim_settings& settings) const;
+  figures run_seeds(const scenario& what, std::uint64_t runs, std::uint64_t first = 0) const;
 
  private:
   struct loss_sample {
@@ -67,8 +69,6 @@ class settings_search {
 
   loss_sample sample_loss(const swim::swim_settings& settings, double loss) const;
   loss_estimate failures_per_probe(const swim::swim_settings& settings) const;
-  scenario pool_with(const swim::swim_settings& settings) const;
-  figures run_seeds(const scenario& what, std::uint64_t runs, std::uint64_t first = 0) const;
   nanoseconds detection_time_max(const swim::swim_settings& settings) const;
   double idle_bandwidth(const swim::swim_settings& settings);
 

@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "bench/gossip_scale/progress_line.hpp"
+#include "bench/gossip_scale/tune/exclusion_search.hpp"
 #include "bench/gossip_scale/tune/tune_report.hpp"
+#include "bench/gossip_scale/write_file.hpp"
 
 namespace troupe::gossip_scale {
 
@@ -52,6 +54,20 @@ int fail_with(int status, const std::string& reason) {
   return status;
 }
 
+int tune_exclusion(const tune_options& options, const std::atomic<bool>& stop) {
+  const auto advice = search_exclusion(options, stop);
+  if (stop)
+    return fail_with(1, "interrupted before the search was complete");
+  fmt::print("{}\n{}", advice.table, advice.settings);
+  std::fflush(stdout);
+  if (!options.plot_folder.empty() &&
+      !write_file(options.plot_folder, "exclusion_by_bandwidth.svg", advice.plot))
+    return fail_with(2, "cannot write plots into " + options.plot_folder);
+  if (advice.settings.empty())
+    return fail_with(1, "no settings stay within -excluded and -bandwidth at this -rtt and -loss");
+  return 0;
+}
+
 }  // namespace
 
 int tune_command(const std::vector<std::string>& args, const std::atomic<bool>& stop) {
@@ -66,6 +82,8 @@ int tune_command(const std::vector<std::string>& args, const std::atomic<bool>& 
     return fail_with(2, "cannot write plots into " + options->plot_folder + ": " + why.message());
   for (const auto& warning : options->warnings)
     fmt::print(stderr, "warning: gossip_{}.{}\n", options->is_wan ? "wan" : "lan", warning);
+  if (options->tunes_exclusion)
+    return tune_exclusion(*options, stop);
   tune_result result;
   search_settings(*options, stop, result);
   if (stop)

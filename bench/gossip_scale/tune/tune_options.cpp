@@ -19,6 +19,7 @@ struct tune_flags {
   std::string loss = "0.01";
   std::string pauses = "1";
   std::string false_positives = "1";
+  std::string excluded = "0.001";
   std::vector<std::string> config;
 };
 
@@ -40,6 +41,11 @@ void declare(messages::go_flags& flags, tune_flags& raw, tune_options& made) {
            "running members declared failed, a day, in the whole pool")
       .add("bandwidth", &made.bytes_per_second_max,
            "bytes a second that an idle member sends; 0: no limit");
+  flags.heading("Discovery")
+      .add("exclusion", &made.tunes_exclusion,
+           "tune exclude_unresponsive_nodes instead; -bandwidth is then what it adds, by default "
+           "3000")
+      .add("excluded", &raw.excluded, "percent of the time that a running node may be excluded");
   flags.heading("Runs")
       .add("crashes", &made.crashes, "crashes to measure for each candidate")
       .add("seed", &made.seed, "seed of the first run")
@@ -59,6 +65,14 @@ const char* range_problem(const tune_flags& raw, const tune_options& made) {
   if (made.crashes < 1 || made.crashes > 10'000 || made.cores < 1 || made.cores > 1024)
     return "-crashes must be from 1 to 10000, -cores from 1 to 1024";
   return nullptr;
+}
+
+const char* mode_problem(const messages::go_flags& flags, const tune_options& made) {
+  if (!made.tunes_exclusion)
+    return flags.given("excluded") ? "-excluded requires -exclusion" : nullptr;
+  if (flags.given("false-positives"))
+    return "-exclusion takes -excluded instead of -false-positives";
+  return made.is_wan ? "-exclusion applies only to the LAN pool" : nullptr;
 }
 
 }  // namespace
@@ -84,14 +98,19 @@ messages::result<tune_options> parse_tune_options(const std::vector<std::string>
   made.is_wan = raw.pool == "wan";
   if (!flags.given("rtt"))
     made.round_trip = made.is_wan ? 100ms : 1ms;
-  if (const auto* problem = range_problem(raw, made))
-    return messages::failure{messages::errc::bad_request, problem};
+  if (made.tunes_exclusion && !flags.given("bandwidth"))
+    made.bytes_per_second_max = 3000;
+  for (const auto* problem : {range_problem(raw, made), mode_problem(flags, made)}) {
+    if (problem != nullptr)
+      return messages::failure{messages::errc::bad_request, problem};
+  }
   const auto loss = number_of("loss", raw.loss, 0, 0.5);
   if (!loss)
     return messages::failure{loss.error().code, loss.error().detail + "; 5 % is 0.05"};
   const auto pauses = number_of("pauses", raw.pauses, 0, 1000);
   const auto tolerated = number_of("false-positives", raw.false_positives, 0.0001, 100'000);
-  for (const auto* each : {&pauses, &tolerated}) {
+  const auto excluded = number_of("excluded", raw.excluded, 0, 100);
+  for (const auto* each : {&pauses, &tolerated, &excluded}) {
     if (!*each)
       return each->error();
   }
@@ -102,7 +121,9 @@ messages::result<tune_options> parse_tune_options(const std::vector<std::string>
   made.loss = *loss;
   made.pauses_per_day = *pauses;
   made.false_positives_per_day = *tolerated;
-  made.current = *current;
+  made.excluded_percent_max = *excluded;
+  made.current = current->detector;
+  made.current_exclusion = current->exclusion;
   return made;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "actors/gossip_member/swim/swim_settings.hpp"
+#include "messages/gossip/exclusion_timing.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::gossip_scale {
@@ -21,6 +22,9 @@ struct tune_options {
   double false_positives_per_day = 0;      // tolerated, in the whole pool
   std::uint64_t bytes_per_second_max = 0;  // of each member; 0: no limit
   actors::gossip::swim::swim_settings current;
+  bool tunes_exclusion = false;
+  double excluded_percent_max = 0;  // of a running node's time
+  messages::exclusion_timing current_exclusion;
   std::uint64_t crashes = 32;  // measured for each candidate
   std::uint64_t seed = 1;
   std::uint64_t cores = 1;
