@@ -143,3 +143,12 @@ def test_autopilot_removes_a_voter_without_ending_its_ttl_sessions(agents):
     assert leader.get("/v1/kv/lock").json()[0]["Session"] == session
     holder.start()
     wait_for(lambda: name in voters(leader), what="its return")
+
+
+def test_a_leaving_client_does_not_register_its_services_again(agents):
+    server = agents()
+    client = agents("-node=c1", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False, config={"service": {"name": "web"}})
+    wait_for(lambda: "serfHealth" in server.get("/v1/health/service/web").text, what="the registration")
+    assert client.stop(seconds=30) == 0
+    wait_for(lambda: "member c1: alive -> left" in server.log_text(), what="the removal")
+    assert server.get("/v1/catalog/service/web").json() == []

@@ -80,6 +80,7 @@ struct local_registry_needs {
   // thread; may be empty.
   std::function<void(m::LocalProxies)> on_proxies = {};
   local_address_test is_local_address = [](const std::string&) { return true; };
+  std::function<bool()> is_leaving = [] { return false; };
 };
 
 local_registry_actor spawn_local_registry(caf::actor_system& system,

@@ -109,7 +109,8 @@ void local_registry_state::turn() {
   if (duties.read_catalog)
     read_catalog();
   // Checks without a result would go out as critical before they could adopt the catalog's status.
-  if (duties.send_changes && !has_read_catalog_ && !awaited_.empty())
+  // An agent that leaves would register again what the leader has just removed.
+  if (duties.send_changes && ((!has_read_catalog_ && !awaited_.empty()) || needs_.is_leaving()))
     core_->on_sent(send_outcome::failed, now());
   else if (duties.send_changes)
     send_changes();

@@ -71,9 +71,9 @@ void node::drain() {
 }
 
 messages::result<void> node::leave() {
-  parts_->is_leaving = true;
   parts_->watches->end();  // what they would see from here on is this node's end
   drain();                 // first: agents close their connections to a member that has left
+  parts_->is_leaving = true;
   const auto departure = parts_->departure();
   parts_->gossip->stop_joining();
   bool is_removed = false;

@@ -150,7 +150,7 @@ struct node::parts {
   std::shared_ptr<const actors::published_services> services;
   shared_mesh_actors mesh = std::make_shared<actors::latest<mesh_actors>>();
   actors::mesh_proxy::hosting_status hosting;
-  bool is_leaving = false;
+  std::atomic<bool> is_leaving = false;
   bool is_observed = false;  // other agents would report it if it stopped now
   actors::agent_self_actor self;
   actors::leader_duties_actor duties;

@@ -80,6 +80,7 @@ result<void> node::parts::start_registry() {
   needs.tokens = tokens;
   services = needs.services;
   needs.is_local_address = may_be_local_address;
+  needs.is_leaving = [this] { return is_leaving.load(); };
   needs.on_proxies = proxy_reporter(mesh);
   registry = actors::spawn_local_registry(*system, std::move(settings_of_it), std::move(needs));
   return {};
