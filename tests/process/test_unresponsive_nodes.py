@@ -97,7 +97,7 @@ def test_a_hung_node_leaves_discovery_and_keeps_its_locks(agents, open_tab):
     assert nodes(server, "service/single") == {"Web.1"}
     assert [gauge(server, name) for name in ("nodes", "instances_excluded", "instances_retained")] == [1, 3, 1]
     for page, title in ("#/now", "Node Web.1 is unresponsive"), ("#/node/Web.1", "Web.1 unresponsive"):
-        open_tab(server, page).shows(title, "2 of the node's 2 observers get no response")
+        open_tab(server, page).shows(title, "2 of 2 observers get no response from node Web.1")
     hung.process.send_signal(signal.SIGCONT)
     expect(other, "Web.1", "b")
     assert {("Web.1", "critical"), ("Web.1", "removed")} <= set(history(server))

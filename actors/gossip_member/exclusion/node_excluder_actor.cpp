@@ -32,10 +32,10 @@ constexpr std::chrono::seconds retry_delay{1};
 constexpr int pause_per_planning_time = 4;
 
 std::string explanation(const verdict& of) {
-  auto text = of.observers == 0 ? std::string("the node's observers")
-                                : fmt::format("{} of the node's {} observers",
+  auto text = of.observers == 0 ? std::string("its observers")
+                                : fmt::format("{} of {} observers",
                                               std::min(of.reports, of.observers), of.observers);
-  text += " get no response from it.";
+  text += " get no response from node " + of.node + ".";
   if (of.hold.count() > 0)
     text += fmt::format(" It has failed repeatedly, so it must respond for {}s to return.",
                         of.hold / std::chrono::seconds{1});
@@ -212,8 +212,8 @@ class node_excluder_state {
   void publish(const storage::exclusion_plan& plan) {
     if (std::exchange(retained_, plan.retained) < plan.retained)
       log::warn(
-          "exclusion: {} instances on unresponsive nodes stay in discovery, because at most half "
-          "of a service's healthy instances are excluded",
+          "exclusion: some instances on unresponsive nodes stay in discovery, because a service "
+          "loses at most half: instances={}",
           plan.retained);
     if (!needs_.timing)
       return;

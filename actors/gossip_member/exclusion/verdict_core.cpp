@@ -68,15 +68,29 @@ void verdict_core::find_suspects(time_point now) {
   }
   std::erase_if(suspects_,
                 [](const auto& each) { return each.second.reporters.size() < reports_min; });
+  for (auto& [node, each] : suspects_) {
+    // A node that has failed sent its last report at least a timeout before it became a suspect.
+    const auto own = reports_.find(node);
+    each.is_silent = own == reports_.end() ||
+                     own->second.expires - report_lifetime <= each.since - timing_.timeout;
+  }
 }
 
-// Suspects have no vote. So observers that failed with their subject do not block its verdict.
+bool verdict_core::is_silent(ring_position node) const {
+  const auto found = suspects_.find(node);
+  return found != suspects_.end() && found->second.is_silent;
+}
+
+// Observers that failed with their subject must not block its verdict. Suspects that still report
+// do count: if only UDP is partitioned, each side suspects the other.
 bool verdict_core::has_quorum(ring_position node) const {
   auto voters = observers_of(ring_, node);
-  std::erase_if(voters, [&](ring_position each) { return suspects_.contains(each); });
+  std::erase_if(voters, [&](ring_position each) { return is_silent(each); });
   const auto& reporters = suspects_.at(node).reporters;
-  const auto votes = static_cast<std::size_t>(std::ranges::count_if(
-      voters, [&](ring_position each) { return std::ranges::binary_search(reporters, each); }));
+  const auto votes =
+      static_cast<std::size_t>(std::ranges::count_if(voters, [&](ring_position each) {
+        return std::ranges::binary_search(reporters, each) && !verdicts_.contains(each);
+      }));
   return votes >= reports_min && 2 * votes > voters.size();
 }
 
@@ -85,7 +99,7 @@ std::size_t verdict_core::trusted_reports(ring_position node) const {
   if (found == suspects_.end())
     return 0;
   return static_cast<std::size_t>(std::ranges::count_if(
-      found->second.reporters, [&](ring_position each) { return !suspects_.contains(each); }));
+      found->second.reporters, [&](ring_position each) { return !is_silent(each); }));
 }
 
 // All reports of one event arrive within a probe interval. Waiting for them makes a rack one

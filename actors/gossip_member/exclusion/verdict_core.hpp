@@ -51,6 +51,7 @@ class verdict_core {
   struct suspect {
     std::vector<ring_position> reporters;
     time_point since;
+    bool is_silent = true;  // it does not reach the leader either
   };
   struct penalty {
     std::chrono::nanoseconds hold{0};
@@ -58,6 +59,7 @@ class verdict_core {
   };
 
   void find_suspects(time_point now);
+  bool is_silent(ring_position node) const;
   bool has_quorum(ring_position node) const;
   std::size_t trusted_reports(ring_position node) const;
   std::vector<verdict> add_verdicts(time_point now);

@@ -66,6 +66,20 @@ TEST_F(verdicts, take_a_rack_with_its_observers_in_one_change) {
   EXPECT_EQ(changes_, 1);
 }
 
+TEST_F(verdicts, spare_the_majority_when_both_sides_of_a_partition_report) {
+  for (int n = 8; n < 20; ++n)
+    core_.set_member(names_[n], false);
+  report({0, 1, 2}, {3, 4, 5, 6, 7});
+  after(300ms);
+  report({3, 4, 5, 6, 7}, {0, 1, 2});
+  EXPECT_EQ(after(1s), (numbers{0, 1, 2}));
+  for (int n = 7; n >= 0; --n) {
+    report({n}, {});
+    after(50ms);
+  }
+  EXPECT_EQ(changes_, 1);
+}
+
 TEST_F(verdicts, ignore_a_report_that_is_withdrawn_or_overtaken) {
   report({4, 5, 6, 7}, {10});
   after(300ms);
