@@ -114,7 +114,7 @@ exclusion_plan plan_exclusions(const transaction& txn,
       const auto status = status_without_exclusion(txn, instance);
       if (status == "critical")
         obsolete.erase(key);  // it costs the service nothing
-      else if (obsolete.contains(key) || !txn.contains<check_table>(key))
+      else if (obsolete.contains(key) || (!output.empty() && !txn.contains<check_table>(key)))
         groups[group_of(instance)].push_back(
             {std::move(check), std::move(key), status == "passing"});
     }

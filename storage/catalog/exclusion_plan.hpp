@@ -22,8 +22,9 @@ struct exclusion_plan {
 
 std::vector<messages::HealthCheck> read_exclusions(const transaction& txn);
 
-// `unresponsive` has the check's output for each node. A service loses at most half of its passing
-// instances, and at most half of those that are not critical.
+// `unresponsive` has the check's output for each node; with an empty one, the node only keeps the
+// exclusions that it has. A service loses at most half of its passing instances, and at most half
+// of those that are not critical.
 exclusion_plan plan_exclusions(const transaction& txn,
                                const std::map<std::string, std::string>& unresponsive);
 

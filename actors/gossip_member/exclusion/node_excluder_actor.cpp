@@ -32,6 +32,9 @@ constexpr std::chrono::seconds retry_delay{1};
 constexpr int pause_per_planning_time = 4;
 
 std::string explanation(const verdict& of) {
+  // Adopted, and not confirmed yet. Any service token could have written that check.
+  if (of.reports == 0)
+    return {};
   auto text = of.observers == 0 ? std::string("its observers")
                                 : fmt::format("{} of {} observers",
                                               std::min(of.reports, of.observers), of.observers);

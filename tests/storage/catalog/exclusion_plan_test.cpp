@@ -77,6 +77,13 @@ TEST_F(exclusions, leave_a_users_check_with_their_id_alone) {
   EXPECT_EQ(writes_, 0);
 }
 
+TEST_F(exclusions, are_kept_but_not_added_without_an_output) {
+  for (const char each : std::string("abcd"))
+    add(each);
+  EXPECT_EQ(excluded_of("a"), "a");
+  EXPECT_EQ(excluded_of("ab", ""), "a");
+}
+
 TEST_F(exclusions, are_split_to_fit_log_entries) {
   for (const char each : std::string("abcdef"))
     add(each);
