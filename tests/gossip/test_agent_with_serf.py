@@ -24,12 +24,12 @@ WAN_TAGS = {"role": "consul", "dc": "dc9", "port": "8300", "segment": "", "vsn":
 class server:
     """Our agent on an address of its own, and its command line."""
 
-    def __init__(self, address, key=None):
+    def __init__(self, address, key=None, **more):
         self.lan = free_port(address)
         self.address = address
         settings = {"ports": {"http": free_port("127.0.0.1"), "dns": -1, "server": free_port(address),
                               "serf_lan": self.lan, "serf_wan": free_port(address), "grpc": -1, "grpc_tls": -1},
-                    "performance": {"raft_multiplier": 1}, "bind_addr": address}
+                    "performance": {"raft_multiplier": 1}, "bind_addr": address, **more}
         if key:
             settings["encrypt"] = key
         self.agent = start_agent(f"-bind={address}", config=settings, port=settings["ports"]["http"])
@@ -64,8 +64,9 @@ def servers():
         each.agent.close()
 
 
-def test_a_serf_agent_becomes_a_node_fails_and_is_removed(pool, servers):
-    ours = servers(pool.next_address())
+@pytest.mark.parametrize("excludes", [False, True])
+def test_a_serf_agent_becomes_a_node_fails_and_is_removed(pool, servers, excludes):
+    ours = servers(pool.next_address(), exclude_unresponsive_nodes=excludes)
     client = pool.start("serf", "client", tags=CLIENT_TAGS)
     code, said = ours.run("join", client.at)
     assert (code, said) == (0, "Successfully joined cluster by contacting 1 nodes.\n")

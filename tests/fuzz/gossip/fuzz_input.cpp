@@ -7,6 +7,7 @@
 #include "actors/gossip_member/wire/consul_event.hpp"
 #include "actors/gossip_member/wire/coordinate_payload.hpp"
 #include "actors/gossip_member/wire/lzw.hpp"
+#include "actors/gossip_member/wire/observer_probe.hpp"
 #include "actors/gossip_member/wire/packet_reader.hpp"
 #include "actors/gossip_member/wire/push_pull.hpp"
 #include "actors/gossip_member/wire/serf_messages.hpp"
@@ -46,6 +47,8 @@ void read_push_pull(std::string_view body) {
 }
 
 void fuzz_user_message(std::string_view bytes) {
+  if (const auto probe = wire::decode_observer_probe(bytes))
+    ensure(bytes.starts_with(wire::encode_observer_probe(*probe)));
   const auto message = wire::split_serf_message(bytes);
   if (!message)
     return;

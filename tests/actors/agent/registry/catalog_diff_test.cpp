@@ -165,6 +165,18 @@ TEST_F(catalog_diff_test, what_the_leader_keeps_is_not_touched) {
   EXPECT_FALSE(catalog.checks.contains("stray-check"));
 }
 
+TEST_F(catalog_diff_test, an_exclusion_is_left_to_the_leader) {
+  put_service("web", 80, true);
+  compare();
+  send();
+  auto& check = catalog.checks["_node_unresponsive:web"];
+  check.set_check_id("_node_unresponsive:web");
+  check.set_service_id("web");
+  check.set_type("exclusion");
+  compare();
+  EXPECT_EQ(send(), 0U);
+}
+
 TEST_F(catalog_diff_test, foreign_tags_stay_under_enable_tag_override_alone) {
   put_service("free", 80, false, true);
   put_service("strict", 81, false);
