@@ -267,11 +267,12 @@ void sidecar::impl::suspend(const std::string& reason) {
   if (is_draining_ || !on_drained_.empty())
     return mark_outdated();
   const auto because = "suspended: " + reason;
-  if (std::exchange(closed_because_, because) != because)
-    state_.log(log_level::error, "refusing new connections: " + reason);
+  const bool is_new = std::exchange(closed_because_, because) != because;
   state_.accepts_inbound = false;
   listeners_.close();
   mark_outdated();
+  if (is_new)
+    state_.log(log_level::error, "refusing new connections: " + reason);
 }
 
 void sidecar::impl::mark_outdated() {
