@@ -64,6 +64,9 @@ def test_a_server_that_starts_forgets_nobody_whom_it_cannot_hear(start_datacente
     gone = {client.name: client is near for client in clients}
     wait_for(lambda: instances(near, "web") == gone, seconds=60, what="the far ones critical")
     datacenter.switch.heal()
+    # Gossip contacts failed members at random, so the catalog's guarantee starts when the leader has heard from them.
+    wait_for(lambda: [member["Status"] for member in datacenter.leader().get("/v1/agent/members").json()] == [1] * 7, seconds=REJOIN_S,
+             what="the far ones alive at the leader")
     wait_for_instances(near, "web", dict.fromkeys(gone, True), "all back")
 
 
