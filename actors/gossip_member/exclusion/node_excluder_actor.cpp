@@ -33,7 +33,7 @@ constexpr int pause_per_planning_time = 4;
 
 std::string explanation(const verdict& of) {
   // Adopted, and not confirmed yet. Any service token could have written that check.
-  if (of.reports == 0)
+  if (of.reports < reports_min)
     return {};
   auto text = of.observers == 0 ? std::string("its observers")
                                 : fmt::format("{} of {} observers",
@@ -184,8 +184,10 @@ class node_excluder_state {
     auto proposal = as_this_node<m::Propose>();
     *proposal.mutable_command()->mutable_txn() = std::move(changes);
     send_to_raft<m::CommandResult>(std::move(proposal), [this](const auto& outcome) {
-      if (!outcome.done())
-        next_plan_ = std::max(next_plan_, now() + decision_interval);
+      // One conflict with a deregistration is normal.
+      if (std::exchange(was_refused_, !outcome.done()) && was_refused_)
+        retry_later(outcome.txn().errors().empty() ? outcome.error()
+                                                   : outcome.txn().errors(0).what());
     });
   }
 
@@ -207,7 +209,7 @@ class node_excluder_state {
   }
 
   void retry_later(const std::string& why) {
-    if (!core_.verdicts().empty())
+    if (term_ != 0 && (applied_term_ == term_ || !core_.verdicts().empty()))
       log::warn("exclusion: failed to update the catalog, will retry: {}", why);
     next_plan_ = now() + retry_delay;
   }
@@ -241,6 +243,7 @@ class node_excluder_state {
   bool must_adopt_ = false;
   bool is_outdated_ = false;  // the catalog may differ from the verdicts
   bool is_waiting_ = false;
+  bool was_refused_ = false;
   std::size_t retained_ = 0;
   time_point next_decision_;
   time_point next_plan_;

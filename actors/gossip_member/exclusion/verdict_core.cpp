@@ -7,8 +7,6 @@ namespace troupe::actors::gossip::exclusion {
 
 namespace {
 
-constexpr std::size_t reports_min = 2;
-
 // Damping: the hold doubles each time that a node fails again within penalty_lifetime.
 constexpr std::chrono::nanoseconds hold_min = std::chrono::seconds{2};
 constexpr std::chrono::nanoseconds hold_max = std::chrono::seconds{30};
@@ -41,7 +39,9 @@ void verdict_core::on_report(std::string_view observer, observer_report report, 
 
 void verdict_core::adopt(const std::string& node, time_point now) {
   verdicts_.try_emplace(position_of(node),
-                        verdict{.node = node, .confirmed = now + report_lifetime});
+                        verdict{.node = node,
+                                .confirmed = now + report_lifetime,
+                                .witnesses = observers_of(ring_, position_of(node))});
 }
 
 void verdict_core::reset() {
@@ -98,8 +98,13 @@ std::size_t verdict_core::trusted_reports(ring_position node) const {
   const auto found = suspects_.find(node);
   if (found == suspects_.end())
     return 0;
-  return static_cast<std::size_t>(std::ranges::count_if(
-      found->second.reporters, [&](ring_position each) { return !is_silent(each); }));
+  auto observers = observers_of(ring_, node);
+  const auto& earlier = verdicts_.at(node).witnesses;
+  observers.insert(observers.end(), earlier.begin(), earlier.end());
+  return static_cast<std::size_t>(
+      std::ranges::count_if(found->second.reporters, [&](ring_position each) {
+        return !is_silent(each) && std::ranges::count(observers, each) > 0;
+      }));
 }
 
 // All reports of one event arrive within a probe interval. Waiting for them makes a rack one
@@ -119,6 +124,7 @@ std::vector<verdict> verdict_core::add_verdicts(time_point now) {
   for (const auto node : agreed) {
     auto& made = verdicts_[node];
     made.node = ring_.at(node);
+    made.witnesses = observers_of(ring_, node);
     made.observers = std::min(observers_per_node, ring_.size() - 1);
     made.reports = std::min(made.observers, trusted_reports(node));
     if (const auto found = penalties_.find(node); found != penalties_.end())

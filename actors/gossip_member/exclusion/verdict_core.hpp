@@ -12,6 +12,7 @@
 namespace troupe::actors::gossip::exclusion {
 
 inline constexpr std::chrono::milliseconds decision_interval{25};
+inline constexpr std::size_t reports_min = 2;
 
 struct verdict {
   std::string node;
@@ -19,6 +20,7 @@ struct verdict {
   std::size_t observers = 0;
   std::chrono::nanoseconds hold{0};  // how long it must respond before it returns
   time_point confirmed{};
+  std::vector<ring_position> witnesses = {};  // its observers when it was made
 };
 
 class verdict_core {

@@ -51,6 +51,13 @@ TEST_F(verdicts, need_a_majority_of_the_nodes_own_observers) {
   EXPECT_EQ(after(25ms), numbers{10});
 }
 
+TEST_F(verdicts, are_not_confirmed_by_other_nodes) {
+  core_.adopt(names_[10], now_);
+  EXPECT_EQ(after(3s), numbers{10});
+  report({0, 1, 15}, {10});
+  EXPECT_EQ(after(1s), numbers{});
+}
+
 TEST_F(verdicts, never_come_from_one_observer) {
   for (int n = 2; n < 20; ++n)
     core_.set_member(names_[n], false);
