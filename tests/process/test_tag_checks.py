@@ -48,6 +48,17 @@ def test_a_tag_never_becomes_permanent(agents):
     expect(agent, ["pg"])
 
 
+def test_a_restart_does_not_promote_a_demoted_instance(agents):
+    agent = agents()
+    register(agent)
+    api(agent, "PUT", "agent/check/pass/role")
+    api(agent, "PUT", "agent/check/fail/role?note=why")
+    agent.kill()
+    agent.start()
+    assert api(agent, "GET", "agent/checks")["role"]["Output"] == "Tags not set (critical): why"
+    expect(agent, ["pg"])
+
+
 @pytest.mark.parametrize("had_failed", [False, True])
 def test_a_restart_keeps_the_tag_unless_the_node_had_failed(agents, had_failed):
     gossip = {"gossip_lan": {"probe_interval": "300ms", "probe_timeout": "200ms", "suspicion_mult": 4 if had_failed else 300}}
