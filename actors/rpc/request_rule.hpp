@@ -40,7 +40,6 @@ enum class answerer : std::uint8_t {
   autopilot,
   coordinates,
   node_excluder,
-  check_coordinator,
   // The router itself, of whichever node.
   router,
 };

@@ -7,7 +7,6 @@
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
 #include "gateway/cli/json_text.hpp"
-#include "gateway/cli/lookup_flags.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
 
@@ -62,10 +61,6 @@ std::vector<std::string> node_row(const boost::json::object& node, bool detailed
           pairs_of(object_at(node, "Meta"))};
 }
 
-std::string node_identity(const boost::json::object& row) {
-  return text_at(row, "Datacenter") + "/" + text_at(row, "PeerName") + "/" + text_at(row, "Node");
-}
-
 // A service's answer names a node once an instance: each once, as the list of nodes has them.
 std::string nodes_of_instances(std::string_view body) {
   boost::json::array nodes;
@@ -73,7 +68,7 @@ std::string nodes_of_instances(std::string_view body) {
   for (const auto& each : elements(body)) {
     const auto& instance = each.as_object();
     const auto name = text_at(instance, "Node");
-    if (!seen.insert(node_identity(instance)).second)
+    if (!seen.insert(name).second)
       continue;
     nodes.push_back({{"ID", text_at(instance, "ID")},
                      {"Node", name},
@@ -95,8 +90,6 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
   api_client client;
   messages::go_flags flags;
   format.add_flag(flags);
-  lookup_flags lookup;
-  lookup.add_flags(flags);
   flags.add("detailed", &detailed, "Also show full node IDs, tagged addresses and metadata.")
       .add("filter", &filter, "Filter expression to apply to the nodes.")
       .add("near", &near,
@@ -113,7 +106,6 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
   if (!near.empty())
     query.emplace_back("near", near);
   add_node_meta(node_meta, query);
-  lookup.add_to(query);
   const std::string path =
       service.empty() ? "/v1/catalog/nodes" : "/v1/catalog/service/" + escape(service, false);
   const auto answer = client.expect("GET", path, query);
@@ -121,7 +113,7 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
     return failed_request(with, "Error listing nodes", answer.error());
   if (format.is_json()) {
     show_json(service.empty() ? answer->body : nodes_of_instances(answer->body), with);
-    return report_gaps(*answer, with);
+    return 0;
   }
   std::vector<std::vector<std::string>> rows{{"Node", "ID", "Address", "DC"}};
   if (detailed)
@@ -129,15 +121,15 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
   std::set<std::string> seen;  // a service's answer names a node once an instance
   for (const auto& each : elements(answer->body)) {
     auto row = node_row(each.as_object(), detailed);
-    if (seen.insert(node_identity(each.as_object())).second)
+    if (seen.insert(row.front()).second)
       rows.push_back(std::move(row));
   }
   if (rows.size() == 1) {
     with.err("No nodes match the given query - try expanding your search.\n");
-    return report_gaps(*answer, with);
+    return 0;
   }
   with.out(table(rows));
-  return report_gaps(*answer, with);
+  return 0;
 }
 
 using tags_by_service = std::map<std::string, std::set<std::string>>;
@@ -185,8 +177,6 @@ int services(const command& self, const std::vector<std::string>& args, const te
   api_client client;
   messages::go_flags flags;
   format.add_flag(flags);
-  lookup_flags lookup;
-  lookup.add_flags(flags);
   flags.add("node", &node, "List only the services on this node.")
       .add("node-meta", &node_meta,
            "Include only nodes with this metadata, as key=value. Can be repeated.")
@@ -196,7 +186,6 @@ int services(const command& self, const std::vector<std::string>& args, const te
     return *done;
   api_client::parameters query;
   add_node_meta(node_meta, query);
-  lookup.add_to(query);
   const std::string path =
       node.empty() ? "/v1/catalog/services" : "/v1/catalog/node/" + escape(node, false);
   const auto answer = client.expect("GET", path, query);
@@ -205,11 +194,11 @@ int services(const command& self, const std::vector<std::string>& args, const te
   const auto found = node.empty() ? services_of_all(answer->body) : services_of_node(answer->body);
   if (format.is_json()) {
     show_json(object_of_services(found), with);
-    return report_gaps(*answer, with);
+    return 0;
   }
   if (found.empty()) {
     with.err("No services match the given query - try expanding your search.\n");
-    return report_gaps(*answer, with);
+    return 0;
   }
   std::vector<std::vector<std::string>> rows;
   for (const auto& [name, its_tags] : found) {
@@ -218,7 +207,7 @@ int services(const command& self, const std::vector<std::string>& args, const te
       rows.back().push_back(fmt::format("{}", fmt::join(its_tags, ",")));
   }
   with.out(table(rows, tags_gap));
-  return report_gaps(*answer, with);
+  return 0;
 }
 
 }  // namespace
