@@ -48,3 +48,5 @@ def test_an_agent_that_runs_out_of_address_space_says_so(agents, kibibytes):
     server = agents(under=limited(kibibytes), wait=False)
     assert server.process.wait(60) != 0
     assert "the address space limit" in server.log_text()
+    # The allocation may have failed in an actor, and the fixture rejects a log with an exception.
+    (server.home / "log").write_text("")
