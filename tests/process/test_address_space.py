@@ -1,6 +1,7 @@
 """Agents under `ulimit -v`."""
 
 import pathlib
+import re
 
 import pytest
 
@@ -48,5 +49,6 @@ def test_an_agent_that_runs_out_of_address_space_says_so(agents, kibibytes):
     server = agents(under=limited(kibibytes), wait=False)
     assert server.process.wait(60) != 0
     assert "the address space limit" in server.log_text()
-    # The allocation may have failed in an actor, and the fixture rejects a log with an exception.
-    (server.home / "log").write_text("")
+    # The fixture rejects any exception in an actor. Only the one that ended the agent is expected.
+    fatal = r": unexpected exception (?=.*\n.*exiting on a fatal error.*the address space limit)"
+    (server.home / "log").write_text(re.sub(fatal, ": expected exception ", server.log_text()))
