@@ -7,9 +7,11 @@
 #include "actors/catalog/requests.hpp"
 #include "actors/cluster/requests.hpp"
 #include "actors/config_entry/requests.hpp"
+#include "actors/external_check/requests.hpp"
 #include "actors/gossip_member/requests.hpp"
 #include "actors/intention/requests.hpp"
 #include "actors/kv_shard/requests.hpp"
+#include "actors/lookup/requests.hpp"
 #include "actors/peering/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
 #include "actors/proxy_config/requests.hpp"
@@ -26,9 +28,9 @@ template <template <class...> class Of>
 using with_request_lists =
     Of<write_requests, acl_requests, ca_requests, catalog_requests, cluster_requests,
        config_entry_requests, gossip_member_requests, imported_service_requests, intention_requests,
-       kv_shard_requests, peering_requests, prepared_query_requests, proxy_config_requests,
-       replication_requests, session_requests, topology_requests, txn_requests,
-       wan_federator_requests>;
+       external_check_requests, kv_shard_requests, lookup_requests, peering_requests,
+       prepared_query_requests, proxy_config_requests, replication_requests, session_requests,
+       topology_requests, txn_requests, wan_federator_requests>;
 
 template <class... Lists>
 using joined_requests = decltype((Lists{} + ...));

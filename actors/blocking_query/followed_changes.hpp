@@ -24,6 +24,9 @@ concept may_be_followed = requires(const storage::read_transaction& txn, const R
 };
 
 template <class Request>
+concept follows_topic_prefix = query<Request>::follows_prefix;
+
+template <class Request>
 bool is_follower(const Request& request) {
   return follows_keys<Request> || (may_be_followed<Request> && request.options().has_follow() &&
                                    !request.options().follow().whole_only());
@@ -54,7 +57,8 @@ found_answer<answer_to<Request>> find_list_news(const reader_needs& needs, const
     how.recent->looked_at(applied);
     if (!topic.empty() && from.reached() != 0 && from.reached() <= applied &&
         from.rights() == how.by.state.fingerprint)
-      known = how.recent->find({topic, false, from.reached(), how.touched_from});
+      known = how.recent->find(
+          {topic, follows_topic_prefix<Request>, from.reached(), how.touched_from});
   }
   found_answer<answer_to<Request>> found;
   if (known && std::ranges::none_of(known->rows, [](auto* each) { return each->row().empty(); })) {

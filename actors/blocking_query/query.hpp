@@ -18,6 +18,7 @@
 // and, where streams follow it change by change:
 //
 //   static std::string followed_topic(const read_transaction&, const Request&);  // empty: none
+//   static constexpr bool follows_prefix = true;  // only if that is a prefix of topics
 //   static void add_change(const std::string& row, const Request&, const expression& filter,
 //                          acl_view&, answer_to<Request>& out);  // `row`: of a RowChange
 //

@@ -120,6 +120,23 @@ struct query<messages::ServiceHealthQuery> : catalog_query<messages::CheckServic
 };
 
 template <>
+struct query<messages::AllHealthQuery> : catalog_query<messages::CheckServiceNode> {
+  static std::uint64_t run(const storage::read_transaction& txn,
+                           const messages::AllHealthQuery& request,
+                           const messages::filter::expression& filter, acl_view& view,
+                           const list_output<messages::ServiceHealth>& to);
+  static watch_interest interest(const storage::read_transaction&, const messages::AllHealthQuery&);
+  static std::uint64_t version(const storage::read_transaction& txn,
+                               const messages::AllHealthQuery&);
+  static constexpr bool follows_prefix = true;
+  static std::string followed_topic(const storage::read_transaction&,
+                                    const messages::AllHealthQuery& request);
+  static void add_change(const std::string& row, const messages::AllHealthQuery& request,
+                         const messages::filter::expression& filter, acl_view& view,
+                         messages::ServiceHealth& out);
+};
+
+template <>
 struct query<messages::UsageQuery> {
   static const google::protobuf::Descriptor* filter_root() { return nullptr; }
   static std::uint64_t run(const storage::read_transaction& txn, const messages::UsageQuery&,

@@ -141,6 +141,18 @@ inline std::uint64_t instance_flags(const messages::CheckServiceNode& row) {
   return tag_flags(tags_in(row)) | (is_passing(row) ? passing_flag : 0);
 }
 
+// For a stream, an instance that is no longer selected is gone.
+template <class Predicate>
+void add_instance_change(const std::string& row, const Predicate& is_selected, acl_view& view,
+                         messages::ServiceHealth& out) {
+  auto& instance = *out.add_instances();
+  instance.ParseFromString(row);
+  if (!view.shows_instance(instance.node().node(), instance.service().service()))
+    out.mutable_instances()->RemoveLast();
+  else if (!is_selected(instance))
+    instance.set_is_gone(true);
+}
+
 // Selects the visible instances of a selection. `read` puts them into the response.
 template <class Row, class Read>
 std::uint64_t read_visible(const storage::read_transaction& txn,

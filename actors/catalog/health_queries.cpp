@@ -214,14 +214,12 @@ void query<m::ServiceHealthQuery>::add_change(const std::string& row,
                                               const m::ServiceHealthQuery& request,
                                               const expression& filter, acl_view& view,
                                               m::ServiceHealth& out) {
-  auto& instance = *out.add_instances();
-  instance.ParseFromString(row);
-  if (!view.shows_instance(instance.node().node(), instance.service().service()))
-    out.mutable_instances()->RemoveLast();
-  else if (!storage::has_selected_tags(tags_in(instance), request.selection()) ||
-           (request.only_passing() && !is_passing(instance)) ||
-           !matches_filters(instance, request, filter))
-    instance.set_is_gone(true);
+  const auto is_selected = [&](const m::CheckServiceNode& instance) {
+    return storage::has_selected_tags(tags_in(instance), request.selection()) &&
+           (!request.only_passing() || is_passing(instance)) &&
+           matches_filters(instance, request, filter);
+  };
+  add_instance_change(row, is_selected, view, out);
 }
 
 }  // namespace troupe::actors::reads

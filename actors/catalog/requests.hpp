@@ -55,6 +55,10 @@ struct rule<m::ServiceHealthQuery> : answered<m::ServiceHealth, answerer::catalo
 };
 
 template <>
+struct rule<m::AllHealthQuery> : answered<m::ServiceHealth, answerer::catalog>,
+                                 shows_what_may_be_seen {};
+
+template <>
 struct rule<m::UsageQuery> : answered<m::Usage, answerer::catalog>,
                              needs<resource::operator_, access::read> {};
 
@@ -92,7 +96,7 @@ struct rule<m::TimelineQuery> : answered<m::Timeline, answerer::catalog>, shows_
 using catalog_requests =
     request_list<m::NodesQuery, m::ServicesQuery, m::ServiceNodesQuery, m::NodeServicesQuery,
                  m::NodeChecksQuery, m::ServiceChecksQuery, m::ChecksInStateQuery,
-                 m::ServiceHealthQuery, m::UsageQuery, m::ServicesOverviewQuery,
+                 m::ServiceHealthQuery, m::AllHealthQuery, m::UsageQuery, m::ServicesOverviewQuery,
                  m::NodesOverviewQuery, m::NodeSummariesQuery, m::CatalogOverviewQuery,
                  m::CoordinatesQuery, m::NodeCoordinatesQuery, m::TimelineQuery>;
 

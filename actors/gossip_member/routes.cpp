@@ -54,11 +54,8 @@ early_response<m::Done> rule<m::ObserverReport>::settle(m::ObserverReport& reque
                                                         const router::settling& here) {
   if (std::cmp_greater(request.unresponsive_size(), gossip::exclusion::subjects_max))
     return m::failure{m::errc::bad_request, "the report names too many nodes"};
-  const auto& context = request.context();
-  const auto& sender = context.other_node();
-  if (!context.this_node() &&
-      (sender.name() != request.observer() || sender.datacenter() != here.datacenter))
-    return m::failure{m::errc::forbidden, "Permission denied: an agent reports only as itself"};
+  if (auto own = router::check_sent_by(request.context(), request.observer(), here); !own)
+    return own.error();
   return std::nullopt;
 }
 

@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 
+#include <fmt/core.h>
+
 #include "actors/health_prober/http_expectations.hpp"
 #include "messages/limits/checks.hpp"
 
@@ -35,6 +37,19 @@ bool is_run_every_interval(const CheckDefinition& d) {
 
 failure invalid(const char* why) {
   return {errc::bad_request, std::string("Invalid check: ") + why};
+}
+
+result<void> validate_set_tags(const CheckDefinition& d) {
+  const auto is_unfit = [](const std::string& tag) {
+    return tag.empty() || tag.size() > limits::check_set_tag_bytes_max;
+  };
+  if (d.set_tags_size() > limits::check_set_tags_max || std::ranges::any_of(d.set_tags(), is_unfit))
+    return invalid(fmt::format("SetTags takes at most {} tags of 1 to {} bytes",
+                               limits::check_set_tags_max, limits::check_set_tag_bytes_max)
+                       .c_str());
+  if (!d.set_tags().empty() && d.deregister_critical_service_after() > 0)
+    return invalid("SetTags cannot be combined with DeregisterCriticalServiceAfter");
+  return {};
 }
 
 // Only for definitions that validate.
@@ -108,6 +123,8 @@ result<void> validate_check(const CheckDefinition& d) {
     return invalid("MaxOutputMaxSize must be positive");
   if (d.failures_before_warning() > d.failures_before_critical())
     return invalid("FailuresBeforeWarning can't be higher than FailuresBeforeCritical");
+  if (auto valid = validate_set_tags(d); !valid)
+    return valid;
   if (d.expected_status().empty() && d.expected_body_pattern().empty())
     return {};
   if (kind_of(d) != check_kind::http)

@@ -28,7 +28,7 @@
 namespace troupe::actors {
 
 struct health_prober_needs {
-  local_registry_actor registry;
+  check_listener registry;              // or the external checker
   request_cache_actor cache;            // for an alias of another node's service
   probe_environment* probes = nullptr;  // of the io_thread that the prober lives on; outlives it
   std::string own_node;                 // name of this node

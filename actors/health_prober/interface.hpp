@@ -6,6 +6,8 @@
 
 namespace troupe::actors {
 
+using check_listener = caf::typed_actor<caf::reacts_to<m::CheckUpdate>>;
+
 // One check. On an io_thread.
 using health_prober_actor = caf::typed_actor<
     // From the registry, for a TTL check: its owner reported.

@@ -53,6 +53,8 @@ void balancer::add_weights(const messages::endpoint_list& given, std::int64_t si
         to.endpoints.try_emplace({each.address(), static_cast<std::uint16_t>(each.port())}).first;
     at->second.weight += sign * std::max(1, each.weight());
     at->second.credit = 0;
+    if (sign > 0)
+      at->second.is_standby = each.standby();
     if (at->second.weight <= 0)
       to.endpoints.erase(at);
   }
@@ -79,9 +81,13 @@ dial_plan balancer::plan(const split_list& splits) {
 std::optional<endpoint_choice> balancer::next(dial_plan& plan, time_point now) {
   for (const auto wanted : {standing::available, standing::ejected, standing::silent}) {
     for (const auto& id : plan.targets) {
-      if (auto choice = pick(id, plan, now, wanted)) {
-        plan.tried.emplace_back(id, choice->address);
-        return choice;
+      // A large zone that is down must not use up all attempts.
+      const bool leaves_zone = tried_in(id, plan).size() > attempts_per_target / 2;
+      for (const bool standby : {leaves_zone, !leaves_zone}) {
+        if (auto choice = pick(id, plan, now, wanted, standby)) {
+          plan.tried.emplace_back(id, choice->address);
+          return choice;
+        }
       }
     }
   }
@@ -117,7 +123,7 @@ std::vector<balancer::endpoint_key> balancer::tried_in(const std::string& id,
 }
 
 std::optional<endpoint_choice> balancer::pick(const std::string& id, const dial_plan& plan,
-                                              time_point now, standing wanted) {
+                                              time_point now, standing wanted, bool standby) {
   const auto found = targets_.find(id);
   const auto tried = tried_in(id, plan);
   if (found == targets_.end() || tried.size() >= attempts_per_target)
@@ -128,7 +134,8 @@ std::optional<endpoint_choice> balancer::pick(const std::string& id, const dial_
   std::uint32_t ties = 0;
   for (auto& each : from.endpoints) {
     auto& [key, candidate] = each;
-    if (candidate.health.at(now) != wanted || std::ranges::find(tried, key) != tried.end())
+    if (candidate.is_standby != standby || candidate.health.at(now) != wanted ||
+        std::ranges::find(tried, key) != tried.end())
       continue;
     total += candidate.weight;
     candidate.credit += candidate.weight;

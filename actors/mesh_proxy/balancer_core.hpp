@@ -57,9 +57,9 @@ class balancer {
   // Chooses a split by weight.
   dial_plan plan() { return plan(splits_); }
   dial_plan plan(const split_list& splits);
-  // Smooth weighted round robin within the first target that has an endpoint left. Ejected
-  // endpoints come after those of all targets, and last those that timed out. Unset: nothing is
-  // left to try.
+  // Smooth weighted round robin within the first target that has an endpoint left, with its standby
+  // endpoints last. Ejected endpoints come after those of all targets, and last those that timed
+  // out. Unset: nothing is left to try.
   std::optional<endpoint_choice> next(dial_plan& plan, time_point now);
   // Whether next() has an endpoint that is not ejected for a timeout.
   bool has_alternative(const dial_plan& plan) const;
@@ -83,6 +83,7 @@ class balancer {
   struct endpoint {
     std::int64_t weight = 0;
     std::int64_t credit = 0;
+    bool is_standby = false;
     endpoint_health health;
   };
   struct target {
@@ -99,7 +100,7 @@ class balancer {
   static void add_weights(const messages::endpoint_list& given, std::int64_t sign, target& to);
   static std::vector<endpoint_key> tried_in(const std::string& id, const dial_plan& plan);
   std::optional<endpoint_choice> pick(const std::string& id, const dial_plan& plan, time_point now,
-                                      standing wanted);
+                                      standing wanted, bool standby);
   endpoint_health* health_of(const endpoint_choice& choice);
   bool may_eject(const target& from, const ejection_policy& policy);
 

@@ -68,6 +68,17 @@ std::uint64_t query<m::PreparedQueryExecute>::run(const read_transaction& txn,
   const auto found = resolve_query(txn, request.id_or_name());
   if (!found) {
     out.set_refused(found.error().detail);
+  } else if (found->known &&
+             (!request.datacenters().empty() || !found->query.service().datacenters().empty())) {
+    out.set_known(true);
+    auto& wanted = *(*out.mutable_definition() = found->query).mutable_service();
+    if (!request.datacenters().empty())
+      *wanted.mutable_datacenters() = request.datacenters();
+    // Its author lent the token for the places that the query names.
+    if (!request.datacenters().empty() && !found->query.token().empty())
+      view.refuse({m::errc::forbidden,
+                   "Permission denied: a query with its own token takes datacenters only from its "
+                   "Service.Datacenters"});
   } else if (found->known) {
     out.set_known(true);
     execute_query(txn, found->query, request, view, out);

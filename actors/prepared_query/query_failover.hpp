@@ -60,6 +60,8 @@ class query_failover : public std::enable_shared_from_this<query_failover<Router
  private:
   void on_own_answer(m::PreparedQueryResult& answer,
                      const std::function<std::vector<std::string>()>& datacenters) {
+    if (!answer.definition().service().datacenters().empty())
+      return ask_all(*answer.mutable_definition());
     answer_.Swap(&answer);
     if (answer_.peer().empty())
       answer_.set_datacenter(datacenter_);
@@ -73,6 +75,20 @@ class query_failover : public std::enable_shared_from_this<query_failover<Router
     }
     answer_.clear_definition();
     ask_next();
+  }
+
+  void ask_all(m::PreparedQuery& definition) {
+    request_.mutable_options()->mutable_lookup()->mutable_sources()->Swap(
+        definition.mutable_service()->mutable_datacenters());
+    request_.mutable_options()->clear_min_index();
+    request_.mutable_definition()->Swap(&definition);
+    request_.clear_datacenters();
+    router_.request(caf::actor_cast<router_actor>(&router_), caf::infinite, request_)
+        .then([self = this->shared_from_this()](
+                  m::PreparedQueryResult& all) { self->promise_.deliver(std::move(all)); },
+              [self = this->shared_from_this()](const caf::error& why) {
+                self->promise_.deliver(why);
+              });
   }
 
   void ask_next() {

@@ -7,6 +7,7 @@
 #include "messages/limit_reached.hpp"
 #include "messages/limits/catalog.hpp"
 #include "messages/limits/prepared_query.hpp"
+#include "messages/lookup/sources.hpp"
 #include "messages/prepared_query/query_template.hpp"
 #include "messages/text/uuid.hpp"
 
@@ -73,6 +74,12 @@ std::string vet_service(const m::QueryService& service) {
     return "Bad NearestN '" + std::to_string(failover.nearest_n()) + "', must be >= 0";
   if ((failover.nearest_n() != 0 || !failover.datacenters().empty()) && !failover.targets().empty())
     return "Targets cannot be populated with NearestN or Datacenters";
+  if (!service.datacenters().empty()) {
+    if (failover.ByteSizeLong() != 0 || !service.peer().empty())
+      return "Service.Datacenters cannot be combined with Failover or Peer";
+    if (const auto valid = m::validate_sources(service.datacenters()); !valid)
+      return "Service.Datacenters: " + valid.error().detail;
+  }
   return vet_node_meta(service);
 }
 

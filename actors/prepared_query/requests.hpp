@@ -17,6 +17,7 @@ struct rule<m::PreparedQueryGet> : answered<m::PreparedQueries, answerer::state_
 template <>
 struct rule<m::PreparedQueryExecute> : answered<m::PreparedQueryResult, answerer::state_reader>,
                                        shows_what_may_be_seen {
+  static void redirect(m::PreparedQueryExecute& request, const router::router_state& router);
   static early_response<answer> settle(m::PreparedQueryExecute& request,
                                        const router::settling& here);
   static bool route(m::PreparedQueryExecute& request, router::router_state& router);

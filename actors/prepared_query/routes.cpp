@@ -11,6 +11,12 @@
 
 namespace troupe::actors {
 
+void rule<m::PreparedQueryExecute>::redirect(m::PreparedQueryExecute& request,
+                                             const router::router_state& router) {
+  if (!request.datacenters().empty() && !router.is_client())
+    request.mutable_context()->clear_datacenter();
+}
+
 early_response<m::PreparedQueryResult> rule<m::PreparedQueryExecute>::settle(
     m::PreparedQueryExecute& request, const router::settling& here) {
   if (request.shuffle_seed() == 0 && here.random_number)

@@ -104,7 +104,12 @@ std::optional<m::failure> add_api_gateway_inputs(const agent_facts& agent,
   m::config_entries::add_gateway_entries(found->entries(), config);
 
   const auto& before = previous != nullptr ? *previous : m::ProxyConfig::default_instance();
-  const upstream_origin origin{agent.datacenter, agent.node, config.trust_domain()};
+  const upstream_origin origin{agent.datacenter,
+                               agent.node,
+                               config.trust_domain(),
+                               {},
+                               false,
+                               origin_of(agent, config).locality};
   route_backends backends(origin, before, config, watches);
   auto& own = *config.mutable_api_gateway();
   const bool has_http =

@@ -15,6 +15,7 @@ struct agent_facts {
   bool default_allow = false;                 // for a connection that no intention matches
   std::vector<std::string> dns_domains = {};  // for an ingress gateway's certificate
   std::string address = {};                   // advertised
+  m::Locality locality = {};
 };
 
 // The service whose certificate the proxy presents.

@@ -150,7 +150,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   proxy_configs(caf::actor_config& config, io_thread& thread, proxy_configs_needs needs)
       : io_actor(config, thread),
         needs_(std::move(needs)),
-        core_({needs_.datacenter, needs_.node, false, needs_.dns_domains, needs_.address},
+        core_({needs_.datacenter, needs_.node, false, needs_.dns_domains, needs_.address,
+               needs_.locality},
               needs_.random_seed),
         jitter_(static_cast<std::minstd_rand::result_type>(needs_.random_seed)) {}
 

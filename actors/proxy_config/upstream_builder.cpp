@@ -9,6 +9,7 @@
 #include "actors/proxy_config/missing_input.hpp"
 #include "actors/proxy_config/remote_targets.hpp"
 #include "actors/runtime/spiffe_id.hpp"
+#include "messages/catalog/locality.hpp"
 #include "messages/mesh/default_splits.hpp"
 #include "messages/mesh/proxyless.hpp"
 #include "messages/mesh/service_spelling.hpp"
@@ -97,9 +98,32 @@ std::string served_spelling(const m::NodeService& instance, const std::string& w
   return wanted;
 }
 
+void add_nearest_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
+                           const upstream_origin& origin, bool only_passing, m::ProxyTarget& out) {
+  m::proximity_counts healthy;
+  m::proximity_counts registered;
+  std::vector<m::proximity> proximities;
+  for (const auto& instance : instances) {
+    auto endpoint = endpoint_of(instance, out.datacenter() != origin.datacenter, only_passing);
+    if (endpoint.port() <= 0)
+      continue;
+    registered.add(proximities.emplace_back(m::proximity_of(instance, origin.locality)));
+    if (endpoint.healthy())
+      healthy.add(proximities.back());
+    *out.add_endpoints() = std::move(endpoint);
+  }
+  const auto radius = m::preferred_radius(healthy, registered);
+  for (auto each = proximities.begin(); auto& endpoint : *out.mutable_endpoints())
+    endpoint.set_standby(*each++ > radius);
+  sort_endpoints(out);
+}
+
 void add_mesh_endpoints(const google::protobuf::RepeatedPtrField<m::CheckServiceNode>& instances,
                         const upstream_origin& origin, bool only_passing, m::ProxyTarget& out) {
-  add_endpoints(instances, out.datacenter() != origin.datacenter, only_passing, out);
+  if (out.prefers_locality())
+    add_nearest_endpoints(instances, origin, only_passing, out);
+  else
+    add_endpoints(instances, out.datacenter() != origin.datacenter, only_passing, out);
   const auto spelling = [&out](const auto& each) {
     return served_spelling(each.service(), out.service());
   };
@@ -131,6 +155,8 @@ void build_target(const m::ChainTarget& target, const upstream_origin& origin,
     return build_chain_peer_target(mode, origin, watches, out);
   }
   out.set_spiffe_id(format_service_spiffe_id(origin.trust_domain, out.datacenter(), out.service()));
+  out.set_prefers_locality(target.prioritize_by_locality().mode() == "failover" &&
+                           m::is_located(origin.locality) && !uses_gateways(mode, out, origin));
   const auto instances = mesh_instances(target, watches);
   const auto* health = require_for(out, instances, "its instances");
   if (health != nullptr)
@@ -208,6 +234,8 @@ void build_query_upstream(const upstream_origin& origin, watch_source& watches,
   if (found == nullptr)
     return;
   out.set_problem(found->known() ? found->refused() : "no such prepared query");
+  if (found->meta().has_gaps())
+    out.set_problem("its prepared query has Datacenters, but an upstream has only one");
   if (!out.problem().empty())
     return;
   auto& target = add_only_target(out.name(), out);
@@ -337,8 +365,12 @@ void sort_endpoints(m::ProxyTarget& target) {
 }
 
 upstream_origin origin_of(const agent_facts& agent, const m::ProxyConfig& config) {
-  return {agent.datacenter, agent.node, config.trust_domain(),
-          config.service().proxy().mesh_gateway().mode(), m::is_proxyless(config.service())};
+  const auto& proxy = config.service();
+  // A record from the catalog names its node, and has that node's locality already.
+  const bool has_own = m::is_located(proxy.locality()) || !proxy.node().empty();
+  return {agent.datacenter,       agent.node,
+          config.trust_domain(),  proxy.proxy().mesh_gateway().mode(),
+          m::is_proxyless(proxy), has_own ? proxy.locality() : agent.locality};
 }
 
 upstream_list::upstream_list(const agent_facts& agent, const m::ProxyConfig* previous,

@@ -17,6 +17,7 @@ struct upstream_origin {
   const std::string& trust_domain;
   std::string gateway_mode = {};  // the proxy's, for an upstream without one
   bool is_proxyless = false;
+  m::Locality locality = {};
 };
 
 // A failed lookup becomes a `problem` of `out` or of a target, which may then be `unknown`.

@@ -40,6 +40,7 @@ enum class answerer : std::uint8_t {
   autopilot,
   coordinates,
   node_excluder,
+  check_coordinator,
   // The router itself, of whichever node.
   router,
 };

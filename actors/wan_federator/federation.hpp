@@ -32,6 +32,7 @@ struct datacenter_servers {
 struct federation {
   std::vector<datacenter_servers> datacenters;  // this one, then nearest first
   std::string older_server = {};  // one of another datacenter that predates 0.12.0; empty: none
+  std::vector<std::string> unseen = {};  // known before this server's restart, and not since
 
   // Null: nobody has heard of it.
   const datacenter_servers* find(const std::string& name) const;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <caf/actor_clock.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
@@ -9,6 +10,7 @@
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/cluster/server_tags.hpp"
 
 namespace troupe::actors::wan {
 
@@ -29,6 +31,8 @@ class wan_federator_state {
 
   wan_federator_actor::behavior_type start(wan_federator_needs needs) {
     needs_ = std::move(needs);
+    started_ = self_->clock().now();
+    on_disk_.insert(needs_.saved.begin(), needs_.saved.end());
     self_->send(needs_.wan, m::SubscribeToMembers{});
     look();
     return {
@@ -77,7 +81,9 @@ class wan_federator_state {
   }
 
   void act() {
-    needs_.known->store(std::make_shared<const federation>(read_federation(seen_)));
+    auto known = read_federation(seen_);
+    remember(known);
+    needs_.known->store(std::make_shared<const federation>(std::move(known)));
     const auto servers = distant_servers(seen_);
     const auto text = servers.SerializeAsString();
     if (std::exchange(told_links_, text) != text)
@@ -85,6 +91,20 @@ class wan_federator_state {
     if (const auto missing = missing_in_wan(seen_); !missing.empty() && !joining_)
       bring(missing);
     looked();
+  }
+
+  void remember(federation& known) {
+    if (self_->clock().now() - started_ >= needs_.saved_lifetime)
+      needs_.saved.clear();
+    for (const auto& member : seen_.wan.members())
+      std::erase(needs_.saved, m::tag_of(member, "dc"));
+    known.unseen = needs_.saved;
+    std::set<std::string> names(known.unseen.begin(), known.unseen.end());
+    for (const auto& each : known.datacenters)
+      names.insert(each.name);
+    names.erase(needs_.datacenter);
+    if (names != on_disk_ && needs_.save && needs_.save(names))
+      on_disk_ = std::move(names);
   }
 
   void bring(const std::vector<std::string>& addresses) {
@@ -113,6 +133,8 @@ class wan_federator_state {
   pointer self_;
   wan_federator_needs needs_;
   seen_pools seen_;
+  std::chrono::steady_clock::time_point started_;
+  std::set<std::string> on_disk_;
   std::string told_links_;
   bool looking_ = false;
   bool look_again_ = false;
@@ -123,10 +145,10 @@ class wan_federator_state {
 }  // namespace
 
 wan_federator_actor spawn_wan_federator(caf::actor_system& system, wan_federator_needs needs) {
-  return spawn_metered(system,
-                       [needs = std::move(needs)](wan_federator_state::pointer self) mutable {
-                         return self->state.start(std::move(needs));
-                       });
+  return spawn_metered<caf::detached>(
+      system, [needs = std::move(needs)](wan_federator_state::pointer self) mutable {
+        return self->state.start(std::move(needs));
+      });
 }
 
 }  // namespace troupe::actors::wan

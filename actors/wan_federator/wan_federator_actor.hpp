@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 
 #include <caf/fwd.hpp>
@@ -29,6 +30,10 @@ struct wan_federator_needs {
   gossip_member_actor wan;
   std::function<void(const m::KnownServers&)> tell_links;
   std::shared_ptr<latest<federation>> known;  // read by the routers, on any thread
+  // Gossip does not tell a restarted server of failed members, so it saves the datacenters' names.
+  std::vector<std::string> saved = {};
+  std::chrono::nanoseconds saved_lifetime{};
+  std::function<bool(const std::set<std::string>&)> save = {};  // false: it failed
 };
 
 wan_federator_actor spawn_wan_federator(caf::actor_system& system, wan_federator_needs needs);

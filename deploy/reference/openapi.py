@@ -31,7 +31,9 @@ PRIMITIVES: dict[str, Schema] = {name: {"type": name} for name in ("string", "nu
     "integer": SCALARS["TYPE_INT64"],
     "base64": SCALARS["TYPE_BYTES"],
 }
-PARAMETER_USE = re.compile(r'(?:(?:http|request)\.(?:has|value)\(|_name\(http, |_name_parameter = |each\.name [!=]= )"([\w-]+)"')
+PARAMETER_USE = re.compile(
+    r'(?:(?:http|request)\.(?:has|value)\(|(?:_name|parse_switch)\(http, |_name_parameter = |each\.name [!=]= )"([\w-]+)"'
+)
 TEXT = {"text/plain": {"schema": {"type": "string"}}}
 BINARY = {"type": "string", "format": "binary"}
 

@@ -39,6 +39,7 @@ struct command {
 // All commands that talk to an agent; `agent` and `validate` come with the agent itself.
 std::vector<command> kv_commands();
 std::vector<command> catalog_commands();
+std::vector<command> health_commands();
 std::vector<command> services_commands();
 std::vector<command> export_commands();  // services export
 std::vector<command> services_update_commands();

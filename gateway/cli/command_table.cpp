@@ -33,7 +33,8 @@ std::vector<command> all_commands(std::vector<command> own) {
                       acl_node_commands(),     replication_commands(),
                       intention_commands(),    services_update_commands(),
                       expose_commands(),       redirect_commands(),
-                      troubleshoot_commands(), peering_commands()})
+                      troubleshoot_commands(), peering_commands(),
+                      health_commands()})
     own.insert(own.end(), group.begin(), group.end());
   std::sort(own.begin(), own.end(),
             [](const command& a, const command& b) { return a.name < b.name; });

@@ -70,6 +70,8 @@ result<http_answer> converse(const agent_place& with, const http_request& what,
   answer.status = head->status;
   answer.location = head->header("location");
   answer.restart_required = head->header("x-troupe-restart-required");
+  answer.unreachable = head->header("x-troupe-unreachable");
+  answer.denied = head->header("x-troupe-denied");
   answer.new_warnings = head->header("x-troupe-new-warnings");
   if (answer.status >= 400)
     answer.reason = messages::response_reason(head->header("x-troupe-error-reason"), answer.status,

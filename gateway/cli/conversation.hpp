@@ -24,6 +24,8 @@ struct http_answer {
   std::string new_warnings{};       // X-Troupe-New-Warnings
   bool is_filtered = false;         // X-Consul-Results-Filtered-By-ACLs
   messages::error_reason reason{};  // of an error
+  std::string unreachable{};        // X-Troupe-Unreachable
+  std::string denied{};             // X-Troupe-Denied
 };
 
 // How an agent is reached.

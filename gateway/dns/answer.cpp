@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "messages/limits/dns.hpp"
+#include "messages/lookup/sources.hpp"
 
 namespace troupe::gateway::dns {
 
@@ -432,13 +433,33 @@ class builder {
     order_.resize(found_.instances.size());
     std::iota(order_.begin(), order_.end(), 0U);
     drawn_ = found_.keeps_order() ? order_.size() : 0;
+    is_by_source_ = messages::is_source_list(asked_.datacenter);
+    if (needs_.settings.prioritize_by_locality && !found_.of_query && !is_by_source_)
+      keep_nearest();
+  }
+
+  void keep_nearest() {
+    messages::proximity_counts healthy;
+    for (const auto& each : found_.instances)
+      healthy.add(each->proximity);
+    const auto radius = messages::preferred_radius(healthy, found_.registered);
+    std::erase_if(order_, [&](auto at) { return found_.instances[at]->proximity > radius; });
+  }
+
+  // Instances are shuffled only within their datacenter, so that the nearest come first.
+  std::size_t candidates_for(std::size_t n) const {
+    if (!is_by_source_)
+      return order_.size() - n;
+    const auto rest = std::span(found_.instances).subspan(n);
+    return static_cast<std::size_t>(
+        std::ranges::upper_bound(rest, rest.front()->source, {}, &instance::source) - rest.begin());
   }
 
   // Fisher and Yates, as far as is needed; every answer anew, so that clients which take the first
   // one spread.
   const instance& nth(std::size_t n) {
     for (; drawn_ <= n; ++drawn_)
-      std::swap(order_[drawn_], order_[drawn_ + needs_.random.below(order_.size() - drawn_)]);
+      std::swap(order_[drawn_], order_[drawn_ + needs_.random.below(candidates_for(drawn_))]);
     return *found_.instances[order_[n]];
   }
 
@@ -449,6 +470,7 @@ class builder {
   reply& out_;
   const shuffler first_draw_;  // before any instance was drawn
   std::vector<std::uint32_t> order_;
+  bool is_by_source_ = false;
   std::size_t drawn_ = 0;                              // so many of it are settled
   std::size_t bytes_min_ = least_bytes_of(question_);  // of the reply so far
 };

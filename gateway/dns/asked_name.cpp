@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "messages/lookup/sources.hpp"
 #include "messages/text/ascii.hpp"
+#include "messages/text/hex.hpp"
 #include "messages/text/utf8.hpp"
 
 namespace troupe::gateway::dns {
@@ -25,26 +27,12 @@ std::string joined(name_labels labels) {
   return text;
 }
 
-std::optional<std::uint8_t> hex_digit(char c) {
-  c = messages::folded_letter(c);
-  if (c >= '0' && c <= '9')
-    return static_cast<std::uint8_t>(c - '0');
-  if (c >= 'a' && c <= 'f')
-    return static_cast<std::uint8_t>(c - 'a' + 10);
-  return std::nullopt;
-}
-
 std::optional<named_address> from_hex(std::string_view digits) {
-  if (digits.size() != 8 && digits.size() != 32)
+  const auto bytes = messages::from_hex(digits);
+  if (!bytes || (bytes->size() != 4 && bytes->size() != 16))
     return std::nullopt;
-  named_address address;
-  for (std::size_t i = 0; i < digits.size(); i += 2) {
-    const auto high = hex_digit(digits[i]);
-    const auto low = hex_digit(digits[i + 1]);
-    if (!high || !low)
-      return std::nullopt;
-    address.bytes[address.length++] = static_cast<std::uint8_t>(*high << 4 | *low);
-  }
+  named_address address{.length = static_cast<std::uint8_t>(bytes->size())};
+  std::ranges::copy(*bytes, address.bytes.begin());
   return address;
 }
 
@@ -125,6 +113,25 @@ std::optional<asked_kind> kind_named(std::string_view label) {
   return std::nullopt;
 }
 
+bool ends_sources(std::string_view label) {
+  return same_label(label, "dcs") || same_label(label, "peers");
+}
+
+// NAME.NAME.dcs, NAME.NAME.peers, or both. "all" stands for every name.
+bool read_sources(name_labels place, asked_name& asked) {
+  std::string_view suffix;
+  bool lacks_name = false;
+  for (auto label = place.rbegin(); label != place.rend(); ++label) {
+    lacks_name = ends_sources(*label);
+    if (lacks_name)
+      suffix = same_label(*label, "peers") ? messages::peer_source_suffix : "";
+    else
+      asked.datacenter.append(same_label(*label, "all") ? "*" : *label).append(suffix).append(",");
+  }
+  return !lacks_name && asked.kind != asked_kind::node && asked.kind != asked_kind::virtual_ip &&
+         asked.kind != asked_kind::address;
+}
+
 // What stands between the kind and the domain. False: no place that there is.
 bool read_place(name_labels place, asked_name& asked) {
   if (asked.kind == asked_kind::service && place.size() >= 2 && same_label(place[1], "port")) {
@@ -133,6 +140,8 @@ bool read_place(name_labels place, asked_name& asked) {
   }
   if (place.empty())
     return true;
+  if (place.size() >= 2 && ends_sources(place.back()))
+    return read_sources(place, asked);
   if (place.size() > 2)
     return false;
   const bool of_peer =
@@ -236,6 +245,10 @@ asked_name read_branch(name_labels labels) {
     labels = labels.subspan(1);
   }
   asked_name asked;
+  if (!labels.empty() && ends_sources(labels.back())) {
+    asked.kind = asked_kind::branch;
+    return asked;
+  }
   asked.kind = read_place(labels, rest) ? asked_kind::branch : asked_kind::unknown;
   if (!is_keyword(rest.datacenter))
     asked.datacenter = rest.datacenter;

@@ -44,7 +44,7 @@ struct asked_name {
   std::string name;
   std::string tag;         // empty: any
   std::string port;        // empty: the default one
-  std::string datacenter;  // empty: the agent's own
+  std::string datacenter;  // empty: the agent's own; or a list of sources
   std::string peer;        // empty: none
   named_address address;
   std::size_t domain = 0;  // which of the domains given; answers are named under it

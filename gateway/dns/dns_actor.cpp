@@ -97,6 +97,7 @@ void dns_lane::reconfigure(dns_settings settings) {
     settings.node_name = settings_.node_name;
     settings.datacenter = settings_.datacenter;
     settings.primary_datacenter = settings_.primary_datacenter;
+    settings.locality = settings_.locality;
     settings.tokens = settings_.tokens;
     settings.uses_wan_addresses = settings_.uses_wan_addresses;
     settings_ = std::move(settings);

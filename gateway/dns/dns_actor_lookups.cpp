@@ -19,6 +19,8 @@
 #include "messages/catalog/wan_addresses.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/dns.hpp"
+#include "messages/limits/lookup.hpp"
+#include "messages/lookup/sources.hpp"
 #include "messages/text/ascii.hpp"
 
 namespace troupe::gateway::dns {
@@ -82,6 +84,15 @@ m::ServiceSelection::By selected_by(asked_kind kind) {
   if (kind == asked_kind::connect || kind == asked_kind::virtual_ip)
     return m::ServiceSelection::CONNECT;
   return kind == asked_kind::ingress ? m::ServiceSelection::INGRESS : m::ServiceSelection::NAME;
+}
+
+m::LookupOptions lookup_options_of(const asked_name& asked) {
+  m::LookupOptions options;
+  options.set_allow_partial(true);
+  options.set_deadline_ms(limits::lookup_dns_deadline.count());
+  if (m::is_source_list(asked.datacenter))
+    m::add_sources(asked.datacenter, {}, *options.mutable_sources());
+  return options;
 }
 
 template <class Reply>
@@ -224,7 +235,10 @@ struct digest_instances {
   using reply = m::ServiceHealth;
   bool only_passing;
   std::string port;
-  findings operator()(const reply& rows) const { return found_instances(rows, only_passing, port); }
+  m::Locality agent;
+  findings operator()(const reply& rows) const {
+    return found_instances(rows, only_passing, port, agent);
+  }
 };
 
 struct digest_virtual {
@@ -318,6 +332,8 @@ void dns_lane::ask(const shared_lookup& sent) {
   if (what == wanted::query) {
     auto query = read_query<m::PreparedQueryExecute>(*sent);
     query.set_id_or_name(asked_.name);
+    auto& options = *query.mutable_options()->mutable_lookup() = lookup_options_of(asked_);
+    query.mutable_datacenters()->Swap(options.mutable_sources());
     query.set_agent_node(settings_.node_name);
     query.set_source_address(address_text(sent->client));
     return ask_for_rows(needs_.router, std::move(query), sent, digest_query{});
@@ -348,11 +364,14 @@ void dns_lane::ask_for_instances(const shared_lookup& sent) {
     selection.add_tags(asked_.tag);
   query.set_or_elsewhere(selection.by() == m::ServiceSelection::NAME && asked_.datacenter.empty() &&
                          asked_.peer.empty());
+  if (m::is_source_list(asked_.datacenter) && asked_.kind != asked_kind::virtual_ip)
+    *query.mutable_options()->mutable_lookup() = lookup_options_of(asked_);
   query.set_only_virtual_ip(asked_.kind == asked_kind::virtual_ip);
   if (query.only_virtual_ip())
     ask_by_cache(std::move(query), sent, digest_virtual{asked_.name});
   else
-    ask_by_cache(std::move(query), sent, digest_instances{settings_.only_passing, asked_.port});
+    ask_by_cache(std::move(query), sent,
+                 digest_instances{settings_.only_passing, asked_.port, settings_.locality});
 }
 
 template <class Query, class Digest>
@@ -370,7 +389,7 @@ bool dns_lane::on_list(const shared_lookup& sent, const findings& known, bool on
   const auto attached = actors::attached_list(current_mailbox_element()->content());
   if (!attached && meta.encoded().list_field() == 0)
     return false;
-  instance_rules rules{only_passing, sent->asked.port};
+  instance_rules rules{only_passing, sent->asked.port, {}, settings_.locality};
   if (settings_.uses_wan_addresses)
     rules.wan_outside = sent->asked.peer.empty() ? settings_.datacenter : std::string_view();
   auto rows = attached ? found_in_list(*attached, known, rules)
@@ -395,7 +414,8 @@ void dns_lane::on_rows(const lookup& sent, shared_findings rows, const m::QueryM
       !needs_.fallback->record(without_client(sent.key), sent.epoch, result_of(sent, rows, meta));
   // Responses of current servers may overtake each other, which is no outage.
   const bool goes_back = is_superseded && actors::age_of(meta) > limits::dns_stale_after;
-  const bool may_lack_rows = meta.failover_failed() || meta.peer_synced_until() != 0;
+  const bool may_lack_rows =
+      meta.failover_failed() || meta.peer_synced_until() != 0 || !meta.gaps().unreachable().empty();
   if (goes_back || (may_lack_rows && rows->is_empty())) {
     rows = last_result(sent.key);
   } else if (const std::chrono::seconds age(meta.cache_age_s());
@@ -448,7 +468,7 @@ lookup_result dns_lane::result_of(const lookup& sent, shared_findings rows,
                        .position = actors::position_of(meta),
                        .failover_failed = meta.failover_failed()};
   const bool is_query = sent.what == wanted::query;
-  if (!is_query && sent.what != wanted::instances && sent.what != wanted::node)
+  if (meta.has_gaps() || (!is_query && sent.what != wanted::instances && sent.what != wanted::node))
     return result;
   const auto& asked = sent.asked;
   result.subject =

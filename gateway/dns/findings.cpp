@@ -174,7 +174,8 @@ std::string place_name(std::string_view datacenter, std::string_view peer) {
   return peer.empty() ? messages::folded(datacenter) : messages::folded(peer) + ".peer";
 }
 
-instance_ptr found_instance(const CheckServiceNode& row, bool only_passing, std::string_view port) {
+std::shared_ptr<instance> found_instance(const CheckServiceNode& row, bool only_passing,
+                                         std::string_view port) {
   if (has_check(row, "critical") || (only_passing && has_check(row, "warning")))
     return nullptr;
   auto made = std::make_shared<instance>();
@@ -190,12 +191,24 @@ instance_ptr found_instance(const CheckServiceNode& row, bool only_passing, std:
 }
 
 findings found_instances(const messages::ServiceHealth& answer, bool only_passing,
-                         std::string_view port) {
+                         std::string_view port, const messages::Locality& agent) {
   findings found;
   found.instances.reserve(static_cast<std::size_t>(answer.instances_size()));
+  std::uint16_t source = 0;
+  const Node* previous = nullptr;
   for (const auto& row : answer.instances()) {
-    if (auto one = found_instance(row, only_passing, port))
+    const auto& node = row.node();
+    if (previous != nullptr &&
+        (previous->datacenter() != node.datacenter() || previous->peer_name() != node.peer_name()))
+      ++source;
+    previous = &node;
+    const auto proximity = messages::proximity_of(row, agent);
+    found.registered.add(proximity);
+    if (auto one = found_instance(row, only_passing, port)) {
+      one->proximity = proximity;
+      one->source = source;
       found.instances.push_back(std::move(one));
+    }
   }
   if (!found.instances.empty())
     found.place = place_of_row(answer.instances(0));

@@ -13,6 +13,7 @@
 
 #include "gateway/dns/asked_name.hpp"
 #include "messages/catalog/catalog.pb.h"
+#include "messages/catalog/locality.hpp"
 #include "messages/prepared_query/query.pb.h"
 
 namespace troupe::gateway::dns {
@@ -28,6 +29,8 @@ struct instance {
   std::string node;            // NODE.node.DC; empty: the node's name is no DNS name
   std::uint16_t port = 0;
   std::uint16_t weight = 1;
+  messages::proximity proximity = messages::proximity::elsewhere;  // to the agent
+  std::uint16_t source = 0;        // the rank of its datacenter or peer in the result
   std::vector<std::string> texts;  // of the node's meta, as TXT records have them
   std::uint64_t id = 0;  // a hash of its node, ID, address and port; the same in every lookup
 };
@@ -52,6 +55,8 @@ struct findings {
   std::optional<std::chrono::milliseconds> stale_age;  // set if no server has confirmed them
   std::shared_ptr<const list_origin> origin;           // of a large service; see list_findings.hpp
 
+  messages::proximity_counts registered;  // healthy or not
+
   bool is_empty() const { return instances.empty() && pointers.empty() && datacenters.empty(); }
   // One shuffle by the servers must not stand for all the responses of an outage.
   bool keeps_order() const { return of_recursor || (of_query && (is_sorted || !stale_age)); }
@@ -65,10 +70,10 @@ std::string place_name(std::string_view datacenter, std::string_view peer);
 // Instances without a critical check, or with all passing; one without a usable address is left
 // out, and so is one without the named port.
 findings found_instances(const messages::ServiceHealth& answer, bool only_passing,
-                         std::string_view port = {});
+                         std::string_view port = {}, const messages::Locality& agent = {});
 // The same of one row. Null: it is left out.
-instance_ptr found_instance(const messages::CheckServiceNode& row, bool only_passing,
-                            std::string_view port);
+std::shared_ptr<instance> found_instance(const messages::CheckServiceNode& row, bool only_passing,
+                                         std::string_view port);
 bool has_check(const messages::CheckServiceNode& row, std::string_view status);
 
 // The service's virtual IP, if it has one. Imports and servers before 0.12.0 give it only as a

@@ -33,7 +33,8 @@ class list_assembly {
   void keep(std::size_t known_row) {
     const auto at = known_.origin->positions[known_row];
     push(known_.origin->digests[known_row],
-         at < 0 ? nullptr : known_.instances[static_cast<std::size_t>(at)], at);
+         at < 0 ? nullptr : known_.instances[static_cast<std::size_t>(at)], at,
+         known_.origin->proximities[known_row]);
   }
 
   void add(messages::CheckServiceNode row, const actors::row_digest& digest) {
@@ -43,8 +44,12 @@ class list_assembly {
     }
     if (origin_.digests.empty())
       origin_.place = place_name(row.node().datacenter(), row.node().peer_name());
-    push(digest, found_instance(row, rules_.only_passing, rules_.port),
-         has_check(row, "critical") ? list_origin::critical : list_origin::left_out);
+    const auto proximity = messages::proximity_of(row, rules_.agent);
+    auto one = found_instance(row, rules_.only_passing, rules_.port);
+    if (one)
+      one->proximity = proximity;
+    push(digest, std::move(one),
+         has_check(row, "critical") ? list_origin::critical : list_origin::left_out, proximity);
   }
 
   findings finish(const messages::ServiceHealth& head, const std::string& digest) {
@@ -58,7 +63,10 @@ class list_assembly {
   }
 
  private:
-  void push(const actors::row_digest& digest, instance_ptr one, std::int32_t why_none) {
+  void push(const actors::row_digest& digest, instance_ptr one, std::int32_t why_none,
+            messages::proximity proximity) {
+    origin_.proximities.push_back(proximity);
+    found_.registered.add(proximity);
     origin_.digests.push_back(digest);
     origin_.positions.push_back(one ? static_cast<std::int32_t>(found_.instances.size())
                                     : why_none);

@@ -17,10 +17,12 @@ namespace troupe::gateway::dns {
 struct list_origin {
   static constexpr std::int32_t critical = -1;
   static constexpr std::int32_t left_out = -2;  // for another reason
-  static constexpr std::size_t bytes_per_row = sizeof(actors::row_digest) + sizeof(std::int32_t);
+  static constexpr std::size_t bytes_per_row =
+      sizeof(actors::row_digest) + sizeof(std::int32_t) + sizeof(messages::proximity);
 
   std::vector<actors::row_digest> digests;
   std::vector<std::int32_t> positions;  // of each row in findings::instances, or one of the above
+  std::vector<messages::proximity> proximities;
   std::string place;
   std::string elsewhere;  // as in ServiceHealth, if all rows are critical
 };
@@ -30,6 +32,7 @@ struct instance_rules {
   bool only_passing = false;
   std::string_view port = {};
   std::optional<std::string_view> wan_outside = {};  // other datacenters have their WAN addresses
+  messages::Locality agent = {};
 };
 
 // From a whole list or a delta. Unset: it is corrupt, or does not apply to `known`.

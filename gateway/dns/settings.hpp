@@ -10,6 +10,7 @@
 
 #include "actors/runtime/agent_tokens.hpp"
 #include "gateway/dns/endpoint.hpp"
+#include "messages/catalog/catalog.pb.h"
 #include "messages/result.hpp"
 
 namespace troupe::gateway::dns {
@@ -45,6 +46,8 @@ struct dns_settings {
   bool allow_stale = true;
   std::chrono::milliseconds max_stale = std::chrono::hours(87600);
   bool only_passing = false;
+  messages::Locality locality;
+  bool prioritize_by_locality = false;
   bool use_cache = false;                // services are asked of the request cache
   std::chrono::seconds cache_age_max{};  // 0: any age will do
   bool uses_wan_addresses = false;       // of what other datacenters have

@@ -11,6 +11,7 @@
 #include "messages/error_reason.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/json/json_codec.hpp"
+#include "messages/lookup/sources.hpp"
 
 namespace troupe::gateway {
 
@@ -101,6 +102,15 @@ api_response empty_response() {
 
 namespace {
 
+void add_gap_headers(api_response& response, const messages::LookupGaps& gaps) {
+  for (const auto& [name, sources] : {std::pair(unreachable_header, &gaps.unreachable()),
+                                      std::pair(last_known_header, &gaps.last_known()),
+                                      std::pair(denied_header, &gaps.denied())}) {
+    if (!sources->empty())
+      response.header(name, messages::sources_text(*sources));
+  }
+}
+
 unsigned status_of(errc code) {
   switch (code) {
     case errc::bad_request:
@@ -178,6 +188,8 @@ void add_query_meta(api_response& response, const messages::QueryMeta& meta, met
   }
   if (meta.failover_failed())
     lines += "X-Troupe-Failover-Failed: true\r\n";
+  if (meta.has_gaps())
+    add_gap_headers(response, meta.gaps());
   if (meta.has_position())
     response.header(position_header, text_of_position(meta.position()));
   if (style.effective_consistency)

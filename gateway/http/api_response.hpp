@@ -23,6 +23,11 @@ inline constexpr std::string_view json_type = "application/json";
 inline constexpr std::string_view empty_json_type = "application/json; charset=utf-8";
 inline constexpr std::string_view text_type = "text/plain; charset=utf-8";
 
+// LookupGaps.
+inline constexpr std::string_view unreachable_header = "X-Troupe-Unreachable";
+inline constexpr std::string_view last_known_header = "X-Troupe-Last-Known";
+inline constexpr std::string_view denied_header = "X-Troupe-Denied";
+
 struct meta_style {
   bool effective_consistency = true;
 };

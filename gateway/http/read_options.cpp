@@ -215,6 +215,16 @@ result<std::uint64_t> parse_uint(std::string_view text) {
   return number;
 }
 
+result<bool> parse_switch(const api_request& http, std::string_view name) {
+  const auto text = http.value(name);
+  if (text.empty())
+    return http.has(name);
+  const auto parsed = parse_bool(text);
+  if (!parsed)
+    return failure{errc::bad_request, "Invalid value for ?" + std::string(name)};
+  return *parsed;
+}
+
 std::optional<bool> parse_bool(std::string_view text) {
   for (const std::string_view word : {"1", "t", "T", "true", "TRUE", "True"})
     if (text == word)

@@ -35,5 +35,7 @@ m::result<std::uint64_t> parse_uint(std::string_view text);
 
 // strconv.ParseBool.
 std::optional<bool> parse_bool(std::string_view text);
+// A parameter without a value is true.
+messages::result<bool> parse_switch(const api_request& http, std::string_view name);
 
 }  // namespace troupe::gateway

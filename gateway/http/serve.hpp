@@ -92,7 +92,7 @@ std::chrono::nanoseconds note_patience(Message& message, exchange& what,
   if constexpr (std::is_same_v<Message, m::OperateKeyrings> || std::is_same_v<Message, m::JoinPool>)
     limit += m::limits::pool_operation_timeout;
   // Who lists keys may ask for millions.
-  if constexpr (requires { message.prefix(); })
+  if constexpr (std::is_same_v<Message, m::AllHealthQuery> || requires { message.prefix(); })
     limit += m::limits::large_answer_timeout;
   message.mutable_context()->set_patience_ms(
       std::chrono::ceil<std::chrono::milliseconds>(actors::patience_passed_on(limit)).count());

@@ -41,7 +41,7 @@ inline void translate(NodeService& service) {
 template <class Instances>
 void translate_instances(Instances& rows, std::string_view own_datacenter) {
   for (auto& row : rows) {
-    if (row.node().datacenter() == own_datacenter)
+    if (row.node().datacenter() == own_datacenter && row.node().peer_name().empty())
       continue;
     translate(*row.mutable_node());
     translate(*row.mutable_service());
@@ -67,7 +67,7 @@ inline void use_wan_addresses(NodeServices& found, std::string_view own_datacent
 
 inline void use_wan_addresses(ServiceNodes& found, std::string_view own_datacenter) {
   for (auto& row : *found.mutable_nodes()) {
-    if (row.datacenter() == own_datacenter)
+    if (row.datacenter() == own_datacenter && row.peer_name().empty())
       continue;
     wan::translate(row.tagged_addresses(), *row.mutable_address());
     wan::translate(row.service_tagged_addresses(), *row.mutable_service_address(),

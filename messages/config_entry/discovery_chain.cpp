@@ -365,6 +365,11 @@ class chain_compiler {
     if (target.external())
       return check_external(at.service, resolver);
     set_dialing(target, defaults);
+    const auto& own = resolver.prioritize_by_locality();
+    const auto& priority =
+        own.mode().empty() ? entries_.proxy_defaults().prioritize_by_locality() : own;
+    if (!priority.mode().empty())
+      *target.mutable_prioritize_by_locality() = priority;
     return {};
   }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "messages/config_entry/definition.hpp"
+#include "messages/config_entry/kinds/setting_rules.hpp"
 #include "messages/extensions/extension.hpp"
 #include "messages/filter/go_regexp.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -74,6 +75,8 @@ class defect_finder {
   }
 
   void visit(const ServiceResolver& entry) {
+    all_.insert(settings::validate_one_of(
+        "PrioritizeByLocality.Mode", entry.prioritize_by_locality().mode(), {"none", "failover"}));
     for (const auto& policy : entry.load_balancer().hash_policies()) {
       if (has_line_break(policy.field_value() + policy.cookie_config().path()))
         all_.insert("the hash policy " + go_quote(policy.field_value()) +

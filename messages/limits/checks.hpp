@@ -15,4 +15,7 @@ inline constexpr auto script_timeout = 30s;
 inline constexpr auto deregister_critical_after_min = 1min;
 inline constexpr int http_check_redirects_max = 10;
 
+inline constexpr int check_set_tags_max = 16;
+inline constexpr std::size_t check_set_tag_bytes_max = 255;
+
 }  // namespace troupe::messages::limits

@@ -24,7 +24,8 @@ std::vector<EndpointChange> endpoint_changes(int upstream, const std::string& ta
     if (old < before.size() && at < after.size())
       order = by_address(before[old], after[at]);
     if (order == 0 && before[old].weight() == after[at].weight() &&
-        before[old].healthy() == after[at].healthy()) {
+        before[old].healthy() == after[at].healthy() &&
+        before[old].standby() == after[at].standby()) {
       open = nullptr;
       ++old;
       ++at;

@@ -53,6 +53,8 @@ instance_source::instance_source(const messages::ServiceSelection& selection, bo
                           : service_by_name_table::of_name(selection.service())) {}
 
 std::size_t instance_source::index_slot() const {
+  if (prefix_.empty())
+    return service_table::slot;
   return is_connect_ ? service_by_connect_table::slot : service_by_name_table::slot;
 }
 
@@ -118,8 +120,9 @@ list_source::key_list instance_source::changed_keys(const read_transaction& txn,
 
 std::unique_ptr<list_source::row> instance_source::read_row(const read_transaction& txn,
                                                             const std::string& key) const {
-  const bool is_listed = is_connect_ ? txn.contains<service_by_connect_table>(prefix_ + key)
-                                     : txn.contains<service_by_name_table>(prefix_ + key);
+  const bool is_listed =
+      is_connect_ ? txn.contains<service_by_connect_table>(prefix_ + key)
+                  : prefix_.empty() || txn.contains<service_by_name_table>(prefix_ + key);
   auto service = is_listed ? txn.get<service_table>(key) : std::nullopt;
   auto node = service ? txn.get<node_table>(node_table::key(service->node())) : std::nullopt;
   if (!node)

@@ -38,6 +38,8 @@ class instance_source final : public list_source {
   // Whether the selection is one range of one index, as this class requires.
   static bool covers(const read_transaction& txn, const messages::ServiceSelection& selection);
   instance_source(const messages::ServiceSelection& selection, bool with_checks);
+  // Of all services, with checks.
+  instance_source() = default;
 
   std::string name() const override;
   std::string key_of(const row& one) const override;
@@ -48,9 +50,9 @@ class instance_source final : public list_source {
   std::size_t index_slot() const;
   row_scanner scan_node(const read_transaction& txn, std::string_view node) const;
 
-  bool is_connect_;
-  bool with_checks_;
-  std::string prefix_;  // in the index
+  bool is_connect_ = false;
+  bool with_checks_ = true;
+  std::string prefix_;  // in the index; empty: the table itself
 };
 
 }  // namespace troupe::storage

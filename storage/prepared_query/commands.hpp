@@ -6,6 +6,7 @@
 
 #include "messages/prepared_query/query.pb.h"
 #include "storage/apply.hpp"
+#include "storage/prepared_query/tables.hpp"
 
 namespace troupe::storage {
 
@@ -13,7 +14,10 @@ messages::CommandResult apply_query_set(apply_context& batch, messages::Prepared
 messages::CommandResult apply_query_delete(apply_context& batch, const std::string& id);
 
 template <>
-struct command_traits<messages::PreparedQuerySet> : at_feature_level<0> {
+struct command_traits<messages::PreparedQuerySet> {
+  static unsigned feature_level(const messages::PreparedQuerySet& command) {
+    return prepared_query_table::feature_level_of(command.query());
+  }
   static messages::CommandResult apply(apply_context& batch, messages::PreparedQuerySet& command) {
     return apply_query_set(batch, std::move(command));
   }

@@ -16,6 +16,9 @@ struct prepared_query_table {
   static constexpr std::size_t slot = 20;
   static constexpr unsigned feature_level = 0;
   using value = messages::PreparedQuery;
+  static unsigned feature_level_of(const value& row) {
+    return row.service().datacenters().empty() ? 0 : 8;
+  }
   static std::string key(std::string_view id) { return folded(id); }
 };
 

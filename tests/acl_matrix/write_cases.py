@@ -149,6 +149,7 @@ REGISTRATIONS = [
     local("service/maintenance/web1?enable=false&node=$node"),
     *(Case(f"PUT /v1/agent/maintenance?{query}") for query in ("enable=true", "enable=false&node=$node")),
     *(local(f"check/register of {owner}", local_check(owner)) for owner in CHECK_OWNERS),
+    Case("PUT /v1/agent/check/register with SetTags", {**local_check("web"), "SetTags": ["primary"]}, seed.register_local, in_consul=False),
     *(local(f"check/register web's over {owner}'s", {**local_check(owner), "ServiceID": "web1"}) for owner in ("db", "node")),
     *(local(f"check/{verb}/check-{owner}") for verb in ("deregister", "pass", "warn", "fail") for owner in CHECK_OWNERS),
     *(local(f"check/update/check-{owner}", {"Status": "passing"}) for owner in CHECK_OWNERS),

@@ -24,6 +24,8 @@ def test_the_demo_shows_two_datacenters_and_leaves_nothing(scratch):
     assert len(re.findall(r"^dc[12]-server-[123]\.dc[12] +10\.[12]\.0\.[123]:8302 +alive ", done.stdout, re.M)) == 6, done.stdout
     for expected in ('"Node":"dc2-client-1"', "before: dc1: web-dc1", "after:  dc2: web-dc2", "dc2 is reachable again after"):
         assert expected in done.stdout, f"{expected} is missing in:\n{done.stdout}"
+    for expected in ("lookup during the cut: dc1: web-dc1 (X-Troupe-Unreachable: dc2)", "watch during the cut: dc1: web-dc1, dc2: web-dc2"):
+        assert expected in done.stdout, f"{expected} is missing in:\n{done.stdout}"
     here, there = re.findall(r"curl -X PUT localhost:8500/v1/kv/here -d 1\n  (\w+)", done.stdout)
     assert here == there == "true", "each goes on by itself"
     assert namespaces_left() == before

@@ -79,6 +79,11 @@ def test_two_services_in_the_mesh(reader, development_server):
     reader.follow("mesh.md", skip=[MESH_CLUSTER])
 
 
+@pytest.mark.parametrize("page", ["external-checks.md", "locality.md"])
+def test_a_guide_that_starts_its_own_agent(reader, page):
+    reader.follow(page)
+
+
 def test_monitoring(reader):
     reader.follow("monitoring.md")
 

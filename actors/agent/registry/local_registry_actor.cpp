@@ -117,6 +117,10 @@ caf::result<m::Done> local_registry_state::on_register_service(const m::Register
     return to_caf(plan.error());
   if (auto allowed = permit(request, *plan); !allowed)
     return to_caf(allowed.error());
+  if (const auto& id = plan->main.service.id();
+      definition.enable_tag_override() && !request.replace_existing_checks() &&
+      state_->find_service(id) != nullptr && !state_->tag_checks_of(id).empty())
+    return to_caf(failure{errc::bad_request, tag_override_conflict});
   if (auto allowed = permit_ports(request.context(), *plan); !allowed)
     return to_caf(allowed.error());
   if (auto kept = keep(*plan, request); !kept)
@@ -169,6 +173,7 @@ caf::result<m::Done> local_registry_state::on_register_check(const m::RegisterCh
   if (auto kept = keep(*planned, credential); !kept)
     return to_caf(kept.error());
   apply(*planned, credential, by_api);
+  answer_waiters();
   return changed_by_request();
 }
 
@@ -366,14 +371,18 @@ void local_registry_state::take_result(const local_state::check_entry& check,
   // A check is critical until it has run: its first result is said, too.
   const bool is_first = status == "critical" && check.shown.output().empty();
   const bool was_awaited = awaited_.erase(id) > 0;
-  const bool is_turned = is_first || was_awaited || check.shown.status() != status;
+  const bool is_turned = is_first || was_awaited || check.status() != status;
   if (!state_->update_check(id, status, output, now()) && !was_awaited)
     return;
-  if (is_turned && status == "passing")
+  if (is_turned && check.sets_tags())
+    log::info("agent: Tag check is now {}: check={}", status, id);
+  else if (is_turned && status == "passing")
     log::info("agent: Check is now passing: check={}", id);
   else if (is_turned)
     log::warn("agent: Check is now {}: check={}", status, id);
   tell_aliases(check.shown.service_id());
+  if (check.sets_tags())
+    answer_waiters();
   changed();
 }
 

@@ -155,6 +155,7 @@ void local_registry_state::drop_check(const std::string& id, const std::string& 
   stop_prober(id);
   forget_startup_check(id);
   tell_aliases(service);
+  answer_waiters();
 }
 
 m::result<void> local_registry_state::set_maintenance(const m::NodeService* service, bool enable,
@@ -194,7 +195,7 @@ void local_registry_state::start_prober(const local_state::check_entry& check) {
       {.definition = check.definition,
        .type = check.shown.type(),
        .origin = check.origin,
-       .status = check.shown.status(),
+       .status = check.status(),
        .output = check.shown.output(),
        .registry = self_,
        .alias_readers = state_->aliases().contains(id) ? alias_readers(check) : contexts(),

@@ -77,7 +77,11 @@ void local_registry_state::keep_report(const std::string& check_id) {
   const auto* check = state_->find_check(check_id);
   if (!store_ || check == nullptr)
     return;
-  const stored_check_state kept{check_id, check->shown.status(), check->shown.output(),
+  auto output = check->shown.output();
+  // update_check adds the prefix again.
+  if (const auto prefix = output.find(": "); check->sets_tags() && prefix != std::string::npos)
+    output.erase(0, prefix + 2);
+  const stored_check_state kept{check_id, check->status(), std::move(output),
                                 needs_.unix_now_ns() + check->definition.ttl()};
   if (auto saved = store_->save(kept); !saved)
     log::warn("agent: failed to persist the state of check {}: {}", check_id, saved.error().detail);

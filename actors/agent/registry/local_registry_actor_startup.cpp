@@ -16,12 +16,24 @@ constexpr std::chrono::milliseconds early_run_spacing{2};
 // From the first contact with a server. Ends the wait of aliases that mirror each other.
 constexpr std::chrono::seconds startup_duration{30};
 
+// Not if the node has failed since: another instance may have taken its role.
+bool still_has_tags(const m::CheckDefinition& check, const m::HealthCheck& row,
+                    const m::HealthChecks& catalog) {
+  const auto serf = std::ranges::find(catalog.checks(), std::string(m::serf_health_id),
+                                      &m::HealthCheck::check_id);
+  return serf != catalog.checks().end() && serf->status() == "passing" &&
+         serf->modify_index() <= std::max(serf->create_index(), row.modify_index()) &&
+         std::ranges::all_of(check.set_tags(), [&](const auto& tag) {
+           return std::ranges::count(row.service_tags(), tag) > 0;
+         });
+}
+
 }  // namespace
 
 // A TTL check has its persisted report, and one with `status` asks for that until its first run.
 void local_registry_state::await_first_result(const local_state::check_entry& check) {
   const auto& id = check.shown.check_id();
-  if (check.shown.type() == "ttl" || m::is_maintenance(id) || check.shown.status() != "critical")
+  if (check.shown.type() == "ttl" || m::is_maintenance(id) || check.status() != "critical")
     return;
   early_runs_.emplace(id, now() + early_run_spacing * static_cast<int>(early_runs_.size()));
   awaited_.insert(id);
@@ -72,8 +84,12 @@ void local_registry_state::adopt_statuses(const m::HealthChecks& catalog) {
     const auto& own = *state_->find_check(row.check_id());
     if (is_local_alias(own.definition) && alias_target_has_failed(own))
       continue;
-    if (own.shown.service_id() == row.service_id() && own.shown.type() == row.type())
+    if (own.shown.service_id() != row.service_id() || own.shown.type() != row.type())
+      continue;
+    if (!own.sets_tags())
       state_->update_check(row.check_id(), row.status(), row.output(), now());
+    else if (still_has_tags(own.definition, row, catalog))
+      state_->update_check(row.check_id(), "passing", "as before the agent's restart", now());
   }
 }
 

@@ -146,13 +146,14 @@ void local_state::put_service(const planned_service& planned, definition_origin 
   auto& entry = services_[id];
   service_spellings_.emplace(messages::folded(id), id);
   auto credential = make_credential(planned.token, fallback);
-  auto merged = note_registration(planned.service);
+  const auto before = std::exchange(entry.service, note_registration(planned.service));
+  entry.managed_sidecar = managed_sidecar;
+  entry.registered_tags.reset();
+  apply_tag_checks(id);
   const bool is_same = entry.sync.version != 0 && entry.credential == credential &&
-                       MessageDifferencer::Equals(entry.service, merged);
-  entry.service = std::move(merged);
+                       MessageDifferencer::Equals(entry.service, before);
   entry.credential = std::move(credential);
   entry.origin = origin;
-  entry.managed_sidecar = managed_sidecar;
   entry.unsynced_tags.reset();
   // Registering again retries what ACLs denied.
   if (!is_same || is_denied(sync_item::service, id, entry.sync.version))
@@ -168,6 +169,8 @@ void local_state::update_service(const messages::NodeService& updated,
   const auto before = entry.service;
   *entry.service.mutable_tags() = updated.tags();
   *entry.service.mutable_meta() = updated.meta();
+  entry.registered_tags.reset();
+  apply_tag_checks(id);
   if (updated.enable_tag_override()) {
     if (!entry.unsynced_tags)
       entry.unsynced_tags.emplace();
@@ -187,7 +190,10 @@ void local_state::put_check(const planned_check& planned, std::string token,
   auto& entry = checks_[id];
   check_spellings_.emplace(messages::folded(id), id);
   const auto before = entry;
-  const auto status = entry.shown.status();
+  // Health says nothing about a role, nor one role about another.
+  const auto status = std::ranges::equal(entry.definition.set_tags(), planned.definition.set_tags())
+                          ? entry.status()
+                          : "";
   const auto output = entry.shown.output();
   entry.shown = planned.shown;
   entry.shown.set_exposed_port(before.shown.exposed_port());
@@ -196,6 +202,8 @@ void local_state::put_check(const planned_check& planned, std::string token,
     entry.shown.set_output(output);
   }
   entry.definition = planned.definition;
+  if (entry.sets_tags())
+    entry.tag_status = std::exchange(*entry.shown.mutable_status(), "passing");
   entry.credential = make_credential(std::move(token), fallback);
   entry.origin = origin;
   removed_checks_.erase(id);
@@ -203,6 +211,12 @@ void local_state::put_check(const planned_check& planned, std::string token,
   checks_of_[entry.shown.service_id()].insert(id);
   if (is_alias(entry.definition))
     aliases_.insert(id);
+  if (const auto* service = find_service(entry.shown.service_id()))
+    *entry.shown.mutable_service_tags() = service->tags();
+  if (before.sets_tags() || entry.sets_tags()) {
+    refresh_tags(before.shown.service_id());
+    refresh_tags(entry.shown.service_id());
+  }
   if (before.sync.version != 0 && before.credential == entry.credential &&
       !is_denied(sync_item::check, id, before.sync.version) &&
       MessageDifferencer::Equals(before.shown, entry.shown))
@@ -244,7 +258,8 @@ bool local_state::remove_check(const std::string& id, const std::string& token) 
   plan_output(id, found->second, std::nullopt);
   checks_to_sync_.erase(id);
   forget_places(id, found->second);
-  checks_.erase(found);
+  if (const auto removed = checks_.extract(found); removed.mapped().sets_tags())
+    refresh_tags(removed.mapped().shown.service_id());
   return true;
 }
 
@@ -258,14 +273,18 @@ bool local_state::update_check(const std::string& id, const std::string& status,
     entry.critical_since.reset();
   else if (!entry.critical_since)
     entry.critical_since = now;
+  auto kept = output;
+  if (entry.sets_tags())
+    kept.insert(0, status == "passing" ? "Tags set: " : "Tags not set (" + status + "): ");
   if (options_.discard_check_output)
-    entry.discarded_output = output;
-  const std::string kept = options_.discard_check_output ? std::string{} : output;
-  const bool same_status = entry.shown.status() == status;
+    entry.discarded_output = std::exchange(kept, {});
+  const bool same_status = entry.status() == status;
   if (same_status && entry.shown.output() == kept)
     return false;
-  entry.shown.set_status(status);
+  (entry.sets_tags() ? entry.tag_status : *entry.shown.mutable_status()) = status;
   entry.shown.set_output(kept);
+  if (entry.sets_tags() && !same_status)
+    refresh_tags(entry.shown.service_id());
   // Why a check fails is news as much as that it does.
   const bool had_output = same_status && entry.has_output;
   entry.has_output = had_output || !kept.empty();
@@ -324,6 +343,7 @@ bool local_state::set_central_config(const std::string& id,
   proxy->second.central = std::make_shared<messages::ServiceConfigEntries>(std::move(entries));
   auto merged = messages::merge_central_config(registered_service(id), *proxy->second.central);
   auto& entry = services_.at(id);
+  *merged.mutable_tags() = entry.service.tags();
   if (MessageDifferencer::Equals(entry.service, merged))
     return false;
   entry.service = std::move(merged);
@@ -345,6 +365,8 @@ void local_state::hold_service(const std::string& id, bool hold) {
 
 messages::NodeService local_state::registered_service(const std::string& id) const {
   auto service = services_.at(id).service;
+  if (const auto& tags = services_.at(id).registered_tags)
+    *service.mutable_tags() = *tags;
   if (const auto proxy = proxies_.find(id); proxy != proxies_.end())
     *service.mutable_proxy() = proxy->second.registered;
   return service;
@@ -371,6 +393,8 @@ void local_state::adopt_tags(const std::string& id,
   options_.on_service_change();
   if (const auto& unsynced = found->second.unsynced_tags)
     update_tags(*unsynced, *found->second.service.mutable_tags());
+  found->second.registered_tags.reset();
+  apply_tag_checks(id);
   if (proxies_.contains(id))
     changed_proxies_.insert(id);
   show_service(id);
@@ -554,38 +578,6 @@ int local_state::sidecar_port(const std::string& sidecar_id, std::set<int> taken
 
 local_state::time_point local_state::next_deadline() const {
   return outputs_due_.empty() ? time_point::max() : outputs_due_.begin()->first;
-}
-
-// -- maintenance ------------------------------------------------------------------------
-
-planned_check maintenance_check(std::string_view node, const messages::NodeService* service,
-                                const std::string& reason) {
-  planned_check planned;
-  auto& shown = planned.shown;
-  shown.set_node(std::string(node));
-  shown.set_status("critical");
-  shown.set_type("maintenance");
-  if (service == nullptr) {
-    shown.set_check_id(std::string(messages::node_maintenance_id));
-    shown.set_name("Node Maintenance Mode");
-  } else {
-    shown.set_check_id(std::string(messages::service_maintenance_prefix) + service->id());
-    shown.set_name("Service Maintenance Mode");
-    shown.set_service_id(service->id());
-    shown.set_service_name(service->service());
-    *shown.mutable_service_tags() = service->tags();
-  }
-  const std::string what = service == nullptr ? "node" : "service";
-  shown.set_notes(!reason.empty() ? reason
-                                  : "Maintenance mode is enabled for this " + what +
-                                        ", but no reason was provided. "
-                                        "This is a default message.");
-  planned.definition.set_id(shown.check_id());
-  planned.definition.set_name(shown.name());
-  planned.definition.set_notes(shown.notes());
-  planned.definition.set_service_id(shown.service_id());
-  planned.asked = planned.definition;
-  return planned;
 }
 
 }  // namespace troupe::actors

@@ -56,6 +56,8 @@ class local_state {
     sync_flag sync;
     // With enable_tag_override: tag changes that the catalog lacks, to apply on top of its tags.
     std::optional<messages::ServiceUpdate> unsynced_tags;
+    // Set while checks with set_tags apply to it.
+    std::optional<google::protobuf::RepeatedPtrField<std::string>> registered_tags;
   };
   struct proxy_entry {
     messages::ServiceProxy registered;
@@ -70,7 +72,12 @@ class local_state {
     std::optional<time_point> output_due;  // a changed output is sent then
     bool has_output = false;               // of the status that it has now, and sent at once
     std::string discarded_output;          // kept for a reload: a prober reports only changes
+    // With set_tags: its result. It is shown as passing, since clients compute health themselves.
+    std::string tag_status;
     sync_flag sync;
+
+    bool sets_tags() const { return !definition.set_tags().empty(); }
+    const std::string& status() const { return sets_tags() ? tag_status : shown.status(); }
   };
   // What the catalog may still have. A service's checks go with it.
   struct removed_entry {
@@ -123,7 +130,7 @@ class local_state {
   const std::map<std::string, proxy_entry>& proxies() const { return proxies_; }
   // Merged with the entries that were last fetched for its ID, if any.
   messages::NodeService with_central_config(const messages::NodeService& service) const;
-  // Without the central configuration. The service must exist.
+  // Without the central configuration, and the tags of checks. The service must exist.
   messages::NodeService registered_service(const std::string& id) const;
 
   // -- the catalog's side --------------------------------------------------------
@@ -161,6 +168,8 @@ class local_state {
   const std::set<std::string>& services_to_sync() const { return services_to_sync_; }
   const std::set<std::string>& checks_to_sync() const { return checks_to_sync_; }
   const std::set<std::string>& checks_of(const std::string& service_id) const;
+  // The service must exist.
+  std::vector<const check_entry*> tag_checks_of(const std::string& id) const;
   // Those that mirror others.
   const std::set<std::string>& aliases() const { return aliases_; }
   // A service's checks and the node's.
@@ -210,6 +219,8 @@ class local_state {
   void plan_output(const std::string& id, check_entry& check, std::optional<time_point> due);
   void forget_places(const std::string& id, const check_entry& check);
   void show_service(const std::string& id);
+  void apply_tag_checks(const std::string& id);
+  void refresh_tags(const std::string& service_id);
   // Records a proxy's registration, and returns the service with its central configuration.
   messages::NodeService note_registration(const messages::NodeService& service);
   void forget_proxy(const std::string& id);

@@ -275,6 +275,10 @@ constexpr const char* may_stay_local = "it may be visible on this agent only";
 
 result<planned_check> plan_named_check(const CheckDefinition& d, const NodeService* service,
                                        const service_plan_context& context) {
+  if (!d.set_tags().empty() && service == nullptr)
+    return refused("Invalid check: SetTags needs a service; set ServiceID");
+  if (!d.set_tags().empty() && service->enable_tag_override())
+    return refused(tag_override_conflict);
   auto permitted = context.rules.permit(d, context.origin);
   if (!permitted)
     return permitted.error();

@@ -82,4 +82,7 @@ std::string sidecar_id_of(std::string_view service_id);
 messages::result<void> validate_service_meta(
     const google::protobuf::Map<std::string, std::string>& meta);
 
+inline constexpr const char* tag_override_conflict =
+    "Invalid check: SetTags cannot be used for a service with EnableTagOverride";
+
 }  // namespace troupe::actors

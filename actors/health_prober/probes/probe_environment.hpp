@@ -12,6 +12,7 @@
 #include "actors/net/tls_context.hpp"
 #include "actors/runtime/latest.hpp"
 #include "actors/runtime/name_lookup.hpp"
+#include "messages/network/allowed_networks.hpp"
 #include "messages/result.hpp"
 
 namespace troupe::actors {
@@ -27,6 +28,7 @@ struct probe_settings {
   proxy_settings proxies = proxies_of_environment();
   std::string docker_host = docker_host_of_environment();  // "unix:///path" or "tcp://host:port"
   name_lookup::blocking_function look_up_name = actors::look_up_name;
+  messages::allowed_networks targets = {};  // of TCP connections
 };
 
 class probe_environment {
@@ -37,6 +39,7 @@ class probe_environment {
 
   name_lookup& names() { return *names_; }
   const proxy_settings& proxies() const { return settings_.proxies; }
+  const messages::allowed_networks& targets() const { return settings_.targets; }
   const std::string& docker_host() const { return settings_.docker_host; }
 
   // A connection that skips verification does not need the system's roots to be loaded.

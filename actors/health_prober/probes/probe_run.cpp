@@ -106,8 +106,15 @@ asio::awaitable<std::string> probe_run::dial(host_and_port peer) {
     co_return go_dial_error("tcp", messages::host_port(peer.host, peer.port),
                             asio::error::timed_out);
   std::vector<tcp::endpoint> targets;
-  for (const auto& address : found.list)
-    targets.emplace_back(address, port_number(peer.port));
+  const auto& allowed = environment_->targets();
+  for (const auto& address : found.list) {
+    // An unspecified address leads to this host.
+    if (allowed.allows_all() || (!address.is_unspecified() && allowed.allows(address.to_string())))
+      targets.emplace_back(address, port_number(peer.port));
+  }
+  if (targets.empty())
+    co_return "dial tcp " + messages::host_port(peer.host, peer.port) +
+        ": the address is outside external_checks.allowed_cidrs";
   const auto attempt = std::make_shared<dialer>(environment_->io(), targets, deadline_.expiry());
   on_abort_ = [attempt] { attempt->abort(); };
   auto connected = co_await attempt->dial();

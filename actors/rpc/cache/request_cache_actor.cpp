@@ -266,6 +266,8 @@ messages::result<std::string> request_cache_state::rights_of(const std::string& 
 
 template <class Request>
 void request_cache_state::answer(Request& query, promise_for<Request> promise) {
+  if (query.options().has_lookup())
+    return ask_uncached(query, promise);
   auto wanted = to_core(query, needs_.datacenter);
   std::optional<audience> who;
   if (needs_.access && is_authorized_here(query)) {

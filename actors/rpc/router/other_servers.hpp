@@ -25,6 +25,8 @@ struct other_servers {
   std::function<std::optional<std::vector<std::string>>(const std::string& datacenter)> of;
   // This one, then the nearest first.
   std::function<std::vector<std::string>()> datacenters;
+  // The same, and then those that this server has not reached since its restart.
+  std::function<std::vector<std::string>()> expected_datacenters = {};
   std::function<std::string()> older_server = {};  // as wan::federation has it
 
   std::function<std::size_t()> pool_members = {};  // of a client agent's gossip pool

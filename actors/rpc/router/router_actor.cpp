@@ -5,6 +5,7 @@
 #include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/result.hpp>
+#include <caf/send.hpp>
 
 #include "actors/rpc/router/relay_search.hpp"
 #include "actors/rpc/router/state_check.hpp"
@@ -77,7 +78,8 @@ router_state::router_state(caf::actor_config& config, io_thread& home, router_ne
                 .unix_now_ns = needs_.unix_now_ns,
                 .acl_replication = needs_.acl_replication,
                 .bootstrap_reset = needs_.bootstrap_reset,
-                .enrollment = needs_.enrollment} {}
+                .enrollment = needs_.enrollment,
+                .external_checks = static_cast<bool>(needs_.check_coordinator)} {}
 
 // From the gateway, from other actors of this node, and from other nodes.
 router_actor::behavior_type router_state::make_behavior() {
@@ -103,6 +105,12 @@ void router_state::handle(const request_type& type, caf::message content) {
   if (auto settled = settled_.extract({envelope.sender.get(), envelope.mid.integer_value()}))
     return dispatch(type, std::move(content), std::move(settled.mapped()));
   auto& request = m::mutable_protobuf_in(content);
+  // Its requests to each source come back here, and are admitted and authorized then.
+  if (const auto* options = type.options(request);
+      options != nullptr && !options->lookup().sources().empty() && needs_.lookups) {
+    delegate(needs_.lookups, std::move(content));
+    return;
+  }
   if (auto admitted = admit(type, request); !admitted)
     return fail(admitted.error());
   type.redirect(request, *this);
@@ -192,12 +200,15 @@ void router_state::dispatch(const request_type& type, caf::message content,
   if (type.route(request, *this))
     return;
   // These respond before they propose, so the sender would never learn who leads.
-  if ((type.is.by == answerer::coordinates || type.is.by == answerer::node_excluder) &&
+  if ((type.is.by == answerer::coordinates || type.is.by == answerer::node_excluder ||
+       type.is.by == answerer::check_coordinator) &&
       type.context(request).to_leader() && needs_.leads != nullptr && !needs_.leads->leads()) {
     const auto leader = needs_.leads->leader();
     return fail({errc::not_leader, leader ? *leader : ""});
   }
   const auto handler = handle_of(type.is.by);
+  if (!handler && type.is.by == answerer::check_coordinator)
+    return fail({errc::conflict, "external_checks.enabled is not set on the leader"});
   if (!handler)  // of a server that is in no pool
     return fail({errc::no_leader, "No cluster leader"});
   delegate(handler, std::move(content));
@@ -248,6 +259,8 @@ caf::actor router_state::handle_of(answerer who) const {
       return needs_.coordinates;
     case answerer::node_excluder:
       return needs_.node_excluder;
+    case answerer::check_coordinator:
+      return needs_.check_coordinator;
     case answerer::router:
       break;
   }
@@ -402,6 +415,8 @@ caf::invoke_message_result router_state::handle_message(caf::mailbox_element& me
 void router_state::on_cancel(const m::CancelQuery& cancel) {
   if (const auto sent = elsewhere_.extract(cancel.ticket()))
     return sent.mapped()->cancel();
+  if (needs_.lookups)
+    caf::anon_send(needs_.lookups, cancel);
   if (is_client())
     return;
   send(needs_.kv_shard, cancel);
@@ -437,6 +452,8 @@ void router_state::on_exit() {
   needs_.session_keeper = nullptr;
   needs_.coordinates = nullptr;
   needs_.node_excluder = nullptr;
+  needs_.check_coordinator = nullptr;
+  needs_.lookups = nullptr;
   needs_.pools = nullptr;
   needs_.autopilot = nullptr;
   needs_.archives = nullptr;

@@ -49,7 +49,9 @@ struct router_needs {
   caf::actor pools = {};        // none: this node is in no pool
   caf::actor autopilot = {};
   caf::actor node_excluder = {};
+  caf::actor check_coordinator = {};  // none: external checks are off
   caf::actor archives = {};
+  caf::actor lookups = {};            // also on a client agent
   const leadership* leads = nullptr;  // outlives the actor; null: no server, or one that is alone
   other_servers others = {};
   std::uint64_t random_seed = 0;

@@ -24,7 +24,17 @@ struct settling {
   std::function<m::AclReplication()> acl_replication = {};     // unset: nothing is copied
   std::function<std::uint64_t()> bootstrap_reset = {};         // as an operator left it; 0: none
   std::function<m::EnrollmentTerms()> enrollment = {};         // unset: nobody enrolls here
+  bool external_checks = false;
 };
+
+// For a report that counts only from the agent that it names.
+inline m::result<void> check_sent_by(const m::RequestContext& context, const std::string& node,
+                                     const settling& here) {
+  const auto& sender = context.other_node();
+  if (context.this_node() || (sender.name() == node && sender.datacenter() == here.datacenter))
+    return {};
+  return m::failure{m::errc::forbidden, "Permission denied: an agent reports only as itself"};
+}
 
 // What the caller may not do. A rule's own refuse() may say so in a response instead of an error.
 template <class Request>

@@ -110,6 +110,8 @@ void take_node(const Config& from, agent_config& to) {
   for (const auto& [key, value] : from.node_meta())
     to.node_meta[key] = told(value, "node_meta", to);
   take(from.has_data_dir(), from.data_dir(), to.data_dir);
+  to.locality.set_region(from.locality().region());
+  to.locality.set_zone(from.locality().zone());
   take(from.has_pid_file(), from.pid_file(), to.pid_file);
   take(from.has_domain(), from.domain(), to.domain);
   if (!to.domain.ends_with('.'))

@@ -164,6 +164,7 @@ struct dns_options {
   bool allow_stale = true;
   duration max_stale = std::chrono::hours(87600);
   bool only_passing = false;
+  bool prioritize_by_locality = false;
   bool use_cache = false;
   duration cache_max_age{};  // 0: any age will do
   bool enable_truncate = false;
@@ -205,6 +206,8 @@ struct check_options {
   duration update_interval = messages::limits::check_update_interval;  // of output alone
   std::uint64_t output_bytes_max = messages::limits::check_output_bytes_max;
   bool discard_output = false;
+  bool external = false;
+  messages::allowed_networks external_targets;  // empty: this agent runs no external check
 };
 
 struct log_file_options {
@@ -287,6 +290,7 @@ struct agent_config {
                             .suspicion_multiplier = 6};
   gossip_encryption encryption;
   bool coordinates_enabled = true;
+  messages::Locality locality;
   bool exclude_unresponsive_nodes = false;
   messages::exclusion_timing exclusion;
   bool translate_wan_addrs = false;  // other datacenters' nodes are shown by their WAN addresses

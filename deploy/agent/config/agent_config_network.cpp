@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "deploy/agent/config/agent_config_take.hpp"
+#include "messages/catalog/locality.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/limits.hpp"
 
@@ -190,6 +191,11 @@ result<void> take_dns(const Config& config, agent_config& out) {
   take(from.has_allow_stale(), from.allow_stale(), to.allow_stale);
   take_time(from.has_max_stale(), from.max_stale(), to.max_stale);
   take(from.has_only_passing(), from.only_passing(), to.only_passing);
+  to.prioritize_by_locality = from.prioritize_by_locality();
+  if (to.prioritize_by_locality && !messages::is_located(out.locality))
+    return messages::failure{
+        messages::errc::bad_request,
+        "dns_config.prioritize_by_locality needs locality.zone or locality.region"};
   take(from.has_use_cache(), from.use_cache(), to.use_cache);
   take_time(from.has_cache_max_age(), from.cache_max_age(), to.cache_max_age);
   take(from.has_enable_truncate(), from.enable_truncate(), to.enable_truncate);

@@ -150,6 +150,8 @@ result<void> take_allowed_networks(const Config& config, agent_config& out) {
   for (const auto& [key, from, to] :
        {std::tuple("http_config.allow_write_http_from",
                    &config.http_config().allow_write_http_from(), &out.http.allow_write_from),
+        std::tuple("external_checks.allowed_cidrs", &config.external_checks().allowed_cidrs(),
+                   &out.checks.external_targets),
         std::tuple("serf_lan_allowed_cidrs", &config.serf_lan_allowed_cidrs(),
                    &out.gossip_lan.allowed_cidrs),
         std::tuple("serf_wan_allowed_cidrs", &config.serf_wan_allowed_cidrs(),
@@ -162,6 +164,15 @@ result<void> take_allowed_networks(const Config& config, agent_config& out) {
                                               "; expected a block such as \"10.0.0.0/8\""};
     }
   }
+  const auto& external = config.external_checks();
+  out.checks.external = external.enabled();
+  if (!external.has_enabled() && !external.allowed_cidrs().empty())
+    return failure{errc::bad_request,
+                   "external_checks.allowed_cidrs needs external_checks.enabled"};
+  if (external.enabled() && !config.server() && external.allowed_cidrs().empty())
+    return failure{errc::bad_request,
+                   "external_checks.enabled on a client agent needs external_checks.allowed_cidrs: "
+                   "the networks that it may probe"};
   return {};
 }
 

@@ -64,6 +64,7 @@ bool may_drop_lists(std::string_view key) {
                                              "audit",
                                              "auto_config",
                                              "config_entries",
+                                             "external_checks",
                                              "http_config",
                                              "limits",
                                              "serf_lan_allowed_cidrs",

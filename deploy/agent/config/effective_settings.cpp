@@ -136,6 +136,10 @@ void put_membership(const agent_config& config, setting_values& to) {
   to.put("reconnect_timeout_wan", config.reconnect_timeout_wan);
   to.put("advertise_reconnect_timeout", config.advertise_reconnect_timeout);
   to.put("disable_coordinates", !config.coordinates_enabled);
+  to.put("external_checks.enabled", config.checks.external);
+  to.put("external_checks.allowed_cidrs", config.checks.external_targets.cidrs());
+  to.put("locality.region", config.locality.region());
+  to.put("locality.zone", config.locality.zone());
   to.put("exclude_unresponsive_nodes", config.exclude_unresponsive_nodes);
   to.put("exclusion_probe_interval", config.exclusion.probe_interval);
   to.put("exclusion_timeout", config.exclusion.timeout);
@@ -219,6 +223,7 @@ void put_dns(const agent_config& config, setting_values& to) {
   to.put("dns_config.node_ttl", dns.node_ttl);
   to.put("dns_config.service_ttl", ttls);
   to.put("dns_config.only_passing", dns.only_passing);
+  to.put("dns_config.prioritize_by_locality", dns.prioritize_by_locality);
   to.put("dns_config.enable_truncate", dns.enable_truncate);
   to.put("dns_config.recursor_timeout", dns.recursor_timeout);
   to.put("dns_config.recursor_strategy", dns.random_recursors ? "random" : "sequential");

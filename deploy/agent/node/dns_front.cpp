@@ -36,6 +36,8 @@ void take_answers(const agent_config& config, dns::dns_settings& to) {
   to.allow_stale = from.allow_stale;
   to.max_stale = std::chrono::duration_cast<std::chrono::milliseconds>(from.max_stale);
   to.only_passing = from.only_passing;
+  to.locality = config.locality;
+  to.prioritize_by_locality = from.prioritize_by_locality;
   to.use_cache = from.use_cache;
   to.uses_wan_addresses = config.translate_wan_addrs;
   to.cache_age_max = std::chrono::duration_cast<std::chrono::seconds>(from.cache_max_age);

@@ -63,6 +63,7 @@ void node::parts::start_mesh() {
                                                  .node = config.node_name,
                                                  .dns_domains = {config.domain, config.alt_domain},
                                                  .address = config.addresses.advertise,
+                                                 .locality = config.locality,
                                                  .default_allow = configured_default_allow(config),
                                                  .router = routers.front(),
                                                  .cache = cache,

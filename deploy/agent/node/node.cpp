@@ -78,6 +78,7 @@ void node::parts::stop() {
     };
     (end_one(actors), ...);
   };
+  end(lookups, external_checker, check_coordinator);
   end(peering, autopilot, node_excluder, federator, server_keeper, duties, coordinate_sender,
       events, leaves, self, registry, keeper, cache, links);
   for (auto& replicator : replicators)
@@ -102,6 +103,7 @@ void node::parts::stop() {
   watches.reset();
   jobs.reset();
   probers.reset();
+  external_probers.reset();
   gossip.reset();
   statistics.clear();
   control_thread.reset();
@@ -135,6 +137,7 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
     made->start_readers();
     made->start_autopilot();
     made->start_node_excluder();
+    made->start_check_coordinator();
     made->start_archives();
     made->start_peering();
     if (auto started = made->start_snapshot_schedule(); !started)
@@ -150,6 +153,7 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
   made->start_cache();
   if (auto started = made->start_registry(); !started)
     return started.error();
+  made->start_external_checker();
   made->start_events();
   if (auto started = made->start_self(); !started)
     return started.error();

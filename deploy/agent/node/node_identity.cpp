@@ -10,6 +10,7 @@
 #include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/config/debug_config.hpp"
 #include "gateway/grpc/envoy_versions.hpp"
+#include "messages/catalog/locality.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/ensure.hpp"
 #include "messages/go_compat/go_duration.hpp"
@@ -103,6 +104,8 @@ messages::Node catalog_node(const agent_config& config, const std::string& id) {
   node.set_node(config.node_name);
   node.set_address(config.addresses.advertise);
   node.set_datacenter(config.datacenter);
+  if (messages::is_located(config.locality))
+    *node.mutable_locality() = config.locality;
   auto& tagged = *node.mutable_tagged_addresses();
   tagged["lan"] = config.addresses.advertise;
   tagged["wan"] = config.addresses.advertise_wan;

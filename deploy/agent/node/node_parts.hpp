@@ -92,6 +92,7 @@ struct node::parts {
   std::unique_ptr<actors::io_thread> control_thread;
   std::unique_ptr<actors::io_thread> sidecar_thread;  // null: no sidecars are hosted
   std::unique_ptr<prober_factory> probers;
+  std::unique_ptr<prober_factory> external_probers;
   std::shared_ptr<actors::request_limits> limits = std::make_shared<actors::request_limits>(&leads);
   std::shared_ptr<actors::rate_limit> calls = std::make_shared<actors::rate_limit>();
   actors::shared_number connections_per_client_max = messages::limits::connections_per_client_max;
@@ -133,6 +134,9 @@ struct node::parts {
           std::make_shared<actors::m::AclReplication>());
   actors::autopilot_actor autopilot;
   actors::node_excluder_actor node_excluder;
+  caf::actor check_coordinator;
+  caf::actor external_checker;
+  caf::actor lookups;
   actors::archive_keeper_actor archives;  // of a server
   actors::state_restorer_actor restorer;
   actors::snapshot_schedule_actor snapshot_schedule;  // none, if none is asked for
@@ -171,6 +175,8 @@ struct node::parts {
   void start_readers();
   void start_autopilot();
   void start_node_excluder();
+  void start_check_coordinator();
+  void start_external_checker();
   void start_observer();
   void announce_stop();
   void start_archives();

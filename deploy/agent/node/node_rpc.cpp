@@ -5,6 +5,7 @@
 
 #include "actors/cluster/servers/server_keeper_actor.hpp"
 #include "actors/cluster/servers/server_rejoin.hpp"
+#include "actors/lookup/lookup_actor.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/rpc/transport/peer_links_actor.hpp"
@@ -72,12 +73,23 @@ actors::router::other_servers node::parts::other_servers() const {
       names.push_back(one.name);
     return names.empty() ? std::vector{own} : names;
   };
+  others.expected_datacenters = [known = datacenters, own = config.datacenter] {
+    const auto all = known->load();
+    std::vector names{own};
+    for (const auto& one : all->datacenters) {
+      if (one.name != own)
+        names.push_back(one.name);
+    }
+    names.insert(names.end(), all->unseen.begin(), all->unseen.end());
+    return names;
+  };
   others.older_server = [known = datacenters] { return known->load()->older_server; };
   return others;
 }
 
 void node::parts::start_routers() {
   publish_facts(config, id);
+  lookups = actors::lookup::spawn_lookup(*system);
   const auto signing = std::make_shared<actors::signing_limit>();
   for (std::size_t i = 0; i < threads.size(); ++i) {
     actors::router::router_needs needs;
@@ -88,6 +100,7 @@ void node::parts::start_routers() {
     needs.new_id = random_uuid;
     needs.hold_timeout = config.rpc_hold_timeout;
     needs.calls = calls;
+    needs.lookups = lookups;
     if (config.server) {
       needs.kv_shard = readers[i].kv_shard;
       needs.catalog = readers[i].catalog;
@@ -102,6 +115,7 @@ void node::parts::start_routers() {
       needs.signing = signing;
       needs.autopilot = caf::actor_cast<caf::actor>(autopilot);
       needs.node_excluder = caf::actor_cast<caf::actor>(node_excluder);
+      needs.check_coordinator = check_coordinator;
       needs.archives = caf::actor_cast<caf::actor>(archives);
       if (config.enrollment.gives_certificates())
         needs.enrollment = [this] { return enrollment_terms(); };
@@ -115,6 +129,7 @@ void node::parts::start_routers() {
         config.server ? routers.back()
                       : actors::router::spawn_router(*system, *threads[i], std::move(needs)));
   }
+  caf::anon_send(lookups, routers.front());
 }
 
 // Other servers and client agents reach this one by its links from here on.

@@ -1,4 +1,5 @@
 // Starts the actors that only a server has.
+#include <sstream>
 #include <utility>
 
 #include <caf/send.hpp>
@@ -14,13 +15,16 @@
 #include "actors/kv_shard/key_expirer_actor.hpp"
 #include "actors/kv_shard/kv_shard_actor.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
+#include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/session/session_keeper_actor.hpp"
+#include "actors/telemetry/log.hpp"
 #include "deploy/agent/enrollment/local_ca.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/snapshot_stores.hpp"
 #include "messages/network/host_port.hpp"
+#include "messages/text/utf8.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::agent {
@@ -172,6 +176,26 @@ result<void> node::parts::start_snapshot_schedule() {
 void node::parts::start_federator() {
   if (!gossip->wan())
     return;
+  const auto file = directory->path() / "datacenters";
+  const auto text = storage::read_if_present(file);
+  if (!text)
+    actors::log::warn("wan: lookups will not name datacenters that are cut off: {}",
+                      text.error().detail);
+  auto before = std::make_shared<actors::wan::federation>();
+  std::istringstream lines(text ? *text : "");
+  for (std::string name; lines >> name;) {
+    if (name != config.datacenter && messages::is_utf8(name))
+      before->unseen.push_back(name);
+  }
+  datacenters->store(before);
+  const auto save = [file](const std::set<std::string>& names) {
+    const auto saved = actors::exit_if_sync_failed(
+        storage::write_durably(file, fmt::format("{}\n", fmt::join(names, "\n"))));
+    if (!saved)
+      actors::log::warn("wan: failed to save the datacenters, will retry: {}",
+                        saved.error().detail);
+    return saved.has_value();
+  };
   federator = actors::wan::spawn_wan_federator(
       *system,
       {.datacenter = config.datacenter,
@@ -180,7 +204,10 @@ void node::parts::start_federator() {
        .wan = gossip->wan(),
        .tell_links =
            [to = links](const actors::m::KnownServers& known) { caf::anon_send(to, known); },
-       .known = datacenters});
+       .known = datacenters,
+       .saved = before->unseen,
+       .saved_lifetime = config.reconnect_timeout_wan,
+       .save = save});
 }
 
 void node::parts::start_replicators() {

@@ -69,7 +69,10 @@ result<void> node::parts::start_registry() {
   settings_of_it.agent_listeners = listener_claims_of(config);
   settings_of_it.sidecar_ports = sidecar_ports_of(config.source);
   settings_of_it.expose_ports = {config.ports.expose_min, config.ports.expose_max};
-  probers = std::make_unique<prober_factory>(*system, threads, cache, config, tls.checks);
+  actors::probe_settings probes;
+  if (config.checks.shows_certificate)
+    probes.agent_tls = tls.checks;
+  probers = std::make_unique<prober_factory>(*system, threads, cache, config, probes);
   actors::local_registry_needs needs;
   needs.router = own_routers.front();
   needs.rules = check_rules_of(config);

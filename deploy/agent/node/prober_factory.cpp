@@ -45,17 +45,14 @@ actors::check_rules check_rules_of(const agent_config& config) {
   };
 }
 
-prober_factory::prober_factory(
-    caf::actor_system& system, const std::vector<std::unique_ptr<actors::io_thread>>& threads,
-    actors::request_cache_actor cache, const agent_config& config,
-    std::shared_ptr<const actors::latest<actors::net::tls_context>> agent_tls)
+prober_factory::prober_factory(caf::actor_system& system,
+                               const std::vector<std::unique_ptr<actors::io_thread>>& threads,
+                               actors::request_cache_actor cache, const agent_config& config,
+                               const actors::probe_settings& settings)
     : system_(&system),
       cache_(std::move(cache)),
       own_node_(config.node_name),
       policy_(policy_of(config)) {
-  actors::probe_settings settings;
-  if (config.checks.shows_certificate)
-    settings.agent_tls = std::move(agent_tls);
   for (const auto& thread : threads) {
     homes_.push_back(
         {thread.get(), std::make_unique<actors::probe_environment>(thread->context(), settings)});
@@ -63,7 +60,6 @@ prober_factory::prober_factory(
 }
 
 actors::health_prober_actor prober_factory::start(const actors::prober_order& order) {
-  auto& at = homes_[next_++ % homes_.size()];
   // What the registry orders was permitted before: it cannot be refused now.
   auto plan = actors::plan_check(order.definition, policy_, origin_of(order.origin));
   messages::ensure(plan.has_value());
@@ -77,8 +73,27 @@ actors::health_prober_actor prober_factory::start(const actors::prober_order& or
   options.exposed_address = order.exposed_address;
   options.rerouted = order.rerouted;
   options.early_run = order.early_run;
+  return start_actor(std::move(options), order.registry);
+}
+
+messages::result<actors::health_prober_actor> prober_factory::start_external(
+    const messages::CheckDefinition& definition, std::chrono::nanoseconds first_run,
+    const actors::check_listener& listener) {
+  auto plan = actors::plan_check(definition, {}, actors::check_origin::api);  // without scripts
+  if (!plan)
+    return plan.error();
+  actors::health_prober_options options;
+  options.check_id = definition.id();
+  options.plan = *std::move(plan);
+  options.early_run = first_run;
+  return start_actor(std::move(options), listener);
+}
+
+actors::health_prober_actor prober_factory::start_actor(actors::health_prober_options options,
+                                                        const actors::check_listener& listener) {
+  auto& at = homes_[next_++ % homes_.size()];
   actors::health_prober_needs needs;
-  needs.registry = order.registry;
+  needs.registry = listener;
   needs.cache = cache_;
   needs.probes = at.probes.get();
   needs.own_node = own_node_;

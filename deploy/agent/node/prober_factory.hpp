@@ -16,6 +16,10 @@
 #include "actors/runtime/io_thread.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 
+namespace troupe::actors {
+struct health_prober_options;
+}
+
 namespace troupe::agent {
 
 // What this agent permits of checks.
@@ -27,9 +31,12 @@ class prober_factory {
   prober_factory(caf::actor_system& system,
                  const std::vector<std::unique_ptr<actors::io_thread>>& threads,
                  actors::request_cache_actor cache, const agent_config& config,
-                 std::shared_ptr<const actors::latest<actors::net::tls_context>> agent_tls);
+                 const actors::probe_settings& settings);
 
   actors::health_prober_actor start(const actors::prober_order& order);
+  messages::result<actors::health_prober_actor> start_external(
+      const messages::CheckDefinition& definition, std::chrono::nanoseconds first_run,
+      const actors::check_listener& listener);
 
  private:
   struct home {
@@ -37,12 +44,15 @@ class prober_factory {
     std::unique_ptr<actors::probe_environment> probes;
   };
 
+  actors::health_prober_actor start_actor(actors::health_prober_options options,
+                                          const actors::check_listener& listener);
+
   caf::actor_system* system_;
   std::vector<home> homes_;
   actors::request_cache_actor cache_;
   std::string own_node_;
   actors::check_policy policy_;
-  std::size_t next_ = 0;  // the registry's thread only
+  std::size_t next_ = 0;  // one actor uses a factory
 };
 
 }  // namespace troupe::agent

@@ -7,6 +7,7 @@
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
 #include "gateway/cli/json_text.hpp"
+#include "gateway/cli/lookup_flags.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "gateway/cli/table.hpp"
 
@@ -61,6 +62,10 @@ std::vector<std::string> node_row(const boost::json::object& node, bool detailed
           pairs_of(object_at(node, "Meta"))};
 }
 
+std::string node_identity(const boost::json::object& row) {
+  return text_at(row, "Datacenter") + "/" + text_at(row, "PeerName") + "/" + text_at(row, "Node");
+}
+
 // A service's answer names a node once an instance: each once, as the list of nodes has them.
 std::string nodes_of_instances(std::string_view body) {
   boost::json::array nodes;
@@ -68,7 +73,7 @@ std::string nodes_of_instances(std::string_view body) {
   for (const auto& each : elements(body)) {
     const auto& instance = each.as_object();
     const auto name = text_at(instance, "Node");
-    if (!seen.insert(name).second)
+    if (!seen.insert(node_identity(instance)).second)
       continue;
     nodes.push_back({{"ID", text_at(instance, "ID")},
                      {"Node", name},
@@ -90,6 +95,8 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
   api_client client;
   messages::go_flags flags;
   format.add_flag(flags);
+  lookup_flags lookup;
+  lookup.add_flags(flags);
   flags.add("detailed", &detailed, "Also show full node IDs, tagged addresses and metadata.")
       .add("filter", &filter, "Filter expression to apply to the nodes.")
       .add("near", &near,
@@ -106,6 +113,7 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
   if (!near.empty())
     query.emplace_back("near", near);
   add_node_meta(node_meta, query);
+  lookup.add_to(query);
   const std::string path =
       service.empty() ? "/v1/catalog/nodes" : "/v1/catalog/service/" + escape(service, false);
   const auto answer = client.expect("GET", path, query);
@@ -113,7 +121,7 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
     return failed_request(with, "Error listing nodes", answer.error());
   if (format.is_json()) {
     show_json(service.empty() ? answer->body : nodes_of_instances(answer->body), with);
-    return 0;
+    return report_gaps(*answer, with);
   }
   std::vector<std::vector<std::string>> rows{{"Node", "ID", "Address", "DC"}};
   if (detailed)
@@ -121,15 +129,15 @@ int nodes(const command& self, const std::vector<std::string>& args, const termi
   std::set<std::string> seen;  // a service's answer names a node once an instance
   for (const auto& each : elements(answer->body)) {
     auto row = node_row(each.as_object(), detailed);
-    if (seen.insert(row.front()).second)
+    if (seen.insert(node_identity(each.as_object())).second)
       rows.push_back(std::move(row));
   }
   if (rows.size() == 1) {
     with.err("No nodes match the given query - try expanding your search.\n");
-    return 0;
+    return report_gaps(*answer, with);
   }
   with.out(table(rows));
-  return 0;
+  return report_gaps(*answer, with);
 }
 
 using tags_by_service = std::map<std::string, std::set<std::string>>;
@@ -177,6 +185,8 @@ int services(const command& self, const std::vector<std::string>& args, const te
   api_client client;
   messages::go_flags flags;
   format.add_flag(flags);
+  lookup_flags lookup;
+  lookup.add_flags(flags);
   flags.add("node", &node, "List only the services on this node.")
       .add("node-meta", &node_meta,
            "Include only nodes with this metadata, as key=value. Can be repeated.")
@@ -186,6 +196,7 @@ int services(const command& self, const std::vector<std::string>& args, const te
     return *done;
   api_client::parameters query;
   add_node_meta(node_meta, query);
+  lookup.add_to(query);
   const std::string path =
       node.empty() ? "/v1/catalog/services" : "/v1/catalog/node/" + escape(node, false);
   const auto answer = client.expect("GET", path, query);
@@ -194,11 +205,11 @@ int services(const command& self, const std::vector<std::string>& args, const te
   const auto found = node.empty() ? services_of_all(answer->body) : services_of_node(answer->body);
   if (format.is_json()) {
     show_json(object_of_services(found), with);
-    return 0;
+    return report_gaps(*answer, with);
   }
   if (found.empty()) {
     with.err("No services match the given query - try expanding your search.\n");
-    return 0;
+    return report_gaps(*answer, with);
   }
   std::vector<std::vector<std::string>> rows;
   for (const auto& [name, its_tags] : found) {
@@ -207,7 +218,7 @@ int services(const command& self, const std::vector<std::string>& args, const te
       rows.back().push_back(fmt::format("{}", fmt::join(its_tags, ",")));
   }
   with.out(table(rows, tags_gap));
-  return 0;
+  return report_gaps(*answer, with);
 }
 
 }  // namespace

@@ -109,6 +109,9 @@ struct service_flags {
   std::vector<std::string> tags;
   std::map<std::string, std::string> meta;
   std::map<std::string, std::string> tagged_addresses;
+  std::map<std::string, std::string> tag_checks;
+  std::string region;
+  std::string zone;
 
   registration definition() const {
     json::object out{{"name", name},
@@ -127,6 +130,18 @@ struct service_flags {
       pairs[key] = value;
     out["meta"] = pairs;
     out["tagged_addresses"] = tagged_addresses_of(tagged_addresses);
+    if (!region.empty() || !zone.empty())
+      out["locality"] = json::object{{"region", region}, {"zone", zone}};
+    json::array checks;
+    for (const auto& [tag, url] : tag_checks)
+      checks.emplace_back(
+          json::object{{"CheckID", fmt::format("service:{}:{}", id.empty() ? name : id, tag)},
+                       {"HTTP", url},
+                       {"Interval", "2s"},
+                       {"Timeout", "2s"},
+                       {"SetTags", json::array(1, json::value(tag.c_str()))}});
+    if (!checks.empty())
+      out["checks"] = checks;
     return {id, name, json::serialize(out)};
   }
 };
@@ -140,11 +155,17 @@ int register_services(const command& self, const std::vector<std::string>& args,
       .add("id", &given.id, "ID of the service instance. Default: the service name.")
       .add("kind", &given.kind,
            "Kind of the service, such as connect-proxy. Default: a regular service.")
+      .add("locality-region", &given.region,
+           "Region of the instance. Default: the node's locality.")
+      .add("locality-zone", &given.zone, "Zone of the instance. Default: the node's locality.")
       .add("meta", &given.meta, "Metadata as key=value. Can be repeated.")
       .add("name", &given.name, "Name of the service.")
       .add("port", &given.port, "Port of the service.")
       .add("socket", &given.socket, "Path of the service's Unix domain socket.")
       .add("tag", &given.tags, "Tag of the service. Can be repeated.")
+      .add(
+          "tag-check", &given.tag_checks,
+          "As tag=URL: sets the tag while the URL, checked every 2s, returns 2xx. Can be repeated.")
       .add("tagged-address", &given.tagged_addresses,
            "Tagged address as tag=address:port. Can be repeated.");
   client.add_flags(flags);
@@ -154,6 +175,11 @@ int register_services(const command& self, const std::vector<std::string>& args,
   if (from_files == !given.name.empty()) {
     with.err("Service registration requires at least one argument or flags.\n");
     return 1;
+  }
+  for (const auto& [tag, url] : given.tag_checks) {
+    if (from_files || !actors::parse_target_url(url))
+      return wrong_words(self, flags, "Error: -tag-check needs -name, and the form tag=http://...",
+                         with);
   }
   auto services = from_files ? services_of_files(flags.rest(), actors::read_secret, with)
                              : messages::result<registrations>({given.definition()});

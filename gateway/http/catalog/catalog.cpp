@@ -135,7 +135,7 @@ api_response catalog_nodes::render(m::Nodes& answer, const api_request& http) {
 }
 
 result<m::ServicesQuery> catalog_services::parse(api_request& http) {
-  auto query = with_peer(read_query<m::ServicesQuery>(http), http);
+  auto query = with_sources(with_peer(read_query<m::ServicesQuery>(http), http), http);
   if (query)
     query->set_as_text(!http.pretty);
   return query;

@@ -4,6 +4,7 @@
 #include "actors/catalog/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/wan_federator/requests.hpp"
+#include "gateway/http/catalog/lookup_options.hpp"
 #include "gateway/http/endpoint.hpp"
 #include "messages/catalog/catalog.pb.h"
 
@@ -23,7 +24,7 @@ void parse_merge_option(const api_request& http, Message& query) {
 // A read of them.
 template <class Message>
 m::result<Message> read_selected(const api_request& http, m::ServiceSelection::By by) {
-  auto query = read_query<Message>(http);
+  auto query = with_sources(read_query<Message>(http), http);
   if (!query)
     return query;
   auto selection = parse_service_selection(http, by);

@@ -2,29 +2,15 @@
 
 #include "gateway/http/catalog/catalog.hpp"
 #include "gateway/http/catalog/peer_reads.hpp"
+#include "gateway/http/page.hpp"
 #include "gateway/http/streams/list_changes.hpp"
+#include "messages/text/hex.hpp"
 
 namespace troupe::gateway {
 
 using m::errc;
 using m::failure;
 using m::result;
-
-namespace {
-
-result<bool> parse_passing(const api_request& http) {
-  if (!http.has("passing"))
-    return false;
-  const auto text = http.value("passing");
-  if (text.empty())
-    return true;
-  const auto parsed = parse_bool(text);
-  if (!parsed)
-    return failure{errc::bad_request, "Invalid value for ?passing"};
-  return *parsed;
-}
-
-}  // namespace
 
 result<m::NodeChecksQuery> health_node::parse(api_request& http) {
   return with_peer(read_query(http, &m::NodeChecksQuery::mutable_node, "Missing node name"), http);
@@ -59,7 +45,7 @@ result<m::ServiceHealthQuery> health_service_by<by>::parse(api_request& http) {
   auto query = read_selected<m::ServiceHealthQuery>(http, by);
   if (!query)
     return query;
-  const auto only_passing = parse_passing(http);
+  const auto only_passing = parse_switch(http, "passing");
   if (!only_passing)
     return only_passing.error();
   query->set_only_passing(*only_passing);
@@ -86,5 +72,37 @@ api_response health_service_by<by>::render(m::ServiceHealth& answer, const api_r
 template struct health_service_by<m::ServiceSelection::NAME>;
 template struct health_service_by<m::ServiceSelection::CONNECT>;
 template struct health_service_by<m::ServiceSelection::INGRESS>;
+
+result<m::AllHealthQuery> health_services::parse(api_request& http) {
+  if (spans_sources(http) || !http.value("peer").empty() || http.has("near"))
+    return failure{errc::bad_request,
+                   "/v1/health/services does not take ?peer, ?near or several datacenters"};
+  auto query = read_query<m::AllHealthQuery>(http);
+  if (!query)
+    return query;
+  const auto only_passing = parse_switch(http, "passing");
+  if (!only_passing)
+    return only_passing.error();
+  query->set_only_passing(*only_passing);
+  for (const auto& each : http.query) {
+    if (each.name == "tag")
+      query->add_tags(each.value);
+  }
+  const auto page = parse_page(http);
+  if (!page)
+    return page.error();
+  query->set_limit(page->limit());
+  auto after = m::from_hex(page->after());
+  if (!after)
+    return failure{errc::bad_request, "Invalid after: must be a value of X-Troupe-After"};
+  query->set_after(*std::move(after));
+  return query;
+}
+
+api_response health_services::render(m::ServiceHealth& answer, const api_request& http) {
+  auto response = health_service::render(answer, http);
+  tell_next(m::to_hex(answer.next_after()), response);
+  return response;
+}
 
 }  // namespace troupe::gateway

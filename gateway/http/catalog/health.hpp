@@ -61,4 +61,16 @@ using health_service = health_service_by<m::ServiceSelection::NAME>;
 using health_connect = health_service_by<m::ServiceSelection::CONNECT>;
 using health_ingress = health_service_by<m::ServiceSelection::INGRESS>;
 
+struct health_services {
+  using message = m::AllHealthQuery;
+  using reply = m::ServiceHealth;
+  static constexpr auto ask = target::router;
+  static constexpr auto shared = sharing::always;
+  static constexpr bool is_row_array = true;
+  static constexpr bool has_stream = true;
+  static constexpr row_names rows = any_health_row;
+  static m::result<message> parse(api_request& http);
+  static api_response render(reply& answer, const api_request& http);
+};
+
 }  // namespace troupe::gateway

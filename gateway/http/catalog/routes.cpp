@@ -1,5 +1,6 @@
 // The routes of this folder's endpoints.
 #include "actors/catalog/imported/requests.hpp"
+#include "actors/external_check/requests.hpp"
 #include "actors/runtime/outside.hpp"
 #include "gateway/http/catalog/catalog.hpp"
 #include "gateway/http/catalog/coordinate.hpp"
@@ -39,6 +40,16 @@ struct imported_services {
   }
 };
 
+struct external_checks_status {
+  using message = m::ExternalChecksQuery;
+  using reply = m::ExternalChecksStatus;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http) { return write_request<message>(http); }
+  static api_response render(reply& answer, const api_request& http) {
+    return json_response(answer, http.pretty);
+  }
+};
+
 constexpr method_handler get_mesh_page{http_method::get, &refuse_mesh_page};
 
 constexpr audited_fields catalog_objects[] = {
@@ -70,6 +81,7 @@ constexpr route all_catalog_routes[] = {
     {"/v1/health/node/", {{get<health_node>}}},
     {"/v1/health/checks/", {{get<health_checks>}}},
     {"/v1/health/state/", {{get<health_state>}}},
+    {"/v1/health/services", {{get<health_services>}}},
     {"/v1/health/service/", {{get<health_service>}}},
     {"/v1/health/connect/", {{get<health_connect>}}},
     {"/v1/health/ingress/", {{get<health_ingress>}}},
@@ -79,6 +91,7 @@ constexpr route all_catalog_routes[] = {
     {"/v1/coordinate/nodes", {{{GET, &serve_coordinates<coordinate_nodes>}}}},
     {"/v1/coordinate/node/", {{{GET, &serve_coordinates<coordinate_node>}}}},
     {"/v1/coordinate/update", {{{PUT, &serve_coordinates<coordinate_update>}}}, small_catalog_route},
+    {"/v1/operator/external-checks", {{get<external_checks_status>}}},
     {"/v1/operator/usage", {{{GET, &serve_usage}}}},
     {"/v1/internal/ui/services", {{get<services_overview>}}},
     {"/v1/internal/ui/nodes", {{{GET, &read_nodes_overview}}}},

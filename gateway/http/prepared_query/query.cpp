@@ -4,6 +4,7 @@
 #include <charconv>
 #include <optional>
 
+#include "gateway/http/catalog/lookup_options.hpp"
 #include "messages/catalog/wan_addresses.hpp"
 #include "messages/command.pb.h"
 #include "messages/go_compat/go_quote.hpp"
@@ -182,6 +183,13 @@ result<m::PreparedQueryExecute> query_execute::parse(api_request& http) {
   query->mutable_options()->clear_min_index();  // it never waits for a change
   query->set_id_or_name(without_end(http, execute_end));
   query->set_limit(*limit);
+  auto lookup = parse_lookup_options(http);
+  if (!lookup)
+    return lookup.error();
+  if (spans_sources(http))
+    query->mutable_context()->set_datacenter("*");
+  query->mutable_datacenters()->Swap(lookup->mutable_sources());
+  *query->mutable_options()->mutable_lookup() = *std::move(lookup);
   query->set_source_address(client_address(http));
   query->set_agent_node(std::string(http.node_name));
   if (const auto text = http.value("connect"); !text.empty()) {

@@ -6,12 +6,14 @@
 #include <optional>
 #include <utility>
 
+#include "gateway/http/catalog/lookup_options.hpp"
 #include "gateway/http/kv/kv.hpp"
 #include "gateway/http/streams/list_changes.hpp"
 #include "gateway/http/streams/row_changes.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/json/json_writer.hpp"
 #include "messages/limits/http.hpp"
+#include "messages/lookup/sources.hpp"
 
 namespace troupe::gateway {
 
@@ -210,14 +212,68 @@ class key_events final : public change_events {
   std::string position_;
 };
 
-}  // namespace
+// A stream has no headers after its start, so it reports a lookup's gaps as events.
+class gap_events final : public event_maker {
+ public:
+  explicit gap_events(std::unique_ptr<event_maker> rows) : rows_(std::move(rows)) {}
 
-std::unique_ptr<event_maker> make_events(const api_request& asked, row_names names) {
+  bool asks_for_changes() const override { return rows_->asks_for_changes(); }
+  std::string parameters() const override { return rows_->parameters(); }
+  event_text events_of(const api_response& answer, answer_indexes indexes) override {
+    auto events = rows_->events_of(answer, indexes);
+    const auto gaps = gaps_in(answer);
+    if (std::exchange(reported_, gaps) == gaps)
+      return events;
+    return as_events("event: gaps\ndata: " + gaps + "\n\n" + *events);
+  }
+  bool reads_body(const api_response& answer, answer_indexes indexes) const override {
+    return rows_->reads_body(answer, indexes);
+  }
+  std::string last_event(const api_response& refusal) const override {
+    return rows_->last_event(refusal);
+  }
+
+ private:
+  static std::string gaps_in(const api_response& answer) {
+    std::string data;
+    m::json_writer out(data);
+    out.begin_object();
+    for (const auto& [key, header] :
+         {std::pair("Unreachable", unreachable_header), std::pair("LastKnown", last_known_header),
+          std::pair("Denied", denied_header)}) {
+      m::source_list sources;
+      m::add_sources(answer.header_value(header).value_or(""), {}, sources);
+      out.key(key).begin_array();
+      for (const auto& name : sources)
+        out.text(name);
+      out.end_array();
+    }
+    out.end_object();
+    return data;
+  }
+
+  std::unique_ptr<event_maker> rows_;
+  std::string reported_;
+};
+
+std::unique_ptr<event_maker> make_row_events(const api_request& asked, row_names names) {
   if (asked.value("stream") != "changes")
     return std::make_unique<state_events>(asked.has("new") || asked.has("changed"));
   if (has_kv_news(asked))
     return std::make_unique<key_events>();
   return std::make_unique<row_events>(names, is_timeline(asked));
+}
+
+}  // namespace
+
+std::unique_ptr<event_maker> make_events(const api_request& asked, row_names names) {
+  if (!spans_sources(asked))
+    return make_row_events(asked, names);
+  if (names.data() == health_row.data())
+    names = sourced_health_row;
+  else if (names.data() == instance_row.data())
+    names = sourced_instance_row;
+  return std::make_unique<gap_events>(make_row_events(asked, names));
 }
 
 void share_body(api_response& answer) {

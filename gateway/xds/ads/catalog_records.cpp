@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/xds/resources/resource_set.hpp"
+#include "messages/catalog/locality.hpp"
 
 namespace troupe::gateway::xds {
 
@@ -58,6 +59,8 @@ std::vector<stream_id> catalog_records::on_response(const std::string& node, std
     // By content: an index may grow without a change, and go back after a restore.
     service.clear_create_index();
     service.clear_modify_index();
+    if (!messages::is_located(service.locality()) && response.node().has_locality())
+      *service.mutable_locality() = response.node().locality();
     auto record = record_in(before, service.id());
     if (!record || serialized(*record) != serialized(service))
       record = std::make_shared<const messages::NodeService>(std::move(service));

@@ -18,6 +18,9 @@ namespace core_v3 = envoy::config::core::v3;
 using cluster_thresholds = envoy::config::cluster::v3::CircuitBreakers::Thresholds;
 using load_assignment = envoy::config::endpoint::v3::ClusterLoadAssignment;
 
+// With Envoy's default of 140, traffic would spill over while healthy instances are left.
+constexpr std::uint32_t until_none_is_healthy = 100'000;
+
 bool is_host_name(const m::ProxyEndpoint& endpoint) {
   return !endpoint.address().empty() && !values::is_ip_address(endpoint.address());
 }
@@ -31,18 +34,24 @@ load_assignment assignment_of(const std::string& name, const m::ProxyTarget& tar
     if (endpoint.address().empty() || !values::is_port(endpoint.port()) ||
         (!with_host_names && is_host_name(endpoint)))
       continue;
-    if (assignment.endpoints().empty()) {
+    const int priority = endpoint.standby() ? 1 : 0;
+    while (assignment.endpoints_size() <= priority) {
+      auto& group = *assignment.add_endpoints();
+      group.set_priority(static_cast<std::uint32_t>(assignment.endpoints_size() - 1));
       // gRPC clients ignore a locality without a weight.
-      assignment.add_endpoints()->mutable_load_balancing_weight()->set_value(1);
-      assignment.mutable_endpoints(0)->mutable_locality();
+      group.mutable_load_balancing_weight()->set_value(1);
+      group.mutable_locality();
     }
-    auto& added = *assignment.mutable_endpoints(0)->add_lb_endpoints();
+    auto& added = *assignment.mutable_endpoints(priority)->add_lb_endpoints();
     values::set_address(endpoint.address(), endpoint.port(),
                         *added.mutable_endpoint()->mutable_address());
     added.set_health_status(endpoint.healthy() ? core_v3::HEALTHY : core_v3::UNHEALTHY);
     added.mutable_load_balancing_weight()->set_value(
         static_cast<std::uint32_t>(std::clamp(endpoint.weight(), 1, heaviest)));
   }
+  if (assignment.endpoints_size() > 1)
+    assignment.mutable_policy()->mutable_overprovisioning_factor()->set_value(
+        until_none_is_healthy);
   return assignment;
 }
 
@@ -68,12 +77,13 @@ void resolve_by_dns(cluster_message& cluster) {
 
 cluster_message target_cluster(const std::string& name, const m::ProxyTarget& target,
                                const std::string& protocol, bool has_failover, resource_set& out) {
-  // With Envoy's default of 140, traffic would spill over while healthy instances are left.
-  constexpr std::uint32_t until_none_is_healthy = 100'000;
   auto cluster = bare_cluster(name, target.connect_timeout(), protocol);
   cluster.set_alt_stat_name(name);
   // Else Envoy sends traffic to unhealthy instances once they are the majority.
   cluster.mutable_common_lb_config()->mutable_healthy_panic_threshold();
+  // Retries stay within a priority, so a dead zone must be ejected as a whole.
+  if (target.prefers_locality())
+    cluster.mutable_outlier_detection()->mutable_max_ejection_percent()->set_value(50);
   auto assignment = assignment_of(name, target, true);
   if (has_failover)
     assignment.mutable_policy()->mutable_overprovisioning_factor()->set_value(

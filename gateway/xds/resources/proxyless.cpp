@@ -28,15 +28,17 @@ void add_grpc_endpoints(const m::ProxyUpstream& upstream, const m::ChainResolver
   assignment.set_cluster_name(cluster);
   std::set<std::pair<std::string, int>> seen;
   bool is_unknown = false;  // a target that would take the traffic
-  const auto add_target = [&](const std::string& id) {
+  const auto add_group = [&](const std::string& id, bool standby) {
     const auto target = upstream.targets().find(id);
     if (target == upstream.targets().end())
       return;
     is_unknown = is_unknown || (target->second.unknown() && assignment.endpoints().empty());
-    if (!target->second.problem().empty())
+    if (!standby && !target->second.problem().empty())
       out.warn("service " + upstream.name() + ": " + target->second.problem());
     envoy::config::endpoint::v3::LocalityLbEndpoints locality;
     for (const auto& endpoint : target->second.endpoints()) {
+      if (endpoint.standby() != standby)
+        continue;
       if (!m::is_ip(endpoint.address())) {
         warn_unsupported(upstream, "instances whose address is a host name", out);
       } else if (endpoint.healthy() && seen.emplace(endpoint.address(), endpoint.port()).second) {
@@ -52,10 +54,14 @@ void add_grpc_endpoints(const m::ProxyUpstream& upstream, const m::ChainResolver
     if (locality.lb_endpoints().empty())
       return;
     locality.mutable_locality()->set_region(target->second.datacenter());
-    locality.mutable_locality()->set_zone(id);
+    locality.mutable_locality()->set_zone(standby ? id + "~standby" : id);
     locality.mutable_load_balancing_weight()->set_value(1);
     locality.set_priority(static_cast<std::uint32_t>(assignment.endpoints_size()));
     *assignment.add_endpoints() = std::move(locality);
+  };
+  const auto add_target = [&](const std::string& id) {
+    add_group(id, false);
+    add_group(id, true);
   };
   add_target(resolver.target());
   for (const auto& id : resolver.failover().targets())

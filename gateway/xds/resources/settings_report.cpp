@@ -208,8 +208,6 @@ void report_settings(const m::ProxyConfig& config, resource_set& out) {
     else if (const auto why = m::config_entries::access_log_defect(logs); !why.empty())
       out.warn("an operator is logged as plain text: " + why);
   }
-  if (service.locality().ByteSizeLong() > 0)
-    out.warn("Locality has no effect on routing: instances are not prioritized by locality");
 }
 
 void report_upstream(const m::ProxyUpstream& upstream, resource_set& out) {

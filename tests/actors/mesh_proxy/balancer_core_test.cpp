@@ -59,6 +59,16 @@ class balancer_test : public testing::Test {
 };
 using port_counts = std::map<int, int>;
 
+TEST_F(balancer_test, tries_a_standby_endpoint_before_a_large_zone_uses_up_the_attempts) {
+  add_split(100, {"a"});
+  add_endpoint("a", 100);
+  upstream.mutable_targets()->at("a").mutable_endpoints(0)->set_standby(true);
+  for (int port = 1; port < 10; ++port)
+    add_endpoint("a", port);
+  EXPECT_FALSE(first_choices(30).contains(100));
+  EXPECT_EQ(attempts_that_fail().at(3), 100);
+}
+
 TEST_F(balancer_test, follows_the_weights_of_healthy_endpoints) {
   add_split(100, {"a"});
   add_endpoint("a", 1, 3);

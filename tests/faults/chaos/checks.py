@@ -9,7 +9,7 @@ import math
 REVOCATION_SECONDS = 5
 FAILOVER_SECONDS = 5
 SAMPLE_SECONDS = 0.5  # between "reach" events, on average
-CACHED = ("DNS", "cached watch")
+CACHED = ("DNS", "cached watch", "watch of all datacenters")
 SERVERS = 3
 
 

@@ -39,6 +39,20 @@ def reads(node, path, blocking=False):
         yield count_in(response), summary(response)
 
 
+def merged_reads(node, remote, blocking=False):
+    """Of all datacenters. A header excuses missing items, but not for a watch that has seen them."""
+    api, index, has_seen = Api(node, 6), 0, False
+    while True:
+        response = api.get(f"{HEALTH}&stale&dc=*&deadline=1s&index={index}&wait=3s")
+        if response.status != 200:
+            yield None, summary(response)
+            continue
+        count = first_missing(number_of(row) for row in response.json() if row["Node"]["Datacenter"] == remote)
+        if blocking:
+            index, has_seen = response.headers["x-consul-index"], has_seen or count > 0
+        yield count if has_seen or remote not in response.headers.get("x-troupe-unreachable", "") else None, summary(response)
+
+
 def resolutions(node):
     while True:
         try:
@@ -89,11 +103,13 @@ class Discovery:
             lookups = [
                 ("own state" if node.is_server else "stale keys", own, reads(node, f"{KEYS}&stale")),
                 ("remote keys", remote, reads(node, f"{KEYS}&stale&dc={remote}")),
+                ("all datacenters", remote, merged_reads(node, remote)),
                 ("DNS", own, resolutions(node)),
             ]
             if not node.is_server:
                 lookups += [
                     ("watch", own, reads(node, f"{HEALTH}&stale", blocking=True)),
+                    ("watch of all datacenters", remote, merged_reads(node, remote, blocking=True)),
                     ("cached watch", own, reads(node, f"{CATALOG}cached", blocking=True)),
                 ]
                 for upstream in node.application.to:

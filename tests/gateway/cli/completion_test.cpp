@@ -16,8 +16,9 @@ std::string fitting(std::string_view line) {
 
 TEST(completion, knows_the_words_of_a_command) {
   EXPECT_EQ(fitting("troupe ke"), "keygen\nkeyring\n");
-  EXPECT_EQ(fitting("troupe operator "),
-            "autopilot\ncluster\nraft\nreplication\nupgrade\nusage\nutilization\n");
+  EXPECT_EQ(
+      fitting("troupe operator "),
+      "autopilot\ncluster\nexternal-checks\nraft\nreplication\nupgrade\nusage\nutilization\n");
   EXPECT_EQ(fitting("troupe operator raft l"), "list-peers\n");
   EXPECT_EQ(fitting("troupe help kv d"), "delete\n");
   EXPECT_EQ(fitting("troupe zonk "), "");

@@ -54,10 +54,10 @@ TEST_F(output_format_test, has_what_the_table_would_have) {
                                 R"("w2":{"Service":"web","Tags":["a","b"]}}})");
   EXPECT_EQ(services.out, "{\n    \"web\": [\n        \"a\",\n        \"b\"\n    ]\n}\n");
 
-  const auto nodes =
-      as_json({"catalog", "nodes", "-service=web"},
-              R"([{"Node":"n1","ID":"i","Address":"a","Datacenter":"d",)"
-              R"("NodeMeta":{"k":"v"},"ServiceID":"w1"},{"Node":"n1","ServiceID":"w2"}])");
+  const auto nodes = as_json({"catalog", "nodes", "-service=web"},
+                             R"([{"Node":"n1","ID":"i","Address":"a","Datacenter":"d",)"
+                             R"("NodeMeta":{"k":"v"},"ServiceID":"w1"},)"
+                             R"({"Node":"n1","Datacenter":"d","ServiceID":"w2"}])");
   EXPECT_EQ(nodes.out, R"([
     {
         "ID": "i",

@@ -32,6 +32,16 @@ std::string told(std::string_view name) {
          asked.tag + "/" + asked.datacenter + "/" + asked.peer;
 }
 
+TEST(asked_name, reads_lists_of_datacenters_and_peers) {
+  EXPECT_EQ(told("v1.web.service.all.dcs.consul"), "service/web/v1/*,/");
+  EXPECT_EQ(told("_web._tcp.a.b.dcs.ALL.peers.consul"), "service/web//*.peer,b,a,/");
+  EXPECT_EQ(told("web.service.dcs.consul"), "service/web//dcs/");
+  EXPECT_EQ(told("web.service.all.consul"), "service/web//all/");
+  for (const auto* name :
+       {"dcs.consul", "all.dcs.consul", "dcs.all.peers.consul", "service.a.dcs.consul"})
+    EXPECT_EQ(told(name), "branch////") << name;
+}
+
 TEST(asked_name, reads_every_form) {
   EXPECT_EQ(told("consul"), "branch////");
   EXPECT_EQ(told("service.consul"), "branch////");

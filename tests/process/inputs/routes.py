@@ -83,7 +83,7 @@ PARAMETERS = {
     "merge-central-config": lambda f: f.text(b""), "peer": lambda f: f.text(b""), "ns": lambda f: f.text(), "partition": lambda f: f.text(),
 }
 READ = "dc stale consistent max_stale index wait cached pretty near node-meta filter"
-LISTED = READ + " tag passing merge-central-config peer ns"
+LISTED = READ + " tag passing merge-central-config peer ns deadline require-all"
 HEADERS = [b"X-Consul-Token", b"Authorization", b"Cache-Control", b"Accept", b"Accept-Encoding", b"X-Forwarded-For", b"X-Consul-Namespace",
            b"Content-Type", b"If-None-Match", b"Expect"]
 
@@ -129,6 +129,7 @@ ROUTES = {
     "/v1/health/node/": route(name, READ),
     "/v1/health/checks/": route(name, READ),
     "/v1/health/state/": route(lambda f: f.text(b"any", b"critical"), READ),
+    "/v1/health/services": route(None, READ + " tag passing limit after"),
     "/v1/health/service/": route(name, LISTED),
     "/v1/health/connect/": route(name, LISTED),
     "/v1/health/ingress/": route(name, LISTED),
@@ -274,6 +275,7 @@ ROUTES = {
     "/v1/operator/upgrade/status": route(None, "dc"),
     "/v1/operator/replication": route(None, "dc pretty"),
     "/v1/operator/replication/source/": route(lambda f: f.text(b"dc2"), "dc cluster-id"),
+    "/v1/operator/external-checks": route(None, "dc pretty"),
     "/v1/operator/usage": route(None, READ + " global"),
     "/v1/operator/keyring": route(None, "relay-factor local-only", POST=bodies.gossip_key, PUT=bodies.gossip_key, DELETE=bodies.gossip_key),
 }

@@ -34,13 +34,14 @@ TEST_F(operator_group, without_a_command_lists_what_there_is_and_fails) {
   EXPECT_EQ(all.err,
             "Usage: troupe operator <subcommand> [options] [args]\n\n"
             "  Manage Raft, Autopilot and replication.\n\nSubcommands:\n"
-            "    autopilot      Configure Autopilot and show server health\n"
-            "    cluster        Make agents accept a rebuilt cluster\n"
-            "    raft           Manage Raft peers and leadership\n"
-            "    replication    Monitor and resume replication between datacenters\n"
-            "    upgrade        Show versions and finalize an upgrade\n"
-            "    usage          Report node and service counts\n"
-            "    utilization    Request a license report (Consul Enterprise only)\n\n"
+            "    autopilot          Configure Autopilot and show server health\n"
+            "    cluster            Make agents accept a rebuilt cluster\n"
+            "    external-checks    Show the agents that check external nodes\n"
+            "    raft               Manage Raft peers and leadership\n"
+            "    replication        Monitor and resume replication between datacenters\n"
+            "    upgrade            Show versions and finalize an upgrade\n"
+            "    usage              Report node and service counts\n"
+            "    utilization        Request a license report (Consul Enterprise only)\n\n"
             "Example:\n\n  $ troupe operator raft list-peers\n");
   const auto raft = run_as_typed({"operator", "raft", "zonk"});
   EXPECT_EQ(raft.exit_code, 1);

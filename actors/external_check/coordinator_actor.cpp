@@ -1,0 +1,236 @@
+#include "actors/external_check/coordinator_actor.hpp"
+
+#include <set>
+#include <utility>
+
+#include <caf/actor_clock.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include "actors/external_check/coordinator_core.hpp"
+#include "actors/external_check/requests.hpp"
+#include "actors/rpc/writes.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/next_tick.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
+#include "actors/runtime/state_changes.hpp"
+#include "actors/telemetry/log.hpp"
+#include "actors/telemetry/metrics.hpp"
+#include "messages/catalog/check_ids.hpp"
+#include "messages/command.pb.h"
+#include "storage/catalog/catalog_rows.hpp"
+#include "storage/catalog/tables.hpp"
+#include "storage/lmdb/checked_read.hpp"
+
+namespace troupe::actors::external {
+
+namespace {
+
+using coordinator_actor =
+    caf::typed_actor<caf::replies_to<m::CheckerReport>::with<m::CheckerOrders>,
+                     caf::replies_to<m::ExternalChecksQuery>::with<m::ExternalChecksStatus>,
+                     caf::reacts_to<m::LeadershipChanged>, caf::reacts_to<m::ChangeSet>,
+                     caf::reacts_to<m::ExternalCheckTick>>;
+
+constexpr std::chrono::milliseconds coordination_interval{200};
+constexpr std::chrono::seconds write_retry_pause{1};
+
+// A node with an agent is not external, whatever its metadata says.
+std::vector<m::HealthCheck> external_checks_of(const storage::transaction& txn,
+                                               const std::string& node) {
+  const auto row = txn.get<storage::node_table>(node);
+  if (!row || !marks_external_node(row->meta()) ||
+      txn.contains<storage::check_table>(storage::check_table::key(node, m::serf_health_id)))
+    return {};
+  auto checks = storage::checks_of_node(txn, node);
+  std::erase_if(checks, [](const auto& check) { return !expects_runner(check); });
+  return checks;
+}
+
+// node:write already allows removing any check of the node, or adding a critical one.
+checker_rights rights_of_checker(const caller_ptr& who, bool is_unrestricted) {
+  return {is_unrestricted ? "all" : who->rights, [who](const m::HealthCheck& row) {
+            return !who || (who->may.allow(resource::node, row.node(), access::write) &&
+                            (row.service_id().empty() ||
+                             who->may.allow(resource::service, row.service_name(), access::read)));
+          }};
+}
+
+class coordinator_state {
+ public:
+  using pointer = coordinator_actor::stateful_pointer<coordinator_state>;
+  static constexpr const char* name = "check_coordinator";
+
+  explicit coordinator_state(pointer self) : self_(self) {}
+
+  coordinator_actor::behavior_type start(coordinator_needs needs) {
+    needs_ = std::move(needs);
+    self_->send(needs_.raft_peer, m::SubscribeToLeadership{});
+    self_->send(needs_.state_machine, subscription_to({node_topics_}));
+    publish({});
+    return {
+        [this](const m::CheckerReport& report) { return on_report(report); },
+        [this](const m::ExternalChecksQuery&) { return on_query(); },
+        [this](const m::LeadershipChanged& change) { on_leadership(change); },
+        [this](const m::ChangeSet& change) { on_change(change); },
+        [this](const m::ExternalCheckTick&) { on_tick(); },
+    };
+  }
+
+ private:
+  caf::result<m::CheckerOrders> on_report(const m::CheckerReport& report) {
+    if (!core_)
+      return to_caf({m::errc::no_leader, "No cluster leader"});
+    const auto who =
+        needs_.access ? needs_.access->find(report.context()) : m::result<caller_ptr>(nullptr);
+    if (!who)
+      return to_caf(who.error());
+    return core_->on_report(report, rights_of_checker(*who, !*who || report.context().this_node()),
+                            now());
+  }
+
+  caf::result<m::ExternalChecksStatus> on_query() {
+    if (!core_ || reads_all_)
+      return to_caf({m::errc::no_leader, "No cluster leader"});
+    return core_->status();
+  }
+
+  void on_leadership(const m::LeadershipChanged& change) {
+    const auto term = change.is_leader() ? change.term() : 0;
+    if (std::exchange(term_, term) != term)
+      restart();
+  }
+
+  void on_change(const m::ChangeSet& change) {
+    if (change.everything())
+      return restart();
+    for (const auto& topic : change.topics()) {
+      if (core_ && topic.starts_with(node_topics_))
+        changed_nodes_.insert(topic.substr(node_topics_.size()));
+    }
+  }
+
+  void on_tick() {
+    tick_.came(now());
+    if (!core_)
+      return;
+    for (const auto& checker : core_->tick(now()))
+      log::warn("external checks: agent {} has stopped reporting; reassigning its checks", checker);
+    update_catalog();
+    if (core_->is_assigning())
+      publish(core_->status());
+    tick_.send_at(self_, now() + coordination_interval);
+  }
+
+  void restart() {
+    core_.reset();
+    changed_nodes_.clear();
+    reads_all_ = true;
+    publish({});
+    if (term_ != 0)
+      core_.emplace(now());
+    on_tick();
+  }
+
+  m::result<void> read_catalog(coordinator_core& core) {
+    auto read = storage::checked_read(*needs_.state, [this](const auto& txn) {
+      for (auto rows = txn.template scan<storage::node_table>(); reads_all_ && rows.next();)
+        changed_nodes_.emplace(rows.key());
+      std::map<std::string, std::vector<m::HealthCheck>> found;
+      for (const auto& node : changed_nodes_)
+        found[node] = external_checks_of(txn, node);
+      return found;
+    });
+    if (!read)
+      return read.error();
+    for (auto& [node, checks] : *read)
+      core.set_node(node, std::move(checks), now());
+    changed_nodes_.clear();
+    reads_all_ = false;
+    return {};
+  }
+
+  void update_catalog() {
+    if (!core_ || is_writing_ || now() < retry_at_)
+      return;
+    if (auto read = read_catalog(*core_); !read)
+      return retry_later(read.error().detail);
+    auto proposal = as_this_node<m::Propose>();
+    const auto& writes = *proposal.mutable_command()->mutable_txn() = core_->pending_writes(now());
+    if (writes.ops().empty())
+      return;
+    // The response may overtake the change set.
+    for (const auto& operation : writes.ops()) {
+      if (operation.has_check())
+        changed_nodes_.insert(storage::node_table::key(operation.check().check().node()));
+      else
+        log::info("external checks: deregistering critical service {} of node {}",
+                  operation.service().service().id(), operation.service().node());
+    }
+    is_writing_ = true;
+    self_->request(needs_.raft_peer, caf::infinite, std::move(proposal))
+        .then([this](const m::CommandResult& outcome) { on_written(outcome); },
+              [this](const caf::error& why) {
+                is_writing_ = false;
+                retry_later(text_of(why));
+              });
+  }
+
+  void on_written(const m::CommandResult& outcome) {
+    constexpr int usual_conflicts_max = 5;  // with registrations
+    is_writing_ = false;
+    conflicts_ = outcome.done() ? 0 : conflicts_ + 1;
+    if (conflicts_ <= usual_conflicts_max)
+      return update_catalog();
+    retry_later(outcome.txn().errors().empty() ? outcome.error() : outcome.txn().errors(0).what());
+  }
+
+  void retry_later(const std::string& why) {
+    log::warn("external checks: failed to update the catalog, will retry: {}", why);
+    retry_at_ = now() + write_retry_pause;
+  }
+
+  void publish(const m::ExternalChecksStatus& status) {
+    if (std::exchange(unassigned_, status.unassigned()) == 0 && unassigned_ > 0)
+      log::warn(
+          "external checks: no agent can run some checks; their output will name the cause: "
+          "checks={}",
+          unassigned_);
+    auto& all = process_metrics();
+    all.gauge({"external_checks.checkers", {}}, "Agents that run external checks; 0 on followers.")
+        .set(status.checkers_size());
+    all.gauge({"external_checks.running", {}},
+              "External checks with a current result; 0 on followers.")
+        .set(status.running());
+    all.gauge({"external_checks.unassigned", {}},
+              "External checks that no agent can run; 0 on followers.")
+        .set(status.unassigned());
+  }
+
+  time_point now() const { return self_->clock().now(); }
+
+  pointer self_;
+  coordinator_needs needs_;
+  const std::string node_topics_ = storage::topics::node({});
+  std::uint64_t term_ = 0;                // 0: this server does not lead
+  std::optional<coordinator_core> core_;  // while it leads
+  std::set<std::string> changed_nodes_;
+  bool reads_all_ = true;
+  bool is_writing_ = false;
+  int conflicts_ = 0;
+  int unassigned_ = 0;
+  time_point retry_at_;
+  next_tick<m::ExternalCheckTick> tick_;
+};
+
+}  // namespace
+
+caf::actor spawn_check_coordinator(caf::actor_system& system, coordinator_needs needs) {
+  return caf::actor_cast<caf::actor>(
+      spawn_metered(system, [needs = std::move(needs)](coordinator_state::pointer self) mutable {
+        return self->state.start(std::move(needs));
+      }));
+}
+
+}  // namespace troupe::actors::external

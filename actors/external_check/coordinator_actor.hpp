@@ -1,0 +1,21 @@
+// On the leader: takes the checkers' reports, and writes their results to the catalog.
+#pragma once
+
+#include <caf/fwd.hpp>
+
+#include "actors/raft_peer/interface.hpp"
+#include "actors/runtime/authorize.hpp"
+#include "storage/lmdb/environment.hpp"
+
+namespace troupe::actors::external {
+
+struct coordinator_needs {
+  const storage::environment* state = nullptr;
+  raft_peer_actor raft_peer;
+  state_machine_actor state_machine;
+  access_rules access;  // null: every checker may run every check
+};
+
+caf::actor spawn_check_coordinator(caf::actor_system& system, coordinator_needs needs);
+
+}  // namespace troupe::actors::external

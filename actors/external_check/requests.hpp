@@ -1,0 +1,33 @@
+// The requests of external checks, and the permissions that they need.
+#pragma once
+
+#include "actors/rpc/request_rule.hpp"
+#include "actors/runtime/authorize_writes.hpp"
+#include "messages/external_check/external_check.pb.h"
+
+namespace troupe::actors {
+
+// The coordinator authorizes each check when it assigns it.
+template <>
+struct rule<m::CheckerReport> : answered<m::CheckerOrders, answerer::check_coordinator> {
+  static m::result<void> permit(const m::CheckerReport& request, const asking& who) {
+    return authorize_name_write(who.by, resource::node, request.checker());
+  }
+  static constexpr rate_class rate = rate_class::write;
+  static early_response<answer> settle(m::CheckerReport& request, const router::settling& here);
+  static agent_scope scope(const m::CheckerReport& /*request*/, const m::OtherNode& /*agent*/) {
+    return agent_scope::own_node;
+  }
+};
+
+template <>
+struct rule<m::ExternalChecksQuery>
+    : answered<m::ExternalChecksStatus, answerer::check_coordinator>,
+      needs<resource::operator_, access::read> {};
+
+using external_check_requests = request_list<m::CheckerReport, m::ExternalChecksQuery>;
+
+// Refuses the registration of an external node with a check that no agent would run.
+m::result<void> validate_external_checks(const m::RegisterRequest& request);
+
+}  // namespace troupe::actors

@@ -1,0 +1,12 @@
+// The actor `lookup`, one per node. Routers hand it the reads that name several sources. It runs on
+// CAF's threads, because joining large lists would hold up an I/O thread.
+#pragma once
+
+#include <caf/fwd.hpp>
+
+namespace troupe::actors::lookup {
+
+// Its first message must be the router_actor that takes its requests.
+caf::actor spawn_lookup(caf::actor_system& system);
+
+}  // namespace troupe::actors::lookup

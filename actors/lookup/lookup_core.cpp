@@ -1,0 +1,266 @@
+#include "actors/lookup/lookup_core.hpp"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "actors/runtime/canonical_bytes.hpp"
+#include "actors/runtime/freshness.hpp"
+#include "messages/error_reason.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::actors::lookup {
+
+namespace {
+
+constexpr std::chrono::seconds listing_interval{5};
+constexpr std::chrono::seconds refetch_pause{1};
+// A server that has just joined does not list the datacenters that are cut off.
+constexpr std::chrono::minutes unlisted_grace{5};
+
+// The low 16 bits of an index are its coverage: see README.md.
+constexpr unsigned coverage_bits = 16;
+constexpr unsigned missing_bits = 8;
+constexpr std::uint64_t byte_mask = 0xff;
+
+std::uint64_t coverage_of(std::uint64_t index) {
+  return index & ((1U << coverage_bits) - 1);
+}
+
+std::uint64_t missing_bit(const std::string& name) {
+  return std::uint64_t{1} << (std::accumulate(name.begin(), name.end(), 0U) % missing_bits);
+}
+
+bool is_peer_source(const std::string& name) {
+  return !m::peer_of_source(name).empty();
+}
+
+bool is_denied(const source& one) {
+  return one.error && one.error->code == m::errc::forbidden &&
+         one.error->reason != m::error_reason::acl_unavailable;
+}
+
+bool is_same_result(const source_rows& one, const source_rows& other) {
+  return one.rows && one.meta.index() == other.meta.index() &&
+         one.meta.peer_synced_until() == other.meta.peer_synced_until() &&
+         canonical_bytes(*one.rows) == canonical_bytes(*other.rows);
+}
+
+m::failure unlisted_error(const std::string& name, const m::LookupSources& listing) {
+  if (is_peer_source(name) && listing.peers_denied())
+    return {m::errc::forbidden, "Permission denied: the token may not read imported services",
+            m::error_reason::permission_denied};
+  return {m::errc::no_path, {}};
+}
+
+}  // namespace
+
+lookup_core::lookup_core(const m::source_list& wanted, bool is_watched, time_point now)
+    : is_watched_(is_watched), began_(now), listing_due_(now), awaited_since_(now) {
+  for (const auto& name : wanted)
+    wanted_.insert(m::folded(name));
+}
+
+bool lookup_core::wants_peers() const {
+  return std::ranges::any_of(wanted_, is_peer_source);
+}
+
+std::vector<std::string> lookup_core::select(const m::LookupSources& listing) const {
+  std::vector<std::string> names;
+  for (const auto& name : listing.datacenters()) {
+    if (wanted_.contains("*") || wanted_.contains(name))
+      names.push_back(name);
+  }
+  for (auto name : listing.peers()) {
+    name += m::peer_source_suffix;
+    if (wanted_.contains("*.peer") || wanted_.contains(m::folded(name)))
+      names.push_back(std::move(name));
+  }
+  return names;
+}
+
+void lookup_core::on_listing(const m::result<m::LookupSources>& listing, time_point now) {
+  if (is_watched_)
+    listing_due_ = now + listing_interval;
+  const bool is_first = own_datacenter_.empty();
+  if (!listing) {
+    if (is_first || listing.error().code == m::errc::forbidden)
+      refusal_ = listing.error();
+    return;
+  }
+  own_datacenter_ = listing->datacenters().empty() ? "?" : listing->datacenters(0);
+  const auto before = std::exchange(sources_, {});
+  std::set<std::string> taken;
+  for (const auto& name : select(*listing)) {
+    const auto known = std::ranges::find(before, name, &source::name);
+    const bool is_new = known == before.end() || known->due == time_point::max();
+    sources_.push_back(is_new ? source{.name = name} : *known);
+    sources_.back().listed = now;
+    taken.insert(m::folded(name));
+    if (is_new && !is_first)
+      awaited_since_ = now;
+  }
+  for (const auto& each : before) {
+    const bool stays = each.last.rows && !is_peer_source(each.name) &&
+                       (wanted_.contains(each.name) || now - each.listed < unlisted_grace);
+    if (stays && taken.insert(each.name).second)
+      sources_.push_back(each);
+  }
+  for (const auto& name : wanted_) {
+    if (name != "*" && (name != "*.peer" || listing->peers_denied()) && !taken.contains(name))
+      sources_.push_back(
+          {.name = name, .error = unlisted_error(name, *listing), .due = time_point::max()});
+  }
+  // Distances drift, and another order is no news.
+  const auto is_same = [](const source& one, const source& other) {
+    return one.name == other.name && one.due == other.due && is_denied(one) == is_denied(other);
+  };
+  if (is_first || !std::ranges::is_permutation(before, sources_, is_same))
+    summarize();
+}
+
+void lookup_core::on_fetched(std::uint64_t fetch, m::result<source_rows> response, time_point now) {
+  const auto found = std::ranges::find(sources_, fetch, &source::fetch);
+  if (found == sources_.end())
+    return;
+  found->fetch = 0;
+  if (response) {
+    if (!found->error && is_same_result(found->last, *response))
+      return;
+    found->last = *std::move(response);
+    found->error.reset();
+    if (is_watched_)
+      found->due = now;
+    return summarize();
+  }
+  const auto& why = response.error();
+  if (why.code == m::errc::forbidden &&
+      (found->name == own_datacenter_ || is_peer_source(found->name)))
+    refusal_ = why;
+  const auto before = std::pair(found->error.has_value(), is_denied(*found));
+  found->error = why;
+  if (is_denied(*found))
+    found->last = {};
+  if (before != std::pair(true, is_denied(*found)))
+    summarize();
+}
+
+lookup_core::duties lookup_core::take_duties(time_point now) {
+  duties due;
+  due.list_sources = listing_due_ <= now;
+  if (due.list_sources)
+    listing_due_ = time_point::max();
+  for (auto& each : sources_) {
+    if (each.fetch != 0 || each.due > now)
+      continue;
+    each.fetch = ++fetches_;
+    each.due = is_watched_ ? now + refetch_pause : time_point::max();
+    // After a failure it does not block, so that the recovery shows at once.
+    due.fetches.push_back({each.fetch, each.name, each.error ? 0 : each.last.meta.index()});
+  }
+  return due;
+}
+
+time_point lookup_core::next_deadline() const {
+  auto next = listing_due_;
+  for (const auto& each : sources_) {
+    if (each.fetch == 0)
+      next = std::min(next, each.due);
+  }
+  return next;
+}
+
+void lookup_core::summarize() {
+  ++revision_;
+  meta_.Clear();
+  meta_.set_known_leader(true);
+  is_awaiting_ = has_rows_ = false;
+  auto& gaps = *meta_.mutable_gaps();
+  std::uint64_t sum = 1;
+  std::uint64_t covered = 0;
+  std::uint64_t missing = 0;
+  for (const auto& each : sources_) {
+    const auto& [rows, meta] = each.last;
+    is_awaiting_ = is_awaiting_ || (!rows && !each.error);
+    const bool is_current = rows && !each.error && meta.peer_synced_until() == 0;
+    if (!is_current)
+      (is_denied(each) ? gaps.add_denied() : gaps.add_unreachable())->assign(each.name);
+    if (rows || is_denied(each))
+      ++covered;
+    else
+      missing |= missing_bit(each.name);
+    if (!rows)
+      continue;
+    if (!is_current)
+      gaps.add_last_known(each.name);
+    has_rows_ = true;
+    sum += meta.index();
+    meta_.set_known_leader(meta_.known_leader() && meta.known_leader());
+    meta_.set_last_contact_ms(std::max(meta_.last_contact_ms(), meta.last_contact_ms()));
+    meta_.set_filtered(meta_.filtered() || meta.filtered());
+    meta_.set_consistency(std::max(meta_.consistency(), meta.consistency()));
+  }
+  meta_.set_index(sum << coverage_bits | std::min(covered, byte_mask) << missing_bits | missing);
+}
+
+// An invalid request fails wherever it arrives, which says more than an outage.
+m::failure lookup_core::first_error() const {
+  for (const auto& each : sources_) {
+    if (each.error && !means_outage(*each.error))
+      return *each.error;
+  }
+  if (!sources_.empty() && sources_.front().error)
+    return *sources_.front().error;
+  return {m::errc::timed_out, "no datacenter responded within the deadline"};
+}
+
+m::result<void> lookup_core::check_complete() const {
+  const auto& gaps = meta_.gaps();
+  if (!gaps.denied().empty())
+    return m::failure{m::errc::forbidden, "Permission denied by " + m::sources_text(gaps.denied()),
+                      m::error_reason::permission_denied};
+  if (!gaps.unreachable().empty())
+    return m::failure{m::errc::unavailable, "the lookup is incomplete; unreachable or unknown: " +
+                                                m::sources_text(gaps.unreachable())};
+  return {};
+}
+
+void lookup_core::note_served() {
+  served_coverages_.insert(coverage_of(meta_.index()));
+}
+
+// Whether this lookup has rows of every source that a response with that index had.
+bool lookup_core::covers(std::uint64_t index, time_point now) const {
+  const auto theirs = coverage_of(index);
+  const auto own = coverage_of(meta_.index());
+  if (theirs == index || served_coverages_.contains(theirs))
+    return true;
+  const bool has_as_many = own >> missing_bits >= theirs >> missing_bits;
+  const bool has_settled = (own & byte_mask) == 0 && now - began_ >= unlisted_grace;
+  return (own & ~theirs & byte_mask) == 0 && (has_as_many || has_settled);
+}
+
+m::result<time_point> lookup_core::response_time(const lookup_caller& caller,
+                                                 time_point now) const {
+  if (refusal_)
+    return *refusal_;
+  if (is_awaiting_ && now < awaited_since_ + caller.deadline)
+    return awaited_since_ + caller.deadline;
+  if (!has_rows_ && (own_datacenter_.empty() || !sources_.empty()))
+    return first_error();
+  if (auto complete = caller.allows_partial ? m::result<void>() : check_complete(); !complete)
+    return complete.error();
+  // The caller may have come by a faster way.
+  if (caller.min_index > meta_.index() && now < caller.arrived + caller.deadline)
+    return caller.arrived + caller.deadline;
+  if (!covers(caller.min_index, now))
+    return m::failure{m::errc::unavailable,
+                      "this agent lacks rows that the watch has seen; retry, or start again "
+                      "without an index. Unreachable: [" +
+                          m::sources_text(meta_.gaps().unreachable()) + "]"};
+  const bool is_news =
+      caller.min_index != meta_.index() || (caller.revision != 0 && caller.revision != revision_);
+  return is_news ? now : caller.until;
+}
+
+}  // namespace troupe::actors::lookup

@@ -1,0 +1,17 @@
+// The request for the datacenters and peers that a lookup can reach.
+#pragma once
+
+#include "actors/rpc/request_rule.hpp"
+#include "messages/lookup/lookup.pb.h"
+
+namespace troupe::actors {
+
+template <>
+struct rule<m::LookupSourcesQuery> : answered<m::LookupSources, answerer::state_reader>,
+                                     shows_what_may_be_seen {
+  static bool route(m::LookupSourcesQuery& request, router::router_state& router);
+};
+
+using lookup_requests = request_list<m::LookupSourcesQuery>;
+
+}  // namespace troupe::actors

@@ -1,0 +1,34 @@
+// Starts this node's part in the checks of nodes without an agent.
+#include "actors/external_check/checker_actor.hpp"
+#include "actors/external_check/coordinator_actor.hpp"
+#include "deploy/agent/node/node_parts.hpp"
+
+namespace troupe::agent {
+
+void node::parts::start_check_coordinator() {
+  if (config.checks.external)
+    check_coordinator = actors::external::spawn_check_coordinator(
+        *system, {&storage.machine->state(), raft.peer, raft.state_machine, access});
+}
+
+void node::parts::start_external_checker() {
+  const auto& networks = config.checks.external_targets;
+  if (!config.checks.external || networks.cidrs().empty())
+    return;
+  // Other people define these checks. A proxy would hide their targets, and the agent's certificate
+  // is not theirs to use.
+  actors::probe_settings restricted;
+  restricted.proxies = {};
+  restricted.targets = networks;
+  external_probers = std::make_unique<prober_factory>(*system, threads, cache, config, restricted);
+  external_checker = actors::external::spawn_external_checker(
+      *system,
+      {.node = config.node_name,
+       .allowed_cidrs = networks.cidrs(),
+       .output_interval = config.checks.update_interval,
+       .discards_output = config.checks.discard_output,
+       .router = own_routers.front(),
+       .start_prober = std::bind_front(&prober_factory::start_external, external_probers.get())});
+}
+
+}  // namespace troupe::agent

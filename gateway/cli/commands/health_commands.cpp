@@ -1,0 +1,130 @@
+// catalog instances, operator external-checks.
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "gateway/cli/json_text.hpp"
+#include "gateway/cli/lookup_flags.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "gateway/cli/table.hpp"
+#include "messages/network/host_port.hpp"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+std::vector<std::string> instance_columns(const boost::json::object& row) {
+  const auto node = object_at(row, "Node");
+  const auto service = object_at(row, "Service");
+  std::string status = "passing";
+  for (const auto& check : objects_in(row, "Checks")) {
+    if (const auto own = text_at(check, "Status"); own != "passing" && status != "critical")
+      status = own;
+  }
+  const auto address = text_at(text_at(service, "Address").empty() ? node : service, "Address");
+  const auto peer = text_at(node, "PeerName");
+  return {text_at(service, "Service"),
+          text_at(service, "ID"),
+          text_at(node, "Node"),
+          messages::host_port(address, number_at(service, "Port")),
+          status,
+          peer.empty() ? text_at(node, "Datacenter") : peer + ".peer",
+          fmt::format("{}", fmt::join(strings_in(service, "Tags"), ","))};
+}
+
+int list_instances(const command& self, const std::vector<std::string>& args,
+                   const terminal& with) {
+  std::string service;
+  std::string filter;
+  std::vector<std::string> tags;
+  bool passing = false;
+  lookup_flags lookup;
+  output_format format;
+  api_client client;
+  messages::go_flags flags;
+  flags.add("service", &service, "List only this service. Required for several datacenters.")
+      .add("filter", &filter, "Filter expression to apply to the instances.")
+      .add("passing", &passing, "List only instances whose checks all pass.")
+      .add("tag", &tags, "List only instances with this tag. Can be repeated.");
+  lookup.add_flags(flags);
+  format.add_flag(flags);
+  client.add_flags(flags);
+  if (const auto done = format.read_flags(self, flags, args, with))
+    return *done;
+  if (!flags.rest().empty())
+    return wrong_words(self, flags, "Error: name the service with -service", with);
+  api_client::parameters query;
+  lookup.add_to(query);
+  if (!filter.empty())
+    query.emplace_back("filter", filter);
+  if (passing)
+    query.emplace_back("passing", "");
+  for (const auto& tag : tags)
+    query.emplace_back("tag", tag);
+  const auto response = client.expect(
+      "GET",
+      service.empty() ? "/v1/health/services" : "/v1/health/service/" + escape(service, false),
+      query);
+  if (!response)
+    return failed_request(with, "Error listing instances", response.error());
+  std::vector<std::vector<std::string>> rows{
+      {"Service", "ID", "Node", "Address", "Status", "DC", "Tags"}};
+  for (const auto& each : elements(response->body)) {
+    if (const auto* row = each.if_object())
+      rows.push_back(instance_columns(*row));
+  }
+  if (format.is_json())
+    show_json(response->body, with);
+  else if (rows.size() == 1)
+    with.err("No instances match the given query - try expanding your search.\n");
+  else
+    with.out(table(rows));
+  return report_gaps(*response, with);
+}
+
+int show_external_checks(const command& self, const std::vector<std::string>& args,
+                         const terminal& with) {
+  output_format format;
+  api_client client;
+  messages::go_flags flags;
+  format.add_flag(flags);
+  client.add_flags(flags);
+  if (const auto done = format.read_flags(self, flags, args, with))
+    return *done;
+  if (!flags.rest().empty())
+    return wrong_words(self, flags, "Error: this command takes no arguments", with);
+  const auto response = client.expect("GET", "/v1/operator/external-checks");
+  if (!response)
+    return failed_request(with, "Error reading the external checks", response.error());
+  const auto all = object_of(response->body);
+  std::vector<std::vector<std::string>> rows{{"Checker", "Assigned", "Running", "Networks"}};
+  for (const auto& each : objects_in(all, "Checkers"))
+    rows.push_back({text_at(each, "Node"), number_at(each, "Assigned"), number_at(each, "Running"),
+                    fmt::format("{}", fmt::join(strings_in(each, "AllowedCIDRs"), ","))});
+  if (format.is_json())
+    show_json(response->body, with);
+  else
+    with.out(fmt::format("{}\nChecks: {}, running: {}, unassigned: {}\n", table(rows),
+                         number_at(all, "Checks"), number_at(all, "Running"),
+                         number_at(all, "Unassigned")));
+  return number_at(all, "Checks") == number_at(all, "Running") ? 0 : 2;
+}
+
+}  // namespace
+
+std::vector<command> health_commands() {
+  return {
+      {"catalog instances", "List service instances with their health", "[options]",
+       "Lists the instances of all services, or of one. With -service, -datacenter can\n"
+       "be * or a list. Exits with 2 if the result is partial.",
+       "$0 catalog instances -passing\n$0 catalog instances -service=web -datacenter='*'",
+       list_instances},
+      {"operator external-checks", "Show the agents that check external nodes", "[options]",
+       "Shows how the checks of external nodes are shared among agents. Exits with 2\n"
+       "unless all of them are running.",
+       "$0 operator external-checks", show_external_checks},
+  };
+}
+
+}  // namespace troupe::gateway::cli

@@ -1,0 +1,13 @@
+"""bench/discovery at a tiny size. It verifies each response itself."""
+
+import subprocess
+
+from faults.reader import ROOT
+from support.agent import BINARY
+
+
+def test_each_part_runs_and_prints_its_ratio(scratch):
+    tiny = ["--datacenters=2", "--checks=30", "--interval=1", "--rounds=1", "--instances", "50", "100"]
+    done = subprocess.run([ROOT / "bench/discovery", BINARY, *tiny], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    assert done.stdout.count("; ratio ") == 4

@@ -1,0 +1,198 @@
+"""?dc=* and lists. A paused server stands for a datacenter that is cut off."""
+
+import concurrent.futures
+import signal
+
+from support import dns, peering
+from support.access import DENY, ROOT, ask, made, run, token_for
+from support.agent import wait_for
+from support.events import events
+from support.mesh_traffic import api
+from support.ports import free_port
+from support.sites import wan_address
+
+ALL = "/v1/health/service/web?dc=*"
+PATIENT = "&deadline=10s"
+NO_GAPS = {"Unreachable": [], "LastKnown": [], "Denied": []}
+READS_WEB = 'service "web" { policy = "read" } node_prefix "" { policy = "read" }'
+
+
+def register(server, number, name="web", tags=()):
+    """All datacenters use the same node name and IDs."""
+    service = {"Service": name, "ID": f"{name}{number % 10}", "Address": f"192.0.2.{number}", "Port": 80, "Tags": list(tags)}
+    api(server, "PUT", "catalog/register", {"Node": "host.a", "Address": "192.0.2.1", "Service": service})
+
+
+def federate(agents, count=2, **settings):
+    servers = [peering.server(agents, "dc1", ports={"dns": free_port()}, **settings)]
+    for number in range(2, count + 1):
+        servers.append(peering.server(agents, f"dc{number}", f"-retry-join-wan={wan_address(servers[0])}", **settings))
+    for number, server in enumerate(servers, 1):
+        wait_for(lambda server=server: ask(server, "GET", "/v1/catalog/nodes", ROOT).status == 200, 30, what="the token")
+        register(server, 10 * number, tags=[server.datacenter])
+    wait_for(lambda: len(numbers(ask(servers[0], "GET", ALL + PATIENT, ROOT))) == count, 30, what="all datacenters")
+    return servers
+
+
+def client_of(agents, server):
+    return agents("-node=c1", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False)
+
+
+def numbers(response):
+    assert response.status == 200, response.text
+    rows = response.json()
+    return [int(row["Service"]["Address"].split(".")[3]) for row in (rows["Nodes"] if isinstance(rows, dict) else rows)]
+
+
+def gaps(response):
+    return tuple(response.headers.get(f"x-troupe-{name}") for name in ("unreachable", "last-known", "denied"))
+
+
+def resolved(server, name):
+    return [int(record.value.split(".")[3]) for record in dns.resolve(server.ports["dns"], f"{name}.consul", udp_bytes=4096).answers]
+
+
+def after(response, wait="20s"):
+    return f"{ALL}&index={response.headers['x-consul-index']}&wait={wait}"
+
+
+def test_one_request_returns_the_instances_of_all_datacenters(agents):
+    dc1, dc2, dc3 = federate(agents, 3)
+    register(dc3, 31, "db")
+    for agent in (dc1, client_of(agents, dc1)):
+        for more in ("", "&passing", "&stale", "&cached", "&consistent", "&pretty", "&require-all"):
+            response = agent.get(ALL + PATIENT + more)
+            assert numbers(response) in ([10, 20, 30], [10, 30, 20]) and gaps(response) == (None, None, None), more
+        assert numbers(agent.get("/v1/health/service/web?dc=dc3,DC1,dc3" + PATIENT)) == [10, 30]
+        assert numbers(agent.get(ALL + PATIENT + "&tag=dc2")) == numbers(agent.get(ALL + PATIENT + "&filter=dc2+in+Service.Tags")) == [20]
+        assert api(agent, "GET", "catalog/services?dc=*" + PATIENT) == {"consul": [], "db": [], "web": ["dc1", "dc2", "dc3"]}
+        assert [row["Datacenter"] for row in api(agent, "GET", "catalog/service/web?dc=dc2,dc1" + PATIENT)] == ["dc1", "dc2"]
+    assert numbers(dc2.get(ALL + PATIENT))[0] == 20
+    listed = run(dc1, "catalog nodes", "-service=web", "-datacenter=*", "-deadline=10s")
+    assert (listed.returncode, listed.stdout.count("host.a")) == (0, 3)
+
+    register(dc1, 11)
+    orders = set()
+    wait_for(lambda: orders.add(tuple(resolved(dc1, "web.service.dc3.dc1.dcs"))) or orders >= {(10, 11, 30), (11, 10, 30)}, 30)
+    assert all(order[0] != 30 for order in orders if len(order) == 3)
+    wait_for(lambda: resolved(dc1, "dc2.web.service.all.dcs") == [20], what="a tag in DNS")
+
+
+def test_mistakes_are_named(agents):
+    agent = agents()
+    register(agent, 10)
+    too_many = ",".join(f"dc{number}" for number in range(129))
+    causes = {
+        ",": "names no datacenter",
+        "dc*": '"dc*" is not',
+        too_many: "at most 128",
+        "*&deadline=1h": "deadline",
+        "*&require-all=x": "all",
+    }
+    for query, cause in causes.items():
+        response = agent.get(f"/v1/health/service/web?dc={query}")
+        assert response.status == 400 and cause in response.text, query
+    assert agent.get(ALL + "&filter=Nothing==1").text == agent.get("/v1/health/service/web?filter=Nothing==1").text
+    typo = agent.get("/v1/health/service/web?dc=dc1,cd2,east.peer")
+    assert (numbers(typo), gaps(typo)) == ([10], ("cd2,east.peer", None, None))
+    assert agent.get("/v1/health/service/web?dc=cd1,cd2").status == 500
+    assert agent.put("/v1/kv/a?dc=*", "1").text == agent.get("/v1/catalog/nodes?dc=*").text == "No path to datacenter"
+
+
+def test_an_unreachable_datacenter_is_never_empty(agents):
+    dc1, dc2 = federate(agents)
+    client = client_of(agents, dc1)
+    register(dc2, 21, "remote")
+    stream = events(client, ALL + PATIENT + "&stream=changes", seconds=90)
+    assert stream.next().data == NO_GAPS
+    assert len(stream.next().data) == 2
+    before = client.get(ALL + PATIENT)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        woken = pool.submit(client.get, after(before) + PATIENT)
+        register(dc2, 22)
+        assert numbers(woken.result()) == [10, 20, 22]
+    assert stream.next().data["Service"]["ID"] == "web2"
+
+    dc2.pause()
+    partial = client.get(ALL)
+    assert (numbers(partial), gaps(partial)) == ([10], ("dc2", None, None))
+    assert stream.next().data == {**NO_GAPS, "Unreachable": ["dc2"], "LastKnown": ["dc2"]}
+    strict = client.get(ALL + "&require-all")
+    assert strict.status == 503 and "dc2" in strict.text
+    listed = run(client, "catalog instances", "-service=web", "-datacenter=*")
+    assert listed.returncode == 2 and "192.0.2.10:80" in listed.stdout and "dc2" in listed.stderr
+    wait_for(lambda: resolved(dc1, "web.service.all.dcs") == [10], what="the reachable instances in DNS")
+    assert dns.resolve(dc1.ports["dns"], "remote.service.all.dcs.consul").code == dns.SERVFAIL
+    register(dc1, 11)
+    assert stream.next().data["Service"]["ID"] == "web1"
+    watched = client.get(after(woken.result()))
+    assert (numbers(watched), gaps(watched)) == ([10, 11, 20, 22], ("dc2", "dc2", None))
+    assert dc1.get(after(watched)).status == 503, "this agent never had the rows of dc2"
+
+    dc2.process.send_signal(signal.SIGCONT)
+    assert stream.next().data == NO_GAPS
+    api(dc2, "PUT", "catalog/deregister", {"Node": "host.a", "ServiceID": "web0"})
+    removal = stream.next()
+    assert (removal.kind, removal.data) == ("delete", {"Node": "host.a", "ServiceID": "web0", "Datacenter": "dc2", "PeerName": None})
+
+
+def test_a_server_that_restarts_during_an_outage_still_names_the_datacenter(agents):
+    dc1, dc2 = federate(agents)
+    before = dc1.get(ALL + PATIENT)
+    dc2.kill()
+    dc1.kill()
+    dc1.start()
+    partial = dc1.get(ALL + PATIENT)
+    assert (numbers(partial), gaps(partial)) == ([10], ("dc2", None, None))
+    assert dc1.get(after(before)).status == 503
+    dc2.start()
+    wait_for(lambda: numbers(dc1.get(after(partial, "1s") + PATIENT)) == [10, 20], 60, what="dc2 in the watch")
+
+
+def test_each_datacenter_applies_its_own_acls(agents):
+    acl = {**DENY["acl"], "enable_token_replication": True, "tokens": {"initial_management": ROOT, "replication": ROOT}}
+    dc1, _ = federate(agents, acl=acl, primary_datacenter="dc1")
+    policy = made(dc1, "policy", Name="remote", Rules=READS_WEB, Datacenters=["dc2"])
+    remote = made(dc1, "token", Policies=[{"ID": policy["ID"]}])["SecretID"]
+    wait_for(lambda: numbers(ask(dc1, "GET", ALL + PATIENT, remote)) == [20], 30, what="only dc2")
+    assert ask(dc1, "GET", ALL + PATIENT, remote).headers["x-consul-results-filtered-by-acls"] == "true"
+    assert numbers(ask(dc1, "GET", ALL + PATIENT)) == []
+    assert ask(dc1, "GET", ALL + PATIENT, "unknown").status == 403
+
+    token = token_for(dc1, READS_WEB)
+    assert gaps(ask(dc1, "GET", ALL + ",*.peer" + PATIENT, token["SecretID"]))[2].endswith("*.peer")
+    assert ask(dc1, "GET", ALL + ",*.peer&require-all" + PATIENT, token["SecretID"]).status == 403
+    api(dc1, "POST", "query", {"Name": "lent", "Token": token["SecretID"], "Service": {"Service": "web"}})
+    assert numbers(dc1.get("/v1/query/lent/execute")) == [10]
+    assert dc1.get("/v1/query/lent/execute?dc=*").status == 403
+    api(dc1, "POST", "query", {"Name": "all", "Token": token["SecretID"], "Service": {"Service": "web", "Datacenters": ["*"]}})
+    wait_for(lambda: numbers(dc1.get("/v1/query/all/execute?deadline=10s")) == [10, 20], 30, what="the query's own token")
+
+    stream = events(dc1, ALL + PATIENT + "&stream=changes", token["SecretID"])
+    assert [stream.next().kind for _ in range(2)] == ["gaps", "snapshot"]
+    api(dc1, "DELETE", f"acl/token/{token['AccessorID']}")
+    wait_for(lambda: stream.next().kind == "end", what="the end of the stream")
+
+
+def test_prepared_queries_and_peers(agents):
+    dc1, _ = federate(agents)
+    west = peering.server(agents, "west")
+    register(west, 90)
+    peering.peer(dc1, west)
+    peering.export(west, "dc1", "web")
+    wait_for(lambda: numbers(dc1.get(ALL + "&peer=*" + PATIENT)) == [10, 20, 90], 30, what="the import")
+    assert numbers(dc1.get(ALL + PATIENT)) == [10, 20]
+    assert numbers(dc1.get("/v1/health/service/web?peer=*" + PATIENT)) == [90]
+    api(dc1, "POST", "query", {"Name": "plain", "Service": {"Service": "web", "Tags": ["!dc1"]}})
+    api(dc1, "POST", "query", {"Name": "wide", "Service": {"Service": "web", "Datacenters": ["*", "west.peer"]}})
+    client = client_of(agents, dc1)
+    assert numbers(client.get("/v1/query/plain/execute?dc=*,*.peer" + PATIENT)) == [20, 90]
+    assert numbers(client.get("/v1/query/wide/execute?limit=2" + PATIENT)) == [10, 20]
+    for name, expected in {"wide.query": [10, 20, 90], "plain.query.all.dcs": [20], "web.service.dc2.dcs.all.peers": [20, 90]}.items():
+        wait_for(lambda name=name, expected=expected: resolved(dc1, name) == expected, what=name)
+    for wrong, cause in (({"Datacenters": ["a b"]}, "is not a datacenter"), ({"Datacenters": ["*"], "Peer": "west"}, "cannot be combined")):
+        assert cause in dc1.request("POST", "/v1/query", {"Name": "wrong", "Service": {"Service": "web", **wrong}}).text
+
+    west.kill()
+    wait_for(lambda: gaps(client.get("/v1/query/wide/execute")) == ("west.peer", "west.peer", None), 60, what="the failing peer")
+    assert client.get("/v1/query/wide/execute?require-all").status == 503
