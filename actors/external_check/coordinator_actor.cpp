@@ -37,15 +37,16 @@ constexpr std::chrono::milliseconds coordination_interval{200};
 constexpr std::chrono::seconds write_retry_pause{1};
 
 // A node with an agent is not external, whatever its metadata says.
-std::vector<m::HealthCheck> external_checks_of(const storage::transaction& txn,
-                                               const std::string& node) {
+node_checks external_checks_of(const storage::transaction& txn, const std::string& node,
+                               bool is_known) {
   const auto row = txn.get<storage::node_table>(node);
-  if (!row || !marks_external_node(row->meta()) ||
+  const bool is_marked = row && marks_external_node(row->meta());
+  if ((!is_marked && !is_known) ||
       txn.contains<storage::check_table>(storage::check_table::key(node, m::serf_health_id)))
     return {};
   auto checks = storage::checks_of_node(txn, node);
   std::erase_if(checks, [](const auto& check) { return !expects_runner(check); });
-  return checks;
+  return {std::move(checks), is_marked};
 }
 
 // node:write already allows removing any check of the node, or adding a critical one.
@@ -134,12 +135,12 @@ class coordinator_state {
   }
 
   m::result<void> read_catalog(coordinator_core& core) {
-    auto read = storage::checked_read(*needs_.state, [this](const auto& txn) {
+    auto read = storage::checked_read(*needs_.state, [&](const auto& txn) {
       for (auto rows = txn.template scan<storage::node_table>(); reads_all_ && rows.next();)
         changed_nodes_.emplace(rows.key());
-      std::map<std::string, std::vector<m::HealthCheck>> found;
+      std::map<std::string, node_checks> found;
       for (const auto& node : changed_nodes_)
-        found[node] = external_checks_of(txn, node);
+        found[node] = external_checks_of(txn, node, core.has_node(node));
       return found;
     });
     if (!read)

@@ -29,6 +29,13 @@ constexpr std::array obstacles{
     "no checker's agent token has node:write on its node and service:read on its service",
     "all checkers that may run it are full"};
 
+constexpr const char* unmarked_cause =
+    "its node has lost the metadata external-node; register with NodeMeta or SkipNodeUpdate";
+
+bool shows_unmarked(const m::HealthCheck& row) {
+  return row.status() != "passing" && row.output().ends_with(unmarked_cause);
+}
+
 // A collision would give one check the results of another, so the hash is cryptographic.
 std::uint64_t short_digest(std::string_view bytes) {
   std::uint64_t number = 0;
@@ -57,22 +64,28 @@ std::uint64_t affinity(std::uint64_t key, std::uint64_t seed) {
 
 coordinator_core::coordinator_core(time_point now) : assigns_from_(now + roll_call) {}
 
-void coordinator_core::set_node(const std::string& node, std::vector<m::HealthCheck> rows,
-                                time_point now) {
+void coordinator_core::set_node(const std::string& node, node_checks found, time_point now) {
   auto& keys = keys_[node];
   auto obsolete = std::exchange(keys, {});
-  for (auto& row : rows) {
+  for (auto& row : found.rows) {
     const auto known = obsolete.find(row.check_id());
     auto* before = known == obsolete.end() ? nullptr : &checks_.at(known->second);
-    const bool is_untouched = before != nullptr && before->row.modify_index() == row.modify_index();
-    const auto key = is_untouched ? known->second : check_key(row);
+    if (!found.is_marked && (before == nullptr || shows_unmarked(row)))
+      continue;
+    const bool is_untouched = before != nullptr &&
+                              before->row.modify_index() == row.modify_index() &&
+                              before->is_marked == found.is_marked;
+    const auto key = is_untouched ? known->second : check_key(row) + (found.is_marked ? 0 : 1);
     if (before != nullptr && known->second == key) {
       before->row = std::move(row);
       keys.insert(obsolete.extract(known));
     } else if (!checks_.contains(key)) {
       keys.emplace(row.check_id(), key);
-      auto plan = plan_external_check(row);
-      auto& added = checks_.emplace(key, check{std::move(row), std::move(plan), now}).first->second;
+      auto plan = found.is_marked ? plan_external_check(row)
+                                  : m::failure{m::errc::conflict, unmarked_cause};
+      auto& added =
+          checks_.emplace(key, check{std::move(row), std::move(plan), now, found.is_marked})
+              .first->second;
       assign(key, added, now);
     }
   }

@@ -25,12 +25,18 @@ struct checker_rights {
   std::function<bool(const m::HealthCheck&)> may_run;
 };
 
+struct node_checks {
+  std::vector<m::HealthCheck> rows;
+  bool is_marked = true;  // as external. If not, its known checks turn critical and are forgotten.
+};
+
 class coordinator_core {
  public:
   explicit coordinator_core(time_point now);
 
   // All external checks of a node. Its name is folded.
-  void set_node(const std::string& node, std::vector<m::HealthCheck> rows, time_point now);
+  void set_node(const std::string& node, node_checks found, time_point now);
+  bool has_node(const std::string& node) const { return keys_.contains(node); }
   m::CheckerOrders on_report(const m::CheckerReport& report, checker_rights rights, time_point now);
   // Returns the checkers that have timed out.
   std::vector<std::string> tick(time_point now);
@@ -53,6 +59,7 @@ class coordinator_core {
     m::HealthCheck row;
     m::result<external_plan> plan;
     time_point unchecked_since;  // while it has no result
+    bool is_marked = true;
     checker* owner = nullptr;
     const char* obstacle = "";                     // why it has no owner
     std::optional<m::ExternalResult> result = {};  // from its owner

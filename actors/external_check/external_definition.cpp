@@ -8,6 +8,7 @@
 #include "actors/runtime/target_url.hpp"
 #include "messages/catalog/session_checks.hpp"
 #include "messages/go_compat/go_duration.hpp"
+#include "messages/go_compat/go_flags.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
 #include "messages/limits/checks.hpp"
@@ -71,8 +72,8 @@ m::CheckDefinition runnable_part(const m::HealthCheckDefinition& given) {
 }  // namespace
 
 bool marks_external_node(const google::protobuf::Map<std::string, std::string>& meta) {
-  const auto found = meta.find("external-node");
-  return found != meta.end() && found->second == "true";
+  const auto found = meta.find(external_node_key);
+  return found != meta.end() && m::parse_go_bool(found->second).value_or(false);
 }
 
 bool expects_runner(const m::HealthCheck& row) {

@@ -9,6 +9,7 @@
 
 namespace troupe::actors::external {
 
+inline constexpr const char* external_node_key = "external-node";
 // consul-esm keeps this check for a node that it pings.
 inline constexpr std::string_view esm_ping_check = "externalNodeHealth";
 

@@ -4,6 +4,7 @@
 #include "actors/external_check/external_definition.hpp"
 #include "actors/external_check/requests.hpp"
 #include "actors/rpc/request_types.hpp"
+#include "messages/go_compat/go_flags.hpp"
 #include "messages/go_compat/go_quote.hpp"
 
 namespace troupe::actors {
@@ -23,6 +24,10 @@ early_response<m::CheckerOrders> rule<m::CheckerReport>::settle(m::CheckerReport
 }
 
 m::result<void> validate_external_checks(const m::RegisterRequest& request) {
+  const auto mark = request.node_meta().find(external::external_node_key);
+  if (mark != request.node_meta().end() && !m::parse_go_bool(mark->second))
+    return m::failure{m::errc::bad_request,
+                      "Invalid NodeMeta: external-node must be true or false"};
   if (!external::marks_external_node(request.node_meta()))
     return {};
   for (const auto& check : request.checks()) {

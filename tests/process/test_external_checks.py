@@ -89,6 +89,19 @@ def test_agents_share_checks_take_over_and_none_stays_passing_without_them(agent
     assert run(server, "operator external-checks").returncode == 2
 
 
+def test_the_checks_of_a_node_that_loses_its_mark_do_not_stay_passing(agents, target):
+    agent = agents(config=CHECKS)
+    node = {"Node": "ext", "Address": "192.0.2.1"}
+    register(agent, "ext", HTTP=target.url)
+    expect(agent, ["ext"], "passing")
+    api(agent, "PUT", "catalog/register", node | {"Service": {"Service": "cache"}})
+    expect(agent, ["ext"], "critical", "lost the metadata external-node")
+    wait_for(lambda: api(agent, "GET", "operator/external-checks")["Checks"] == 0, what="the check left to its owner")
+    assert "true or false" in agent.put("/v1/catalog/register", node | {"NodeMeta": {"external-node": "yes"}}).text
+    api(agent, "PUT", "catalog/register", node | {"NodeMeta": {"external-node": "True"}})
+    expect(agent, ["ext"], "passing")
+
+
 def test_checks_go_on_under_a_new_leader(agents, target):
     cluster = datacenter(agents, {"server_stabilization_time": "1s"}, **CHECKS)
     nodes = [f"ext-{number}" for number in range(12)]

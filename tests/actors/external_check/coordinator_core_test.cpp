@@ -22,7 +22,7 @@ class check_coordination : public testing::Test {
       row.mutable_definition()->set_tcp("192.0.2.1:80");
       row.mutable_definition()->set_deregister_critical_service_after(1);
     }
-    core_.set_node("ext", rows, now_);
+    core_.set_node("ext", {rows}, now_);
   }
   // An empty status: it has no results.
   void report(const std::string& name, const std::string& status) {
