@@ -46,6 +46,18 @@ def test_a_tag_never_becomes_permanent(agents):
     expect(agent, ["pg", "blue"])
     register(agent, Tags=["pg", "PRIMARY"])
     expect(agent, ["pg"])
+    assert api(agent, "GET", "agent/checks")["role"]["Output"] == "Tags not set (critical): no result yet"
+    api(agent, "PUT", "agent/check/deregister/role")
+    agent.kill()
+    agent.start()
+    assert api(agent, "GET", "agent/service/db")["Tags"] == ["pg"]
+
+
+def test_a_check_that_withholds_a_tag_of_the_configuration_is_not_removed(agents):
+    agent = agents(config={"service": {"name": "db", "tags": ["primary"], "check": {"id": "role", "ttl": "1h", "set_tags": ["primary"]}}})
+    response = agent.put("/v1/agent/check/deregister/role", "")
+    assert response.status == 409 and 'would have the tag "primary"' in response.text
+    expect(agent, [])
 
 
 def test_a_restart_does_not_promote_a_demoted_instance(agents):

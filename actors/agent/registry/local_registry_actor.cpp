@@ -183,6 +183,8 @@ caf::result<m::Done> local_registry_state::on_deregister_check(const m::Deregist
     return to_caf(unknown_check(request.check_id()));
   if (auto allowed = check_write_allowed(request.context(), check->shown.service_id()); !allowed)
     return to_caf(allowed.error());
+  if (auto unlisted = unlist_tags_of(*check, request.context()); !unlisted)
+    return to_caf(unlisted.error());
   drop_check(request.check_id(), request.context().token());
   return changed_by_request();
 }

@@ -157,6 +157,12 @@ class local_registry_state {
   // The service must exist.
   caf::result<m::Done> on_update_service(const m::RequestContext& context, const std::string& id,
                                          const m::ServiceUpdate& update);
+  // Returns the IDs of the services that it has changed.
+  m::result<std::set<std::string>> apply_update(const m::RequestContext& context,
+                                                const std::string& id,
+                                                const m::ServiceUpdate& update);
+  m::result<void> unlist_tags_of(const local_state::check_entry& check,
+                                 const m::RequestContext& context);
   m::result<m::NodeService> plan_update(const caller& who, const std::string& id,
                                         const m::ServiceUpdate& update) const;
   m::result<void> keep_updated(const std::string& id, const services_by_id& updated);

@@ -1,4 +1,5 @@
 // Changes the tags and metadata of a service in place. Its checks are not touched.
+#include <algorithm>
 #include <utility>
 
 #include "actors/agent/registry/local_registry_actor_state.hpp"
@@ -6,17 +7,49 @@
 #include "actors/runtime/authorize_writes.hpp"
 #include "actors/runtime/errors.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/text/ascii.hpp"
 
 namespace troupe::actors {
 
 caf::result<m::Done> local_registry_state::on_update_service(const m::RequestContext& context,
                                                              const std::string& id,
                                                              const m::ServiceUpdate& update) {
+  auto ids = apply_update(context, id, update);
+  if (!ids)
+    return to_caf(ids.error());
+  return changed_by_request(*std::move(ids));
+}
+
+// Otherwise removing the check would give a replica the tag that its registration lists.
+m::result<void> local_registry_state::unlist_tags_of(const local_state::check_entry& check,
+                                                     const m::RequestContext& context) {
+  if (!check.sets_tags())
+    return {};
+  m::ServiceUpdate update;
+  const auto service = state_->registered_service(check.shown.service_id());
+  for (const auto& tag : service.tags()) {
+    if (std::ranges::any_of(check.definition.set_tags(),
+                            [&](const auto& own) { return m::folded(own) == m::folded(tag); }))
+      update.add_remove_tags(tag);
+  }
+  if (update.remove_tags().empty())
+    return {};
+  if (const auto done = apply_update(context, service.id(), update); !done) {
+    auto why = done.error();
+    why.detail +=
+        "; without this check it would have the tag " + m::go_quote(update.remove_tags(0));
+    return why;
+  }
+  return {};
+}
+
+m::result<std::set<std::string>> local_registry_state::apply_update(
+    const m::RequestContext& context, const std::string& id, const m::ServiceUpdate& update) {
   const auto who = find_caller(context);
   if (!who)
-    return to_caf(who.error());
+    return who.error();
   if (auto valid = validate_update(update); !valid)
-    return to_caf(valid.error());
+    return valid.error();
   std::map<std::string, m::ServiceUpdate> updates{{id, update}};
   const auto* sidecar = state_->find_sidecar(id);
   if (sidecar != nullptr && sidecar->origin == definition_origin::api) {
@@ -28,11 +61,11 @@ caf::result<m::Done> local_registry_state::on_update_service(const m::RequestCon
   for (const auto& [each, change] : updates) {
     auto result = plan_update(**who, each, change);
     if (!result)
-      return to_caf(result.error());
+      return result.error();
     results.emplace(each, *std::move(result));
   }
   if (auto kept = keep_updated(id, results); !kept)
-    return to_caf(kept.error());
+    return kept.error();
   std::set<std::string> ids;
   for (const auto& [each, service] : results) {
     state_->update_service(service, updates.at(each));
@@ -42,7 +75,7 @@ caf::result<m::Done> local_registry_state::on_update_service(const m::RequestCon
     ids.insert(each);
   }
   answer_waiters();
-  return changed_by_request(std::move(ids));
+  return ids;
 }
 
 m::result<m::NodeService> local_registry_state::plan_update(const caller& who,

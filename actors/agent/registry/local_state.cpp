@@ -63,6 +63,10 @@ sync_credential token_or(const std::string& token, const sync_credential& otherw
   return token.empty() ? otherwise : sync_credential{.token = token};
 }
 
+std::string tag_output_prefix(const std::string& status) {
+  return status == "passing" ? "Tags set: " : "Tags not set (" + status + "): ";
+}
+
 }  // namespace
 
 local_state::local_state(local_state_options options, std::mt19937_64& random)
@@ -204,6 +208,8 @@ void local_state::put_check(const planned_check& planned, std::string token,
   entry.definition = planned.definition;
   if (entry.sets_tags())
     entry.tag_status = std::exchange(*entry.shown.mutable_status(), "passing");
+  if (entry.sets_tags() && status.empty() && !options_.discard_check_output)
+    entry.shown.set_output(tag_output_prefix(entry.tag_status) + "no result yet");
   entry.credential = make_credential(std::move(token), fallback);
   entry.origin = origin;
   removed_checks_.erase(id);
@@ -275,7 +281,7 @@ bool local_state::update_check(const std::string& id, const std::string& status,
     entry.critical_since = now;
   auto kept = output;
   if (entry.sets_tags())
-    kept.insert(0, status == "passing" ? "Tags set: " : "Tags not set (" + status + "): ");
+    kept.insert(0, tag_output_prefix(status));
   if (options_.discard_check_output)
     entry.discarded_output = std::exchange(kept, {});
   const bool same_status = entry.status() == status;
