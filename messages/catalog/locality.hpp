@@ -14,11 +14,13 @@ inline bool is_located(const Locality& locality) {
   return !locality.region().empty() || !locality.zone().empty();
 }
 
-// An instance without a locality is where its node is.
+// An instance without a locality is where its node is. One with only a zone is in its node's
+// region.
 inline proximity proximity_of(const CheckServiceNode& instance, const Locality& caller) {
   const auto& own = instance.service().locality();
-  const auto& there = is_located(own) ? own : instance.node().locality();
-  if (there.region() != caller.region())
+  const auto& node = instance.node().locality();
+  const auto& there = is_located(own) ? own : node;
+  if ((own.region().empty() ? node : own).region() != caller.region())
     return proximity::elsewhere;
   if (!caller.zone().empty() && there.zone() == caller.zone())
     return proximity::zone;

@@ -17,7 +17,7 @@ def test_a_proxy_prefers_its_zone_and_spills_over(agents, envoys, hosted):
     first, second = (envoys.service(agent, "db", ID=name, start=False) for name in ("first", "second"))
     for each in (first, second):
         Mesh.sidecar(envoys, agent, each)
-    region = envoys.service(agent, "db", ID="region", hosted=True, Locality={"Region": "eu", "Zone": "b"})
+    region = envoys.service(agent, "db", ID="region", hosted=True, Locality={"Zone": "b"})
     far = envoys.service(agent, "db", ID="far", hosted=True, Locality={"Region": "us", "Zone": "a"})
     more = envoys.service(agent, "db", ID="more", hosted=True, Locality={"Region": "eu"})
     port = envoys.service(agent, "web", ["db"], hosted=hosted).to["db"]
