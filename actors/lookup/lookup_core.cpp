@@ -209,9 +209,10 @@ m::failure lookup_core::first_error() const {
     if (each.error && !means_outage(*each.error))
       return *each.error;
   }
-  if (!sources_.empty() && sources_.front().error)
-    return *sources_.front().error;
-  return {m::errc::timed_out, "no datacenter responded within the deadline"};
+  if (sources_.empty())
+    return {m::errc::timed_out, "no server listed the datacenters within the deadline"};
+  return {m::errc::no_server, "no datacenter responded; unreachable or unknown: " +
+                                  m::sources_text(meta_.gaps().unreachable())};
 }
 
 m::result<void> lookup_core::check_complete() const {

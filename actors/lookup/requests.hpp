@@ -12,6 +12,9 @@ struct rule<m::LookupSourcesQuery> : answered<m::LookupSources, answerer::state_
   static bool route(m::LookupSourcesQuery& request, router::router_state& router);
 };
 
+// `who` has the rules for imports. The names of datacenters are public.
+bool leave_visible(const caller& who, m::LookupSources& sources);
+
 using lookup_requests = request_list<m::LookupSourcesQuery>;
 
 }  // namespace troupe::actors

@@ -10,6 +10,13 @@
 
 namespace troupe::actors {
 
+bool leave_visible(const caller& who, m::LookupSources& sources) {
+  sources.set_peers_denied(!who.may.may_under(resource::service, {}, access::read));
+  if (sources.peers_denied())
+    sources.clear_peers();
+  return sources.peers_denied();
+}
+
 template <>
 struct reads::query<m::LookupSourcesQuery> {
   static const google::protobuf::Descriptor* filter_root() { return nullptr; }
@@ -20,12 +27,12 @@ struct reads::query<m::LookupSourcesQuery> {
                            m::LookupSources& out) {
     if (!request.with_peers())
       return 1;
-    view.use_import_rules();
-    out.set_peers_denied(!view.may_read_all(resource::service));
     for (const auto& peering : storage::read_peerings(txn)) {
-      if (!out.peers_denied() && m::peering::is_established(peering))
+      if (m::peering::is_established(peering))
         out.add_peers(peering.name());
     }
+    view.use_import_rules();
+    view.filter(out);
     return 1;
   }
 

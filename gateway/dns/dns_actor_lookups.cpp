@@ -416,7 +416,9 @@ void dns_lane::on_rows(const lookup& sent, shared_findings rows, const m::QueryM
   const bool goes_back = is_superseded && actors::age_of(meta) > limits::dns_stale_after;
   const bool may_lack_rows =
       meta.failover_failed() || meta.peer_synced_until() != 0 || !meta.gaps().unreachable().empty();
-  if (goes_back || (may_lack_rows && rows->is_empty())) {
+  if (!meta.gaps().denied().empty() && rows->is_empty()) {
+    rows = nullptr;
+  } else if (goes_back || (may_lack_rows && rows->is_empty())) {
     rows = last_result(sent.key);
   } else if (const std::chrono::seconds age(meta.cache_age_s());
              age > 0s && settings_.allow_stale) {

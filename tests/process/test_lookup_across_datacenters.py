@@ -2,10 +2,11 @@
 
 import concurrent.futures
 import signal
+import subprocess
 
 from support import dns, peering
 from support.access import DENY, ROOT, ask, made, run, token_for
-from support.agent import wait_for
+from support.agent import BINARY, wait_for
 from support.events import events
 from support.mesh_traffic import api
 from support.ports import free_port
@@ -95,7 +96,8 @@ def test_mistakes_are_named(agents):
     assert agent.get(ALL + "&filter=Nothing==1").text == agent.get("/v1/health/service/web?filter=Nothing==1").text
     typo = agent.get("/v1/health/service/web?dc=dc1,cd2,east.peer")
     assert (numbers(typo), gaps(typo)) == ([10], ("cd2,east.peer", None, None))
-    assert agent.get("/v1/health/service/web?dc=cd1,cd2").status == 500
+    unknown = agent.get("/v1/health/service/web?dc=cd1,cd2")
+    assert unknown.status == 500 and unknown.text.endswith("unknown: cd1,cd2")
     assert agent.put("/v1/kv/a?dc=*", "1").text == agent.get("/v1/catalog/nodes?dc=*").text == "No path to datacenter"
 
 
@@ -145,6 +147,11 @@ def test_a_server_that_restarts_during_an_outage_still_names_the_datacenter(agen
     partial = dc1.get(ALL + PATIENT)
     assert (numbers(partial), gaps(partial)) == ([10], ("dc2", None, None))
     assert dc1.get(after(before)).status == 503
+    command = [BINARY, "watch", f"-http-addr=127.0.0.1:{dc1.port}", "-type=service", "-service=web", "-datacenter=*"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as watch:
+        first_line = watch.stdout.readline()
+        watch.terminate()
+    assert "unreachable or unknown: dc2" in first_line
     dc2.start()
     wait_for(lambda: numbers(dc1.get(after(partial, "1s") + PATIENT)) == [10, 20], 60, what="dc2 in the watch")
 
@@ -162,6 +169,8 @@ def test_each_datacenter_applies_its_own_acls(agents):
     token = token_for(dc1, READS_WEB)
     assert gaps(ask(dc1, "GET", ALL + ",*.peer" + PATIENT, token["SecretID"]))[2].endswith("*.peer")
     assert ask(dc1, "GET", ALL + ",*.peer&require-all" + PATIENT, token["SecretID"]).status == 403
+    assert dns.resolve(dc1.ports["dns"], "none.service.all.dcs.all.peers.consul").code == dns.SERVFAIL
+    assert "hidden" in run(dc1, "catalog instances", f"-token={token['SecretID']}").stderr
     api(dc1, "POST", "query", {"Name": "lent", "Token": token["SecretID"], "Service": {"Service": "web"}})
     assert numbers(dc1.get("/v1/query/lent/execute")) == [10]
     assert dc1.get("/v1/query/lent/execute?dc=*").status == 403

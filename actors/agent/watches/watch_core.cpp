@@ -66,6 +66,9 @@ std::string hash_of(const std::string& service) {
 std::string watch_core::target() const {
   if (!hash_.empty())
     return fmt::format("{}&hash={}", target_, hash_);
+  // A handler cannot tell that a result is partial. With an index, the agent keeps the rows.
+  if (index_ == 0 && spans_datacenters_)
+    return target_ + "&require-all";
   return index_ == 0 ? target_ : fmt::format("{}&index={}", target_, index_);
 }
 

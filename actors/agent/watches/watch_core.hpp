@@ -35,7 +35,8 @@ struct watch_step {
 
 class watch_core {
  public:
-  explicit watch_core(const watch_plan& plan) : type_(plan.type), target_(plan.target) {}
+  explicit watch_core(const watch_plan& plan)
+      : type_(plan.type), target_(plan.target), spans_datacenters_(plan.spans_datacenters) {}
 
   // What to ask now.
   std::string target() const;
@@ -47,6 +48,7 @@ class watch_core {
 
   std::string type_;
   std::string target_;
+  bool spans_datacenters_;
   std::uint64_t index_ = 0;  // 0: it asks what is there now
   std::string hash_;         // in place of an index, of what only the agent has
   int failures_ = 0;

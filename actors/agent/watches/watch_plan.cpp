@@ -12,6 +12,7 @@
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/limits.hpp"
 #include "messages/limits/checks.hpp"
+#include "messages/lookup/sources.hpp"
 
 namespace troupe::actors::watches {
 
@@ -263,6 +264,7 @@ result<watch_plan> parse(const Struct& given, take_function take_who_is_told) {
     return from.cause_of(target.error());
   plan.target = *std::move(target);
   add(plan.target, "dc", datacenter);
+  plan.spans_datacenters = messages::is_source_list(datacenter);
   add(plan.target, "filter", filter);
   if (is_stale)
     plan.target += "&stale";

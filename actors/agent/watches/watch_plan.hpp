@@ -18,6 +18,7 @@ struct watch_plan {
   // Who is told, as the check that would call him: `args` for a script, `http` for a server.
   messages::CheckDefinition handler;
   google::protobuf::Struct source;  // two plans of the same source are one
+  bool spans_datacenters = false;
 };
 
 // Fails with errc::bad_request and Consul's text.

@@ -80,6 +80,8 @@ int list_instances(const command& self, const std::vector<std::string>& args,
     with.err("No instances match the given query - try expanding your search.\n");
   else
     with.out(table(rows));
+  if (response->is_filtered)
+    with.err("Some instances are hidden: each needs service:read and node:read.\n");
   return report_gaps(*response, with);
 }
 

@@ -11,6 +11,7 @@
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/user_program.hpp"
 #include "messages/go_compat/go_quote.hpp"
+#include "messages/lookup/sources.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -156,11 +157,12 @@ int watch(const command& self, const std::vector<std::string>& args, const termi
     return *done;
   if (wanted.type.empty())
     return wrong_words(self, flags, "Watch type must be specified", with);
-  const auto plan = wanted.plan();
+  auto plan = wanted.plan();
   if (!plan) {
     with.err(plan.error().detail + "\n");
     return 1;
   }
+  plan->spans_datacenters = messages::is_source_list(client.datacenter());
   if (const auto agent = client.expect("GET", "/v1/agent/self"); !agent)
     return failed_request(with, "Error querying Consul agent", agent.error());
   return follow_news(client, *plan, flags.rest(), wanted.by_shell, with);

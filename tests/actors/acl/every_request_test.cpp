@@ -74,6 +74,9 @@ int rows_of(const google::protobuf::Message& answer) {
   }
   return rows;
 }
+int rows_of(const m::LookupSources& answer) {
+  return answer.peers_size();  // its datacenters are those of DatacentersQuery
+}
 
 template <class Request>
 bool does_nothing(const Request&) {
