@@ -1,6 +1,7 @@
 """?dc=* and lists. A paused server stands for a datacenter that is cut off."""
 
 import concurrent.futures
+import pathlib
 import signal
 import subprocess
 
@@ -143,6 +144,8 @@ def test_a_server_that_restarts_during_an_outage_still_names_the_datacenter(agen
     before = dc1.get(ALL + PATIENT)
     dc2.kill()
     dc1.kill()
+    saved = pathlib.Path(dc1.data_dir, "datacenters")
+    saved.write_text(saved.read_text(), encoding="utf-8-sig", newline="\r\n")  # as an editor may save it
     dc1.start()
     partial = dc1.get(ALL + PATIENT)
     assert (numbers(partial), gaps(partial)) == ([10], ("dc2", None, None))

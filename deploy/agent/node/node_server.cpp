@@ -17,6 +17,7 @@
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/runtime/text_file.hpp"
 #include "actors/session/session_keeper_actor.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/enrollment/local_ca.hpp"
@@ -24,7 +25,6 @@
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/snapshot_stores.hpp"
 #include "messages/network/host_port.hpp"
-#include "messages/text/utf8.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::agent {
@@ -177,14 +177,16 @@ void node::parts::start_federator() {
   if (!gossip->wan())
     return;
   const auto file = directory->path() / "datacenters";
-  const auto text = storage::read_if_present(file);
+  auto text = storage::read_if_present(file);
+  if (text)
+    text = actors::decode_text(file.string(), *text);
   if (!text)
     actors::log::warn("wan: lookups will not name datacenters that are cut off: {}",
                       text.error().detail);
   auto before = std::make_shared<actors::wan::federation>();
   std::istringstream lines(text ? *text : "");
   for (std::string name; lines >> name;) {
-    if (name != config.datacenter && messages::is_utf8(name))
+    if (name != config.datacenter)
       before->unseen.push_back(name);
   }
   datacenters->store(before);
