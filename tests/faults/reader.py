@@ -174,8 +174,8 @@ class Reader:
         host = self.host(address)
         for written, expected in commands(block):
             command = self._filled(written, host)
-            if command.endswith("&"):
-                host.spawn(command[:-1])
+            if background := re.fullmatch(r"(.*) &(?: +#.*)?", command, re.S):
+                host.spawn(background[1])
             elif command.startswith("export "):
                 host.export(command)
             elif command.startswith("systemctl "):

@@ -1,14 +1,18 @@
 """The commands of the README and the manual's guides, as they are written. reader.py has the conventions."""
 
+import json
 import pathlib
 import re
 import tempfile
+import textwrap
 
 import pytest
 
 from faults.reader import DOCS, ROOT, Reader, commands, sections
 from support import runbook
+from support.envoy_mesh import ENVOY
 from support.failures import has_failed
+from support.identity_provider import signing_key
 
 PLAIN_CLUSTER = "Without TLS and ACLs"
 BY_SECURE, BY_FILES, PLAIN_FEDERATION = (
@@ -82,6 +86,116 @@ def test_two_services_in_the_mesh(reader, development_server):
 @pytest.mark.parametrize("page", ["external-checks.md", "locality.md"])
 def test_a_guide_that_starts_its_own_agent(reader, page):
     reader.follow(page)
+
+
+def install_envoy(reader):
+    (reader.host().root / "bin" / "envoy").symlink_to(ENVOY)
+
+
+GATEWAY_IS_UP = "troupe catalog instances -service=mesh-gateway  # => passing"
+
+
+@pytest.mark.parametrize(
+    ("page", "heading", "outcome"),
+    [
+        ("envoy.md", "Run a sidecar", GATEWAY_IS_UP),
+        ("gateways.md", "", "curl 10.0.0.1:8443/ready  # => LIVE"),
+        ("mesh-gateways.md", "", GATEWAY_IS_UP),
+        ("mesh-gateways.md", "The built-in gateway", GATEWAY_IS_UP),
+        ("proxy.md", "", "curl -I 127.0.0.1:9191 && curl -I 127.0.0.1:8181  # => 200 OK"),
+        ("proxy.md", "As a mesh gateway", GATEWAY_IS_UP),
+    ],
+    ids=["envoy", "ingress", "envoy-mesh-gateway", "built-in-mesh-gateway", "proxy", "proxy-as-gateway"],
+)
+def test_proxies_for_the_services_of_the_mesh_guide(reader, development_server, page, heading, outcome):
+    install_envoy(reader)
+    (_, services), (_, steps) = sections("mesh.md")["Two services"]
+    (reader.host().home / "services.hcl").write_text(services)
+    reader.type(steps.partition("troupe connect proxy")[0])
+    reader.follow(page, heading)
+    reader.type(outcome)
+    reader.follow("xds.md")
+    assert all(process.poll() is None for process in reader.host().processes)
+
+
+def test_config_entries_and_intentions(reader, development_server):
+    reader.follow("central-config.md")
+    reader.follow("config-entries.md", "Discovery chains", "")
+    reader.follow("intentions.md")
+    command, _, output = sections("intentions.md")[""][1][1].partition("\n")
+    assert reader.host().run(command.removeprefix("$ ")) == (False, output)
+    reader.type(*runbook.blocks("../intentions.md", "Moving to default deny"))
+
+
+@pytest.mark.parametrize("page", "envoy envoy-extensions gateways intentions mesh-gateways traffic-management transparent-proxy".split())
+def test_the_config_entries_of_a_page_are_accepted(reader, development_server, page):
+    entries = re.findall(r"^ *Kind +=.*\n(?:[^`\n].*\n)+", (DOCS / f"{page}.md").read_text(), re.M)
+    assert entries
+    for entry in entries:
+        (reader.host().home / "entry.hcl").write_text(textwrap.dedent(entry))
+        reader.type("troupe config write entry.hcl")
+
+
+def start_with_acls(reader):
+    reader.type("""troupe agent -dev -hcl='acl { enabled = true, default_policy = "deny" }' &
+        troupe acl bootstrap  # => SecretID
+        export CONSUL_HTTP_TOKEN=MANAGEMENT_TOKEN""")
+
+
+def self_signed(name, host):
+    return f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN={host} -addext subjectAltName=DNS:{host} -keyout {name}.key -out {name}.crt"
+
+
+def test_an_api_gateway(reader):
+    install_envoy(reader)
+    start_with_acls(reader)
+    service = 'service { name = "api", port = 80, connect { sidecar_service { hosted = true } } }'
+    (reader.host().home / "api.hcl").write_text(service)
+    reader.type(f"""mkdir /etc/edge && {self_signed("/etc/edge/shop", "shop.example.com")}
+        echo served > api
+        python3 -m http.server 80 --bind 127.0.0.1 &
+        troupe services register api.hcl
+        echo '{{"Kind": "service-defaults", "Name": "api", "Protocol": "http"}}' | troupe config write -
+        troupe intention create edge api""")
+    reader.follow("api-gateway.md")
+    reader.type("curl --cacert /etc/edge/shop.crt --connect-to ::127.0.0.1: https://shop.example.com:8443/api  # => served")
+
+
+def test_a_login_with_a_jwt(reader):
+    host = reader.host()
+    key = signing_key(host.home / "jwt.key", 2048)
+    (host.home / "keys").write_text(json.dumps({"keys": [key.jwk()]}))
+    (host.home / "job.jwt").write_text(key.sign(aud="troupe", project={"name": "shop"}, groups=["deploy"]))
+    (host.root / "etc" / "hosts").unlink()  # a link to the real one
+    (host.root / "etc" / "hosts").write_text("127.0.0.1 localhost id.example.com\n")
+    reader.type(f"""{self_signed("id", "id.example.com")}
+        openssl s_server -WWW -accept 127.0.0.1:443 -cert id.crt -key id.key &
+        export SSL_CERT_FILE={host.home}/id.crt no_proxy=id.example.com NO_PROXY=id.example.com
+        curl --cacert id.crt https://id.example.com/keys  # => RSA""")
+    start_with_acls(reader)
+    reader.follow("auth-methods.md")
+    reader.type("troupe acl token read -self -token=$(cat acl.token)  # => shop")
+
+
+def test_peering(reader):
+    (reader.host().config / "peering.hcl").write_text(sections("peering.md")["Peer two clusters"][0][1])
+    for name, address in (("west", "10.0.0.1"), ("east", "10.1.0.1")):
+        start = f"troupe agent -config-dir=/etc/troupe -datacenter={name} -bind=OWN_ADDRESS &"
+        reader.type(f"{start}\ntroupe catalog services  # => consul\ncurl localhost:8500/v1/connect/ca/roots  # => BEGIN", address)
+    reader.type("troupe services register -name=web")
+    reader.follow("peering.md")
+    reader.type("dig @127.0.0.1 -p 8600 web.service.west.peer.consul  # => NXDOMAIN", "10.1.0.1")
+
+
+def test_secure_and_the_commands_of_operators(reader):
+    reader.follow("secure.md", "The first server")
+    reader.type("systemctl start troupe\nexport CONSUL_HTTP_TOKEN=MANAGEMENT_TOKEN\ntroupe catalog services  # => consul")
+    reader.follow("secure.md", skip=["The first server"])
+    for address in ("10.0.0.4", "10.1.0.1"):
+        reader.type("systemctl start troupe", address)
+    reader.type("troupe members  # => 10.0.0.4\ntroupe catalog datacenters  # => dc2")
+    for page in ("node-identity", "replication", "unresponsive-nodes", "data-integrity", "crashes"):
+        reader.follow(f"{page}.md")
 
 
 def test_monitoring(reader):
