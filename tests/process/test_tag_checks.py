@@ -60,6 +60,14 @@ def test_a_check_that_withholds_a_tag_of_the_configuration_is_not_removed(agents
     expect(agent, [])
 
 
+@pytest.mark.parametrize(("value", "tags"), [("", []), ("=true", []), ("=false", ["primary"])])
+def test_replacing_the_checks_removes_their_tags(agents, value, tags):
+    agent = agents()
+    register(agent, ROLE | {"Status": "passing"})
+    api(agent, "PUT", f"agent/service/register?replace-existing-checks{value}", {"Name": "db"})
+    assert api(agent, "GET", "agent/service/db")["Tags"] == tags
+
+
 def test_a_restart_does_not_promote_a_demoted_instance(agents):
     agent = agents()
     register(agent)

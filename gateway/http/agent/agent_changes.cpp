@@ -83,13 +83,10 @@ result<m::RegisterService> agent_service_register::parse(api_request& http) {
   if (auto bad = decode_body(http, *request.mutable_service(), as_sent_to_agents); !bad)
     return bad.error();
   *request.mutable_context() = caller_of(http);
-  if (const auto text = http.value("replace-existing-checks"); !text.empty()) {
-    const auto replace = parse_bool(text);
-    if (!replace)
-      return failure{errc::bad_request,
-                     "Invalid value for replace-existing-checks: " + m::go_quote(text)};
-    request.set_replace_existing_checks(*replace);
-  }
+  const auto replace = parse_switch(http, "replace-existing-checks");
+  if (!replace)
+    return replace.error();
+  request.set_replace_existing_checks(*replace);
   return request;
 }
 
