@@ -5,7 +5,6 @@
 
 #include "actors/catalog/catalog_permissions.hpp"
 #include "actors/catalog/write_validation.hpp"
-#include "actors/external_check/requests.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "actors/rpc/stored_rows.hpp"
 
@@ -21,7 +20,7 @@ constexpr int registrations_max = 128;
 m::result<void> command_rule<m::RegisterRequest>::validate(m::RegisterRequest& command,
                                                            const router::settling& here) {
   auto valid = router::validate_register(command, here.datacenter);
-  return valid && here.external_checks ? validate_external_checks(command) : valid;
+  return valid && here.prepare_external_checks ? here.prepare_external_checks(command) : valid;
 }
 
 m::result<void> command_rule<m::RegisterRequest>::permit(const m::RegisterRequest& command,

@@ -27,7 +27,4 @@ struct rule<m::ExternalChecksQuery>
 
 using external_check_requests = request_list<m::CheckerReport, m::ExternalChecksQuery>;
 
-// Refuses the registration of an external node with a check that no agent would run.
-m::result<void> validate_external_checks(const m::RegisterRequest& request);
-
 }  // namespace troupe::actors

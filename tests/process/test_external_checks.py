@@ -102,6 +102,19 @@ def test_the_checks_of_a_node_that_loses_its_mark_do_not_stay_passing(agents, ta
     expect(agent, ["ext"], "passing")
 
 
+def test_a_repeated_registration_keeps_the_status_of_an_unchanged_check(agents, target):
+    agent = agents(config=CHECKS)
+    same = registration("Ext", "", HTTP=target.url)
+    api(agent, "PUT", "catalog/register", same)
+    expect(agent, ["Ext"], "passing")
+    before = api(agent, "GET", "health/checks/db")
+    for again in (same, same | {"NodeMeta": {}, "SkipNodeUpdate": True}):
+        api(agent, "PUT", "catalog/register", again)
+        assert api(agent, "GET", "health/checks/db") == before
+    register(agent, "Ext", "", TCP="127.0.0.2:1")
+    assert api(agent, "GET", "health/checks/db")[0]["Status"] == "critical"
+
+
 def test_checks_go_on_under_a_new_leader(agents, target):
     cluster = datacenter(agents, {"server_stabilization_time": "1s"}, **CHECKS)
     nodes = [f"ext-{number}" for number in range(12)]

@@ -79,7 +79,7 @@ router_state::router_state(caf::actor_config& config, io_thread& home, router_ne
                 .acl_replication = needs_.acl_replication,
                 .bootstrap_reset = needs_.bootstrap_reset,
                 .enrollment = needs_.enrollment,
-                .external_checks = static_cast<bool>(needs_.check_coordinator)} {}
+                .prepare_external_checks = needs_.prepare_external_checks} {}
 
 // From the gateway, from other actors of this node, and from other nodes.
 router_actor::behavior_type router_state::make_behavior() {

@@ -50,6 +50,7 @@ struct router_needs {
   caf::actor autopilot = {};
   caf::actor node_excluder = {};
   caf::actor check_coordinator = {};  // none: external checks are off
+  std::function<m::result<void>(m::RegisterRequest&)> prepare_external_checks = {};
   caf::actor archives = {};
   caf::actor lookups = {};            // also on a client agent
   const leadership* leads = nullptr;  // outlives the actor; null: no server, or one that is alone

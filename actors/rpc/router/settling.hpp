@@ -9,6 +9,7 @@
 
 #include "actors/rpc/request_rule.hpp"
 #include "messages/ca/enrollment.pb.h"
+#include "messages/catalog/catalog.pb.h"
 #include "messages/result.hpp"
 
 namespace troupe::actors::router {
@@ -24,7 +25,7 @@ struct settling {
   std::function<m::AclReplication()> acl_replication = {};     // unset: nothing is copied
   std::function<std::uint64_t()> bootstrap_reset = {};         // as an operator left it; 0: none
   std::function<m::EnrollmentTerms()> enrollment = {};         // unset: nobody enrolls here
-  bool external_checks = false;
+  std::function<m::result<void>(m::RegisterRequest&)> prepare_external_checks = {};  // unset: off
 };
 
 // For a report that counts only from the agent that it names.

@@ -5,6 +5,7 @@
 
 #include "actors/cluster/servers/server_keeper_actor.hpp"
 #include "actors/cluster/servers/server_rejoin.hpp"
+#include "actors/external_check/registration.hpp"
 #include "actors/lookup/lookup_actor.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
@@ -116,6 +117,10 @@ void node::parts::start_routers() {
       needs.autopilot = caf::actor_cast<caf::actor>(autopilot);
       needs.node_excluder = caf::actor_cast<caf::actor>(node_excluder);
       needs.check_coordinator = check_coordinator;
+      if (check_coordinator)
+        needs.prepare_external_checks = [this](messages::RegisterRequest& request) {
+          return actors::external::prepare_registration(storage.machine->state(), request);
+        };
       needs.archives = caf::actor_cast<caf::actor>(archives);
       if (config.enrollment.gives_certificates())
         needs.enrollment = [this] { return enrollment_terms(); };
