@@ -188,9 +188,17 @@ def peering_problems(agents, succeeded):
 
 
 @pytest.mark.long
+def external_check_problems(agents, succeeded):
+    agent = agents(config={"external_checks": {"enabled": True, "allowed_cidrs": ["127.0.0.1/32"]}})
+    path = "/v1/operator/external-checks"
+    wait_for(lambda: "AllowedCIDRs" in agent.get(path).text, what="the checker")
+    succeeded.add(f"GET {path}")
+    return response_problems(OPERATIONS[f"GET {path}"], *send(agent, Case(f"GET {path}"), "anonymous", path, None))
+
+
 def test_real_requests_and_responses_match_the_description(agents):
     succeeded = set()
-    problems = peering_problems(agents, succeeded)
+    problems = peering_problems(agents, succeeded) + external_check_problems(agents, succeeded)
     with contextlib.ExitStack() as stack:
         server = stack.enter_context(contextlib.closing(Agent(BINARY, "s1")))
         server.wait_for_leader()

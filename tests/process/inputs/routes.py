@@ -60,7 +60,7 @@ def filter_text(f):
 
 
 PARAMETERS = {
-    "dc": lambda f: f.text(b"dc1"), "stale": lambda f: f.text(b""), "consistent": lambda f: f.text(b""), "pretty": lambda f: f.text(b""),
+    "dc": lambda f: f.text(b"dc1", b"*", b"dc1,a.peer"), "stale": lambda f: f.text(b""), "consistent": lambda f: f.text(b""), "pretty": lambda f: f.text(b""),
     "cached": lambda f: f.text(b""), "max_stale": lambda f: f.duration(), "near": lambda f: f.text(b"_agent", b"a"),
     "node-meta": lambda f: f.text(b"k:a"), "filter": filter_text, "tag": lambda f: f.text(), "token": lambda f: f.text(),
     "resource": lambda f: f.text(b"key", b"operator"), "access": lambda f: f.text(b"read", b"write"), "name": lambda f: f.text(),
@@ -75,7 +75,7 @@ PARAMETERS = {
     "loglevel": lambda f: f.text(b"info", b"trace"), "logjson": lambda f: f.text(b""), "segment": lambda f: f.text(b""),
     "global": lambda f: f.text(b""), "failing": lambda f: f.text(b""), "changed": lambda f: f.text(b""),
     "summary": lambda f: f.text(b""), "ttl": lambda f: f.duration(b"30s"),
-    "patch": lambda f: f.text(b"true", b"false"),
+    "patch": lambda f: f.text(b"true", b"false"), "deadline": lambda f: f.duration(b"1s"), "require-all": lambda f: f.text(b""),
     "hash": lambda f: f.text(), "after": lambda f: f.text(), "index": index, "wait": lambda f: f.duration(b"1ms", b"10ms"),
     "kind": lambda f: f.text(b"check", b"session"), "since": lambda f: f.duration(b"10m", b"2026-01-02T03:04:05Z"),
     "source": lambda f: f.text(), "destination": lambda f: f.text(), "by": lambda f: f.text(b"source", b"destination"), "explain": lambda f: f.text(b""),
