@@ -41,6 +41,13 @@ auto first_woken(Queue& ready) {
 
 const failure no_leader{errc::no_leader, "No cluster leader"};
 
+// A lookup across datacenters and a stream tell their clients of one.
+bool reports_outages(const pending_query& query) {
+  const auto& options = query.options();
+  const bool is_stream = options.has_follow() && !options.cache().use();
+  return query.consistency != messages::STALE && (options.has_lookup() || is_stream);
+}
+
 }  // namespace
 
 query_loop::query_loop(duties& host, io_thread& home, const loop_options& given)
@@ -257,13 +264,14 @@ void query_loop::end_outdated_queries() {
   const auto why = outdated_failure();
   std::vector<read_id> at_gate;
   for (const auto& [id, one] : at_gate_) {
-    if (one->context().needs_current())
+    if (one->context().needs_current() ||
+        (one->options().min_index() > 0 && one->options().has_lookup()))
       at_gate.push_back({id});
   }
   refuse(at_gate, why);
   std::erase_if(waiting_, [&](const auto& entry) {
     const auto& [id, one] = entry;
-    if (!one->context().needs_current())
+    if (!one->context().needs_current() && !reports_outages(*one))
       return false;
     watches_.remove({id});
     one->given_up = true;

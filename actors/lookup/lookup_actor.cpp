@@ -175,7 +175,8 @@ class lookup_state {
             .first->second;
     if (!key.empty())
       watches_.emplace(key, id);
-    request.mutable_options()->clear_lookup();
+    // Present but empty, it tells a server to fail the query when it loses its leader.
+    request.mutable_options()->mutable_lookup()->Clear();
     running.fetch = [this, &running, request](const lookup_core::fetch_order& order) {
       fetch(running, request, order);
     };

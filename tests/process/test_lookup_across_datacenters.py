@@ -37,7 +37,7 @@ def federate(agents, count=2, **settings):
 
 
 def client_of(agents, server):
-    return agents("-node=c1", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False)
+    return agents("-node=c1", f"-datacenter={server.datacenter}", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False)
 
 
 def numbers(response):
@@ -97,6 +97,7 @@ def test_mistakes_are_named(agents):
     assert agent.get(ALL + "&filter=Nothing==1").text == agent.get("/v1/health/service/web?filter=Nothing==1").text
     typo = agent.get("/v1/health/service/web?dc=dc1,cd2,east.peer")
     assert (numbers(typo), gaps(typo)) == ([10], ("cd2,east.peer", None, None))
+    assert "Only the types service" in run(agent, "watch", "-type=nodes", "-datacenter=*").stderr
     unknown = agent.get("/v1/health/service/web?dc=cd1,cd2")
     assert unknown.status == 500 and unknown.text.endswith("unknown: cd1,cd2")
     assert agent.put("/v1/kv/a?dc=*", "1").text == agent.get("/v1/catalog/nodes?dc=*").text == "No path to datacenter"
@@ -137,6 +138,33 @@ def test_an_unreachable_datacenter_is_never_empty(agents):
     api(dc2, "PUT", "catalog/deregister", {"Node": "host.a", "ServiceID": "web0"})
     removal = stream.next()
     assert (removal.kind, removal.data) == ("delete", {"Node": "host.a", "ServiceID": "web0", "Datacenter": "dc2", "PeerName": None})
+
+
+def test_watchers_learn_that_a_datacenter_has_lost_its_quorum(agents):
+    survivor, *others = peering.servers(agents, "dc1")
+    dc2 = peering.server(agents, "dc2", f"-retry-join-wan={wan_address(survivor)}")
+    register(survivor, 10)
+    register(dc2, 20)
+    streams = []
+    for agent in (survivor, client_of(agents, survivor), dc2, client_of(agents, dc2)):
+        wait_for(lambda agent=agent: len(numbers(agent.get(ALL + PATIENT))) == 2, 30, what="both datacenters")
+        streams.append(events(agent, ALL + PATIENT + "&stream=changes", seconds=40))
+    local = events(survivor, "/v1/health/services?stream=changes")
+
+    def expect(is_awaited):
+        for number, stream in enumerate(streams):
+            wait_for(lambda stream=stream: is_awaited(stream.line()), 40, what=f"the event of stream {number}")
+
+    register(survivor, 11)
+    expect(lambda line: line == "event: put")
+    for server in others:
+        server.kill()
+    expect(lambda line: '"LastKnown":["dc1"]' in line)
+    wait_for(lambda: local.line() == ": No cluster leader", 20, what="the cause")
+    others[0].start()
+    expect(lambda line: '"LastKnown":[]' in line)
+    register(survivor, 12)
+    assert local.next().data["Service"]["ID"] == "web2"
 
 
 def test_a_server_that_restarts_during_an_outage_still_names_the_datacenter(agents):

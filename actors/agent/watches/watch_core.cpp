@@ -9,6 +9,7 @@
 #include "messages/json/json_codec.hpp"
 #include "messages/json/json_writer.hpp"
 #include "messages/kv/kv.pb.h"
+#include "messages/limits/lookup.hpp"
 
 namespace troupe::actors::watches {
 
@@ -67,8 +68,10 @@ std::string watch_core::target() const {
   if (!hash_.empty())
     return fmt::format("{}&hash={}", target_, hash_);
   // A handler cannot tell that a result is partial. With an index, the agent keeps the rows.
-  if (index_ == 0 && spans_datacenters_)
-    return target_ + "&require-all";
+  if (spans_datacenters_)
+    return fmt::format("{}&deadline={}s&{}", target_,
+                       std::chrono::seconds(messages::limits::lookup_deadline_max).count(),
+                       index_ == 0 ? "require-all" : fmt::format("index={}", index_));
   return index_ == 0 ? target_ : fmt::format("{}&index={}", target_, index_);
 }
 
@@ -81,7 +84,8 @@ watch_step watch_core::on_answer(watch_answer answer) {
   watch_step step;
   if (!is_there && !is_missing_key) {
     ++failures_;
-    step.pause = std::min(retry_pause * failures_ * failures_, retry_pause_max);
+    step.pause = std::min(retry_pause * failures_ * failures_,
+                          spans_datacenters_ ? retry_pause : retry_pause_max);
     const auto why = answer.status == 0 ? answer.body
                                         : fmt::format("Unexpected response code: {} ({})",
                                                       answer.status, answer.body);

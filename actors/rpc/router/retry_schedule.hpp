@@ -32,6 +32,9 @@ class retry_schedule {
     // The request cache has to know when there is no server: it tells how old its answers are.
     if (!options.cache().use())
       outlasts_ = with_most_jitter(wait_);
+    // A lookup reports outages, so a server's wait for a leader must not pass for a recovery.
+    if (options.has_lookup())
+      recovered_after_ = 3 * hold;
   }
 
   // Whether it outlasts whatever happens to servers.
@@ -52,7 +55,8 @@ class retry_schedule {
   // How long to pause before the next try; none: its time is over.
   std::optional<nanoseconds> on_failed(time_point now, since when = since::now) {
     // Who kept a blocking query for so long had taken it: what failed before that is over.
-    const bool was_waiting = now - sent_ > pause_max && now < began_ + wait_;
+    const bool was_waiting =
+        now - sent_ > (failing_since_ ? recovered_after_ : pause_max) && now < began_ + wait_;
     if (!failing_since_ || was_waiting)
       failing_since_ = when == since::sent && !was_waiting ? sent_ : now;
     const auto pause = std::clamp<nanoseconds>((now - *failing_since_) / pause_divisor,
@@ -72,6 +76,7 @@ class retry_schedule {
   time_point sent_;
   milliseconds wait_{0};     // of a blocking query
   nanoseconds outlasts_{0};  // so long it is tried again, whatever fails
+  nanoseconds recovered_after_ = pause_max;
   std::optional<time_point> failing_since_;
 };
 

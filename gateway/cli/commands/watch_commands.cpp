@@ -163,6 +163,9 @@ int watch(const command& self, const std::vector<std::string>& args, const termi
     return 1;
   }
   plan->spans_datacenters = messages::is_source_list(client.datacenter());
+  if (plan->spans_datacenters && wanted.type != "service" && wanted.type != "services")
+    return wrong_words(self, flags, "Only the types service and services take several datacenters",
+                       with);
   if (const auto agent = client.expect("GET", "/v1/agent/self"); !agent)
     return failed_request(with, "Error querying Consul agent", agent.error());
   return follow_news(client, *plan, flags.rest(), wanted.by_shell, with);
