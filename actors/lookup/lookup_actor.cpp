@@ -236,7 +236,8 @@ class lookup_state {
     const auto ticket = lookup_tickets | ++last_id_;
     running.tickets.insert(ticket);
     request.mutable_context()->set_ticket(ticket);
-    const auto done = [this, id = running.id, ticket, take](m::result<answer_to<Request>> outcome) {
+    const auto done = [this, id = running.id, ticket,
+                       take](m::result<answer_to<Request>>&& outcome) {
       const auto found = lookups_.find(id);
       if (found == lookups_.end())
         return;

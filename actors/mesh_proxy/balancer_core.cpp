@@ -83,11 +83,12 @@ std::optional<endpoint_choice> balancer::next(dial_plan& plan, time_point now) {
     for (const auto& id : plan.targets) {
       // A large zone that is down must not use up all attempts.
       const bool leaves_zone = tried_in(id, plan).size() > attempts_per_target / 2;
-      for (const bool standby : {leaves_zone, !leaves_zone}) {
-        if (auto choice = pick(id, plan, now, wanted, standby)) {
-          plan.tried.emplace_back(id, choice->address);
-          return choice;
-        }
+      auto choice = pick(id, plan, now, wanted, leaves_zone);
+      if (!choice)
+        choice = pick(id, plan, now, wanted, !leaves_zone);
+      if (choice) {
+        plan.tried.emplace_back(id, choice->address);
+        return choice;
       }
     }
   }

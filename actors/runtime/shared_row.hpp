@@ -10,7 +10,7 @@
 #include <vector>
 
 namespace google::protobuf {
-class Message;
+class Message;  // NOLINT(readability-identifier-naming): Protobuf's name
 }
 
 namespace troupe::actors {
