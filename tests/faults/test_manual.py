@@ -143,7 +143,9 @@ def start_with_acls(reader):
 
 
 def self_signed(name, host):
-    return f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN={host} -addext subjectAltName=DNS:{host} -keyout {name}.key -out {name}.crt"
+    return (
+        f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN={host} -addext subjectAltName=DNS:{host} -keyout {name}.key -out {name}.crt"
+    )
 
 
 def test_an_api_gateway(reader):
