@@ -1,5 +1,7 @@
 #include "actors/wan_federator/wan_federator_actor.hpp"
 
+#include <future>
+#include <optional>
 #include <utility>
 
 #include <caf/actor_clock.hpp>
@@ -32,7 +34,7 @@ class wan_federator_state {
   wan_federator_actor::behavior_type start(wan_federator_needs needs) {
     needs_ = std::move(needs);
     started_ = self_->clock().now();
-    on_disk_.insert(needs_.saved.begin(), needs_.saved.end());
+    on_disk_.emplace(needs_.saved.begin(), needs_.saved.end());
     self_->send(needs_.wan, m::SubscribeToMembers{});
     look();
     return {
@@ -103,8 +105,19 @@ class wan_federator_state {
     for (const auto& each : known.datacenters)
       names.insert(each.name);
     names.erase(needs_.datacenter);
-    if (names != on_disk_ && needs_.save && needs_.save(names))
-      on_disk_ = std::move(names);
+    save(names);
+  }
+
+  // On another thread, since the disk may stall. The next look retries.
+  void save(const std::set<std::string>& names) {
+    if (saving_.valid() && saving_.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
+      return;
+    if (saving_.valid() && !saving_.get())
+      on_disk_.reset();
+    if (names == on_disk_ || !needs_.save)
+      return;
+    on_disk_ = names;
+    saving_ = std::async(std::launch::async, needs_.save, names);
   }
 
   void bring(const std::vector<std::string>& addresses) {
@@ -134,7 +147,8 @@ class wan_federator_state {
   wan_federator_needs needs_;
   seen_pools seen_;
   std::chrono::steady_clock::time_point started_;
-  std::set<std::string> on_disk_;
+  std::optional<std::set<std::string>> on_disk_;  // once saving_ succeeds; unset: unknown
+  std::future<bool> saving_;
   std::string told_links_;
   bool looking_ = false;
   bool look_again_ = false;
@@ -145,10 +159,10 @@ class wan_federator_state {
 }  // namespace
 
 wan_federator_actor spawn_wan_federator(caf::actor_system& system, wan_federator_needs needs) {
-  return spawn_metered<caf::detached>(
-      system, [needs = std::move(needs)](wan_federator_state::pointer self) mutable {
-        return self->state.start(std::move(needs));
-      });
+  return spawn_metered(system,
+                       [needs = std::move(needs)](wan_federator_state::pointer self) mutable {
+                         return self->state.start(std::move(needs));
+                       });
 }
 
 }  // namespace troupe::actors::wan

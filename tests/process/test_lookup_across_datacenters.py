@@ -170,9 +170,10 @@ def test_watchers_learn_that_a_datacenter_has_lost_its_quorum(agents):
 def test_a_server_that_restarts_during_an_outage_still_names_the_datacenter(agents):
     dc1, dc2 = federate(agents)
     before = dc1.get(ALL + PATIENT)
+    saved = pathlib.Path(dc1.data_dir, "datacenters")
+    wait_for(saved.exists, what="the saved names")
     dc2.kill()
     dc1.kill()
-    saved = pathlib.Path(dc1.data_dir, "datacenters")
     saved.write_text(saved.read_text(), encoding="utf-8-sig", newline="\r\n")  # as an editor may save it
     dc1.start()
     partial = dc1.get(ALL + PATIENT)
