@@ -94,6 +94,9 @@ void gossip_member::on_exit() {
   pool_.reset();            // here, for others on this thread may share its directory
   disk_.reset();
   router_ = nullptr;
+  // The actor system cannot stop while a detached subscriber is referenced.
+  for (auto* subscribers : {&members_subscribers_, &event_subscribers_, &query_subscribers_})
+    subscribers->clear();
 }
 
 // -- asked ---------------------------------------------------------------------------------
