@@ -94,9 +94,11 @@ void gossip_member::on_exit() {
   pool_.reset();            // here, for others on this thread may share its directory
   disk_.reset();
   router_ = nullptr;
-  // The actor system cannot stop while a detached subscriber is referenced.
-  for (auto* subscribers : {&members_subscribers_, &event_subscribers_, &query_subscribers_})
-    subscribers->clear();
+  // A promise holds this actor and the requester, and CAF cannot stop while a detached one is held.
+  joins_.clear();
+  queries_.clear();
+  keyrings_.clear();
+  leaves_.clear();
 }
 
 // -- asked ---------------------------------------------------------------------------------
