@@ -1,11 +1,16 @@
 // What the agent wrote into index.html, and where its API is.
 
-/** @type {{ACLsEnabled: boolean, ContentPath: string, LocalDatacenter: string, PrimaryDatacenter: string}} */
+/**
+ * @type {{ACLsEnabled: boolean, ContentPath: string, LocalDatacenter: string, PrimaryDatacenter: string,
+ *   UIConfig: {metrics_provider: string, dashboard_url_templates: {service?: string}}}}
+ */
 const settings = JSON.parse(document.getElementById("config")?.textContent || "");
 
 export const acls_enabled = settings.ACLsEnabled;
 export const local_datacenter = settings.LocalDatacenter;
 export const primary_datacenter = settings.PrimaryDatacenter || local_datacenter;
+export const has_prometheus = settings.UIConfig.metrics_provider === "prometheus";
+export const dashboard_template = settings.UIConfig.dashboard_url_templates.service;
 
 /** The URL of the UI's files, with its final slash. The embedded ones are in a folder named after their hash. */
 export const files_root = new URL("..", import.meta.url).href;
