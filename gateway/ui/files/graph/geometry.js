@@ -2,7 +2,7 @@
 
 /** @typedef {{x: number, y: number}} Point */
 /** @typedef {Point & {width: number, height: number}} Box Its center and size. */
-/** @typedef {{bends: Point[], label: Point}} Route */
+/** @typedef {{bends: Point[], label: Point, ports: number[]}} Route `ports`: the vertical offsets of its ends. */
 /** @typedef {{path: string, label: Point, end: Point, direction: number}} Line `direction` at its end: 1 is right. */
 /**
  * @typedef {{boxes: Map<string, Box>, routes: Map<string, Route>, arranged: Set<string>}} Placement
@@ -64,10 +64,10 @@ export function line_between(from, to, route) {
   }
   const sign = to.x >= from.x ? 1 : -1;
   const is_stacked = Math.abs(to.x - from.x) < (from.width + to.width) / 2;
-  // A line that runs backwards is lowered, or it would cover the one that runs forwards.
-  const shift = sign < 0 ? 10 : 0;
-  const start = {x: from.x + (sign * from.width) / 2, y: from.y + shift};
-  const end = {x: to.x + ((is_stacked ? sign : -sign) * to.width) / 2, y: to.y + shift};
+  // Without a route, a line that runs backwards is lowered, or it would cover the one that runs forwards.
+  const ports = route?.ports ?? (sign < 0 ? [10, 10] : [0, 0]);
+  const start = {x: from.x + (sign * from.width) / 2, y: from.y + ports[0]};
+  const end = {x: to.x + ((is_stacked ? sign : -sign) * to.width) / 2, y: to.y + ports[1]};
   if (is_stacked) {
     const x = (sign > 0 ? Math.max(start.x, end.x) : Math.min(start.x, end.x)) + sign * 48;
     return {
@@ -79,12 +79,12 @@ export function line_between(from, to, route) {
   }
   const points = [start, ...(route?.bends ?? []), {x: end.x - sign * 7, y: end.y}];
   const curves = points.slice(1).map((point, i) => {
-    const middle = (points[i].x + point.x) / 2;
-    return `C${middle} ${points[i].y} ${middle} ${point.y} ${point.x} ${point.y}`;
+    const third = (point.x - points[i].x) / 3;
+    return `C${points[i].x + third} ${points[i].y} ${point.x - third} ${point.y} ${point.x} ${point.y}`;
   });
   return {
     path: `M${start.x} ${start.y}${curves.join("")}`,
-    label: route?.label ?? {x: (start.x + end.x) / 2, y: (start.y + end.y) / 2},
+    label: route?.label ?? {x: (start.x + points[1].x) / 2, y: (start.y + end.y) / 2},
     end,
     direction: sign,
   };
