@@ -3,6 +3,7 @@
 #include <lmdb.h>
 
 #include "storage/catalog/tables.hpp"
+#include "storage/config_entry/tables.hpp"
 #include "storage/kv/tables.hpp"
 #include "storage/read_indexes.hpp"
 
@@ -33,7 +34,17 @@ messages::result<state_size> size_of(const environment& state) {
   auto txn = read_transaction::open(state);
   if (!txn)
     return txn.error();
-  return state_size{*kv_entries, largest_index(*txn, {index_names::nodes, index_names::services})};
+  state_size size{
+      *kv_entries, largest_index(*txn, {index_names::nodes, index_names::services}), {}};
+  for (const auto& kind : messages::config_entries::stored_kinds()) {
+    auto& count = size.config_entries[std::string(kind.name)];
+    for (auto rows = txn->scan<config_entry_table>(config_entry_table::of_kind(kind.name));
+         rows.next();)
+      ++count;
+  }
+  if (const auto& failed = txn->failed())
+    return *failed;
+  return size;
 }
 
 }  // namespace troupe::storage

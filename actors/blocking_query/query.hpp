@@ -22,6 +22,10 @@
 //   static void add_change(const std::string& row, const Request&, const expression& filter,
 //                          acl_view&, answer_to<Request>& out);  // `row`: of a RowChange
 //
+// and, where it has a metric of its own:
+//
+//   static void count(const read_transaction&, const Request&);  // once for each request
+//
 // The answer has a field `meta`. Everything else (consistency, waiting, deadlines, cancelling) is
 // reader_actor's, once for all.
 #pragma once

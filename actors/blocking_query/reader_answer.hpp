@@ -25,6 +25,8 @@ void reader_actor::answer(const Request& request) {
   const auto txn = loop_.begin_read();
   if (!txn)
     return fail(txn.error());
+  if constexpr (requires { query<Request>::count(**txn, request); })
+    query<Request>::count(**txn, request);
   const auto decision = loop_.decision_for(options);
   const auto by = resolve_caller(needs_.access, request, options.follow().rights());
   auto asked = question_of(needs_, request);

@@ -44,6 +44,8 @@ struct query<messages::ServicesQuery> : catalog_query<messages::ServiceNode> {
 
 template <>
 struct query<messages::ServiceNodesQuery> : catalog_query<messages::ServiceNode> {
+  static void count(const storage::read_transaction& txn,
+                    const messages::ServiceNodesQuery& request);
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ServiceNodesQuery& request,
                            const messages::filter::expression& filter, acl_view& view,
@@ -104,6 +106,8 @@ struct query<messages::ChecksInStateQuery> : catalog_query<messages::HealthCheck
 
 template <>
 struct query<messages::ServiceHealthQuery> : catalog_query<messages::CheckServiceNode> {
+  static void count(const storage::read_transaction& txn,
+                    const messages::ServiceHealthQuery& request);
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::ServiceHealthQuery& request,
                            const messages::filter::expression& filter, acl_view& view,

@@ -9,6 +9,7 @@
 #include "actors/blocking_query/acl_view.hpp"
 #include "actors/blocking_query/keep_if.hpp"
 #include "actors/config_entry/requests.hpp"
+#include "actors/telemetry/timing.hpp"
 #include "messages/config_entry/definition.hpp"
 #include "messages/config_entry/discovery_chain.hpp"
 #include "messages/config_entry/entry_filter.hpp"
@@ -53,6 +54,11 @@ std::uint64_t query<ConfigEntriesQuery>::run(const storage::read_transaction& tx
                                              const ConfigEntriesQuery& request,
                                              const messages::filter::expression&, acl_view& view,
                                              messages::ConfigEntries& out) {
+  static auto& gets = process_metrics().sample({"config_entry.get"},
+                                               "Time to read a config entry, in milliseconds.");
+  static auto& lists = process_metrics().sample({"config_entry.list"},
+                                                "Time to list config entries, in milliseconds.");
+  const scope_timer timer(request.name().empty() ? lists : gets);
   const auto rows_left = txn.rows_left();
   auto index = request.has_page()
                    ? storage::read_config_entries(txn, request.page(), out)

@@ -10,6 +10,7 @@
 
 #include "actors/gossip_member/serf/snapshot_file.hpp"
 #include "actors/runtime/failed_sync.hpp"
+#include "actors/telemetry/timing.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/gossip.hpp"
 
@@ -63,8 +64,9 @@ gossip_disk::~gossip_disk() {
     parts_->thread->join();
 }
 
-void gossip_disk::append_snapshot(std::string lines) {
-  parts_->order_snapshot([own = parts_.get(), lines = std::move(lines)] {
+void gossip_disk::append_snapshot(std::string lines, sample_metric& time) {
+  parts_->order_snapshot([own = parts_.get(), lines = std::move(lines), &time] {
+    const scope_timer timer(time);
     if (!std::exchange(own->is_open, true))
       own->tell(own->snapshot.open());
     own->tell(own->snapshot.append(lines));
@@ -72,8 +74,9 @@ void gossip_disk::append_snapshot(std::string lines) {
   });
 }
 
-void gossip_disk::rewrite_snapshot(std::string text) {
-  parts_->order_snapshot([own = parts_.get(), text = std::move(text)] {
+void gossip_disk::rewrite_snapshot(std::string text, sample_metric& time) {
+  parts_->order_snapshot([own = parts_.get(), text = std::move(text), &time] {
+    const scope_timer timer(time);
     own->is_open = true;
     own->tell(exit_if_sync_failed(own->snapshot.rewrite(text)));
   });

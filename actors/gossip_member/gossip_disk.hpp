@@ -6,6 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "actors/telemetry/metrics.hpp"
+
 namespace troupe::actors::gossip {
 
 class gossip_disk {
@@ -19,8 +21,8 @@ class gossip_disk {
   ~gossip_disk();  // carries out what was ordered
 
   // Appends lines, or replaces all. Loss is harmless: a disk that does not keep up gets fewer.
-  void append_snapshot(std::string lines);
-  void rewrite_snapshot(std::string text);
+  void append_snapshot(std::string lines, sample_metric& time);
+  void rewrite_snapshot(std::string text, sample_metric& time);
   // Replaces the key file, mode 0600, durably. `done` takes the error, empty if there is none, on
   // the disk's thread. In the order of the calls.
   void write_keys(std::string contents, std::function<void(std::string)> done);

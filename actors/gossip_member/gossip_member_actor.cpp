@@ -205,6 +205,8 @@ void gossip_member::start_sockets() {
            [this](const gossip::wire::stream_reader& request, gossip_sockets::reply reply) {
              metrics_.streams_accepted.add();
              auto answer = pool_->on_request(request, now());
+             if (!answer.bytes.empty())
+               metrics_.stream_bytes.add(static_cast<double>(answer.bytes.size()));
              if (answer.waits)
                held_replies_.push_back(std::move(reply));
              else
@@ -223,9 +225,11 @@ void gossip_member::on_wake() {
 }
 
 void gossip_member::on_tick() {
-  pool_->tick(now());
+  const auto began = now();
+  const auto rounds = pool_->swim().counters().gossip_rounds;
+  pool_->tick(began);
   metrics_.health_score.set(static_cast<double>(pool_->swim().health_score()));
-  metrics_.set_totals(pool_->swim().counters().suspicions, pool_->serf().counters().flaps);
+  metrics_.update(*pool_, began);
   if (const auto& observer = pool_->observer())
     process_metrics()
         .gauge({"exclusion.observed", {}}, "Nodes that this agent would report if unresponsive.")
@@ -238,12 +242,15 @@ void gossip_member::on_tick() {
       each.deliver(m::Done());
   }
   carry_out();
+  if (pool_->swim().counters().gossip_rounds != rounds)
+    metrics_.gossip_time.add(now() - began);
 }
 
 void gossip_member::carry_out() {
   // A ping that could not be sent may have consequences at once; each ping but once.
   do {
     pool_->take_output(output_, now());
+    metrics_.add(output_.measured);
     dial();
     answer_held();
     tell_subscribers();
@@ -276,15 +283,20 @@ bool gossip_member::send_datagrams() {
 void gossip_member::dial() {
   for (auto& each : output_.exchanges) {
     metrics_.streams_dialled.add();
+    const auto bytes = static_cast<double>(each.request.size());
     parts_->sockets->exchange(each.to, std::move(each.request), each.deadline,
-                              [this, number = each.number](gossip_sockets::answer answer) {
+                              [this, number = each.number, is_push_pull = each.is_push_pull, bytes,
+                               began = now()](gossip_sockets::answer answer) {
                                 result<void> outcome;
-                                if (answer)
+                                if (answer) {
+                                  metrics_.stream_bytes.add(bytes);
                                   outcome = pool_->on_answer(number, **answer, now());
-                                else
+                                } else {
                                   outcome = answer.error();
-                                if (!answer)
                                   pool_->on_no_answer(number);
+                                }
+                                if (is_push_pull)
+                                  metrics_.push_pull_time.add(now() - began);
                                 if (auto waiting = joins_.extract(number); !waiting.empty())
                                   waiting.mapped()(std::move(outcome));
                                 else if (!outcome)
@@ -299,8 +311,10 @@ void gossip_member::answer_held() {
   if (!output_.held_answer)
     return;
   const auto answer = std::make_shared<const std::string>(std::move(*output_.held_answer));
-  for (const auto& reply : std::exchange(held_replies_, {}))
+  for (const auto& reply : std::exchange(held_replies_, {})) {
+    metrics_.stream_bytes.add(static_cast<double>(answer->size()));
     reply(answer);
+  }
 }
 
 template <class Message>
@@ -383,7 +397,7 @@ void gossip_member::write_files() {
   }
   if (news.snapshot_rewrite) {
     snapshot_lines_.clear();
-    disk_->rewrite_snapshot(std::move(*news.snapshot_rewrite));
+    disk_->rewrite_snapshot(std::move(*news.snapshot_rewrite), metrics_.compact_time);
   }
   snapshot_lines_ += news.snapshot_append;
   if (!snapshot_lines_.empty() && snapshot_due_ == time_point::max())
@@ -393,7 +407,7 @@ void gossip_member::write_files() {
 void gossip_member::flush_snapshot() {
   snapshot_due_ = time_point::max();
   if (!snapshot_lines_.empty() && disk_)
-    disk_->append_snapshot(std::exchange(snapshot_lines_, {}));
+    disk_->append_snapshot(std::exchange(snapshot_lines_, {}), metrics_.append_time);
 }
 
 void gossip_member::log_warnings() {

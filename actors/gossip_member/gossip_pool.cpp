@@ -80,6 +80,7 @@ void pool_output::clear() {
   serf = {};
   warnings.clear();
   report.reset();
+  measured = {};
 }
 
 result<void> validate(const pool_settings& settings) {
@@ -176,6 +177,8 @@ void gossip_pool::take_output(pool_output& into, swim::time_point now) {
 
 void gossip_pool::carry_swim(swim::time_point now) {
   swim_.take_output(swim_output_);
+  if (swim_output_.probe_time)
+    output_.measured.probe_time = swim_output_.probe_time;
   for (const auto& event : swim_output_.events)
     tell_serf(event, now);
   clear_and_drop_room(swim_output_.events);
@@ -256,8 +259,10 @@ void gossip_pool::encode(const swim::packet& packet, swim::time_point now) {
   const std::size_t room = std::min<std::size_t>(packet.room, writer_.room());
   if (packet.user_messages_max > 0) {
     for (const auto& payload :
-         serf_.take_broadcasts(room, wire::piggyback_user_overhead_bytes, now))
+         serf_.take_broadcasts(room, wire::piggyback_user_overhead_bytes, now)) {
       writer_.add(wire::user{payload});
+      output_.measured.sent_bytes.push_back(payload.size());
+    }
   }
   const auto identity = packet.to.member == swim::no_member
                             ? swim::no_identity

@@ -69,6 +69,13 @@ struct pool_output {
     endpoint to;
     std::string request;  // framed
     swim::time_point deadline;
+    bool is_push_pull = false;
+  };
+  struct measurements {
+    std::optional<std::chrono::nanoseconds> probe_time;
+    std::optional<std::chrono::nanoseconds> coordinate_move;
+    std::vector<std::size_t> sent_bytes;  // of each Serf message
+    std::vector<std::size_t> received_bytes;
   };
 
   std::string bytes;
@@ -78,6 +85,7 @@ struct pool_output {
   serf::serf_output serf;  // what is for the application and for the disk; the rest is done
   std::vector<std::string> warnings;                 // for the log; bounded
   std::optional<exclusion::observer_report> report;  // for the leader
+  measurements measured;
 
   std::string_view bytes_of(const datagram& one) const {
     return std::string_view{bytes}.substr(one.offset, one.size);

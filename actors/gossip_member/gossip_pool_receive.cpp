@@ -92,7 +92,10 @@ void gossip_pool::take_ack(const wire::ack& message, swim::time_point now) {
   const auto timely = swim_.on_ack({message.sequence_number}, now);
   if (!timely)
     return;
+  const auto before = serf_.own_coordinate();
   serf_.on_ack(directory_.name(timely->from), message.payload, timely->round_trip);
+  if (serf_.own_coordinate() != before)
+    output_.measured.coordinate_move = serf::distance(before, serf_.own_coordinate());
   swim_.set_ack_payload_bytes(serf_.ack_payload().size());
 }
 
@@ -144,7 +147,9 @@ void gossip_pool::handle_rest(swim::time_point now) {
     }
     // serf_core must know the members that swim_core has just taken.
     carry_swim(now);
-    serf_.on_user_message(*std::get_if<std::string>(&newest), now);
+    const auto& payload = std::get<std::string>(newest);
+    output_.measured.received_bytes.push_back(payload.size());
+    serf_.on_user_message(payload, now);
   }
 }
 

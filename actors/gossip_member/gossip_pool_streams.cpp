@@ -57,7 +57,8 @@ std::optional<exchange_number> gossip_pool::ask(const endpoint& to, const exchan
     return {};
   const exchange_number number{++last_exchange_};
   exchanges_.emplace(number, kind);
-  output_.exchanges.push_back({number, to, framed(wire::stream_side::dialler, message), deadline});
+  output_.exchanges.push_back({number, to, framed(wire::stream_side::dialler, message), deadline,
+                               std::holds_alternative<push_pull_exchange>(kind)});
   return number;
 }
 

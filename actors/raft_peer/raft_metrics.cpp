@@ -9,6 +9,12 @@ namespace troupe::actors::raft {
 using kind = messages::Command::KindCase;
 using messages::AclWrite;
 
+void record_restore(metrics_registry& all, std::chrono::duration<double, std::milli> time) {
+  all.gauge({"raft.fsm.lastRestoreDuration"},
+            "Duration of the last restore from a Raft snapshot, in milliseconds.")
+      .set(time.count());
+}
+
 raft_metrics::raft_metrics(metrics_registry& all)
     : applies(all.counter({"raft.apply"}, "Commands appended to the log by the leader.")),
       commit_time(
@@ -40,6 +46,19 @@ raft_metrics::raft_metrics(metrics_registry& all)
       disk_handovers(
           all.counter({"raft.storage.handovers"},
                       "Leadership transfers started because this server's disk stalled.")),
+      heartbeat_timeouts(all.counter({"raft.transition.heartbeat_timeout"},
+                                     "Times this follower campaigned because it heard no leader.")),
+      lease_timeouts(all.counter({"raft.transition.leader_lease_timeout"},
+                                 "Times this leader stepped down for lack of a quorum.")),
+      peers(all.gauge({"raft.peers"}, "Servers in the Raft configuration.")),
+      oldest_entry_age(all.gauge({"raft.leader.oldestLogAge"},
+                                 "Age of the leader's oldest log entry, in milliseconds.")),
+      install_time(all.sample({"raft.rpc.installSnapshot"},
+                              "Time to receive and install a snapshot, in milliseconds.")),
+      peer_saturation(all.sample({"raft.thread.main.saturation"},
+                                 "Share of time spent on Raft's messages and proposals.")),
+      apply_saturation(
+          all.sample({"raft.thread.fsm.saturation"}, "Share of time spent applying entries.")),
       kv_(all.sample({"kvs.apply"}, "Time to apply a KV write, in milliseconds.")),
       txn_(all.sample({"txn.apply"}, "Time to apply a transaction, in milliseconds.")),
       register_(all.sample({"catalog.register"},
@@ -48,7 +67,11 @@ raft_metrics::raft_metrics(metrics_registry& all)
                              "Time to apply a catalog deregistration, in milliseconds.")),
       session_(all.sample({"session.apply"}, "Time to apply a session write, in milliseconds.")),
       query_(all.sample({"prepared-query.apply"},
-                        "Time to apply a prepared query write, in milliseconds.")) {
+                        "Time to apply a prepared query write, in milliseconds.")),
+      entry_set_(all.sample({"config_entry.apply"},
+                            "Time to apply a config entry write, in milliseconds.")),
+      entry_delete_(all.sample({"config_entry.delete"},
+                               "Time to apply a config entry deletion, in milliseconds.")) {
   for (const auto& [of, path] : {std::pair{AclWrite::kTokenSet, "acl.token.upsert"},
                                  {AclWrite::kTokenDelete, "acl.token.delete"},
                                  {AclWrite::kPolicySet, "acl.policy.upsert"},
@@ -82,6 +105,11 @@ sample_metric* raft_metrics::time_of(const messages::Command& command) const {
     case kind::kQuerySet:
     case kind::kQueryDelete:
       return &query_;
+    case kind::kConfigEntrySet:
+    case kind::kNewerConfigEntrySet:
+      return &entry_set_;
+    case kind::kConfigEntryDelete:
+      return &entry_delete_;
     case kind::kAcl: {
       const auto found = acl_.find(command.acl().kind_case());
       return found == acl_.end() ? nullptr : found->second;

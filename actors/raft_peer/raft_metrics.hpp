@@ -1,12 +1,17 @@
 // What a server's part in the agreement counts and measures; shown as Consul shows it.
 #pragma once
 
+#include <chrono>
 #include <map>
 
 #include "actors/telemetry/metrics.hpp"
+#include "actors/telemetry/timing.hpp"
 #include "messages/proposal.pb.h"
 
 namespace troupe::actors::raft {
+
+// The gauge exists from the first restore on.
+void record_restore(metrics_registry& all, std::chrono::duration<double, std::milli> time);
 
 struct raft_metrics {
   explicit raft_metrics(metrics_registry& all);
@@ -32,6 +37,13 @@ struct raft_metrics {
   gauge_metric& last_index;
   gauge_metric& storage_wait;
   counter_metric& disk_handovers;
+  counter_metric& heartbeat_timeouts;
+  counter_metric& lease_timeouts;
+  gauge_metric& peers;
+  gauge_metric& oldest_entry_age;
+  sample_metric& install_time;
+  saturation_meter peer_saturation;
+  saturation_meter apply_saturation;
 
  private:
   sample_metric& kv_;
@@ -40,6 +52,8 @@ struct raft_metrics {
   sample_metric& deregister_;
   sample_metric& session_;
   sample_metric& query_;
+  sample_metric& entry_set_;
+  sample_metric& entry_delete_;
   std::map<messages::AclWrite::KindCase, sample_metric*> acl_;
 };
 

@@ -97,6 +97,7 @@ raft_servers_actor::behavior_type raft_peer_state::start(raft_peer_needs&& needs
   core_.emplace(needs_->options, needs_->log.hard_state(), needs_->log, *random_, now());
   age_ = state_age(needs_->current_at);
   metrics_.emplace(*needs_->metrics);
+  replication_.emplace(*needs_->metrics);
   rejected_messages_ =
       &needs_->metrics->counter({"raft.cluster.rejected"},
                                 "Raft messages from another cluster, or across a quorum recovery.");
@@ -141,7 +142,9 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
       !is_admitted(message))
     return;
   tell_time();
-  core_->receive(message, now());
+  const auto at = now();
+  replication_->observe(message, *core_, at);
+  core_->receive(message, at);
   if (const auto& sent = message.append_entries();
       message.has_append_entries() && sent.term() == core_->status().term.value) {
     age_.observe_message({sent.term()}, {sent.leader_commit()}, sent.sent_at_ns(), now());
@@ -155,6 +158,7 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
 
 m::RaftStatus raft_peer_state::on_status_query() {
   measure_storage();  // a sole voter has no ticks
+  update_gauges();
   const auto known = core_->status();
   m::RaftStatus status;
   *status.mutable_configuration() = core_->configuration();
@@ -208,7 +212,9 @@ void raft_peer_state::on_tick() {
   if (at >= timer_due_)
     timer_due_ = time_point::max();
   tell_time();
+  const auto role = core_->status().role;
   core_->tick(at);
+  measure_timeout(role);
   measure_contact(at);
   measure_storage();
   expire_held();
@@ -302,6 +308,7 @@ void raft_peer_state::apply_next() {
   if (applying_ || applied_ >= committed_ || core_->is_installing())
     return;
   applying_ = true;
+  metrics_->apply_saturation.set_busy(true);
   applying_since_ = now();
   const auto count = std::min<std::size_t>(messages::limits::apply_batch_entries_max,
                                            committed_.value - applied_.value);
@@ -335,6 +342,7 @@ void raft_peer_state::apply_next() {
 
 void raft_peer_state::on_applied(const m::Applied& applied) {
   applying_ = false;
+  metrics_->apply_saturation.set_busy(false);
   applied_ = {applied.index()};
   metrics_->applied_index.set(static_cast<double>(applied_.value));
   metrics_->last_index.set(static_cast<double>(core_->status().last.index.value));
@@ -416,6 +424,32 @@ void raft_peer_state::measure_contact(time_point at) {
   contact_due_ = at + needs_->options.election_timeout_min / 2;
   for (const auto silence : core_->voters_silences(at))
     metrics_->follower_silence.add(silence);
+  update_gauges();
+}
+
+// A tick changes the role only by a timeout.
+void raft_peer_state::measure_timeout(role_name before_tick) {
+  if (before_tick != role_name::candidate && core_->status().role != before_tick)
+    (before_tick == role_name::leader ? metrics_->lease_timeouts : metrics_->heartbeat_timeouts)
+        .add();
+}
+
+void raft_peer_state::update_gauges() {
+  metrics_->apply_saturation.set_busy(applying_);  // an idle or stuck one gives samples too
+  metrics_->peers.set(core_->configuration().servers_size());
+  replication_->retire_removed(core_->configuration());
+  // One read for each compaction. Followers do it too, so that it never delays a new leader.
+  if (!core_->is_installing() && core_->log().first_index() != oldest_index_) {
+    oldest_written_at_ms_ = 0;
+    for (const auto& entry : core_->log().entries(core_->log().first_index(), 1, 1)) {
+      oldest_index_ = {entry.index()};
+      oldest_written_at_ms_ = entry.written_at_ms();
+    }
+  }
+  if (published_.role != role_name::leader || oldest_written_at_ms_ == 0)
+    return metrics_->oldest_entry_age.set_unknown();
+  const auto age_ms = (unix_now_ns() / 1'000'000) - oldest_written_at_ms_;
+  metrics_->oldest_entry_age.set(std::max(0.0, static_cast<double>(age_ms)));
 }
 
 void raft_peer_state::measure_storage() {

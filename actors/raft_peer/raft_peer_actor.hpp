@@ -21,6 +21,7 @@
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/raft_core.hpp"
 #include "actors/raft_peer/raft_metrics.hpp"
+#include "actors/raft_peer/replication_metrics.hpp"
 #include "actors/raft_peer/snapshot_mover_actor.hpp"
 #include "actors/raft_peer/state_age.hpp"
 #include "actors/raft_peer/state_checks.hpp"
@@ -61,6 +62,7 @@ struct raft_peer_state {
   explicit raft_peer_state(pointer self) : self_(self) {}
 
   raft_servers_actor::behavior_type start(raft_peer_needs&& needs);
+  void set_busy(bool is_busy) { metrics_->peer_saturation.set_busy(is_busy); }
 
   static inline const char* name = "raft_peer";
 
@@ -173,6 +175,8 @@ struct raft_peer_state {
   void measure_role(const raft_status& status);
   void measure_contact(time_point at);
   void measure_storage();
+  void measure_timeout(role_name before_tick);
+  void update_gauges();
   void tell_subscribers(const raft_status& status);
   void arm_timer();
   time_point now() const;
@@ -182,6 +186,10 @@ struct raft_peer_state {
   std::optional<prng> random_;
   std::optional<raft_core> core_;
   std::optional<raft_metrics> metrics_;
+  std::optional<replication_metrics> replication_;
+  messages::log_index oldest_index_;
+  std::int64_t oldest_written_at_ms_ = 0;  // 0: unknown
+  time_point reception_began_;             // of a snapshot
 
   bool writing_ = false;
   time_point writing_since_;

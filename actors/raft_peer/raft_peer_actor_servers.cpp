@@ -204,6 +204,8 @@ void raft_peer_state::read_piece(wanted_piece wanted) {
 // -- snapshots: from the leader --------------------------------------------------------
 
 void raft_peer_state::store_piece(received_piece piece) {
+  if (piece.offset == 0)
+    reception_began_ = now();
   m::StoreSnapshotPiece request;
   request.set_offset(piece.offset);
   request.set_data(std::move(piece.data));
@@ -232,8 +234,13 @@ void raft_peer_state::install_when_quiet() {
   request.set_index(what.snapshot.index.value);
   request.set_term(what.snapshot.term.value);
   self_->request(needs_->state_machine, caf::infinite, std::move(request))
-      .then([this](const m::SnapshotInstalled& installed) { on_installed(installed); },
-            [this, what](const caf::error&) { on_piece_failed(what.reception); });
+      .then(
+          [this, began = now()](const m::SnapshotInstalled& installed) {
+            record_restore(*needs_->metrics, now() - began);
+            metrics_->install_time.add(now() - reception_began_);
+            on_installed(installed);
+          },
+          [this, what](const caf::error&) { on_piece_failed(what.reception); });
 }
 
 void raft_peer_state::on_installed(const m::SnapshotInstalled& installed) {

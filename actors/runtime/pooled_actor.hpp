@@ -29,7 +29,20 @@ class pooled_actor final
 
   behavior_type make_behavior() override { return std::exchange(start_, nullptr)(this); }
 
+  caf::invoke_message_result handle_message(caf::mailbox_element& message) override {
+    set_busy(true);
+    const auto outcome = pooled_actor::io_actor::handle_message(message);
+    set_busy(false);
+    return outcome;
+  }
+
  private:
+  // For a state that measures its saturation.
+  void set_busy([[maybe_unused]] bool is_busy) {
+    if constexpr (requires { &State::set_busy; })
+      this->state.set_busy(is_busy);
+  }
+
   body start_;
 };
 

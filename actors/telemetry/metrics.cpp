@@ -25,8 +25,10 @@ std::size_t bucket_of(double value, std::size_t buckets) {
       std::clamp<std::int64_t>(step - first_step, 0, static_cast<std::int64_t>(buckets) - 1));
 }
 
-// The middle of a bucket.
+// The middle of a bucket. The first stands for 0, such as the length of an empty queue.
 double value_of(std::size_t bucket) {
+  if (bucket == 0)
+    return 0;
   const auto step = static_cast<std::uint64_t>(first_step) + bucket;
   return std::bit_cast<double>((step << step_shift) | (std::uint64_t{1} << (step_shift - 1)));
 }
@@ -46,6 +48,16 @@ metric_sums difference(const metric_sums& now, const metric_sums& before) {
   if (made.count == 0)
     return {};
   return made;
+}
+
+template <class Entries>
+auto unretired(const Entries& all) {
+  std::vector<const typename Entries::value_type*> kept;
+  for (const auto& each : all) {
+    if (!each.is_retired)
+      kept.push_back(&each);
+  }
+  return kept;
 }
 
 std::string metric_text(const metric_name& name) {
@@ -160,8 +172,10 @@ template <class Metric>
 Metric& metrics_registry::make(kind<Metric>& of, metric_name&& name, std::string&& help) {
   const std::lock_guard lock(mutex_);
   const auto text = metric_text(name);
-  if (const auto found = of.by_text.find(text); found != of.by_text.end())
-    return *found->second;
+  if (const auto found = of.by_text.find(text); found != of.by_text.end()) {
+    found->second->is_retired = false;
+    return found->second->metric;
+  }
   if (of.all.size() >= messages::limits::metrics_max) {
     messages::limit_reached<"metrics_max">();
     return of.spare;
@@ -169,7 +183,7 @@ Metric& metrics_registry::make(kind<Metric>& of, metric_name&& name, std::string
   auto& made = of.all.emplace_back();
   made.name = std::move(name);
   made.help = std::move(help);
-  of.by_text.emplace(text, &made.metric);
+  of.by_text.emplace(text, &made);
   return made.metric;
 }
 
@@ -183,6 +197,17 @@ counter_metric& metrics_registry::counter(metric_name name, std::string help) {
 
 sample_metric& metrics_registry::sample(metric_name name, std::string help) {
   return make(samples_, std::move(name), std::move(help));
+}
+
+void metrics_registry::retire(const metric_labels& labels) {
+  const std::lock_guard lock(mutex_);
+  const auto retire_in = [&](auto& all) {
+    for (auto& each : all)
+      each.is_retired = each.is_retired || each.name.labels == labels;
+  };
+  retire_in(gauges_.all);
+  retire_in(counters_.all);
+  retire_in(samples_.all);
 }
 
 void metrics_registry::begin(std::int64_t unix_now_s) {
@@ -207,17 +232,18 @@ metrics_reading metrics_registry::last_interval() const {
   const std::lock_guard lock(mutex_);
   metrics_reading read;
   read.began_unix_s = has_ended_ ? ended_began_unix_s_ : present_began_unix_s_;
-  for (const auto& each : gauges_.all)
-    read.gauges.push_back({each.name, each.help, has_ended_ ? each.at_end : each.metric.value()});
+  for (const auto* each : unretired(gauges_.all))
+    read.gauges.push_back(
+        {each->name, each->help, has_ended_ ? each->at_end : each->metric.value()});
   const auto sums_of = [this](const counter_metric& metric) {
     return has_ended_ ? metric.ended_ : difference(metric.total(), metric.at_start_);
   };
-  for (const auto& each : counters_.all)
-    if (const auto sums = sums_of(each.metric); sums.count > 0)
-      read.counters.push_back({each.name, each.help, sums, {}});
-  for (const auto& each : samples_.all)
-    if (const auto sums = sums_of(each.metric.sums_); sums.count > 0)
-      read.samples.push_back({each.name, each.help, sums, {}, each.metric.ended_values()});
+  for (const auto* each : unretired(counters_.all))
+    if (const auto sums = sums_of(each->metric); sums.count > 0)
+      read.counters.push_back({each->name, each->help, sums, {}});
+  for (const auto* each : unretired(samples_.all))
+    if (const auto sums = sums_of(each->metric.sums_); sums.count > 0)
+      read.samples.push_back({each->name, each->help, sums, {}, each->metric.ended_values()});
   return read;
 }
 
@@ -225,14 +251,14 @@ metrics_reading metrics_registry::totals() const {
   const std::lock_guard lock(mutex_);
   metrics_reading read;
   read.began_unix_s = present_began_unix_s_;
-  for (const auto& each : gauges_.all)
-    read.gauges.push_back({each.name, each.help, each.metric.value()});
-  for (const auto& each : counters_.all)
-    read.counters.push_back({each.name, each.help, each.metric.total(), {}});
-  for (const auto& each : samples_.all) {
-    sums_reading row{each.name, each.help, each.metric.sums_.total(), {}};
+  for (const auto* each : unretired(gauges_.all))
+    read.gauges.push_back({each->name, each->help, each->metric.value()});
+  for (const auto* each : unretired(counters_.all))
+    read.counters.push_back({each->name, each->help, each->metric.total(), {}});
+  for (const auto* each : unretired(samples_.all)) {
+    sums_reading row{each->name, each->help, each->metric.sums_.total(), {}};
     for (std::size_t at = 0; at < metric_quantiles.size(); ++at)
-      row.quantiles[at] = each.metric.quantile(metric_quantiles[at]);
+      row.quantiles[at] = each->metric.quantile(metric_quantiles[at]);
     read.samples.push_back(std::move(row));
   }
   return read;

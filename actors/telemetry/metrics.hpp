@@ -6,8 +6,8 @@
 // is cut into intervals by whoever calls end_interval(): an update that falls on the cut may count
 // in one interval and add its value in the next.
 //
-// Series with labels are made by code for values that code knows (routes, pools), never from what
-// a client sends.
+// Series with labels are made by code for values that code knows (routes, pools), or for a limited
+// number of users' names.
 #pragma once
 
 #include <array>
@@ -149,6 +149,8 @@ class metrics_registry {
   gauge_metric& gauge(metric_name name, std::string help);
   counter_metric& counter(metric_name name, std::string help);
   sample_metric& sample(metric_name name, std::string help);
+  // Hides the series with exactly these labels until they are made again. References stay valid.
+  void retire(const metric_labels& labels);
 
   // When the first interval begins, or is said to have begun.
   void begin(std::int64_t unix_now_s);
@@ -168,11 +170,12 @@ class metrics_registry {
     std::string help;
     Metric metric;
     double at_end = 0;  // a gauge's, of the last interval
+    bool is_retired = false;
   };
   template <class Metric>
   struct kind {
     std::deque<entry<Metric>> all;
-    std::map<std::string, Metric*> by_text;  // "api.http;method=GET"
+    std::map<std::string, entry<Metric>*> by_text;  // "api.http;method=GET"
     Metric spare;
   };
   template <class Metric>

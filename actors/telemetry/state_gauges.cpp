@@ -37,6 +37,13 @@ state_gauges::state_gauges(metrics_registry& metrics, std::string datacenter)
   signer_lasts_.set_unknown();
 }
 
+void state_gauges::set_config_entries(const std::map<std::string, std::uint64_t>& by_kind) const {
+  for (const auto& [kind, count] : by_kind)
+    make_gauge(metrics_, datacenter_, "state.config_entries", "Config entries, by kind.",
+               {{"kind", kind}})
+        .set(static_cast<double>(count));
+}
+
 void state_gauges::set(const messages::DatacenterUsage& usage) const {
   nodes_.set(static_cast<double>(usage.nodes()));
   services_.set(static_cast<double>(usage.services()));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -30,6 +31,7 @@ class state_gauges {
   state_gauges(metrics_registry& metrics, std::string datacenter);
 
   void set_keys(std::uint64_t count) const { keys_.set(static_cast<double>(count)); }
+  void set_config_entries(const std::map<std::string, std::uint64_t>& by_kind) const;
   void set(const messages::DatacenterUsage& usage) const;
   // How long the authority's present certificate lasts.
   void set(const messages::CaRoots& roots, std::int64_t unix_now_ns) const;

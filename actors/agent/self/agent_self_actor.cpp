@@ -287,6 +287,7 @@ class agent_self_state {
     if (!size)
       return then();
     state_->set_keys(size->kv_entries);
+    state_->set_config_entries(size->config_entries);
     if (size->catalog_index == counted_at_)
       return look_at_authority(std::move(then));
     auto query = as_this_node<m::UsageQuery>();

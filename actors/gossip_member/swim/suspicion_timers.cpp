@@ -66,6 +66,9 @@ member_number suspicion_timers::take_due(time_point now) {
     due_.pop_back();
     if (!is_current(item))
       continue;
+    if (const auto* over = running_.find(item.about);
+        over->confirmations < over->term.confirmations_wanted)
+      ++unconfirmed_timeouts_;
     running_.erase(item.about);
     return item.about;
   }

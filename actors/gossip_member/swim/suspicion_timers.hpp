@@ -49,6 +49,8 @@ class suspicion_timers {
   }
   // A suspicion that is over, ended by this; no_member if there is none.
   member_number take_due(time_point now);
+  // How many of those had fewer confirmations than wanted.
+  std::uint64_t unconfirmed_timeouts() const { return unconfirmed_timeouts_; }
 
  private:
   struct suspicion {
@@ -75,6 +77,7 @@ class suspicion_timers {
 
   number_map<suspicion> running_;
   std::vector<due> due_;  // a heap; also holds ends that have moved since
+  std::uint64_t unconfirmed_timeouts_ = 0;
 };
 
 }  // namespace troupe::actors::gossip::swim

@@ -31,6 +31,7 @@ void swim_output::clear() {
   held_answers_due = false;
   events.clear();
   conflicts.clear();
+  probe_time.reset();
   leave_told = false;
 }
 

@@ -107,6 +107,7 @@ struct swim_output {
   bool held_answers_due = false;     // push/pulls whose answers wait are to be answered now
   std::vector<member_event> events;  // in order
   std::vector<name_conflict> conflicts;
+  std::optional<nanoseconds> probe_time;  // of a probe that was acknowledged or failed
   bool leave_told =
       false;  // once after leave(): it was sent out its number of times, or nobody is there
 
@@ -129,8 +130,12 @@ struct swim_counters {
       0;  // acks and nacks nobody waits for, pings for others, updates about unknown
   std::uint64_t forwards_shed = 0;  // indirect pings beyond limits::gossip_forwards_max
   std::uint64_t merges_refused = 0;
-  std::uint64_t own_pings = 0;  // before an accusation or a death
-  std::uint64_t held_out = 0;   // alive messages of members that are held out
+  std::uint64_t own_pings = 0;        // before an accusation or a death
+  std::uint64_t held_out = 0;         // alive messages of members that are held out
+  std::uint64_t degraded_probes = 0;  // begun with a health score above 0
+  std::uint64_t alives = 0;           // that were news, and its own
+  std::uint64_t deaths = 0;           // with leaves
+  std::uint64_t gossip_rounds = 0;    // with something to send
 };
 
 // An ack that came while only the direct ping was out: its round trip may feed coordinates.
@@ -236,6 +241,7 @@ class swim_core {
   int health_score() const { return health_.score(); }
   std::size_t queued_broadcasts() const { return queue_.size(); }
   std::size_t running_suspicions() const { return suspicions_.size(); }
+  std::uint64_t unconfirmed_timeouts() const { return suspicions_.unconfirmed_timeouts(); }
   const swim_counters& counters() const { return counters_; }
   const swim_settings& settings() const { return settings_; }
 

@@ -105,6 +105,7 @@ void swim_core::gossip(time_point now) {
                      return false;
                  }
                });
+  counters_.gossip_rounds += drawn_.empty() ? 0 : 1;
   for (const auto member : drawn_) {
     if (queue_.empty() && !user_messages_waiting_)
       return;

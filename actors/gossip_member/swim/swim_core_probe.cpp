@@ -80,6 +80,7 @@ bool swim_core::is_to_probe(member_number member, time_point now) const {
 
 void swim_core::start_probe(member_number target, time_point now) {
   ++counters_.probes;
+  counters_.degraded_probes += health_.score() > 0 ? 1 : 0;
   const auto& record = table_.at(target);
   const auto timeout = settings_.lifeguard.stretches_probe_timeout
                            ? stretched(settings_.probe_timeout)
@@ -138,6 +139,7 @@ void swim_core::ask_others() {
 std::optional<timely_ack> swim_core::on_ack(sequence_number sequence, time_point now) {
   if (round_.is_running && sequence == round_.sequence) {
     const timely_ack timely{round_.target, now - round_.sent};
+    output_->probe_time = timely.round_trip;
     const bool only_direct = !round_.asked_others;
     end_probe(-1);
     return only_direct ? std::optional{timely} : std::nullopt;
@@ -180,6 +182,7 @@ void swim_core::on_ping_not_sent(sequence_number sequence, bool far_side, time_p
 }
 
 void swim_core::finish_probe(time_point now) {
+  output_->probe_time = now - round_.sent;
   if (round_.stream_answered) {
     ++counters_.stream_rescues;
     end_probe(-1);

@@ -97,6 +97,7 @@ bool swim_core::is_held_out(const update& message, const member_record& known, t
 void swim_core::take_alive(const update& message, const member_record& known, time_point now) {
   suspicions_.cancel(message.about);
   heed_versions(message.identity);
+  ++counters_.alives;
   const bool was_known = table_.at(message.about).is_known();
   tell(message, now, was_known ? 0 : bulk_sends_);
   const auto changed_at = known.is_alive() ? known.changed_at() : now;
@@ -242,6 +243,7 @@ void swim_core::on_dead(const update& message, time_point now) {
   }
   suspicions_.cancel(message.about);
   tell(message, now);
+  ++counters_.deaths;
   damping_.on_dead(message.about, table_.counts().known(), now);
   table_.put(message.about, {is_leave ? member_state::left : member_state::dead,
                              message.incarnation, known.identity(), now});
@@ -285,6 +287,7 @@ void swim_core::announce_self(incarnation_number incarnation, identity_number id
                               time_point now) {
   const auto own = table_.at(self_);
   heed_versions(identity);
+  ++counters_.alives;
   table_.put(self_,
              {member_state::alive, incarnation, identity, own.is_known() ? own.changed_at() : now});
   tell({.kind = update_kind::alive,

@@ -1,5 +1,6 @@
 #include "deploy/agent/node/bootstrap_snapshot.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <filesystem>
 #include <system_error>
@@ -7,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "actors/cluster/snapshots/restore_source.hpp"
+#include "actors/raft_peer/raft_metrics.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
@@ -85,7 +87,11 @@ result<storage::server_storage> open_or_import(const storage::data_directory& di
                    "the import of a snapshot was interrupted: start with -bootstrap-snapshot "
                    "again, or delete import-requested in " +
                        directory.path().string() + " to start without data"};
+  const auto began = std::chrono::steady_clock::now();
   auto opened = storage::open_server_storage(directory);
+  if (opened && opened->machine->report().restored_from.index.value != 0)
+    actors::raft::record_restore(actors::process_metrics(),
+                                 std::chrono::steady_clock::now() - began);
   if (!opened || !has_snapshot)
     return opened;
   if (!opened->is_new) {

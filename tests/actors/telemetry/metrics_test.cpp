@@ -163,6 +163,17 @@ TEST_F(metrics_test, beyond_the_limit_a_metric_works_but_is_not_shown) {
   EXPECT_EQ(registry.totals().counters.size(), messages::limits::metrics_max);
 }
 
+TEST_F(metrics_test, a_retired_series_is_hidden_until_it_is_made_again) {
+  const metric_labels gone{{"peer", "a"}};
+  registry.counter({"c", gone}, "").add();
+  registry.counter({"c", {{"peer", "b"}}}, "").add(5);
+  registry.retire(gone);
+  EXPECT_EQ(only(registry.totals().counters).sums.sum, 5);
+  EXPECT_EQ(only(registry.last_interval().counters).sums.sum, 5);
+  registry.counter({"c", gone}, "");
+  EXPECT_EQ(registry.totals().counters.size(), 2U);
+}
+
 TEST_F(metrics_test, no_update_of_any_thread_is_lost) {
   auto& counted = registry.counter({"c"}, "");
   auto& sample = registry.sample({"s"}, "");

@@ -142,6 +142,10 @@ TEST(suspicion_timers, count_each_witness_once_and_the_accuser_never) {
   EXPECT_EQ(timers.take_due(start + 1999ms), no_member);
   EXPECT_EQ(timers.take_due(start + 2s), member_number{7});
   EXPECT_FALSE(timers.is_running({7}));
+  EXPECT_EQ(timers.unconfirmed_timeouts(), 0U);
+  timers.start({8}, {1}, {.min = 2s, .max = 30s, .confirmations_wanted = 2}, start);
+  EXPECT_EQ(timers.take_due(start + 30s), member_number{8});
+  EXPECT_EQ(timers.unconfirmed_timeouts(), 1U);
 }
 
 TEST(suspicion_timers, end_in_order_and_never_after_they_were_cancelled) {
