@@ -152,7 +152,7 @@ const google::protobuf::Descriptor* query<m::NodeSummariesQuery>::filter_root() 
 std::uint64_t query<m::NodeSummariesQuery>::run(const read_transaction& txn,
                                                 const m::NodeSummariesQuery& request,
                                                 const expression& filter, acl_view& view,
-                                                m::NodeSummaries& out) {
+                                                kept_overviews& kept, m::NodeSummaries& out) {
   if (imported::is_asked(request))
     return imported::run(txn, request, filter, view, out);
   const auto found_at = storage::read_node_summaries(txn, out);
@@ -161,6 +161,12 @@ std::uint64_t query<m::NodeSummariesQuery>::run(const read_transaction& txn,
     storage::recount_node_summaries(
         txn, [&view](std::string_view service) { return view.shows(resource::service, service); },
         out);
+  const auto services = kept.as_of(txn);
+  if (!services)
+    return 0;
+  services->subtract_sidecars(
+      txn, [&view](std::string_view service) { return view.may_read(resource::service, service); },
+      out);
   keep_if(*out.mutable_nodes(), [&](const auto& node) { return filter.matches(node); });
   return found_at;
 }

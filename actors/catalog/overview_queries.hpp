@@ -43,7 +43,7 @@ struct query<messages::NodeSummariesQuery> {
   static std::uint64_t run(const storage::read_transaction& txn,
                            const messages::NodeSummariesQuery& request,
                            const messages::filter::expression& filter, acl_view& view,
-                           messages::NodeSummaries& out);
+                           kept_overviews& kept, messages::NodeSummaries& out);
   static watch_interest interest(const storage::read_transaction&,
                                  const messages::NodeSummariesQuery&);
   static std::uint64_t version(const storage::read_transaction& txn,

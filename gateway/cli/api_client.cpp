@@ -230,10 +230,12 @@ result<http_request> api_client::make_request(const std::string& method, const t
 result<http_answer> api_client::send(const std::string& method, const std::string& path,
                                      parameters query, const std::string& body,
                                      const long_bodies& bodies) const {
-  const auto agent = parse_address();
   // A key spans segments, and its command decides whether it is exact.
   const bool is_final = path.starts_with(key_path("")) || path.find('?') != std::string::npos;
   const auto target = is_final ? path : target_for_path(method, path);
+  if (own_api_)
+    return own_api_(with_query(target, std::move(query)), body);
+  const auto agent = parse_address();
   auto url = actors::parse_target_url(agent.base + with_query(target, std::move(query)));
   if (!url)
     return url.error();

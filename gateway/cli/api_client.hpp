@@ -1,6 +1,7 @@
 // The commands' way to an agent: one HTTP request at a time, waiting for the answer.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,6 +18,12 @@ class api_client {
  public:
   // Declares the flags that every such command takes, with the environment as their defaults.
   void add_flags(messages::go_flags& flags);
+
+  // For code that runs inside an agent: its requests go to `api` instead of a socket.
+  using own_api = std::function<messages::result<http_answer>(const std::string& target,
+                                                              const std::string& body)>;
+  void run_in_agent(own_api api) { own_api_ = std::move(api); }
+  bool runs_in_agent() const { return static_cast<bool>(own_api_); }
 
   // What requests mind from now on, and what they end by; it outlives them.
   void mind(attention* what) { minding_ = what; }
@@ -80,6 +87,7 @@ class api_client {
   std::string tls_server_name_;
   std::string namespace_;
   std::string partition_;
+  own_api own_api_;
   bool stale_ = false;
   attention* minding_ = nullptr;  // null: nothing
 };

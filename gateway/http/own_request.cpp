@@ -62,10 +62,10 @@ std::shared_ptr<void> ask_own_api(std::shared_ptr<http_gateway> entry, const std
 
 std::shared_ptr<void> tell_own_api(std::shared_ptr<http_gateway> entry, const std::string& target,
                                    std::string body, const std::string& token, std::string from,
-                                   std::function<void(api_response)> done) {
+                                   std::function<void(api_response)> done, http_method method) {
   auto made = std::make_shared<own_request>(std::move(entry), std::move(done));
-  made->request.method = http_method::put;
-  made->request.method_text = "PUT";
+  made->request.method = method;
+  made->request.method_text = method == http_method::post ? "POST" : "PUT";
   made->request.target = target;
   made->request.token = token;
   made->request.own_asker = std::move(from);

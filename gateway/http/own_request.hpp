@@ -16,9 +16,10 @@ std::shared_ptr<void> ask_own_api(std::shared_ptr<http_gateway> entry, const std
                                   const std::string& token, std::string from,
                                   std::function<void(api_response)> done);
 
-// The same for PUT of `body`.
+// The same for a PUT or POST of `body`.
 std::shared_ptr<void> tell_own_api(std::shared_ptr<http_gateway> entry, const std::string& target,
                                    std::string body, const std::string& token, std::string from,
-                                   std::function<void(api_response)> done);
+                                   std::function<void(api_response)> done,
+                                   http_method method = http_method::put);
 
 }  // namespace troupe::gateway

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -28,12 +29,32 @@ namespace {
 constexpr const char* external_source_meta = "external-source";
 // To copy a service's row and to write it out takes as long as to look at so many.
 constexpr std::size_t rows_a_service = 4;
+// Matching so many cached sidecars is charged as one row.
+constexpr std::size_t sidecars_a_row = 16;
+
+// Hashes keep what is cached for each instance small. A collision would only miscount.
+std::size_t identity_hash(std::string_view node, std::string_view id = {}) {
+  return std::hash<std::string>()(service_table::key(node, id));
+}
+
+struct counted_instance {
+  std::size_t identity;
+  bool is_failing;
+};
+using counted_instances = std::vector<counted_instance>;  // sorted by identity
+
+struct counted_proxy {
+  std::size_t node;
+  std::size_t instance;  // the identity that its DestinationServiceID names
+  check_tally own;
+};
 
 // The proxies of one name for one destination.
 struct counted_proxies {
   check_tally own;
   std::map<std::string, check_tally> of_nodes;  // by folded name
   bool are_transparent = true;
+  std::vector<counted_proxy> each;
 };
 
 struct counted_service {
@@ -42,8 +63,31 @@ struct counted_service {
   std::vector<ServiceOverview> rows;  // several where names differ in nothing but letter case
   std::map<std::string, counted_proxies> destinations;   // what its proxies stand for
   std::map<std::string, messages::HealthCounts> health;  // of its instances, by the exact name
+  std::map<std::string, counted_instances> instances;    // without proxies and gateways
 };
 using counted_services = std::vector<std::shared_ptr<const counted_service>>;
+
+const counted_service* find_counted(const counted_services& services, std::string_view name) {
+  const auto key = folded(name);
+  const auto found = std::ranges::lower_bound(services, key, {}, &counted_service::name);
+  return found != services.end() && (*found)->name == key ? found->get() : nullptr;
+}
+
+// A proxy is a sidecar if it names an instance of its destination on its own node.
+template <class Visit>
+void for_each_sidecar(const counted_services& services, const std::string& destination,
+                      const counted_proxies& proxies, Visit visit) {
+  const auto* service = find_counted(services, destination);
+  if (service == nullptr || !service->instances.contains(destination))
+    return;
+  const auto& instances = service->instances.at(destination);
+  for (const auto& proxy : proxies.each) {
+    const auto found =
+        std::ranges::lower_bound(instances, proxy.instance, {}, &counted_instance::identity);
+    if (found != instances.end() && found->identity == proxy.instance)
+      visit(proxy, *found);
+  }
+}
 
 void add_check_counts(const check_tally& tally, ServiceOverview& row) {
   row.set_checks_passing(row.checks_passing() + tally.passing);
@@ -114,7 +158,7 @@ class service_counter {
   }
 
   counted_service count(std::string_view name, std::uint64_t index) {
-    counted_service counted{std::string(name), index, {}, {}, {}};
+    counted_service counted{std::string(name), index, {}, {}, {}, {}};
     std::map<std::string, row_under_way> rows;
     const auto prefix = service_by_name_table::of_name(name);
     for (auto keys = txn_.scan<service_by_name_table>(prefix); keys.next();) {
@@ -135,7 +179,12 @@ class service_counter {
       add_instance(counted.health[instance->service()], whole.worst());
       if (instance->kind() == "connect-proxy")
         count_proxy(*instance, own, counted);
+      else if (instance->kind().empty())
+        counted.instances[instance->service()].push_back(
+            {identity_hash(instance->node(), instance->id()), whole.critical > 0});
     }
+    for (auto& [exact, instances] : counted.instances)
+      std::ranges::sort(instances, {}, &counted_instance::identity);
     for (auto& [exact, row] : rows)
       counted.rows.push_back(row.finish(exact, datacenter_));
     return counted;
@@ -145,8 +194,12 @@ class service_counter {
   void count_proxy(const NodeService& proxy, const check_tally& own, counted_service& into) {
     const auto& destination = proxy.proxy().destination_service_name();
     auto& proxies = into.destinations[destination];
-    if (destination != proxy.service())  // else its row has them already
+    if (destination != proxy.service()) {  // else its row has them already
       proxies.own += own;
+      proxies.each.push_back({identity_hash(proxy.node()),
+                              identity_hash(proxy.node(), proxy.proxy().destination_service_id()),
+                              own});
+    }
     proxies.of_nodes[folded(proxy.node())] = tally_of_node(proxy.node());
     proxies.are_transparent = proxies.are_transparent && proxy.proxy().mode() == "transparent";
   }
@@ -203,7 +256,8 @@ visible_services visible_part(const read_transaction& txn, const counted_service
   return part;
 }
 
-// The web page asks for FailingCount, and lists services by their own instances alone.
+// As Consul counts proxies and gateways. The web UI asks for FailingCount, and gets sidecars merged
+// into their instances instead.
 bool includes_mesh(const messages::ServicesOverviewQuery& query) {
   return !query.with_failing_count();
 }
@@ -222,11 +276,56 @@ bool tells_all_since(const read_transaction& txn, const messages::ServicesOvervi
 
 using proxy_groups = std::vector<const counted_proxies*>;
 
-void add_proxies(const proxy_groups& groups, const messages::ServicesOverviewQuery& query,
-                 ServiceOverview& row) {
+void add_sidecars(const counted_services& services, const proxy_groups& groups,
+                  ServiceOverview& row) {
+  std::set<std::size_t> failing;  // only because of a sidecar
+  for (const auto* proxies : groups) {
+    for_each_sidecar(services, row.name(), *proxies,
+                     [&](const auto& sidecar, const auto& instance) {
+                       add_check_counts(sidecar.own, row);
+                       if (sidecar.own.critical > 0 && !instance.is_failing)
+                         failing.insert(instance.identity);
+                     });
+  }
+  row.set_failing_count(row.failing_count() + static_cast<int>(failing.size()));
+}
+
+bool has_only_sidecars(const counted_services& services, const counted_service& service) {
+  int others = 0;
+  for (const auto& row : service.rows)
+    others += row.instance_count();
+  for (const auto& [destination, proxies] : service.destinations)
+    for_each_sidecar(services, destination, proxies, [&](const auto&, const auto&) { --others; });
+  return others == 0;
+}
+
+// Its proxies may have become sidecars, or have stopped being sidecars.
+bool has_changed_destination(const counted_services& services, const counted_service& service,
+                             std::uint64_t since) {
+  return std::ranges::any_of(service.destinations, [&](const auto& each) {
+    const auto* destination = find_counted(services, each.first);
+    return destination != nullptr && destination->index > since;
+  });
+}
+
+// Null for a service of sidecars. A list of changes withdraws its row by one without instances.
+ServiceOverview* add_row(const ServiceOverview& row, bool is_of_sidecars,
+                         messages::ServicesOverview& out) {
+  if (!is_of_sidecars)
+    return &(*out.add_services() = row);
+  if (out.changed_since() != 0) {
+    auto& withdrawn = *out.add_services();
+    withdrawn.set_name(row.name());
+    withdrawn.set_kind(row.kind());
+  }
+  return nullptr;
+}
+
+void add_proxies(const counted_services& services, const proxy_groups& groups,
+                 const messages::ServicesOverviewQuery& query, ServiceOverview& row) {
   row.set_connected_with_proxy(true);
   if (!includes_mesh(query))
-    return;
+    return add_sidecars(services, groups, row);
   row.set_transparent_proxy(
       std::ranges::all_of(groups, [](const auto* each) { return each->are_transparent; }));
   std::set<std::string> counted_nodes;
@@ -254,17 +353,22 @@ void add_rows(const read_transaction& txn, const counted_services& services,
       by_destination[destination].push_back(&proxies);
   }
   for (const auto& service : services) {
+    const bool has_changed =
+        service->index > since ||
+        (!includes_mesh(query) && has_changed_destination(services, *service, since));
     for (const auto& row : service->rows) {
       const auto proxies = by_destination.extract(row.name());
       const bool is_in_mesh = !proxies.empty() || row.connect_native();
-      if (service->index <= since && !(is_in_mesh && has_mesh_news(row.name())))
+      if (!has_changed && !(is_in_mesh && has_mesh_news(row.name())))
         continue;
-      auto& shown = *out.add_services();
-      shown = row;
+      auto* shown =
+          add_row(row, !includes_mesh(query) && has_only_sidecars(services, *service), out);
+      if (shown == nullptr)
+        continue;
       if (!proxies.empty())
-        add_proxies(proxies.mapped(), query, shown);
+        add_proxies(services, proxies.mapped(), query, *shown);
       if (!query.with_failing_count())
-        shown.clear_failing_count();
+        shown->clear_failing_count();
     }
   }
   for (const auto& [destination, proxies] : by_destination) {  // those without instances
@@ -272,7 +376,7 @@ void add_rows(const read_transaction& txn, const counted_services& services,
       continue;
     auto& shown = *out.add_services();
     shown.set_name(std::string(destination));
-    add_proxies(proxies, query, shown);
+    add_proxies(services, proxies, query, shown);
   }
   const auto by_name = [](const ServiceOverview& a, const ServiceOverview& b) {
     return a.name() < b.name();
@@ -344,6 +448,24 @@ void service_overviews::read_health(messages::CatalogOverview& out) const {
     row = *counts;
     row.set_name(std::string(name));
   }
+}
+
+void service_overviews::subtract_sidecars(
+    const read_transaction& txn, const std::function<bool(std::string_view service)>& is_visible,
+    messages::NodeSummaries& out) const {
+  std::unordered_map<std::size_t, int> by_node;
+  for (const auto& service : counted_->services) {
+    for (const auto& [destination, proxies] : service->destinations) {
+      if (!txn.spend(1 + proxies.each.size() / sidecars_a_row))
+        return;
+      if (is_visible(destination) &&
+          std::ranges::all_of(service->rows, is_visible, &ServiceOverview::name))
+        for_each_sidecar(counted_->services, destination, proxies,
+                         [&](const auto& sidecar, const auto&) { ++by_node[sidecar.node]; });
+    }
+  }
+  for (auto& row : *out.mutable_nodes())
+    row.set_instance_count(row.instance_count() - by_node[identity_hash(row.node())]);
 }
 
 std::uint64_t read_chosen_services(const read_transaction& txn,

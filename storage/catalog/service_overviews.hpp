@@ -35,6 +35,11 @@ class service_overviews {
   // How many instances of each are how, by the worst state of their checks and their node's.
   void read_health(messages::CatalogOverview& out) const;
 
+  // Takes sidecars out of the nodes' instance counts.
+  void subtract_sidecars(const read_transaction& txn,
+                         const std::function<bool(std::string_view service)>& is_visible,
+                         messages::NodeSummaries& out) const;
+
  private:
   struct parts;
   explicit service_overviews(std::unique_ptr<const parts> counted);

@@ -262,7 +262,16 @@ int set_config(const command& self, const std::vector<std::string>& args, const 
 
 // -- operator autopilot, state ---------------------------------------------------------
 
-std::string text_of_server(const json::object& server) {
+// By server name. Empty if the agent cannot tell: Consul and 0.11.0 lack the route.
+json::object troupe_versions(const api_client& client) {
+  const auto answer = client.expect("GET", "/v1/operator/upgrade/status");
+  json::object versions;
+  for (const auto& agent : objects_in(object_of(answer ? answer->body : ""), "Agents"))
+    versions[text_at(agent, "Node")] = text_at(agent, "Version");
+  return versions;
+}
+
+std::string text_of_server(const json::object& server, const json::object& versions) {
   std::string out = fmt::format("   {}\n", text_at(server, "ID"));
   const auto line = [&out](std::string_view name, std::string_view value) {
     out += fmt::format("      {:<17}{}\n", name, value);
@@ -270,6 +279,9 @@ std::string text_of_server(const json::object& server) {
   line("Name:", text_at(server, "Name"));
   line("Address:", text_at(server, "Address"));
   line("Version:", text_at(server, "Version"));
+  // Scripts search for "Version:", so this label avoids the word.
+  if (const auto version = text_at(versions, text_at(server, "Name")); !versions.empty())
+    line("Troupe:", version.empty() ? "unknown" : version);
   line("Status:", text_at(server, "Status"));
   line("Node Type:", text_at(server, "NodeType"));
   line("Node Status:", text_at(server, "NodeStatus"));
@@ -299,7 +311,7 @@ std::string list_of_ids(std::string_view title, const json::array& ids) {
   return out;
 }
 
-std::string text_of_state(const json::object& state) {
+std::string text_of_state(const json::object& state, const json::object& versions) {
   std::string out;
   const auto line = [&out](std::string_view name, std::string_view value) {
     out += fmt::format("{:<30}{}\n", name, value);
@@ -315,7 +327,7 @@ std::string text_of_state(const json::object& state) {
   const auto servers = object_at(state, "Servers");
   for (const auto& each : servers) {
     if (each.value().is_object())
-      sorted[std::string(each.key())] = text_of_server(each.value().as_object());
+      sorted[std::string(each.key())] = text_of_server(each.value().as_object(), versions);
   }
   out += "Servers:\n";
   for (const auto& [id, text] : sorted)
@@ -337,7 +349,7 @@ int state(const command& self, const std::vector<std::string>& args, const termi
   if (format.is_json())
     show_json(answer->body, with);
   else
-    with.out(text_of_state(object_of(answer->body)) + "\n");
+    with.out(text_of_state(object_of(answer->body), troupe_versions(client)) + "\n");
   return 0;
 }
 

@@ -20,11 +20,15 @@ std::string on_one_line(std::string text) {
 }  // namespace
 
 void diagnosis::begin_section(const std::string& title) {
+  section_ = title;
   lines_ += fmt::format("{}==> {}\n", lines_.empty() ? "" : "\n", on_one_line(title));
 }
 
-void diagnosis::add(const char* mark, const std::string& text) {
+void diagnosis::add(const char* mark, const std::string& text, const std::string& remedy) {
   lines_ += fmt::format("{:>9} {}\n", mark, on_one_line(text));
+  if (!remedy.empty())
+    lines_ += fmt::format("{:>9} {}\n", "->", on_one_line(remedy));
+  findings_.push_back({section_, mark, text, remedy});
 }
 
 void diagnosis::pass(const std::string& text) {
@@ -37,14 +41,12 @@ void diagnosis::note(const std::string& text) {
 
 void diagnosis::fail(const std::string& text, const std::string& remedy) {
   ++failed_;
-  add("FAILED", text);
-  add("->", remedy);
+  add("FAILED", text, remedy);
 }
 
 void diagnosis::skip(const std::string& text, const std::string& remedy) {
   ++skipped_;
-  add("NOT RUN", text);
-  add("->", remedy);
+  add("NOT RUN", text, remedy);
 }
 
 std::string diagnosis::text() const {

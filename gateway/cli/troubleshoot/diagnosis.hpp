@@ -2,11 +2,19 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace troupe::gateway::cli {
 
 class diagnosis {
  public:
+  struct finding {
+    std::string section;
+    std::string result;  // "ok", "note", "FAILED" or "NOT RUN"
+    std::string text;
+    std::string remedy;
+  };
+
   void begin_section(const std::string& title);
   void pass(const std::string& text);
   void note(const std::string& text);  // worth knowing, but no fault
@@ -17,11 +25,14 @@ class diagnosis {
   bool is_clean() const { return failed_ == 0 && skipped_ == 0; }
   // With a closing summary.
   std::string text() const;
+  const std::vector<finding>& findings() const { return findings_; }
 
  private:
-  void add(const char* mark, const std::string& text);
+  void add(const char* mark, const std::string& text, const std::string& remedy = {});
 
   std::string lines_;
+  std::string section_;
+  std::vector<finding> findings_;
   int failed_ = 0;
   int skipped_ = 0;
 };

@@ -77,7 +77,7 @@ void check_built_in_settings(const messages::ProxyConfig& config, diagnosis& to)
 }
 
 // A proxy without a stream is the built-in one, or an Envoy that has lost it, or does not run.
-void check_without_stream(const messages::ProxyConfig& config, diagnosis& to) {
+void check_without_stream(const messages::ProxyConfig& config, bool may_dial, diagnosis& to) {
   const auto& service = config.service();
   const bool is_mesh_gateway = service.kind() == "mesh-gateway";
   const std::string stream_remedy =
@@ -88,6 +88,12 @@ void check_without_stream(const messages::ProxyConfig& config, diagnosis& to) {
     return to.fail(
         "No Envoy is connected to the agent as this gateway",
         "Start it with `connect envoy -proxy-id=" + service.id() + "`. " + stream_remedy);
+  if (!may_dial) {
+    to.note(
+        "It has no xDS stream, so it is checked as a built-in proxy. If it is Envoy, it is down or "
+        "gets no updates");
+    return check_built_in_settings(config, to);
+  }
   const auto binds = actors::mesh_proxy::read_settings(config, false).inbound.binds;
   if (binds.empty()) {
     to.skip("Whether the proxy runs: it has no xDS stream and no public port",
@@ -157,12 +163,8 @@ void check_leaf(const messages::ProxyConfig& config, diagnosis& to) {
         "Check the clocks of this host and the servers, and the agent's log for errors of the CA.");
 }
 
-}  // namespace
-
-messages::result<messages::ProxyConfig> read_proxy_config(const api_client& client,
-                                                          const std::string& proxy_id) {
-  const auto answer = client.request("GET", "/v1/agent/connect/proxy/" + escape(proxy_id, false),
-                                     {{"wait", "10s"}});
+messages::result<messages::ProxyConfig> config_without_keys(
+    const messages::result<http_answer>& answer) {
   if (!answer)
     return answer.error();
   if (answer->status != 200)
@@ -179,6 +181,33 @@ messages::result<messages::ProxyConfig> read_proxy_config(const api_client& clie
   return config;
 }
 
+}  // namespace
+
+messages::result<messages::ProxyConfig> read_proxy_config(const api_client& client,
+                                                          const std::string& proxy_id) {
+  return config_without_keys(client.request(
+      "GET", "/v1/agent/connect/proxy/" + escape(proxy_id, false), {{"wait", "10s"}}));
+}
+
+messages::result<messages::ProxyConfig> compute_proxy_config(const api_client& client,
+                                                             const std::string& node,
+                                                             const std::string& proxy_id) {
+  const auto answer = client.expect("GET", "/v1/catalog/node-services/" + escape(node, false),
+                                    {{"merge-central-config", ""}});
+  if (!answer)
+    return answer.error();
+  for (const auto& record : objects_in(object_of(answer->body), "Services")) {
+    if (text_at(record, "ID") != proxy_id)
+      continue;
+    if (text_at(record, "Kind") != "connect-proxy")
+      return messages::failure{messages::errc::bad_request,
+                               "it is on another node, and is not a sidecar"};
+    return config_without_keys(client.request("POST", "/v1/agent/connect/proxy", {{"wait", "10s"}},
+                                              boost::json::serialize(record)));
+  }
+  return messages::failure{messages::errc::not_found, "it is not in the catalog, or ACLs hide it"};
+}
+
 void check_proxy(const api_client& client, const messages::ProxyConfig& config, diagnosis& to) {
   const auto& id = config.service().id();
   check_ports(client, id, to);
@@ -190,7 +219,7 @@ void check_proxy(const api_client& client, const messages::ProxyConfig& config, 
     to.skip("The proxy's xDS stream: " + excerpt(answer.error().detail),
             "Use a token with service:read on the proxy and its service.");
   else if (streams.empty())
-    check_without_stream(config, to);
+    check_without_stream(config, !client.runs_in_agent(), to);
   for (const auto& stream : streams) {
     if (stream.is_object())
       check_stream(config, stream.as_object(), to);

@@ -198,6 +198,8 @@ class upstream_checker {
     to_.pass(fmt::format("{} has {} healthy of {} {}", label, healthy_count(target),
                          target.endpoints_size(),
                          mode.empty() ? "instances" : mode + " mesh gateways"));
+    if (client_.runs_in_agent())
+      return;
     if (!mode.empty())
       check_gateways(target);
     else if (!target.external())

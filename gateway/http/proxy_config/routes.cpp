@@ -2,6 +2,7 @@
 // /v1/agent/connect/xds: the state of the xDS streams.
 #include <string>
 
+#include "gateway/http/proxy_config/serve_diagnosis.hpp"
 #include "gateway/http/route_table.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/mesh/proxy_config.pb.h"
@@ -105,6 +106,7 @@ constexpr route all_proxy_config_routes[] = {
     {"/v1/agent/connect/proxy", {{post<posted_proxy_config>}}, stored_proxy_config_route},
     {"/v1/agent/connect/proxy/", {{get<local_proxy_config>}}},
     {"/v1/agent/connect/xds", {{get<xds_status_endpoint>}}},
+    {"/v1/internal/ui/proxy-diagnosis/", {{{GET, &serve_proxy_diagnosis}}}},
 };
 // clang-format on
 

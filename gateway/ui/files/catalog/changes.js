@@ -2,7 +2,6 @@
 import {h, link, note, quiet, user_text} from "../core/dom.js";
 import {place} from "../core/route.js";
 import {at} from "../core/times.js";
-import {first_line} from "./problems.js";
 
 /** @param {any} entry */
 function subject_of({Kind: kind, Node: node, ServiceName: service, Name: name}) {
@@ -25,7 +24,7 @@ function place_of({Kind: kind, Node: node, ServiceName: service}) {
 
 /** @param {any} entry */
 function change_of({Kind: kind, Was: was, Now: now, Text: text}) {
-  const [state, detail] = [h("strong", {}, user_text(now)), first_line(text)];
+  const [state, detail] = [h("strong", {}, user_text(now)), (text || "").trim().split("\n", 1)[0]];
   if (kind === "leader" && was === now)
     return [
       state,

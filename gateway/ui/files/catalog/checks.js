@@ -24,7 +24,11 @@ export function check_list(checks, timeline, within = "") {
         " ",
         user_text(check.Name),
         " ",
-        quiet(within && !check.ServiceID && "node check ", since_text(timeline?.of_check(check) || "")),
+        quiet(
+          within && !check.ServiceID && "node check ",
+          check.of_sidecar && "sidecar check ",
+          since_text(timeline?.of_check(check) || ""),
+        ),
       ),
       check.Notes && h("p", {}, linked(check.Notes)),
       h("pre", {dir: "auto", tabindex: "0"}, check.Output || (timeline ? "No output." : "Peers do not export output.")),

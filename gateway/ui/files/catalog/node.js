@@ -1,15 +1,17 @@
 // One node: its checks, instances and sessions.
 import {action} from "../core/actions.js";
 import {get, part, write} from "../core/api.js";
-import {notify, prompt} from "../core/dialogs.js";
+import {confirm, notify, prompt} from "../core/dialogs.js";
 import {card, h, link, note, quiet, redraw, status, table, tag, user_text} from "../core/dom.js";
 import {is_down, is_exclusion, worst} from "../core/health.js";
 import {decoded} from "../core/names.js";
-import {here, place} from "../core/route.js";
+import {datacenter, here, place} from "../core/route.js";
 import {force_leave_action, round_trip_ms} from "../cluster/gossip.js";
 import {failed_during_outage} from "../cluster/roster.js";
+import {read_versions, version_text} from "../cluster/versions.js";
 import {check_list, since_text} from "./checks.js";
 import {order} from "./filters.js";
+import {with_sidecars} from "./sidecars.js";
 
 /**
  * @typedef {{Node: string, Address: string, Meta: object, Services: any[],
@@ -20,21 +22,33 @@ const sessions_asked_max = 50; // for the keys that they hold
 const keys_shown_max = 5;
 
 /** @param {Info} node */
-function instance_table({Services: services, Checks: checks}) {
-  const rows = services.map(one => ({
-    one,
-    name: one.Service,
-    status: worst(checks.filter(check => !check.ServiceID || check.ServiceID === one.ID)),
+const has_agent = node => node.Checks.some(check => check.CheckID === "serfHealth");
+
+/** @param {Info} node */
+function instances_of(node) {
+  const entries = node.Services.map(one => ({
+    Node: node,
+    Service: one,
+    Checks: node.Checks.filter(check => !check.ServiceID || check.ServiceID === one.ID),
   }));
-  const cells = rows
+  return with_sidecars(entries, entries);
+}
+
+/** @param {Info} node */
+function instance_table(node) {
+  const cells = instances_of(node)
+    .map(one => ({...one, name: one.Service.Service, status: worst(one.Checks)}))
     .sort(order(""))
-    .map(({one, name, status: state}) => [
+    .map(({Service: one, sidecars, name, status: state}) => [
       link(place("service", name), user_text(name)),
-      user_text(one.ID),
-      one.Port || "-",
-      status(state, is_down(checks) ? "down with its node" : state),
+      link(place("service", name, {node: node.Node, instance: one.ID}), user_text(one.ID)),
+      [one.Port || "-", sidecars.map(each => quiet(`, sidecar ${each.Service.Port || ""}`))],
+      status(state, is_down(node.Checks) ? "down with its node" : state),
     ]);
-  return table(["Service", "ID", "Port", "Health"], cells, "None are visible.");
+  return [
+    h("h3", {}, `Instances: ${cells.length}`),
+    table(["Service", "ID", "Port", "Health"], cells, "None are visible."),
+  ];
 }
 
 /** @param {string[] | undefined} keys */
@@ -46,6 +60,19 @@ function held_keys(keys) {
   return [links, keys.length > keys_shown_max && ` and ${keys.length - keys_shown_max} more`];
 }
 
+/** @param {any} session */
+function destroy_action({ID: id, Name: name, Node: node, Behavior: behavior}) {
+  const {dc} = here;
+  async function destroy() {
+    const effect = behavior === "delete" ? "The keys that it holds will be deleted." : "Its locks will be released.";
+    const text = ["Destroy session ", name && [user_text(name), " "], `${id} in ${datacenter()}? ${effect}`];
+    if (!(await confirm("Destroy session", text, {action: "Destroy", danger: true}))) return;
+    await write("PUT", `session/destroy/${part(id)}`, undefined, {dc});
+    notify("Session destroyed");
+  }
+  return action("Destroy", destroy, {needs: {resource: "session", segment: node}, class: "danger"});
+}
+
 /** @param {any[]} sessions @param {Map<string, string[]>} held */
 function session_table(sessions, held) {
   const cells = sessions.map(one => [
@@ -54,12 +81,27 @@ function session_table(sessions, held) {
     held_keys(held.get(one.ID)),
     one.TTL || "-",
     one.Behavior,
+    destroy_action(one),
   ]);
-  return table(["Name", "ID", "Locks", "TTL", "Behavior"], cells, "None are visible.");
+  return table(["Name", "ID", "Locks", "TTL", "Behavior", "Actions"], cells, "None are visible.");
+}
+
+/** @param {string} name A node without an agent, which would register it again. */
+function deregister_action(name) {
+  const {dc} = here;
+  async function deregister() {
+    const text = ["Deregister ", user_text(name), ` in ${datacenter()}, with all its instances, checks and sessions?`];
+    if (!(await confirm("Deregister node", text, {action: "Deregister", danger: true}))) return;
+    await write("PUT", "catalog/deregister", {Datacenter: datacenter(), Node: name}, {dc});
+    notify("Deregistered");
+  }
+  return action("Deregister node", deregister, {needs: {resource: "node", segment: name}, class: "danger"});
 }
 
 /** @param {Info} node */
-function actions({Node: name, Checks: checks}) {
+function actions(node) {
+  const {Node: name, Checks: checks} = node;
+  if (!has_agent(node)) return deregister_action(name);
   if (is_down(checks) || failed_during_outage().includes(name)) return force_leave_action(name);
   const {dc} = here;
   const in_maintenance = checks.some(check => check.CheckID === "_node_maintenance");
@@ -81,7 +123,6 @@ function actions({Node: name, Checks: checks}) {
   }
   return action(in_maintenance ? "End maintenance" : "Start maintenance", set_maintenance, {
     needs: {resource: "node", segment: name},
-    unavailable: checks.some(check => check.CheckID === "serfHealth") ? "" : "No agent runs on this node.",
   });
 }
 
@@ -107,6 +148,7 @@ export function open(here, frame) {
   /** @type {Map<string, string[]>} */
   const held = new Map();
   let distance = "";
+  let version = "";
   let has_failed = false;
   const head = h("div", {class: "head"}, h("h2", {}, user_text(name)));
   const body = h("div", {}, note("Loading…"));
@@ -128,6 +170,7 @@ export function open(here, frame) {
         "p",
         {},
         user_text(node.Address),
+        has_agent(node) ? version : ", external (no agent)",
         distance,
         " ",
         labels.map(each => tag(each.join("="))),
@@ -139,7 +182,6 @@ export function open(here, frame) {
           "Gossip reports this server as failed. Without a leader, its checks are not updated.",
         ),
       check_list(own, frame.timeline),
-      h("h3", {}, `Instances: ${node.Services.length}`),
       instance_table(node),
       sessions && [h("h3", {}, `Sessions: ${sessions.length}`), session_table(sessions, held)],
     );
@@ -174,6 +216,10 @@ export function open(here, frame) {
   frame.on_status(() => {
     if (has_failed === failed_during_outage().includes(name)) return;
     has_failed = !has_failed;
+    draw();
+  });
+  read_versions(`Name == ${JSON.stringify(name)}`).then(versions => {
+    version = `, ${version_text(versions.get(name))}`;
     draw();
   });
   distance_text(name)

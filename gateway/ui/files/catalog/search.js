@@ -4,6 +4,7 @@ import {h, link, note, quiet, redraw, user_text} from "../core/dom.js";
 import {List} from "../core/list.js";
 import {decoded} from "../core/names.js";
 import {place} from "../core/route.js";
+import {is_listed} from "../core/shapes.js";
 import {after_typing, instance_filter} from "./instance_search.js";
 
 /** @typedef {{key: string, kind: string, name: string, detail?: string}} Row `key` is its link. */
@@ -15,14 +16,22 @@ const services_max = 20; // whose instances are listed
 async function find_instances(text, is_wanted) {
   const filter = instance_filter(text);
   const names = Object.keys((await get(`catalog/services?${filter}`)) || {});
-  /** @type {Row[]} */
+  /** @type {{row: Row, service: string, owner?: Row}[]} `owner` is the instance that a proxy names. */
   const rows = [];
   for (const name of names.slice(0, services_max)) {
     if (!is_wanted()) break;
     for (const one of (await get(`catalog/service/${part(name)}?${filter}`)) || []) {
       const address = `${one.ServiceAddress || one.Address}${one.ServicePort ? `:${one.ServicePort}` : ""}`;
       const key = place("service", name, {node: one.Node, instance: one.ServiceID});
-      rows.push({key, kind: "Instance", name: one.ServiceID, detail: `of ${name} on ${one.Node}, ${address}`});
+      const row = {key, kind: "Instance", name: one.ServiceID, detail: `of ${name} on ${one.Node}, ${address}`};
+      const {DestinationServiceName: service, DestinationServiceID: id} = one.ServiceProxy || {};
+      const owner = id && {
+        key: place("service", service, {node: one.Node, instance: id}),
+        kind: "Instance",
+        name: id,
+        detail: `of ${service} on ${one.Node}, with its sidecar at ${address}`,
+      };
+      rows.push({row, service: name, owner});
     }
   }
   return {text, rows, others: names.slice(services_max)};
@@ -56,6 +65,13 @@ export function open(here, frame) {
     const text = wanted.toLowerCase();
     const found = instances.text === wanted ? instances : {rows: [], others: []};
     const others = new Set(found.others);
+    const listed = new Set(all.services);
+    const by_link = new Map(found.rows.map(({row}) => [row.key, row]));
+    for (const {row, service, owner} of found.rows) {
+      if (!owner || listed.has(service)) continue;
+      by_link.delete(row.key);
+      if (!by_link.has(owner.key)) by_link.set(owner.key, owner);
+    }
     /** @param {string} name */
     const matches = name => name.toLowerCase().includes(text);
     return [
@@ -70,7 +86,7 @@ export function open(here, frame) {
       ...(all.nodes || [])
         .filter(row => row.words.includes(text))
         .map(row => ({key: place("node", row.name), kind: "Node", name: row.name, detail: row.address})),
-      ...found.rows,
+      ...by_link.values(),
       ...(all.keys || []).filter(matches).map(name => ({key: place("keys", name), kind: "Key", name})),
     ];
   }
@@ -101,7 +117,15 @@ export function open(here, frame) {
     Object.assign(all, more);
     show();
   };
-  frame.watch("catalog/services", body => take({services: Object.keys(body || {})}), {on_error: show});
+  /** @param {import("../core/shapes.js").ServiceRow[]} rows */
+  const take_services = rows =>
+    take({
+      services: rows
+        .filter(is_listed)
+        .map(row => row.name)
+        .sort(),
+    });
+  frame.watch("internal/ui/services?failing&changed", take_services, {shape: "services", on_error: show});
   frame.watch("internal/ui/nodes?summary", nodes => take({nodes}), {shape: "nodes", on_error: show});
   read(`kv/?keys&url-encoded&limit=${keys_max}`).then(
     result => {

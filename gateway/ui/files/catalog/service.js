@@ -1,23 +1,25 @@
-// One service: its instances with their checks, failing ones first.
+// One service: its instances with their checks, failing ones first. With ?instance, the details of one.
 import {action} from "../core/actions.js";
 import {get, part, write} from "../core/api.js";
 import {api_root} from "../core/config.js";
 import {confirm, copy, notify, prompt} from "../core/dialogs.js";
-import {button, h, link, note, quiet, redraw, status, tag, user_text} from "../core/dom.js";
+import {button, fill, h, link, note, quiet, redraw, status, tag, user_text} from "../core/dom.js";
 import {is_down, worst} from "../core/health.js";
 import {with_query} from "../core/http.js";
 import {datacenter, here, place} from "../core/route.js";
 import {token} from "../core/session.js";
+import {dashboard_link} from "../topology/dashboard.js";
 import {check_list} from "./checks.js";
+import {diagnosis, shell_quoted} from "./diagnosis.js";
 import {has_health, health_choice, order, sort_choice} from "./filters.js";
+import {address_of, gateway_services, instance_tables, kind_names} from "./instance.js";
 import {of_peer, peer_notice} from "./peers.js";
+import {with_sidecars} from "./sidecars.js";
 
-/** @typedef {{Node: any, Service: any, Checks: import("../core/health.js").Check[]}} Instance */
+/** @typedef {import("./sidecars.js").Entry} Entry */
+/** @typedef {import("./sidecars.js").Instance} Instance */
 
 const shown_max = 200;
-
-/** @param {string} text */
-const shell_quoted = text => `'${text.replaceAll("'", "'\\''")}'`;
 
 /** @param {string} name @param {string} peer @param {any} settings The agent's DebugConfig, if it may be read. */
 function lookup_commands(name, peer, settings) {
@@ -85,11 +87,18 @@ function actions({Node: {Node: node}, Service: {ID: id, Service: name}, Checks: 
 /** @param {Instance} instance */
 function row_of(instance) {
   const {Node: node, Service: service} = instance;
-  const host = service.Address || node.Address;
-  const address = service.Port ? `${host.includes(":") ? `[${host}]` : host}:${service.Port}` : host;
+  const address = address_of(instance);
   const labels = [...(service.Tags || []), ...Object.entries(service.Meta || {}).map(each => each.join("="))];
-  const words = [node.Node, service.ID, address, ...labels].join("\n").toLowerCase();
+  const words = [node.Node, service.ID, address, ...instance.sidecars.map(address_of), ...labels]
+    .join("\n")
+    .toLowerCase();
   return {instance, name: `${service.ID} ${node.Node}`, status: worst(instance.Checks), address, labels, words};
+}
+
+/** @param {Entry} entry @param {import("../core/dom.js").Child} text */
+function instance_link({Node: node, Service: service}, text) {
+  const peer = here.query.get("peer") || "";
+  return link(place("service", service.Service, {peer, node: node.Node, instance: service.ID}), text);
 }
 
 /**
@@ -99,11 +108,30 @@ function row_of(instance) {
  */
 function instance_details({instance, status: state, address, labels}, timeline, is_open) {
   const [node, id] = [instance.Node.Node, instance.Service.ID];
+  const node_link = timeline ? link(place("node", node), user_text(node)) : user_text(node);
+  const sidecars = instance.sidecars.map(each => [", sidecar ", instance_link(each, user_text(each.Service.ID))]);
   return h(
     "details",
     {class: `instance ${state}`, open: is_open || state !== "passing", "data-key": `${node}/${id}`},
-    h("summary", {}, status(state), " ", user_text(id), " ", quiet("on ", user_text(node), ", ", user_text(address))),
-    h("p", {}, "Node ", timeline ? link(place("node", node), user_text(node)) : user_text(node), " ", labels.map(tag)),
+    h(
+      "summary",
+      {},
+      status(state),
+      " ",
+      user_text(id),
+      " ",
+      quiet("on ", user_text(node), ", ", user_text(address), sidecars.length > 0 && ", with a sidecar"),
+    ),
+    h(
+      "p",
+      {},
+      !is_open && [instance_link(instance, "Details"), " · "],
+      "Node ",
+      node_link,
+      sidecars,
+      " ",
+      labels.map(tag),
+    ),
     check_list(instance.Checks, timeline, `${node}/${id}`),
     timeline && actions(instance),
   );
@@ -118,7 +146,13 @@ function related_views(name, peer) {
         ["Routing", place("routing", name)],
         ["Intentions", place("intentions", "", {q: name})],
       ];
-  return links.map(([text, href]) => h("a", {href, class: "button"}, text));
+  return [links.map(([text, href]) => h("a", {href, class: "button"}, text)), !peer && dashboard_link(name)];
+}
+
+/** The value that all entries share, if any. @param {Entry[]} entries @param {(service: any) => string} of */
+function common(entries, of) {
+  const values = new Set(entries.map(each => of(each.Service)));
+  return (values.size === 1 && [...values][0]) || "";
 }
 
 /**
@@ -131,18 +165,25 @@ export function open(here, frame) {
   const [peer, node, id] = ["peer", "node", "instance"].map(key => here.query.get(key) || "");
   /** @type {ReturnType<typeof row_of>[] | null} */
   let rows = null;
+  /** @type {{own?: Entry[], proxies?: Entry[]}} Health is unknown until both have arrived. Peers export no sidecars. */
+  const entries = peer ? {proxies: []} : {};
   let wanted = "";
+  let diagnosed = "";
+  const [about, gateway, diagnoses, tables] = [h("div"), h("div"), h("div"), h("div")];
+  const related = h("div", {class: "buttons"}, related_views(name, peer));
   const heading = h("h2", {}, user_text(name));
   const instances = h("div", {class: "instances"}, note("Loading…"));
   const commands = h("div", {}, lookup_commands(name, peer, null));
   const notice = peer_notice();
   const health = health_choice(draw);
   const sort = sort_choice(draw);
+  /** @param {{instance: Instance}} row */
+  const is_selected = ({instance}) => instance.Service.ID === id && instance.Node.Node === node;
 
   function draw() {
     if (!rows) return;
     const kept = rows
-      .filter(row => !id || (row.instance.Service.ID === id && row.instance.Node.Node === node))
+      .filter(row => !id || is_selected(row))
       .filter(row => has_health(row.status, health.value) && row.words.includes(wanted))
       .sort(order(sort.value));
     const healthy = rows.filter(row => row.status !== "critical").length;
@@ -159,14 +200,40 @@ export function open(here, frame) {
     );
   }
 
-  /** @param {Instance[] | null} body @param {import("../core/http.js").Meta} meta */
-  const take = (body, meta) => {
-    rows = (body || []).map(row_of);
+  /** @param {Entry[]} own */
+  function draw_kind(own) {
+    const kind = common(own, service => service.Kind);
+    const destination = common(own, service => service.Proxy?.DestinationServiceName);
+    const of = destination && [" of ", link(place("service", destination, {peer}), user_text(destination))];
+    redraw(about, kind && note(kind_names[kind] || kind, of));
+    redraw(related, related_views(destination || name, peer));
+    if (!peer && /^(ingress|terminating|api)-gateway$/.test(kind) && !gateway.firstChild)
+      fill(gateway, gateway_services(frame, name, kind));
+  }
+
+  /** @param {Instance | undefined} instance */
+  function draw_details(instance) {
+    redraw(tables, instance && instance_tables(instance));
+    const proxies = instance && !peer ? [instance, ...instance.sidecars].filter(each => each.Service.Kind) : [];
+    const ids = JSON.stringify(proxies.map(each => each.Service.ID));
+    if (ids !== diagnosed) fill(diagnoses, proxies.map(diagnosis));
+    diagnosed = ids;
+  }
+
+  /** @param {typeof entries} more @param {import("../core/http.js").Meta} meta */
+  function take(more, meta) {
+    const {own, proxies} = Object.assign(entries, more);
+    if (!own || !proxies) return;
+    rows = with_sidecars(own, proxies).map(row_of);
     notice.update(meta);
+    draw_kind(own);
+    draw_details(rows.find(is_selected)?.instance);
     draw();
-  };
+  }
   const on_error = () => rows || redraw(instances, note("Could not be loaded."));
-  frame.watch(of_peer(`health/service/${part(name)}`, peer), take, {on_error});
+  const tail = part(name) + (id && !peer ? "?merge-central-config" : "");
+  frame.watch(of_peer(`health/service/${tail}`, peer), (body, meta) => take({own: body || []}, meta), {on_error});
+  if (!peer) frame.watch(`health/connect/${tail}`, (body, meta) => take({proxies: body || []}, meta), {on_error});
   frame.on_outdated(draw);
   get("agent/self", {dc: ""}).then(
     self => redraw(commands, lookup_commands(name, peer, self?.DebugConfig)),
@@ -176,10 +243,14 @@ export function open(here, frame) {
     element: h(
       "section",
       {},
-      h("div", {class: "head"}, heading, related_views(name, peer)),
+      h("div", {class: "head"}, heading, related),
+      about,
       notice.element,
-      h("div", {class: "head"}, h("h3", {}, "Instances"), health, sort),
+      !id && h("div", {class: "head"}, h("h3", {}, "Instances"), health, sort),
       instances,
+      gateway,
+      diagnoses,
+      tables,
       h("h3", {}, "Look it up"),
       commands,
     ),

@@ -3,6 +3,7 @@ import {get} from "../core/api.js";
 import {h, link, plural, quiet, status, tag, user_text} from "../core/dom.js";
 import {List, Memory} from "../core/list.js";
 import {place} from "../core/route.js";
+import {is_listed} from "../core/shapes.js";
 import {ago} from "../core/times.js";
 import {choice, count_text, has_health, health_choice, order, sort_choice} from "./filters.js";
 import {after_typing, instance_filter} from "./instance_search.js";
@@ -114,7 +115,9 @@ export function open(here, frame) {
   /** @param {Row[]} rows @param {import("../core/http.js").Meta} meta */
   const take = (rows, meta) => {
     is_loaded = true;
-    memory.take(rows);
+    // A sidecar has a row for a moment if it is registered before its instance, or deregistered after it.
+    memory.present = memory.present.filter(row => row.kind !== "connect-proxy");
+    memory.take(rows.filter(is_listed));
     notice.update(meta);
     show();
   };

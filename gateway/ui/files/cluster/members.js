@@ -10,6 +10,7 @@ import {ago} from "../core/times.js";
 import {choice, order, sort_choice} from "../catalog/filters.js";
 import {force_leave_action, other_pool, round_trip_ms} from "./gossip.js";
 import {member_states} from "./roster.js";
+import {version_text} from "./versions.js";
 
 /** @typedef {ReturnType<typeof row_of> & {since?: string}} Row */
 
@@ -29,6 +30,7 @@ function row_of({Name: name, Addr: host, Port: port, Status: code, Tags: tags}) 
     state,
     status: health_of[state],
     role: tags.role === "consul" ? "server" : "client",
+    version: version_text(tags.troupe_version),
   };
 }
 
@@ -173,7 +175,13 @@ export function open(here, frame) {
       return {...row, since: change?.Now === row.state ? change.Time : ""};
     },
     draw: row => [
-      h("span", {class: "what"}, link(list.place(row), user_text(row.name)), " ", quiet(`${row.address}, ${row.role}`)),
+      h(
+        "span",
+        {class: "what"},
+        link(list.place(row), user_text(row.name)),
+        " ",
+        quiet(`${row.address}, ${row.role}, ${row.version}`),
+      ),
       status(row.status, row.state),
       h("span", {class: "when quiet"}, ago(row.since)),
       row.state === "failed" && force_leave_action(row.name),
@@ -187,7 +195,9 @@ export function open(here, frame) {
     heading.textContent = `Members: ${counts.map(each => each.join(" ")).join(", ") || 0}`;
     const kept = all
       .filter(row => !state.value || row.state === state.value)
-      .filter(row => `${row.name} ${row.address} ${row.role} ${row.state}`.toLowerCase().includes(wanted));
+      .filter(row =>
+        `${row.name} ${row.address} ${row.role} ${row.state} ${row.version}`.toLowerCase().includes(wanted),
+      );
     list.show(
       kept.sort(order(sort.value)),
       all.length ? "No member matches." : "No members are visible with your permissions.",
@@ -215,7 +225,7 @@ export function open(here, frame) {
     ),
     list,
     redraw: () => list.render(),
-    search: "Filter by name, address or role",
+    search: "Filter by name, address, role or version",
     filter: text => {
       wanted = text.trim().toLowerCase();
       show();

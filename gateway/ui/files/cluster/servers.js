@@ -10,6 +10,7 @@ import {change_list} from "../catalog/changes.js";
 import {has_reported, last_contact} from "./autopilot.js";
 import {outage_card} from "./outage.js";
 import {refresh_roster, roster} from "./roster.js";
+import {read_versions} from "./versions.js";
 
 const shown_changes = 20;
 
@@ -77,8 +78,8 @@ function progress_cells({state, autopilot}, newest) {
   ];
 }
 
-/** @param {import("./roster.js").Roster} known */
-function server_table({servers, tolerance, error}) {
+/** @param {import("./roster.js").Roster} known @param {Map<string, string | undefined>} versions */
+function server_table({servers, tolerance, error}, versions) {
   const has_details = tolerance !== null;
   const newest = Math.max(...servers.map(one => one.autopilot?.LastIndex || 0));
   const rows = servers.map(one => [
@@ -86,6 +87,7 @@ function server_table({servers, tolerance, error}) {
     health_cell(one),
     one.role || "-",
     one.address,
+    user_text(versions.get(one.name) || "unknown"),
     ...(has_details ? progress_cells(one, newest) : []),
     actions(one, servers),
   ]);
@@ -95,7 +97,7 @@ function server_table({servers, tolerance, error}) {
     has_details &&
       h("p", {}, `${voters}. ${tolerance ? `${tolerance} may fail` : "None may fail"} without losing the quorum.`),
     error && note(`The Raft configuration could not be read, so only gossip's view is shown. ${error}`),
-    table(["Server", "Health", "Role", "Address", ...details, "Actions"], rows, "No servers are visible."),
+    table(["Server", "Health", "Role", "Address", "Version", ...details, "Actions"], rows, "No servers are visible."),
     has_details && note("A server is healthy if it is alive in gossip and keeps up with the leader's log."),
   ];
 }
@@ -108,15 +110,20 @@ function server_table({servers, tolerance, error}) {
 export function open(here, frame) {
   const servers = h("div");
   const changes = h("div");
+  let versions = new Map();
 
   function draw() {
     const known = roster();
-    if (known) redraw(servers, server_table(known));
+    if (known) redraw(servers, server_table(known, versions));
     else redraw(servers, note(cluster_status()?.agent_down ? "Could not be loaded." : "Loading…"));
     redraw(changes, change_list(frame.timeline, shown_changes, ["leader", "server"]));
   }
 
   frame.on_status(draw);
+  frame.poll(async () => {
+    versions = await read_versions("Tags.role == consul");
+    draw();
+  }, 10000);
   return {
     element: h(
       "div",

@@ -1,7 +1,7 @@
 // Health states and their order. The worker uses this too.
 
 /** @typedef {{Node: string, CheckID: string, Name: string, Status: string, Notes: string, Output: string,
- *   ServiceID: string, ServiceName: string, Type: string}} Check */
+ *   ServiceID: string, ServiceName: string, Type: string, of_sidecar?: boolean}} Check */
 
 /** @type {Record<string, number>} */
 export const rank = {critical: 0, warning: 1, maintenance: 2, unknown: 3, passing: 4};

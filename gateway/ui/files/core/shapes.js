@@ -9,7 +9,7 @@
 const searchable = words => words.join("\n").toLowerCase();
 
 /** The servers treat names that differ only in ASCII case as one. @param {string} name */
-const folded = name => name.replace(/[A-Z]+/g, letters => letters.toLowerCase());
+export const folded = name => name.replace(/[A-Z]+/g, letters => letters.toLowerCase());
 
 /**
  * `rows`, with `changed` replacing those of the same name.
@@ -21,6 +21,9 @@ export function merged(rows, changed, by) {
   const names = new Set(changed.map(row => folded(row[by])));
   return rows.filter(row => !names.has(folded(row[by]))).concat(changed);
 }
+
+/** A list of changes withdraws the row of proxies that have become sidecars. @param {ServiceRow} row */
+export const is_listed = row => row.kind !== "connect-proxy" || row.total > 0;
 
 /** @type {Record<string, (rows: any[]) => unknown[]>} */
 export const shapes = {

@@ -50,6 +50,7 @@ export class Timeline {
   /** The last change of a service, or failure of one of its nodes. @param {{name: string, nodes: string[]}} service */
   of_service({name, nodes}) {
     const failures = nodes.map(node => this.newest.get(`member/${node}`)).filter(entry => entry?.Now === "failed");
-    return [this.time_of(`service/${name}`), ...failures.map(entry => entry.Time)].sort().pop() || "";
+    const changes = [name, `${name}-sidecar-proxy`].map(each => this.time_of(`service/${each}`));
+    return [...changes, ...failures.map(entry => entry.Time)].sort().pop() || "";
   }
 }
