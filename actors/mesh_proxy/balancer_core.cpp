@@ -15,6 +15,8 @@ void balancer::update(const google::protobuf::Map<std::string, messages::ProxyTa
     if (given.external())  // see settings_core
       continue;
     auto& made = targets_[id];
+    made.service = std::make_shared<const service_identity>(
+        service_identity{{}, given.datacenter(), given.service(), given.peer().peer()});
     made.sni = given.sni();
     made.spiffe_ids.push_back(given.spiffe_id());
     for (const auto& other : given.other_spiffe_ids())
@@ -58,6 +60,11 @@ void balancer::add_weights(const messages::endpoint_list& given, std::int64_t si
     if (at->second.weight <= 0)
       to.endpoints.erase(at);
   }
+}
+
+std::shared_ptr<const service_identity> balancer::service_of(const std::string& id) const {
+  const auto found = targets_.find(id);
+  return found == targets_.end() ? nullptr : found->second.service;
 }
 
 dial_plan balancer::plan(const split_list& splits) {

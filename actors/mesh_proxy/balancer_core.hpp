@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/mesh_proxy/ejection_policy.hpp"
+#include "actors/mesh_proxy/identity_core.hpp"
 #include "actors/mesh_proxy/socket_address.hpp"
 #include "messages/mesh/endpoint_changes.hpp"
 
@@ -63,6 +64,8 @@ class balancer {
   std::optional<endpoint_choice> next(dial_plan& plan, time_point now);
   // Whether next() has an endpoint that is not ejected for a timeout.
   bool has_alternative(const dial_plan& plan) const;
+  // Without a trust domain. Null: there is no such target.
+  std::shared_ptr<const service_identity> service_of(const std::string& id) const;
 
   void note_failure(const endpoint_choice& failed, time_point now, bool has_timed_out,
                     const ejection_policy& policy = {});
@@ -87,6 +90,7 @@ class balancer {
     endpoint_health health;
   };
   struct target {
+    std::shared_ptr<const service_identity> service;
     std::string sni;
     std::vector<std::string> spiffe_ids;
     std::optional<std::string> peer_trust_domain;

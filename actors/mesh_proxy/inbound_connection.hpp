@@ -24,6 +24,7 @@ class inbound_connection final : public proxy_connection {
   void on_setup_timeout() override;
   bool on_end(std::string_view outcome) override;
   bool declines_hello() override;
+  const service_identity* other_service() const override { return source_ ? &*source_ : nullptr; }
 
   void shake_hands();
   bool is_at_limit() const;

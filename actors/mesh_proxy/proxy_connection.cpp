@@ -322,6 +322,7 @@ void proxy_connection::abort(std::string_view outcome, std::string_view detail) 
 
 void proxy_connection::fail(std::string_view cause, std::string_view detail) {
   state_.metrics->count_failure(way_, peer_, cause);
+  has_failed_ = true;
   abort(cause, detail);
 }
 
@@ -333,9 +334,30 @@ void proxy_connection::end(std::string_view outcome, std::string_view detail) no
   if (on_end(outcome) && !state_.settings.access_log.empty())
     (void)completes(fault_area::proxy, "the access log",
                     [&] { write_access_log(outcome, detail); });
+  (void)completes(fault_area::proxy, "the traffic report", [&] { count_traffic(outcome); });
   --state_.loop->connections;
   std::exchange(list_, nullptr)->erase(place_);
   state_.on_connection_end();
+}
+
+void proxy_connection::count_traffic(std::string_view outcome) {
+  const auto* other = other_service();
+  if (!state_.traffic || other == nullptr || (outcome.empty() && !is_relaying_))
+    return;
+  auto* counts = state_.traffic->counts_of(*other, way_ == direction::inbound);
+  if (counts == nullptr)
+    return;
+  if (!counted_bytes_)
+    counts->set_connections(counts->connections() + 1);
+  if (outcome.empty())
+    counts->set_open(counts->open() + 1);
+  if (outcome == "denied")
+    counts->set_denied(counts->denied() + 1);
+  if (outcome == "denied" || has_failed_)
+    counts->set_failed(counts->failed() + 1);
+  const auto bytes = received_bytes_ + sent_bytes_;
+  counts->set_bytes(counts->bytes() + bytes - counted_bytes_.value_or(0));
+  counted_bytes_ = bytes;
 }
 
 void proxy_connection::write_access_log(std::string_view outcome, std::string_view detail) {

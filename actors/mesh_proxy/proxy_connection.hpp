@@ -42,6 +42,8 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   virtual void give_up_handshake(std::string_view cause, const std::string& why) {
     fail(cause, why);
   }
+  // Adds what is new since the last call to the next report. An empty outcome: it is still open.
+  void count_traffic(std::string_view outcome);
   // Of an outbound connection's current attempt.
   address_pair dialed_pair() const {
     return {local_address_of(remote_.descriptor()), server_address_};
@@ -55,6 +57,8 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   virtual void on_setup_timeout() = 0;
   // False: the access log leaves it out.
   virtual bool on_end(std::string_view outcome) = 0;
+  // The service at the other end. Null: it is unknown, or outside the mesh.
+  virtual const service_identity* other_service() const { return nullptr; }
   // Asked when the peer's retry hint arrives. True: the handshake fails without a response.
   virtual bool declines_hello() { return false; }
   // After begin_stream(). Unreachable: it relays no more, and is to be set up again.
@@ -88,6 +92,7 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   std::uint64_t received_bytes_ = 0;
   bool has_tls_input_ = false;
   bool owes_status_ = false;
+  bool has_failed_ = false;
 
  private:
   enum class flow : std::uint8_t { open, ended, truncated, refused };
@@ -114,6 +119,7 @@ class proxy_connection : public std::enable_shared_from_this<proxy_connection> {
   connection_list::iterator place_;
   std::optional<peer_metrics> metrics_;
   std::uint64_t sent_bytes_ = 0;
+  std::optional<std::uint64_t> counted_bytes_;  // unset: no report has had this connection
   event_loop::time_point started_;
   event_loop::time_point last_progress_;
   std::chrono::milliseconds idle_timeout_{0};

@@ -18,6 +18,7 @@
 #include "actors/mesh_proxy/proxy_metrics.hpp"
 #include "actors/mesh_proxy/settings_core.hpp"
 #include "actors/mesh_proxy/sni_routes_core.hpp"
+#include "actors/mesh_proxy/traffic_reporter.hpp"
 #include "actors/telemetry/log_limit.hpp"
 
 namespace troupe::actors::mesh_proxy {
@@ -91,6 +92,7 @@ struct proxy_state {
   std::map<std::string, peer_metrics> cached_metrics;
   std::unique_ptr<access_log> access;  // null if hosted
   std::shared_ptr<audit_reporter> audit;
+  std::shared_ptr<traffic_reporter> traffic;
   log_limit handshake_lines;
   log_limit denial_lines;
   log_limit limit_lines;

@@ -36,6 +36,7 @@ void warn_of_misspelled_keys(const Struct& config, const std::string& prefix,
                                                       "bind_address",
                                                       "bind_port",
                                                       "connect_timeout_ms",
+                                                      "disable_traffic_reports",
                                                       "handshake_timeout_ms",
                                                       "idle_timeout_ms",
                                                       "limits",
@@ -324,6 +325,7 @@ proxy_settings read_settings(const messages::ProxyConfig& config, bool is_hosted
   if (const auto given = lenient.number("unacknowledged_timeout_ms"))
     made.unacknowledged_timeout = std::chrono::milliseconds(*given);
   made.audits = lenient.flag("audit_connections") && !made.is_gateway;
+  made.reports_traffic = !lenient.flag("disable_traffic_reports") && !made.is_gateway;
   if (const auto address = lenient.text("envoy_prometheus_bind_addr"); !address.empty()) {
     made.metrics_bind = parse_socket_address(address);
     if (!made.metrics_bind)

@@ -51,6 +51,7 @@ struct proxy_settings {
   outbound_settings outbound;
   std::chrono::milliseconds unacknowledged_timeout{30'000};
   bool audits = false;
+  bool reports_traffic = false;
   std::string access_log;  // "stdout", "stderr" or a path; empty: none
   bool logs_failed_handshakes = true;
   std::optional<socket_address> metrics_bind;

@@ -203,6 +203,7 @@ void sidecar::impl::apply_identity(const messages::NodeService& proxy) {
   server_side_ = client_side_ = {};
   state_.server_tls = state_.client_tls = nullptr;
   state_.audit.reset();
+  state_.traffic.reset();
 }
 
 void sidecar::impl::apply_tls(const messages::ProxyConfig& config, tls_role role) {
@@ -237,6 +238,17 @@ void sidecar::impl::apply_reporting() {
         std::make_shared<audit_reporter>(*state_.loop, state_.service, options_.report, [this] {
           for (const auto& each : state_.inbound)
             state_.audit->observe(static_cast<inbound_connection&>(*each).source(), true);
+        });
+
+  if (!state_.settings.reports_traffic || !options_.report_traffic)
+    state_.traffic.reset();
+  else if (!state_.traffic)
+    state_.traffic = std::make_shared<traffic_reporter>(
+        *state_.loop, state_.service, options_.report_traffic, [this] {
+          for (const auto* list : {&state_.inbound, &state_.outbound}) {
+            for (const auto& each : *list)
+              each->count_traffic({});
+          }
         });
 }
 

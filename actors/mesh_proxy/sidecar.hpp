@@ -15,6 +15,7 @@ namespace troupe::messages {
 // NOLINTBEGIN(readability-identifier-naming): Protobuf's names
 class ConnectionsObserved;
 class ProxyConfig;
+class TrafficReport;
 // NOLINTEND(readability-identifier-naming)
 }  // namespace troupe::messages
 
@@ -27,6 +28,8 @@ struct sidecar_options {
   std::string name;  // the proxy's service ID, for logs and the metric label `proxy`
   // Sends what audit mode has observed. One report is in flight at a time.
   std::function<void(messages::ConnectionsObserved, report_done)> report = {};
+  // Likewise for the traffic of each interval.
+  std::function<void(messages::TrafficReport, report_done)> report_traffic = {};
   // Run by an agent: it opens no file and no Unix socket that a registration names, and
   // writes its access log to the agent's log.
   bool is_hosted = false;

@@ -17,6 +17,8 @@ void upstream_connection::start(int descriptor) {
     return give_up("limit",
                    fmt::format("limits.max_connections ({}) is reached", settings.connections_max));
   plan_ = upstream_->endpoints.plan();
+  if (!plan_.targets.empty())
+    destination_ = upstream_->endpoints.service_of(plan_.targets.front());
   dial_next();
 }
 
@@ -26,6 +28,7 @@ void upstream_connection::dial_next() {
   while ((endpoint_ = upstream_->endpoints.next(plan_, steady_now()))) {
     peer_trust_domain_ = endpoint_->peer_trust_domain;
     peer_name_ = endpoint_->peer_name;
+    destination_ = upstream_->endpoints.service_of(endpoint_->target);
     repeats_left_ = endpoint_->is_gateway ? balancer::attempts_per_target - 1 : 0;
     if (!authorize() || dial())
       return;
@@ -165,6 +168,7 @@ bool upstream_connection::on_end(std::string_view outcome) {
   // In TLS 1.3 a client's handshake is over before the server has judged it.
   if (outcome == "remote_reset" && received_bytes_ == 0) {
     state_.metrics->count_failure(direction::upstream, peer_, "reset");
+    has_failed_ = true;
     const auto& alert = tls_->error();
     if (upstream_->failure_lines.may_tell())
       state_.log(

@@ -26,6 +26,7 @@ class upstream_connection final : public proxy_connection {
   void on_setup_timeout() override;
   bool on_end(std::string_view outcome) override;
   void on_service_status(service_status status) override;
+  const service_identity* other_service() const override { return destination_.get(); }
 
   void dial_next();
   bool dial();
@@ -37,6 +38,7 @@ class upstream_connection final : public proxy_connection {
   std::shared_ptr<upstream_state> upstream_;
   dial_plan plan_;
   std::optional<endpoint_choice> endpoint_;
+  std::shared_ptr<const service_identity> destination_;
   retry_hint hint_;
   std::optional<std::string> peer_trust_domain_;
   std::string peer_name_;

@@ -1,7 +1,6 @@
 // Who is configured to connect to whom: the upstreams of proxies and the services of gateways.
 #pragma once
 
-#include <compare>
 #include <cstddef>
 #include <map>
 #include <set>
@@ -9,22 +8,13 @@
 #include <string_view>
 
 #include "actors/blocking_query/acl_view.hpp"
+#include "actors/topology/service_address.hpp"
 #include "storage/lmdb/transaction.hpp"
 
 namespace troupe::actors::topology {
 
 // Gateways with wildcards multiply services, so a small configuration could make a huge graph.
 inline constexpr std::size_t topology_edges_max = 200'000;
-
-struct service_address {
-  std::string name;
-  std::string datacenter = {};  // empty: this one
-  std::string peer = {};
-  bool is_query = false;  // a prepared query
-
-  bool is_local() const { return datacenter.empty() && peer.empty() && !is_query; }
-  std::strong_ordering operator<=>(const service_address&) const = default;
-};
 
 struct mesh_member {
   std::string name;

@@ -1,5 +1,6 @@
 #include "actors/topology/intention_index.hpp"
 
+#include "actors/blocking_query/keep_if.hpp"
 #include "actors/runtime/server_facts.hpp"
 #include "messages/text/ascii.hpp"
 #include "storage/lmdb/key.hpp"
@@ -15,11 +16,19 @@ std::string pair_key(std::string_view source, std::string_view peer, std::string
 }  // namespace
 
 intention_index::intention_index(const storage::read_transaction& txn,
-                                 const messages::TopologyViewpoint& from)
+                                 const messages::TopologyViewpoint& from,
+                                 const messages::ServiceIntentions* proposed)
     : default_allow_(from.has_default_allow()
                          ? from.default_allow()
                          : process_facts().intentions_allow_by_default.load()) {
   storage::read_intentions(txn, rows_);
+  if (proposed != nullptr) {
+    reads::keep_if(rows_, [name = messages::folded(proposed->name())](const auto& row) {
+      return messages::folded(row.destination_name()) != name;
+    });
+    for (const auto& source : proposed->sources())
+      *rows_.Add() = storage::to_intention(*proposed, source);
+  }
   if (!txn.spend(static_cast<std::size_t>(rows_.size())))
     return;
   for (const auto& row : rows_)

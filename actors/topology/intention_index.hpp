@@ -14,7 +14,9 @@ namespace troupe::actors::topology {
 
 class intention_index {
  public:
-  intention_index(const storage::read_transaction& txn, const messages::TopologyViewpoint& from);
+  // `proposed` takes the place of its destination's stored entry.
+  intention_index(const storage::read_transaction& txn, const messages::TopologyViewpoint& from,
+                  const messages::ServiceIntentions* proposed = nullptr);
 
   // `peer` is the source's; empty: this cluster. The decision points into this object.
   messages::intentions::decision decide(std::string_view source, std::string_view peer,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rpc/request_rule.hpp"
+#include "actors/topology/traffic_requests.hpp"
 #include "messages/cluster/datacenter_status.pb.h"
 #include "messages/mesh/topology.pb.h"
 
@@ -26,7 +27,8 @@ struct rule<m::DatacenterStatusQuery> : answered<m::DatacenterStatus, answerer::
 };
 
 using topology_requests =
-    request_list<m::TopologyQuery, m::ServiceTopologyQuery, m::DatacenterStatusQuery>;
+    request_list<m::TopologyQuery, m::ServiceTopologyQuery, m::TrafficReport, m::TrafficQuery,
+                 m::IntentionImpactQuery, m::DatacenterStatusQuery>;
 
 // ACL filters: see blocking_query/visible.hpp.
 bool leave_visible(const caller& who, m::Topology& answer);

@@ -30,6 +30,21 @@ bool leave_visible(const caller& who, m::ServiceTopology& answer) {
   return reads::keep_if(*answer.mutable_downstreams(), is_visible) || hid_upstreams;
 }
 
+// As with observed pairs, the destination decides. Local rules do not name a peer's services.
+bool leave_visible(const caller& who, m::Traffic& answer) {
+  return reads::keep_if(*answer.mutable_edges(), [&](const auto& row) {
+    return row.destination().peer().empty()
+               ? may_read(who, resource::intention, row.destination().name())
+               : may_read(who, resource::service, row.source().name());
+  });
+}
+
+bool leave_visible(const caller& who, m::IntentionImpact& answer) {
+  return reads::keep_if(*answer.mutable_cut(), [&](const auto& row) {
+    return may_read(who, resource::intention, row.destination());
+  });
+}
+
 template void add_request_types<topology_requests>(request_types& all);
 
 }  // namespace troupe::actors

@@ -5,6 +5,7 @@
 #include "actors/topology/declared_links.hpp"
 #include "messages/config_entry/kinds/service_defaults.pb.h"
 #include "storage/catalog/tables.hpp"
+#include "storage/config_entry/gateway_links.hpp"
 #include "storage/config_entry/read_service_config.hpp"
 #include "storage/peering/tables.hpp"
 
@@ -50,7 +51,10 @@ service_health::instances service_health::read_local(const std::string& service)
         found.visible.contains(service_table::key(node, service)))
       id = service;  // the default ID
     auto& state = found.visible[id.empty() ? std::string(key) : service_table::key(node, id)];
-    state = std::max({state, at(node, ""), at(node, row->id())});
+    const auto own = std::max(at(node, ""), at(node, row->id()));
+    state = std::max(state, own);
+    if (!row->kind().empty() || row->connect().native())
+      found.best_endpoint = std::min(own, found.best_endpoint.value_or(own));
   };
   for (auto rows = txn_.scan<storage::service_by_name_table>(prefix); rows.next();)
     add(rows.key().substr(prefix.size()));
@@ -64,46 +68,79 @@ service_health::instances service_health::read_imported(const std::string& peeri
                                                         const std::string& service) const {
   using table = storage::imported_instance_table;
   instances found;
-  auto best_gateway = severity::critical;
-  bool has_gateway = false;
   for (auto rows = txn_.scan<table>(table::of_service(peering_id, service)); rows.next();) {
     const auto row = rows.value();
     auto state = severity::passing;
     for (const auto& check : row.instance().checks())
       state = std::max(state, severity_of(check.status()));
     if (row.instance().service().kind() == "connect-proxy") {
-      has_gateway = true;
-      best_gateway = std::min(best_gateway, state);
+      found.best_endpoint = std::min(state, found.best_endpoint.value_or(state));
     } else {
       found.visible.emplace(rows.key(), state);
     }
   }
   for (auto& [key, state] : found.visible)
-    state = has_gateway ? std::max(state, best_gateway) : state;
+    state = std::max(state, found.best_endpoint.value_or(state));
   return found;
 }
 
-void service_health::fill(m::TopologyService& service) {
-  const auto& name = service.name();
-  if (!service.datacenter().empty() || service.kind() == "prepared-query")
-    return service.set_health("unknown");
-  if (!view_.shows(resource::service, name))
-    return service.set_health("hidden");
-  instances found;
-  if (service.peer().empty()) {
-    found = read_local(name);
-  } else {
-    // Imports are named by another cluster, so only a rule for all names covers them.
-    if (!view_.may_read_all(resource::service) || !view_.may_read_all(resource::node))
-      return service.set_health("hidden");
-    const auto peering =
-        txn_.get<storage::peering_table>(storage::peering_table::key(service.peer()));
-    if (!peering || peering->state() != m::Peering::ACTIVE ||
-        !txn_.contains<storage::imported_service_table>(
-            storage::imported_service_table::key(peering->id(), name)))
-      return service.set_health("unknown");
-    found = read_imported(peering->id(), name);
+std::string_view service_health::why_no_endpoints(const std::string& service,
+                                                  const instances& found) {
+  if (found.has_hidden || found.best_endpoint.value_or(severity::critical) != severity::critical)
+    return {};
+  const auto defaults = storage::read_service_defaults(txn_, service);
+  if (defaults && !defaults->external_sni().empty())
+    return {};
+  m::ServiceSelection selection;
+  selection.set_service(service);
+  const auto gateways = storage::gateways_of(txn_, selection).names;
+  for (const auto& name : gateways) {
+    if (!view_.may_read(resource::service, name))
+      return {};
+    const auto [known, is_new] = may_gateway_serve_.try_emplace(name);
+    if (is_new) {
+      const auto gateway = read_local(name);
+      known->second = gateway.has_hidden ||
+                      gateway.best_endpoint.value_or(severity::critical) != severity::critical;
+    }
+    if (known->second)
+      return {};
   }
+  return found.best_endpoint || !gateways.empty() ? "no_healthy_proxy" : "no_proxy";
+}
+
+std::string_view service_health::fill(m::TopologyService& service) {
+  const auto& name = service.name();
+  service.set_health("unknown");
+  if (!service.datacenter().empty() || service.kind() == "prepared-query")
+    return {};
+  // Imports are named by another cluster, so only a rule for all names covers them.
+  const bool reads_imports =
+      view_.may_read_all(resource::service) && view_.may_read_all(resource::node);
+  if (!view_.shows(resource::service, name) || (!service.peer().empty() && !reads_imports)) {
+    service.set_health("hidden");
+    return {};
+  }
+  if (service.peer().empty()) {
+    const auto found = read_local(name);
+    summarize(found, service);
+    return service.health() == "missing" || service.health() == "down"
+               ? ""
+               : why_no_endpoints(name, found);
+  }
+  const auto peering =
+      txn_.get<storage::peering_table>(storage::peering_table::key(service.peer()));
+  if (!peering || !txn_.contains<storage::imported_service_table>(
+                      storage::imported_service_table::key(peering->id(), name)))
+    return "not_imported";
+  if (peering->state() != m::Peering::ACTIVE)
+    return {};
+  const auto found = read_imported(peering->id(), name);
+  summarize(found, service);
+  return found.best_endpoint ? "" : "no_mesh_gateway";
+}
+
+void service_health::summarize(const instances& found, m::TopologyService& service) const {
   const auto count = [&](severity wanted) {
     return static_cast<int>(std::ranges::count_if(
         found.visible, [&](const auto& each) { return each.second == wanted; }));
@@ -119,7 +156,7 @@ void service_health::fill(m::TopologyService& service) {
     return service.set_health("hidden");
   if (service.instances() > 0)
     return service.set_health("passing");
-  const auto defaults = storage::read_service_defaults(txn_, name);
+  const auto defaults = storage::read_service_defaults(txn_, service.name());
   service.set_health(service.peer().empty() && defaults && defaults->has_destination() ? "external"
                                                                                        : "missing");
 }

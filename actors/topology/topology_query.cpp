@@ -3,6 +3,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "actors/proxy_config/mesh_exports.hpp"
 #include "actors/proxy_config/mesh_queries.hpp"
@@ -36,11 +37,7 @@ class graph_builder {
     add_intentions();
     add_observed();
     apply_exports();
-    service_health health(txn_, view_);
-    for (auto& service : *out_.mutable_services()) {
-      if (service.name() != any_service && txn_.spend(1))
-        health.fill(service);
-    }
+    add_health();
     out_.set_filtered(view_.is_filtered());
     if (out_.truncated())
       m::limit_reached<"topology_edges_max">();
@@ -173,6 +170,19 @@ class graph_builder {
         seen->set_last_allowed(row.last_seen_ns());
       else if (seen != nullptr)
         seen->set_last_denied(row.last_seen_ns());
+    }
+  }
+
+  void add_health() {
+    service_health health(txn_, view_);
+    std::vector<std::string_view> no_endpoints;
+    for (auto& service : *out_.mutable_services())
+      no_endpoints.push_back(service.name() != any_service && txn_.spend(1) ? health.fill(service)
+                                                                            : "");
+    // A terminating gateway dials the instances themselves.
+    for (auto& edge : *out_.mutable_edges()) {
+      if (edge.declared() && edge.decision() != "none")
+        edge.set_no_endpoints(std::string(no_endpoints[static_cast<std::size_t>(edge.to())]));
     }
   }
 

@@ -16,6 +16,8 @@
 
 namespace troupe::gateway {
 
+struct ui_metrics;
+
 struct gateway_options {
   std::string node_name;
   std::string datacenter;
@@ -30,8 +32,9 @@ struct gateway_options {
   messages::allowed_networks allow_write_from{};
 
   bool ui_enabled = false;
-  std::string ui_content_path = "/ui/";  // begins and ends with a slash
-  std::string ui_dir;                    // empty: the page inside the program
+  std::string ui_content_path = "/ui/";            // begins and ends with a slash
+  std::string ui_dir;                              // empty: the page inside the program
+  std::shared_ptr<const ui_metrics> metrics = {};  // null: none are configured
 
   bool profiles_enabled = false;  // /debug/pprof/, also where there is no access control
   bool coordinates_enabled = true;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/runtime/http_text.hpp"
+#include "gateway/http/topology/metrics_proxy.hpp"
 #include "messages/go_compat/go_template.hpp"
 #include "messages/json/json_writer.hpp"
 
@@ -11,6 +12,7 @@ namespace troupe::gateway {
 namespace {
 
 std::string facts_of(const gateway_options& options) {
+  const auto metrics = options.metrics ? *options.metrics : ui_metrics();
   std::string text;
   messages::json_writer out(text, true);
   out.begin_object();
@@ -21,10 +23,13 @@ std::string facts_of(const gateway_options& options) {
   out.key("PeeringEnabled").boolean(options.peering_enabled);
   out.key("PrimaryDatacenter").text(options.primary_datacenter);
   out.key("UIConfig").begin_object();
-  out.key("dashboard_url_templates").begin_object().end_object();
+  out.key("dashboard_url_templates").begin_object();
+  for (const auto& [name, url] : metrics.dashboard_url_templates)
+    out.key(name).text(url);
+  out.end_object();
   out.key("hcp_enabled").boolean(false);
-  out.key("metrics_provider").text("");
-  out.key("metrics_proxy_enabled").boolean(false);
+  out.key("metrics_provider").text(metrics.provider);
+  out.key("metrics_proxy_enabled").boolean(!metrics.base_url.empty());
   out.end_object().end_object();
   return text;
 }

@@ -496,6 +496,6 @@ def test_the_authority_record(agents):
 
 
 def test_a_key_without_effect_is_named_at_the_start(agents):
-    agent = agents(config={"raft_protocol": 3, "ui_config": {"dashboard_url_templates": {"service": "http://x"}}})
-    for key in ("raft_protocol", "ui_config.dashboard_url_templates"):
+    agent = agents(config={"raft_protocol": 3, "ui_config": {"metrics_provider_options_json": "{}"}})
+    for key in ("raft_protocol", "ui_config.metrics_provider_options_json"):
         wait_for(lambda: f"[WARN]  agent: {key}: has no effect in this version" in agent.log_text(), what=key)

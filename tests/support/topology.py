@@ -39,6 +39,18 @@ def observe(agent, source, destination, allowed, datacenter="dc1"):
     ok(agent, "PUT", "connect/intentions/observed", [pair])
 
 
+def report(agent, service, other, token=ROOT, **counts):
+    """Ten seconds of a proxy's traffic with another service, which is a name or an API object."""
+    row = {"Other": {"Name": other} if isinstance(other, str) else other, "Connections": 10, **counts}
+    return ask(agent, "PUT", "/v1/internal/ui/traffic", token, {"Service": service, "Counts": [row]}).status
+
+
+def traffic(agent, token=ROOT):
+    """The newest rates, by source and destination."""
+    edges = ok(agent, "GET", "internal/ui/traffic", token=token)["Edges"]
+    return {(each["Source"]["Name"], each["Destination"]["Name"]): each["History"][0] for each in edges}
+
+
 def make_shop(agent):
     """Meant for a default policy of deny."""
     write(agent, "proxy-defaults", "global", Config={"protocol": "http"})

@@ -110,14 +110,13 @@ void host_supervisor::on_frame(host_id from, host_frame& frame, owned_descriptor
     metrics_.add(from, frame.heartbeat());
   } else if (frame.has_problem()) {
     handlers_.on_problem(frame.id());
-  } else if (frame.has_observed()) {
-    handlers_.on_observed(frame.id(), *frame.mutable_observed(),
-                          [this, from, number = frame.report_number()](bool succeeded) {
-                            host_frame response;
-                            response.set_report_number(number);
-                            response.set_reported(succeeded);
-                            send(from, response);
-                          });
+  } else if (frame.has_observed() || frame.has_traffic()) {
+    handlers_.on_report(frame, [this, from, number = frame.report_number()](bool succeeded) {
+      host_frame response;
+      response.set_report_number(number);
+      response.set_reported(succeeded);
+      send(from, response);
+    });
   } else if (const auto successor = core_.successor_for(frame.id());
              successor && listener.valid()) {
     send(*successor, frame, std::move(listener));

@@ -20,8 +20,7 @@ class host_supervisor {
  public:
   struct events {
     // `done` must not be called after the supervisor is destroyed.
-    std::function<void(const std::string& id, messages::ConnectionsObserved&, report_done done)>
-        on_observed;
+    std::function<void(host_frame& frame, report_done done)> on_report;
     std::function<void(const std::string& id)> on_problem;
     std::function<bool()> may_launch;
   };

@@ -53,7 +53,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     store_.emplace(directory, std::bind_front(&io_thread::post, &home()));
     hosts_.emplace(home().context(), directory, core_,
                    host_supervisor::events{
-                       .on_observed = std::bind_front(&hosted_sidecars::report, this),
+                       .on_report = std::bind_front(&hosted_sidecars::report, this),
                        .on_problem = std::bind_front(&hosted_sidecars::report_health, this),
                        .may_launch = [this] { return !needs_.status->is_agent_stopping; }});
     needs_.status->has_sidecars = !hosts_->empty();
@@ -341,13 +341,16 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     hosts_->carry_out();
   }
 
-  void report(const std::string& id, m::ConnectionsObserved& observed, report_done on_done) {
+  void report(host_frame& frame, report_done on_done) {
+    const auto& id = frame.id();
     const auto found = running_.find(id);
     if (found == running_.end())
       return on_done(false);
+    if (frame.has_traffic())
+      return report_traffic(std::move(*frame.mutable_traffic()), found->second.token, on_done);
     m::Propose proposal;
     proposal.mutable_context()->set_token(found->second.token);
-    proposal.mutable_command()->mutable_connections_observed()->Swap(&observed);
+    proposal.mutable_command()->mutable_connections_observed()->Swap(frame.mutable_observed());
     const auto finish = [id, on_done = std::move(on_done)](const std::string& error) {
       if (!error.empty())
         log::warn("connect: the hosted sidecar {:?} could not report its connections: {}", id,
@@ -357,6 +360,19 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     request(needs_.router, caf::infinite, std::move(proposal))
         .then([finish](const m::CommandResult& outcome) { finish(outcome.error()); },
               [finish](const caf::error& why) { finish(text_of(why)); });
+  }
+
+  void report_traffic(m::TrafficReport traffic, const std::string& token,
+                      const report_done& on_done) {
+    traffic.clear_context();
+    traffic.mutable_context()->set_token(token);
+    request(caf::actor_cast<caf::actor>(needs_.router), caf::infinite, std::move(traffic))
+        .then([on_done](const m::TrafficRecorded&) { on_done(true); },
+              [on_done](const caf::error& why) {
+                log::debug("connect: a hosted sidecar could not report its traffic: {}",
+                           text_of(why));
+                on_done(false);
+              });
   }
 
   hosted_sidecars_needs needs_;

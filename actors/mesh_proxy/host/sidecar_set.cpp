@@ -45,7 +45,16 @@ void sidecar_set::on_frame(host_frame& frame, owned_descriptor listener) {
 
 void sidecar_set::start(const std::string& id, messages::ProxyConfig config) {
   sidecar_options options{.name = id, .is_hosted = true};
-  options.report = std::bind_front(&sidecar_set::report_connections, this, id);
+  options.report = [this, id](messages::ConnectionsObserved observed, report_done done) {
+    auto frame = frame_about(id);
+    *frame.mutable_observed() = std::move(observed);
+    send_report(std::move(frame), std::move(done));
+  };
+  options.report_traffic = [this, id](messages::TrafficReport traffic, report_done done) {
+    auto frame = frame_about(id);
+    *frame.mutable_traffic() = std::move(traffic);
+    send_report(std::move(frame), std::move(done));
+  };
   options.inherit = [this, id](const std::string& address) {
     const auto listener = inherited_[id].extract(address);
     return listener ? listener.mapped().release() : -1;
@@ -112,13 +121,10 @@ void sidecar_set::report_problem(const std::string& id, instance& target) {
   agent_->send(frame);
 }
 
-void sidecar_set::report_connections(const std::string& id, messages::ConnectionsObserved observed,
-                                     report_done done) {
+void sidecar_set::send_report(host_frame frame, report_done done) {
   if (agent_ == nullptr)
     return done(false);
-  auto frame = frame_about(id);
   frame.set_report_number(++last_number_);
-  *frame.mutable_observed() = std::move(observed);
   reports_.emplace(last_number_, std::move(done));
   agent_->send(frame);
 }

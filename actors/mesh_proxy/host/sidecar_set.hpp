@@ -39,8 +39,7 @@ class sidecar_set {
   std::function<void()> retire(instance& target);
   void export_listeners(const std::string& id, const sidecar& proxy);
   void report_problem(const std::string& id, instance& target);
-  void report_connections(const std::string& id, messages::ConnectionsObserved observed,
-                          report_done done);
+  void send_report(host_frame frame, report_done done);
 
   boost::asio::io_context& context_;
   control_link* agent_ = nullptr;

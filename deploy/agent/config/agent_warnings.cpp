@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 
 #include "deploy/agent/config/agent_addresses.hpp"
+#include "deploy/agent/config/agent_config_ui.hpp"
 #include "deploy/agent/config/agent_listeners.hpp"
 #include "messages/network/ip_address.hpp"
 #include "messages/text/ascii.hpp"
@@ -66,6 +67,8 @@ void warn_of_names(const agent_config& config, std::vector<std::string>& to) {
 }
 
 void warn_of_values(const agent_config& config, std::vector<std::string>& to) {
+  const auto of_ui = read_ui_metrics(config.source.ui_config()).warnings;
+  to.insert(to.end(), of_ui.begin(), of_ui.end());
   for (const auto& [key, timeout] :
        {std::pair("reconnect_timeout", config.reconnect_timeout),
         std::pair("reconnect_timeout_wan", config.reconnect_timeout_wan)}) {

@@ -5,10 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "actors/runtime/target_url.hpp"
 #include "deploy/agent/cloud_join/cloud_entry.hpp"
 #include "deploy/agent/config/agent_config_mesh.hpp"
 #include "deploy/agent/config/agent_config_peering.hpp"
 #include "deploy/agent/config/agent_config_take.hpp"
+#include "deploy/agent/config/agent_config_ui.hpp"
 #include "messages/ca/authority.hpp"
 #include "messages/ca/authority_update.hpp"
 #include "messages/go_compat/go_duration.hpp"
@@ -183,6 +185,15 @@ void put_requests(const agent_config& config, setting_values& to) {
   to.put("ui_config.enabled", config.ui.enabled);
   to.put("ui_config.dir", config.ui.directory);
   to.put("ui_config.content_path", config.ui.content_path);
+  const auto metrics = read_ui_metrics(config.source.ui_config()).valid;
+  to.put("ui_config.metrics_provider", metrics.provider);
+  to.put("ui_config.metrics_proxy.base_url", actors::without_password(metrics.base_url));
+  to.put("ui_config.metrics_proxy.path_allowlist", metrics.path_allowlist);
+  const auto header =
+      metrics.headers.empty() ? std::pair<std::string, std::string>() : metrics.headers.front();
+  to.put("ui_config.metrics_proxy.add_headers[].name", header.first);
+  to.put("ui_config.metrics_proxy.add_headers[].value", header.second);
+  to.put("ui_config.dashboard_url_templates", metrics.dashboard_url_templates);
   const auto& http = config.http;
   to.put("http_config.block_endpoints", http.block_endpoints);
   to.put("http_config.response_headers", http.response_headers);

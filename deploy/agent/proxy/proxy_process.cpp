@@ -19,6 +19,8 @@
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/proxy/config_watch.hpp"
 #include "messages/error_reason.hpp"
+#include "messages/json/json_codec.hpp"
+#include "messages/mesh/traffic.pb.h"
 
 namespace troupe::agent {
 
@@ -54,6 +56,7 @@ class proxy_process {
 
   // On the control thread.
   void send_report(const messages::ConnectionsObserved& observed, const mesh::report_done& done);
+  void send_report(const messages::TrafficReport& traffic, const mesh::report_done& done);
   void keep_registered();
   void deregister();
   void to_control(std::function<void()> work) { boost::asio::post(control_, std::move(work)); }
@@ -84,7 +87,8 @@ class proxy_process {
 
 messages::result<void> proxy_process::run() {
   actors::export_limit_metrics({"client_hello_bytes_max", "mesh_series_max", "observed_sources_max",
-                                "pending_handshakes_max", "queued_access_bytes_max"});
+                                "pending_handshakes_max", "queued_access_bytes_max",
+                                "traffic_service_rows_max"});
   actors::register_exception_metrics();
   signal_events_.assign(signals_.descriptor());
   await_signal();
@@ -153,13 +157,14 @@ void proxy_process::apply(messages::ProxyConfig config) {
     return;
   const bool is_first = !sidecar_;
   if (is_first) {
-    const auto report = [this](messages::ConnectionsObserved observed, mesh::report_done done) {
+    const auto report = [this](auto observed, mesh::report_done done) {
       to_control([this, observed = std::move(observed), done = std::move(done)] {
         send_report(observed, done);
       });
     };
     sidecar_.emplace(data_, mesh::sidecar_options{.name = config.service().id(),
                                                   .report = report,
+                                                  .report_traffic = report,
                                                   .is_transparent = plan_.is_transparent,
                                                   .access_log = plan_.access_log});
   }
@@ -230,6 +235,17 @@ void proxy_process::send_report(const messages::ConnectionsObserved& observed,
   if (!std::exchange(has_report_failed_, !sent) && !sent && !writing_.is_stopped())
     actors::log::warn("proxy: cannot report observed connections; retrying: {}",
                       sent.error().detail);
+  to_data_plane([done, succeeded = sent.has_value()] { done(succeeded); });
+}
+
+void proxy_process::send_report(const messages::TrafficReport& traffic,
+                                const mesh::report_done& done) {
+  // Short, since heartbeats and the exit wait for this thread.
+  constexpr std::chrono::seconds timeout{2};
+  const auto sent =
+      writing_.send("PUT", "/v1/internal/ui/traffic", {}, messages::to_json(traffic), timeout);
+  if (!sent)
+    actors::log::debug("proxy: cannot report traffic: {}", sent.error().detail);
   to_data_plane([done, succeeded = sent.has_value()] { done(succeeded); });
 }
 

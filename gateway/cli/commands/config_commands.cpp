@@ -8,6 +8,7 @@
 #include "actors/runtime/text_file.hpp"
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
+#include "gateway/cli/commands/intention_impact.hpp"
 #include "gateway/cli/commands/peer_names.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/config_entry/definition.hpp"
@@ -150,6 +151,8 @@ int write_entry(const command& self, const std::vector<std::string>& args, const
   config_entries::with_definition(
       *entry, [&](const auto& definition) { body = messages::to_json(definition); });
   const auto name = name_of(*entry).text();
+  if (entry->has_service_intentions())
+    warn_of_cut_traffic(client, entry->service_intentions(), with);
   const auto answer = client.expect("PUT", "/v1/config", only.query(), body);
   if (!answer)
     return failed_request(with, "Error writing config entry " + name, answer.error());
@@ -204,6 +207,11 @@ int delete_entry(const command& self, const std::vector<std::string>& args, cons
     if (!entry)
       return 1;
     doomed = name_of(*entry);
+  }
+  if (doomed.kind == "service-intentions") {
+    messages::ServiceIntentions emptied;
+    emptied.set_name(doomed.name);
+    warn_of_cut_traffic(client, emptied, with);
   }
   const auto answer = client.expect("DELETE", doomed.path(), only.query());
   if (!answer)

@@ -9,6 +9,7 @@
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
 #include "gateway/cli/commands/intention_audit_commands.hpp"
+#include "gateway/cli/commands/intention_impact.hpp"
 #include "gateway/cli/commands/intention_text.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
@@ -214,6 +215,7 @@ int create_intention(const command& self, const word_list& args, const terminal&
     return failed_request(with, "Error", rules.error());
   client.never_stale();
   for (const auto& rule : *rules) {
+    warn_of_cut_traffic(client, rule, rule.action(), with);
     const auto is_new = store_intention(client, rule, options.replace);
     if (!is_new)
       return failed_request(with, "Error creating intention " + go_quote(intention_summary(rule)),
@@ -277,12 +279,15 @@ int get_intention(const command& self, const word_list& args, const terminal& wi
 
 // By ID where there is one: a delete by name takes the IDs of the destination's other intentions,
 // and fails if one of them has Meta.
-result<http_answer> remove_intention(const api_client& client, const word_list& names) {
-  if (names.size() == 1)
-    return client.expect("DELETE", intention_path(names[0]));
+result<http_answer> remove_intention(const api_client& client, const word_list& names,
+                                     const terminal& with) {
   if (auto local = refuse_peer_source(names[0]); !local)
     return local.error();
   const auto found = find_intention(client, names);
+  if (found && *found)
+    warn_of_cut_traffic(client, **found, "", with);
+  if (names.size() == 1)
+    return client.expect("DELETE", intention_path(names[0]));
   if (found && *found && !(*found)->id().empty())
     return client.expect("DELETE", intention_path((*found)->id()));
   return client.expect("DELETE", exact_intention_path, pair_query(names[0], names[1]));
@@ -297,7 +302,7 @@ int delete_intention(const command& self, const word_list& args, const terminal&
   if (flags.rest().empty() || flags.rest().size() > 2)
     return complain(with, "command requires exactly 1 or 2 arguments");
   client.never_stale();
-  if (const auto deleted = remove_intention(client, flags.rest()); !deleted)
+  if (const auto deleted = remove_intention(client, flags.rest(), with); !deleted)
     return failed_request(with, "Error deleting the intention", deleted.error());
   with.out("Intention deleted.\n");
   return 0;

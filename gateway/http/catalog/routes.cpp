@@ -98,7 +98,6 @@ constexpr route all_catalog_routes[] = {
     {"/v1/internal/ui/node/", {{get<node_overview>}}},
     {"/v1/internal/ui/catalog-overview", {{get<catalog_overview>}}},
     {"/v1/internal/ui/gateway-intentions/", {{get_mesh_page}}},
-    {"/v1/internal/ui/metrics-proxy/", {{{GET, &refuse_metrics_proxy}}}},
 };
 // clang-format on
 
