@@ -1,17 +1,20 @@
 """The Topology and Routing views in a real browser."""
 
+import contextlib
 import json
 import time
 from urllib.parse import quote
 
 import pytest
 
+from support import peering
 from support.access import DENY, ROOT, ask, token_for
 from support.agent import agent as start_agent
 from support.agent import wait_for
 from support.browser import browser
+from support.mesh_traffic import Mesh, opened, refused, wait_for_ca
 from support.sanitizers import TIMEOUT_FACTOR
-from support.topology import intentions, make_large, make_shop, observe, ok, register, write
+from support.topology import intentions, make_large, make_shop, observe, ok, register, report, traffic, write
 from support.ui import HOSTILE, UI_FLAG, Tab
 
 
@@ -206,6 +209,79 @@ def test_routing_is_drawn_with_the_health_of_its_targets(shop, tab):
     assert tab.run(f"{part('Redirect payments, to')}.getAttribute('href')") == "#/config/service-resolver/payments"
     mouse(tab, "Splitter shelf, by weight")
     tab.wait("location.hash === '#/config/service-splitter/shelf'")
+
+
+def test_l7_permissions_in_front_of_built_in_proxies_warn_and_then_fail(agents, chromium, tmp_path):
+    server = wait_for_ca(agents(UI_FLAG, config={"default_intention_policy": "deny"}))
+    write(server, "service-defaults", "db", Protocol="http")
+    intentions(server, "db", web="allow")
+    with contextlib.closing(Mesh(tmp_path)) as mesh:
+        db = mesh.service(server, "db")
+        web = mesh.service(server, "web", ["db"], proxy={"Config": {"disable_traffic_reports": True}})
+        opened(web.to["db"]).close()
+        tab = Tab(server, "#/config/service-intentions/db", within=chromium)
+        wait_for(lambda: traffic(server), seconds=60, what="a report")
+        for route in ("#/config/service-intentions/db", "#/intentions/web/db"):
+            tab.go(route)
+            tab.click("Delete")
+            tab.shows("This change cuts observed traffic", "web → db: no intention allows it")
+            tab.click("Cancel")
+        tab.fill("Action", "Decide by HTTP request (L7 permissions)")
+        tab.click("Add permission")
+        tab.click("Save")
+        tab.shows("This change cuts observed traffic", "built-in proxy denies every connection")
+        tab.check_appearance("intention-impact")
+        tab.click("Save changes")
+        tab.lacks("Unsaved changes")
+        refused(web.to["db"], db)
+        tab.go("#/topology?show=problems")
+        tab.row("web", "db", "By request (L7)", "Failing: the destination's built-in proxy", "% denied")
+
+
+def test_upstreams_without_endpoints_fail_although_their_instances_are_healthy(agents, chromium):
+    here, bank = peering.server(agents, "dc1", UI_FLAG), peering.server(agents, "bank")
+    peering.peer(here, bank)
+    register(bank, "rates")
+    register(here, "web", "plain", {"DestinationName": "rates", "DestinationPeer": "bank"})
+
+    def add(agent, name, kind=""):
+        ok(agent, "PUT", "catalog/register", {"Node": "a", "Address": "127.0.0.1", "Service": {"Service": name, "Kind": kind, "Port": 1}})
+
+    add(here, "plain")
+    intentions(here, "plain", web="allow")
+    tab = Tab(here, "#/topology?show=problems", within=chromium)
+    tab.row("plain", "1 healthy", "Allowed", "Failing: the destination has no sidecar")
+    tab.row("rates", "Failing: the peer does not export it")
+    peering.export(bank, "dc1", "rates")
+    write(here, "terminating-gateway", "exit", Services=[{"Name": "plain"}])
+    tab.row("rates", "Failing: the peer has no mesh gateway")
+    tab.row("plain", "Failing: no sidecar or terminating gateway of the destination is healthy")
+    add(here, "exit", "terminating-gateway")
+    add(bank, "gateway", "mesh-gateway")
+    tab.shows("No problems are known.")
+
+
+def test_edges_show_their_traffic_and_a_service_its_dashboard(agents, chromium):
+    template = "http://127.0.0.1/d?s={{Service.Name}}&dc={{ Datacenter }}#</script>"
+    server = agents(UI_FLAG, config={"ui_config": {"dashboard_url_templates": {"service": template}}})
+    make_shop(server)
+    report(server, "web", "api", Connections=12000, Failed=12, Open=40, Bytes=35_000_000)
+    report(server, "api", "db", Connections=80, Failed=20)
+    report(server, "web", "cache", Connections=0)
+    report(server, "batch", "cache", Connections=0, Open=2)
+    tab = Tab(server, "#/topology", within=chromium)
+    tab.row("web", "api", "1.2k conn/s, 0.1% failed", "40 open, 3.5 MB/s")
+    tab.row("api", "db", "Failing: proxies report errors", "8 conn/s, 25% failed")
+    tab.row("web", "cache", "0 conn/s")
+    tab.row("api", "legacy", "no data")
+    tab.row("batch", "cache", "2 open", "not declared")
+    tab.shows("Failing: 4.")  # also rates, ledger and payments-v2
+    drawn(tab, "api to db: Allowed, intention api → db, upstream, observed, 8 conn/s, 25% failed, Failing")
+    tab.lacks("Rearrange")  # the undeclared edge is part of the layout
+    tab.check_appearance("topology-traffic")
+    tab.go("#/topology/a%26b")
+    tab.shows("Open dashboard")
+    assert tab.run("document.querySelector('main a[target]').getAttribute('href')") == "http://127.0.0.1/d?s=a%26b&dc=dc1#</script>"
 
 
 def test_five_thousand_services_are_drawn_in_part_and_worst_first(agents, chromium):

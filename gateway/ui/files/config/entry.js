@@ -7,6 +7,7 @@ import {place} from "../core/route.js";
 import {Draft} from "../editor/draft.js";
 import {Editor} from "../editor/editor.js";
 import {heading, primary_notice} from "../editor/page.js";
+import {impact_of} from "../intentions/impact.js";
 import {kinds, permission_for, template_of} from "./kinds.js";
 
 /** What the API returns for a secret that the token may not read. The editor shows it for any private key. */
@@ -118,6 +119,9 @@ export function open_entry(kind, name, frame) {
       body_of(editor.text, kind, name, entry);
       return null;
     },
+    impact: is_removal =>
+      kind === "service-intentions" &&
+      impact_of(is_removal ? {Kind: kind, Name: name} : body_of(editor.text, kind, name, null)),
     write: entry => write("PUT", `config?cas=${entry?.ModifyIndex ?? 0}`, body_of(editor.text, kind, name, entry)),
     remove: entry => write("DELETE", `${path}?cas=${entry.ModifyIndex}`),
     removed: () => (location.hash = place("config", kind)),

@@ -2,7 +2,7 @@
 // never overwrites the user's text or another writer's change without asking.
 import {action, may} from "../core/actions.js";
 import {ApiError, get, message_of, read} from "../core/api.js";
-import {confirm, dialog, notify} from "../core/dialogs.js";
+import {dialog, notify} from "../core/dialogs.js";
 import {button, fill, h, note} from "../core/dom.js";
 import {watch} from "../core/live.js";
 import {token} from "../core/session.js";
@@ -25,6 +25,7 @@ import {diff} from "./diff.js";
  * @property {() => string} text All that the controls hold, for the diff.
  * @property {(stored: any) => string | null} text_of The same of a stored object. Null: the edited part is missing.
  * @property {(stored: any) => Child} [check] Throws if the controls are not valid. May return a warning.
+ * @property {(is_removal: boolean) => Promise<Child> | false} [impact] What the change would break.
  * @property {(stored: any) => Promise<boolean>} write False if the check-and-set failed.
  * @property {(stored: any) => Promise<boolean>} remove Likewise.
  * @property {(before: any, after: any) => void} [saved] `after` is undefined if it could not be read.
@@ -170,7 +171,9 @@ export class Draft {
       notify(`Deleted the ${noun}`);
       if (!this.frame.closed) removed(current);
     };
-    await confirm(`Delete this ${noun}?`, warning, {action: "Delete", danger: true, submit});
+    const impact = await this.spec.impact?.(true);
+    if (this.frame.closed) return;
+    await dialog(`Delete this ${noun}?`, [impact, h("p", {}, warning)], {action: "Delete", danger: true, submit});
   }
 
   /** @param {any} stored */
@@ -284,9 +287,15 @@ export class Draft {
         if (!this.frame.closed) held.pop()?.();
       }
     };
+    const impact = await this.spec.impact?.(false);
+    if (this.frame.closed) return;
     await dialog(
       before === null ? `Create this ${noun}?` : "Save these changes?",
-      [warning && h("p", {class: "callout warning-note"}, warning), diff(before ?? "", after, this.spec.marker)],
+      [
+        impact,
+        warning && h("p", {class: "callout warning-note"}, warning),
+        diff(before ?? "", after, this.spec.marker),
+      ],
       {action: before === null ? "Create" : "Save changes", wide: true, submit},
     );
   }

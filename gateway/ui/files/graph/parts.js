@@ -20,7 +20,8 @@ import {svg} from "../core/dom.js";
  * @property {string} to
  * @property {string} description
  * @property {string} classes A decision, and unused, observed or failover.
- * @property {string} [symbol] A decision.
+ * @property {string} [symbol] A decision, or failing.
+ * @property {string} [note] A few characters above the symbol.
  * @property {string} [text]
  * @property {string} [href]
  */
@@ -121,7 +122,7 @@ export function node_element(node, {x, y, width, height}) {
 }
 
 /** @type {Record<string, string>} */
-const SYMBOL_PATHS = {allow: "M-4 0l3 3l5 -6", deny: "M-3.5 -3.5l7 7M3.5 -3.5l-7 7"};
+const SYMBOL_PATHS = {allow: "M-4 0l3 3l5 -6", deny: "M-3.5 -3.5l7 7M3.5 -3.5l-7 7", failing: "M0 -4.5v5M0 4v.5"};
 
 /** @param {DrawnEdge} edge */
 function label_elements(edge) {
@@ -150,7 +151,12 @@ export function edge_element(edge, {path, label, end, direction}) {
     svg("path", {class: "target", d: path}),
     svg("path", {class: "line", d: path}),
     svg("path", {class: "arrow", d: `M${end.x} ${end.y}l${-8 * direction} -4.5v9z`}),
-    svg("g", {class: "label", transform: `translate(${label.x} ${label.y})`}, label_elements(edge)),
+    svg(
+      "g",
+      {class: "label", transform: `translate(${label.x} ${label.y})`},
+      label_elements(edge),
+      edge.note && svg("text", {class: "note", y: -SYMBOL_RADIUS - 3}, edge.note),
+    ),
   );
 }
 

@@ -7,6 +7,7 @@ import {select_field, text_field} from "../editor/controls.js";
 import {Draft} from "../editor/draft.js";
 import {facts, heading, primary_notice} from "../editor/page.js";
 import {find_source, plan_write} from "./edit.js";
+import {impact_of} from "./impact.js";
 import {describe_jwt, describe_permission, permissions_field} from "./permissions.js";
 
 /** @typedef {import("./edit.js").Pair} Pair */
@@ -115,6 +116,10 @@ export function open_intention(pair, frame) {
         plan_write(entry, pair, form.read()).warning ||
         (is_total && "This applies to every connection that has no other intention.")
       );
+    },
+    impact: is_removal => {
+      const source = {Name: pair.source, Peer: pair.peer, ...(is_removal ? {} : form.read())};
+      return impact_of({Kind: "service-intentions", Name: pair.destination, Sources: [source]}, true);
     },
     write: entry => send(plan_write(entry, pair, form.read())),
     remove: entry => send(plan_write(entry, pair, null)),

@@ -2,6 +2,7 @@
 import {h} from "../core/dom.js";
 import {edge_sample, health_sample} from "../graph/parts.js";
 import {is_observed, is_used} from "./model.js";
+import {rate_label, rate_text} from "./rates.js";
 import * as words from "./words.js";
 
 /** @typedef {import("./model.js").Mesh} Mesh */
@@ -26,16 +27,25 @@ function node_of(service, classes) {
 /** @param {import("./model.js").Edge} edge @returns {import("../graph/parts.js").DrawnEdge} */
 function edge_of(edge) {
   const {api, from, to} = edge;
-  const usage = is_observed(api) ? "observed" : is_used(api) ? "" : "unused";
-  const facts = [words.decision_of(edge), words.reason_of(edge), words.origin_of(edge), is_observed(api) && "observed"];
+  const usage = is_observed(edge) ? "observed" : is_used(edge) ? "" : "unused";
+  const fault = words.fault_text(edge);
+  const facts = [
+    words.decision_of(edge),
+    words.reason_of(edge),
+    words.origin_of(edge),
+    is_observed(edge) && "observed",
+    edge.flow && rate_text(edge),
+    fault,
+  ];
   return {
     id: from.id + to.id,
     from: from.id,
     to: to.id,
     href: words.intention_link(edge),
     description: `${words.full_name_of(from)} to ${words.full_name_of(to)}: ${facts.filter(Boolean).join(", ")}`,
-    classes: `${api.Decision === "unknown" ? "undecided" : api.Decision} ${usage}`,
-    symbol: api.Decision === "none" ? undefined : api.Decision,
+    classes: `${fault ? "failing" : api.Decision === "unknown" ? "undecided" : api.Decision} ${usage}`,
+    symbol: fault ? "failing" : api.Decision === "none" ? undefined : api.Decision,
+    note: rate_label(edge),
   };
 }
 
@@ -57,7 +67,7 @@ export function drawing_of(drawn, selected, focus, matches) {
     const rest = selected.edges.filter(edge => edge[own] === focus && !shown.has(edge));
     if (rest.length === 0) continue;
     const problems = rest.filter(
-      edge => edge[own === "to" ? "from" : "to"].severity > 0 || edge.api.Decision === "deny",
+      edge => edge[own === "to" ? "from" : "to"].severity > 0 || edge.api.Decision === "deny" || words.fault_text(edge),
     );
     const title = words.counted(rest.length, `more ${id}`);
     const detail = problems.length > 0 ? `${words.count_text(problems.length)} failing or denied` : "see the table";
@@ -74,6 +84,7 @@ export const legend = () =>
     {class: "legend", "aria-label": "Legend"},
     h("li", {}, edge_sample("allow", "allow"), "Allowed"),
     h("li", {}, edge_sample("deny", "deny"), "Denied"),
+    h("li", {}, edge_sample("failing", "failing"), "Failing"),
     h("li", {}, edge_sample("l7", "l7"), "By request"),
     h("li", {}, edge_sample("undecided", "unknown"), "Unknown"),
     h("li", {}, edge_sample("observed"), "Observed"),

@@ -21,6 +21,7 @@
  * @property {string} [IntentionDestination]
  * @property {boolean} [Declared]
  * @property {boolean} [NotExported]
+ * @property {string} [NoEndpoints]
  * @property {string} [Via]
  * @property {string} [LastAllowed]
  * @property {string} [LastDenied]
@@ -33,7 +34,11 @@
  * @typedef {{id: string, api: ApiService, severity: number, is_outdated: boolean, callers: Edge[],
  *   upstreams: Edge[]}} Service
  */
-/** @typedef {{api: ApiEdge, from: Service, to: Service, severity: number}} Edge */
+/** @typedef {import("./traffic.js").Flow} Flow */
+/** @typedef {import("./traffic.js").Rates} Rates */
+/**
+ * @typedef {{api: ApiEdge, from: Service, to: Service, severity: number, flow?: Flow, is_traffic_only?: boolean}} Edge
+ */
 /** @typedef {{services: Service[], edges: Edge[]}} Mesh */
 
 export const SERVICES_DRAWN_MAX = 40;
@@ -47,12 +52,36 @@ const HEALTH_SEVERITY = {down: 5, critical: 3, warning: 1};
 const MISSING_SEVERITY = 4,
   BLOCKED_SEVERITY = 2;
 
-/** @param {ApiEdge} edge */
-export const is_observed = edge => Boolean(edge.LastAllowed || edge.LastDenied);
-/** Something is set up to connect, or has tried to. @param {ApiEdge} edge */
-export const is_used = edge => Boolean(edge.Declared) || is_observed(edge);
-/** @param {ApiEdge} edge */
-export const is_blocked = edge => edge.Decision === "deny" && is_used(edge);
+const FAILING_SHARE_MIN = 0.05;
+
+/** @param {Rates} rates */
+export const attempts_of = rates => rates.Requests ?? rates.Connections ?? 0;
+/** @param {Rates} rates */
+export const failed_share = rates => (rates.Failed ? Math.min(1, rates.Failed / attempts_of(rates)) : 0);
+/** @param {Edge} edge */
+export const current_rates = edge => edge.flow?.History.find(each => each.MinutesAgo === 0);
+/** @param {Flow} [flow] */
+const is_active = flow => Boolean(flow?.History.some(each => attempts_of(each) || each.Open));
+
+/** @param {Edge} edge */
+export const is_observed = ({api, flow}) => Boolean(api.LastAllowed || api.LastDenied) || is_active(flow);
+/** Something is set up to connect, or has tried to. @param {Edge} edge */
+export const is_used = edge => Boolean(edge.api.Declared) || is_observed(edge);
+/** @param {Edge} edge */
+export const is_blocked = edge => edge.api.Decision === "deny" && is_used(edge);
+
+/** Why it fails although no intention denies it: NoEndpoints, "down", "l7" or "errors". @param {Edge} edge */
+export function fault_of(edge) {
+  const {api, flow} = edge;
+  if (api.Decision === "deny") return undefined;
+  if (api.NoEndpoints) return api.NoEndpoints;
+  if (api.Declared && ["down", "missing"].includes(edge.to.api.Health ?? "")) return "down";
+  // Only built-in proxies have an audit mode.
+  if (api.Decision === "l7" && (flow ? flow.BuiltInDestination : api.LastDenied)) return "l7";
+  const rates = current_rates(edge);
+  return rates && failed_share(rates) >= FAILING_SHARE_MIN ? "errors" : undefined;
+}
+
 /** @param {Service} service */
 export const is_wildcard = service => service.api.Name === "*";
 
@@ -60,30 +89,64 @@ export const is_wildcard = service => service.api.Name === "*";
 export const id_of = ({Name, Kind, Datacenter, Peer}) =>
   JSON.stringify([Name.toLowerCase(), Datacenter ?? "", Peer ?? "", Kind === "prepared-query"]);
 
-/** @param {ApiTopology} topology @param {boolean} is_outdated Its health is the last known. @returns {Mesh} */
-export function mesh_of(topology, is_outdated) {
-  /** @type {Service[]} */
-  const services = topology.Services.map(api => ({
-    id: id_of(api),
-    api,
-    severity: HEALTH_SEVERITY[api.Health ?? ""] ?? 0,
-    is_outdated,
-    callers: [],
-    upstreams: [],
-  }));
-  const edges = topology.Edges.map(api => {
-    const edge = {api, from: services[api.From], to: services[api.To], severity: 0};
+/** @param {ApiService} api @param {boolean} is_outdated @returns {Service} */
+const service_of = (api, is_outdated) => ({
+  id: id_of(api),
+  api,
+  severity: HEALTH_SEVERITY[api.Health ?? ""] ?? 0,
+  is_outdated,
+  callers: [],
+  upstreams: [],
+});
+
+/** Traffic that nothing declares gets an edge of its own. @param {Mesh} mesh @param {Flow[]} flows */
+function add_flows({services, edges}, flows) {
+  const by_id = new Map(services.map(each => [each.id, each]));
+  const by_ends = new Map(edges.map(each => [each.from.id + each.to.id, each]));
+  /** @param {ApiService} end */
+  const service_at = end => {
+    const service = by_id.get(id_of(end)) ?? service_of({...end, Health: "unknown"}, false);
+    if (!by_id.has(service.id)) services.push(service);
+    by_id.set(service.id, service);
+    return service;
+  };
+  for (const flow of flows) {
+    const key = id_of(flow.Source) + id_of(flow.Destination);
+    const known = by_ends.get(key);
+    if (!known && is_active(flow)) {
+      const [from, to] = [service_at(flow.Source), service_at(flow.Destination)];
+      edges.push({api: {From: -1, To: -1, Decision: "unknown"}, from, to, severity: 0, flow, is_traffic_only: true});
+      by_ends.set(key, edges[edges.length - 1]);
+    } else if (known && (!current_rates(known) || flow.History[0].Requests)) {
+      // Envoy's requests say more than the connections that a built-in proxy has counted.
+      known.flow = {
+        ...flow,
+        BuiltInDestination: flow.BuiltInDestination || Boolean(current_rates(known) && known.flow?.BuiltInDestination),
+      };
+    }
+  }
+}
+
+/**
+ * @param {ApiTopology} topology @param {Flow[]} flows @param {boolean} is_outdated Its health is the last known.
+ * @returns {Mesh}
+ */
+export function mesh_of(topology, flows, is_outdated) {
+  const services = topology.Services.map(api => service_of(api, is_outdated));
+  /** @type {Edge[]} */
+  const edges = topology.Edges.map(api => ({api, from: services[api.From], to: services[api.To], severity: 0}));
+  if (flows.length > 0) add_flows({services, edges}, flows);
+  for (const edge of edges) {
     edge.from.upstreams.push(edge);
     edge.to.callers.push(edge);
     // A name without instances matters only if something depends on it.
-    if (edge.to.api.Health === "missing" && api.Declared) edge.to.severity = MISSING_SEVERITY;
-    return edge;
-  });
-  for (const edge of edges) {
-    const reached = is_used(edge.api) ? edge.to.severity : 0;
-    edge.severity = Math.max(reached, is_blocked(edge.api) ? BLOCKED_SEVERITY : 0);
+    if (edge.to.api.Health === "missing" && edge.api.Declared) edge.to.severity = MISSING_SEVERITY;
   }
-  for (const {api, from} of edges) if (is_blocked(api)) from.severity = Math.max(from.severity, BLOCKED_SEVERITY);
+  for (const edge of edges) if (is_used(edge)) edge.severity = edge.to.severity;
+  for (const edge of edges.filter(each => is_blocked(each) || fault_of(each))) {
+    edge.severity = Math.max(edge.severity, BLOCKED_SEVERITY);
+    edge.from.severity = Math.max(edge.from.severity, BLOCKED_SEVERITY);
+  }
   return {services, edges};
 }
 
@@ -97,7 +160,7 @@ export const worst_service_first = (a, b) => b.severity - a.severity || degree(b
 export const worst_edge_first = (a, b) =>
   b.severity - a.severity ||
   b.from.severity - a.from.severity ||
-  Number(is_used(b.api)) - Number(is_used(a.api)) ||
+  Number(is_used(b)) - Number(is_used(a)) ||
   by_text(a.from.id, b.from.id) ||
   by_text(a.to.id, b.to.id);
 

@@ -2,6 +2,7 @@
 import {h, link, quiet, status, table, user_text} from "../core/dom.js";
 import {at} from "../core/times.js";
 import {is_wildcard, worst_edge_first, worst_service_first} from "./model.js";
+import {traffic_cell} from "./rates.js";
 import * as words from "./words.js";
 
 /** @param {import("./model.js").Service} service */
@@ -24,6 +25,7 @@ function edge_row(edge) {
   const href = words.intention_link(edge);
   const is_own = words.has_own_intention(edge);
   const reason = user_text(words.reason_of(edge));
+  const fault = words.fault_text(edge);
   const observed = [
     api.LastAllowed && `allowed ${at(api.LastAllowed)}`,
     api.LastDenied && `denied ${at(api.LastDenied)}`,
@@ -37,7 +39,9 @@ function edge_row(edge) {
       h("span", {class: `decision ${api.Decision === "deny" ? "critical" : ""}`}, words.decision_of(edge)),
       " ",
       quiet(api.IntentionSource && !is_own && !api.NotExported ? link(words.deciding_link(edge), reason) : reason),
+      fault && h("div", {class: "critical"}, fault),
     ],
+    !is_wildcard(from) && !is_wildcard(to) && traffic_cell(edge),
     [user_text(words.origin_of(edge)), observed && [" ", quiet(`last observed: ${observed}`)]],
     href && link(href, is_own ? "Open intention" : api.Decision === "unknown" ? "Intention" : "Create intention"),
   ];
@@ -57,6 +61,9 @@ export function connection_table(mesh, limit) {
   ];
   const cells = rows
     .slice(0, limit)
-    .map(row => ("id" in row ? [service_cell(row), quiet("none known"), "", "", ""] : edge_row(row)));
-  return {element: table(["Source", "Destination", "Decision", "Known from", "Action"], cells, ""), total: rows.length};
+    .map(row => ("id" in row ? [service_cell(row), quiet("none known"), "", "", "", ""] : edge_row(row)));
+  return {
+    element: table(["Source", "Destination", "Decision", "Traffic", "Known from", "Action"], cells, ""),
+    total: rows.length,
+  };
 }

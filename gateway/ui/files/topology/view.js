@@ -3,10 +3,12 @@ import {button, card, h, link, note, redraw, user_text} from "../core/dom.js";
 import {place, set_query} from "../core/route.js";
 import {token} from "../core/session.js";
 import {Canvas} from "../graph/canvas.js";
+import {dashboard_link} from "./dashboard.js";
 import {drawing_of, legend} from "./drawing.js";
 import * as model from "./model.js";
 import {connection_table} from "./table.js";
 import {service_heading, service_tabs} from "./tabs.js";
+import {follow_traffic} from "./traffic.js";
 import {count_text, counted} from "./words.js";
 
 /** @typedef {import("./model.js").Mesh} Mesh */
@@ -30,9 +32,10 @@ function choice(label, options, chosen, change) {
 function extent_text(selected, drawn) {
   const services = (/** @type {Mesh} */ mesh) => mesh.services.filter(each => !model.is_wildcard(each)).length;
   const problems = (/** @type {Mesh} */ mesh) => mesh.services.filter(each => each.severity > 0).length;
-  const blocked = selected.edges.filter(edge => model.is_blocked(edge.api));
-  const tried = blocked.filter(edge => model.is_observed(edge.api)).length;
-  const observed = selected.edges.filter(edge => model.is_observed(edge.api)).length;
+  const blocked = selected.edges.filter(model.is_blocked);
+  const tried = blocked.filter(model.is_observed).length;
+  const observed = selected.edges.filter(model.is_observed).length;
+  const failing = selected.edges.filter(model.fault_of).length;
   const totals = `${counted(services(selected), "service")} and ${counted(selected.edges.length, "connection")}`;
   const denied = [
     tried && `${count_text(tried)} observed`,
@@ -40,7 +43,8 @@ function extent_text(selected, drawn) {
   ].filter(Boolean);
   const all =
     `${totals}${observed ? `, ${count_text(observed)} observed` : ""}.` +
-    (denied.length ? ` Denied: ${denied.join(", ")}.` : "");
+    (denied.length ? ` Denied: ${denied.join(", ")}.` : "") +
+    (failing ? ` Failing: ${count_text(failing)}.` : "");
   if (drawn.edges.length === selected.edges.length && drawn.services.length === selected.services.length) return all;
   const hidden = problems(selected) - problems(drawn);
   return (
@@ -82,6 +86,8 @@ export function open(here, frame) {
   let state = null;
   /** @type {Mesh} */
   let selected = {services: [], edges: []};
+  /** @type {{flows: import("./traffic.js").Flow[], gaps: string[]}} */
+  let traffic = {flows: [], gaps: []};
 
   const canvas = new Canvas("Graph of the connections", frame);
   const summary = h("div", {class: "graph-summary"}, note("Loading…"));
@@ -161,6 +167,7 @@ export function open(here, frame) {
         ? note(empty_text(Boolean(name) && !focus))
         : [h("p", {}, extent_text(selected, drawn)), note(default_text(topology, focus))],
       topology.Truncated && h("p", {class: "warning"}, "The mesh has too many connections. Some are missing here."),
+      traffic.gaps.map(gap => h("p", {class: "warning"}, gap)),
     );
     canvas.show(
       drawing_of(drawn, selected, focus && drawn.services.includes(focus) ? focus : undefined, matches),
@@ -173,7 +180,7 @@ export function open(here, frame) {
     "internal/ui/topology",
     (topology, meta) => {
       if (!topology) return redraw(summary, note("This agent does not provide the topology."));
-      state = {topology, mesh: model.mesh_of(topology, frame.is_outdated), meta};
+      state = {topology, mesh: model.mesh_of(topology, traffic.flows, frame.is_outdated), meta};
       draw(false);
     },
     {
@@ -185,9 +192,16 @@ export function open(here, frame) {
     },
   );
 
-  frame.on_outdated(() => {
-    if (state) state.mesh = model.mesh_of(state.topology, frame.is_outdated);
-    draw(false);
+  /** @param {boolean} [may_rearrange] If there are new edges. */
+  function update(may_rearrange = false) {
+    const edges_before = state?.mesh.edges.length;
+    if (state) state.mesh = model.mesh_of(state.topology, traffic.flows, frame.is_outdated);
+    draw(may_rearrange && state?.mesh.edges.length !== edges_before);
+  }
+  frame.on_outdated(update);
+  follow_traffic(frame, (flows, gaps, is_first) => {
+    traffic = {flows, gaps};
+    update(is_first);
   });
 
   const controls = [
@@ -225,7 +239,13 @@ export function open(here, frame) {
       {},
       card(
         "",
-        h("div", {class: "head"}, name ? service_heading(name) : h("h2", {}, "Topology"), controls),
+        h(
+          "div",
+          {class: "head"},
+          name ? service_heading(name) : h("h2", {}, "Topology"),
+          controls,
+          has_tabs && dashboard_link(name),
+        ),
         has_tabs && service_tabs(name, "topology"),
         summary,
         picture,

@@ -1,7 +1,7 @@
 // How the graph and the table describe services and connections, and where they link to.
 import {plural} from "../core/dom.js";
 import {place} from "../core/route.js";
-import {is_observed, is_wildcard} from "./model.js";
+import {fault_of, is_observed, is_wildcard} from "./model.js";
 
 /** @typedef {import("./model.js").Edge} Edge */
 /** @typedef {import("./model.js").Service} Service */
@@ -72,8 +72,26 @@ const DECISIONS = {allow: "Allowed", deny: "Denied", l7: "By request (L7)", unkn
 /** @param {Edge} edge */
 export const decision_of = edge => DECISIONS[edge.api.Decision];
 
+/** @type {Record<string, string>} */
+const FAULTS = {
+  no_proxy: "the destination has no sidecar or terminating gateway",
+  no_healthy_proxy: "no sidecar or terminating gateway of the destination is healthy",
+  not_imported: "the peer does not export it, or there is no peering",
+  no_mesh_gateway: "the peer has no mesh gateway, or the service is not in its mesh",
+  down: "the destination has no healthy instance",
+  l7: "the destination's built-in proxy denies every connection under L7 rules",
+  errors: "proxies report errors",
+};
+
 /** @param {Edge} edge */
-export function reason_of({api, from, to}) {
+export function fault_text(edge) {
+  const fault = fault_of(edge);
+  return fault && `Failing: ${FAULTS[fault] ?? "there is no healthy endpoint"}`;
+}
+
+/** @param {Edge} edge */
+export function reason_of({api, from, to, is_traffic_only}) {
+  if (is_traffic_only && !to.api.Peer) return "a wildcard or the default policy decides";
   if (api.NotExported) return `not exported to ${from.api.Peer}`;
   if (api.Decision === "unknown" && from.api.Peer) return "your token cannot read its intentions or exports";
   if (api.IntentionSource) return `intention ${api.IntentionSource} → ${api.IntentionDestination}`;
@@ -85,8 +103,9 @@ export function reason_of({api, from, to}) {
 }
 
 /** @param {Edge} edge */
-export function origin_of({api, from}) {
-  if (!api.Declared) return is_observed(api) ? "not declared" : "intention only";
+export function origin_of(edge) {
+  const {api, from} = edge;
+  if (!api.Declared) return is_observed(edge) ? "not declared" : "intention only";
   return (from.api.Kind ? "gateway service" : "upstream") + (api.Via ? `, via ${api.Via}` : "");
 }
 
