@@ -14,6 +14,7 @@
 #include "actors/lookup/requests.hpp"
 #include "actors/peering/requests.hpp"
 #include "actors/prepared_query/requests.hpp"
+#include "actors/problems/requests.hpp"
 #include "actors/proxy_config/requests.hpp"
 #include "actors/replication/requests.hpp"
 #include "actors/rpc/writes.hpp"
@@ -29,8 +30,8 @@ using with_request_lists =
     Of<write_requests, acl_requests, ca_requests, catalog_requests, cluster_requests,
        config_entry_requests, gossip_member_requests, imported_service_requests, intention_requests,
        external_check_requests, kv_shard_requests, lookup_requests, peering_requests,
-       prepared_query_requests, proxy_config_requests, replication_requests, session_requests,
-       topology_requests, txn_requests, wan_federator_requests>;
+       prepared_query_requests, problem_requests, proxy_config_requests, replication_requests,
+       session_requests, topology_requests, txn_requests, wan_federator_requests>;
 
 template <class... Lists>
 using joined_requests = decltype((Lists{} + ...));

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "actors/problems/agent_rules.hpp"
 #include "actors/proxy_config/mesh_gateway_builder.hpp"
 #include "actors/proxy_config/proxyless_builder.hpp"
 #include "actors/proxy_config/upstream_builder.hpp"
@@ -169,6 +170,27 @@ void proxy_config_core::ask(config_query query, time_point now) {
                         query.takes_patch};
   if (has_news(query.id) && !outdated_.contains(id))
     respond(query.id, now);
+}
+
+m::Problems proxy_config_core::problems(time_point now) const {
+  constexpr std::chrono::seconds between_queries{3};
+  m::Problems found;
+  for (const auto& [id, entry] : proxies_) {
+    const auto* record = entry.record ? &*entry.record : find_local(entry.proxy_id);
+    // Any reader can be a proxyless client of any name.
+    if (record == nullptr || m::is_proxyless(*record) ||
+        (entry.waiters.empty() && entry.expires + between_queries < now + linger))
+      continue;
+    const auto& service = identity_of(*record);
+    if (!entry.config) {
+      *found.add_problems() =
+          problems::unconfigured_proxy(service, agent_.node, entry.missing.detail);
+      continue;
+    }
+    for (auto& each : problems::proxy_problems(*entry.config, service, agent_.node))
+      *found.add_problems() = std::move(each);
+  }
+  return found;
 }
 
 void proxy_config_core::cancel(query_id id, time_point now) {

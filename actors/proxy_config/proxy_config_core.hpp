@@ -17,6 +17,7 @@
 #include "actors/proxy_config/endpoint_log.hpp"
 #include "actors/proxy_config/watch_table.hpp"
 #include "messages/mesh/local_proxy.pb.h"
+#include "messages/problems/problems.pb.h"
 
 namespace troupe::actors::proxy_config {
 
@@ -76,6 +77,8 @@ class proxy_config_core {
   time_point next_deadline() const;
   std::vector<config_response> take_responses() { return std::exchange(responses_, {}); }
 
+  // Of the proxies that are running.
+  m::Problems problems(time_point now) const;
   std::size_t proxies() const { return proxies_.size(); }
   std::uint64_t builds() const { return builds_; }
 

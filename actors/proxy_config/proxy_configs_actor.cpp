@@ -164,6 +164,8 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
         // From the xDS streams.
         [this](m::ProxyUpdateQuery& query) { return on_update_query(query); },
         [this](const m::CancelQuery& cancel) { on_cancel(cancel.ticket()); },
+        // From the problem monitor.
+        [this](const m::ProxyProblemsQuery&) { return core_.problems(now()); },
         // From the local registry.
         [this](const m::LocalProxies& changes) {
           core_.set_local(changes);

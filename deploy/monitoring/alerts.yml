@@ -1,5 +1,21 @@
 # Prometheus alert rules for troupe. Targets need the labels job="troupe" and dc; see deploy/docs/monitoring.md.
 groups:
+  - name: troupe-problems
+    rules:
+      - alert: TroupeCriticalProblem
+        expr: max by (dc, kind) (consul_problems{severity="critical"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.dc }} has a critical problem of the kind {{ $labels.kind }}."
+          runbook_url: deploy/docs/status.md
+      - alert: TroupeProblem
+        expr: max by (dc, kind) (consul_problems{severity=~"warning|unknown"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.dc }} has a problem of the kind {{ $labels.kind }}."
+          runbook_url: deploy/docs/status.md
   - name: troupe-raft
     rules:
       - alert: TroupeNoLeader

@@ -49,6 +49,7 @@ std::vector<command> pool_commands();    // join, force-leave, keyring, keygen
 std::vector<command> event_commands();   // event, rtt
 std::vector<command> maint_commands();
 std::vector<command> exec_commands();
+std::vector<command> status_commands();
 std::vector<command> timeline_commands();
 std::vector<command> operator_commands();
 std::vector<command> upgrade_commands();

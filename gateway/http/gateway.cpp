@@ -120,7 +120,8 @@ gateway::gateway(caf::actor_config& config, actors::io_thread& home, gateway_opt
                caf::actor_cast<caf::actor>(needs_.leaves),
                caf::actor_cast<caf::actor>(needs_.cache),
                needs_.proxies,
-               needs_.xds},
+               needs_.xds,
+               needs_.problems},
       api_lines_{api_lines_for("deny", options_), api_lines_for("allow", options_)},
       lane_(lane),
       admission_(std::make_shared<actors::admission::admission_queue>(home)),
@@ -547,10 +548,6 @@ void refuse_all_but_get(gateway& self, exchange& what) {
 
 void refuse_utilization(gateway& self, exchange& what) {
   self.respond(what, text_response(404, "operator utilization requires Consul Enterprise"));
-}
-
-void refuse_metrics_proxy(gateway& self, exchange& what) {
-  self.respond(what, text_response(404, "Metrics proxy is not enabled"));
 }
 
 void refuse_mesh_page(gateway& self, exchange& what) {

@@ -277,7 +277,6 @@ void refuse_acl(gateway& self, exchange& what);
 // Some paths below a prefix take fewer methods than the prefix.
 void refuse_all_but_get(gateway& self, exchange& what);
 void refuse_utilization(gateway& self, exchange& what);
-void refuse_metrics_proxy(gateway& self, exchange& what);
 // What Consul's page shows of a mesh; whoever asks wrongly is told that first.
 void refuse_mesh_page(gateway& self, exchange& what);
 // Whether a service may connect to another one.

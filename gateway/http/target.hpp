@@ -15,13 +15,14 @@ enum class target : std::uint8_t {
   leaves,
   cache,
   proxies,
-  xds
+  xds,
+  problems
 };
 
 // Whether it may be told that whoever waits is gone: those have blocking queries.
 constexpr bool lets_wait(target whom) {
   return whom != target::self && whom != target::node && whom != target::pools &&
-         whom != target::xds;
+         whom != target::xds && whom != target::problems;
 }
 
 }  // namespace troupe::gateway

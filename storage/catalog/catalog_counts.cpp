@@ -330,6 +330,10 @@ std::optional<messages::ServiceChange> listed_service(const transaction& txn,
   return now;
 }
 
+std::size_t read_instance_count(const read_transaction& txn, std::string_view service) {
+  return txn.get<service_name_table>(composite_key({service, all_instances})).value_or(0);
+}
+
 void read_usage(const read_transaction& txn, messages::DatacenterUsage& out) {
   const auto count = [&](const std::string& row) {
     return static_cast<std::int64_t>(txn.get<usage_table>(row).value_or(0));

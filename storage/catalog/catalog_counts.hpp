@@ -61,6 +61,7 @@ std::string service_names_text(const read_transaction& txn);
 // Of one name, as it is listed now; unset: it has too many tags to write them at each change.
 std::optional<messages::ServiceChange> listed_service(const transaction& txn,
                                                       const std::string& name);
+std::size_t read_instance_count(const read_transaction& txn, std::string_view service);
 void read_usage(const read_transaction& txn, messages::DatacenterUsage& out);
 messages::NodeCounts read_node_counts(const read_transaction& txn, std::string_view node);
 // Nodes by the worst state of their own checks, checks by their names.

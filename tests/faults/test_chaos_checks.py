@@ -4,9 +4,9 @@ import itertools
 
 import pytest
 
-from faults.chaos import checks, injection
+from faults.chaos import checks, injection, problems
 from faults.chaos.history import Event, History
-from faults.chaos.schedule import KINDS, episodes
+from faults.chaos.schedule import KINDS, Fault, episodes
 
 
 def event(kind, start, value, node="a", via="", subject="x", takes=0.1):
@@ -135,3 +135,10 @@ def test_three_minutes_have_every_kind_of_fault_and_no_conflict():
         schedule = episodes(seed, 180)
         assert {fault.kind for episode in schedule for fault in episode} == {*KINDS, "rolling_restart"}
         assert not any(one.processes() & other.processes() for episode in schedule for one, other in itertools.combinations(episode, 2))
+
+
+def test_every_other_server_must_name_a_single_fault():
+    fault = event("fault", 0, Fault("stall_disk", "dc1", "leader", 60_000, 0, 11, is_single=True), "dc1/s1", takes=11)
+    right, also_right = (event("problems", 8, {("slow_disk", "s1")}, node) for node in ("dc1/s2", "dc1/s3"))
+    assert not violates(problems.faults_are_listed, fault, right, also_right)
+    assert violates(problems.faults_are_listed, fault, right, event("problems", 8, {("server_unreachable", "s1")}, "dc1/s3"))

@@ -83,7 +83,7 @@ def test_two_services_in_the_mesh(reader, development_server):
     reader.follow("mesh.md", skip=[MESH_CLUSTER])
 
 
-@pytest.mark.parametrize("page", ["external-checks.md", "locality.md"])
+@pytest.mark.parametrize("page", ["external-checks.md", "locality.md", "status.md"])
 def test_a_guide_that_starts_its_own_agent(reader, page):
     reader.follow(page)
 

@@ -12,6 +12,7 @@ import pytest
 from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import BINARY, wait_for
 from support.ports import ports_of_its_own
+from support.problems import problem
 from support.sites import site
 
 BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or pathlib.Path(__file__).resolve().parents[2] / "build").resolve()
@@ -38,6 +39,7 @@ def test_writes_that_pile_up_are_shed_unexecuted_while_the_agent_answers(agents)
         wait_for(lambda: warning in first.log_text(), what="the warning")
         assert ask(first, "PUT", "/v1/agent/check/pass/absent", None).status == 404
         wait_for(lambda: any(each["Shed"] > 0 for each in first.get("/v1/agent/callers").json()), what="the caller to be listed")
+        problem(first, "shedding")
         here.server(expect=2, config=config)
         responses = [each.result() for each in writes]
     shed = [each for each in responses if each.status != 200]

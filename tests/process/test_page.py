@@ -29,7 +29,7 @@ def lists(tab, *starts):
 def test_worst_impact_first_with_filters_sorting_and_search(agents, open_tab):
     agent = agents(UI_FLAG)
     tab = open_tab(agent)
-    tab.shows("Nothing is wrong: every check passes.", "Leader n1", "live")
+    tab.shows("Nothing is wrong.", "Leader n1", "live")
     register(agent, "vault", 9, node="app-6")
     agent.put("/v1/catalog/register", {"Node": "app-6", "Address": "10.1.0.9", "Check": {"Name": "Host alive", "Status": "critical"}})
     for number in range(1, 6):

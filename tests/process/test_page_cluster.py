@@ -42,10 +42,10 @@ def test_without_a_quorum(agents, open_tab):
     for each in lost:
         each.kill()
     old.until(lambda: "1 of 3 servers" in old.text(), "gossip to detect both failures", seconds=90)
-    old.shows("dc1 has no leader: nothing can be changed", "Failed servers: dc1-s2, dc1-s3.", "No leader · 1 of 3 servers alive · stale")
-    old.shows("Health is unknown", "1 of 3 voters alive, and a quorum needs 2")
+    old.shows("dc1 has no leader", "Unreachable from this agent: dc1-s2, dc1-s3.", "No leader · 1 of 3 servers alive · stale")
+    old.shows("Could not check health", "1 of 3 voters alive, and a quorum needs 2")
     assert "Nothing is wrong" not in old.text()
-    on_client.shows("Failed servers: dc1-s2, dc1-s3.", "troupe data-dir recover")
+    on_client.shows("Unreachable from this agent: dc1-s2, dc1-s3.", "First ask each of the other servers")
     old.check_appearance("outage-now")
     old.log_out()
     old.run("location = 'about:blank'")  # with the last tab, the worker and all that it knows are gone
@@ -53,12 +53,14 @@ def test_without_a_quorum(agents, open_tab):
     tab = open_tab(survivor)
     tab.shows("dc1 has no leader", "Health is unknown")
     tab.log_in(TOKEN)
-    tab.click("Recovery steps")
+    tab.click("What to do")
+    tab.click("No server has a leader")
+    tab.shows("troupe data-dir recover")
     for name, state in (("dc1-s1", "alive"), ("dc1-s2", "failed"), ("dc1-s3", "failed")):
         tab.row(name, state, "voter")
     assert tab.why_disabled("Remove", within="dc1-s2") == "The datacenter has no leader."
     commands = tab.run("[...document.querySelectorAll('pre.command')].map(e => e.textContent)")
-    assert len(commands) == 6 and [each for each in commands if each not in RUNBOOK.read_text()] == []
+    assert len(commands) == 7 and [each for each in commands if each not in RUNBOOK.read_text()] == []
     tab.check_appearance("outage-servers")
     for route, texts in {
         "services": ("web", "was: 1 of 1 healthy"),
@@ -97,7 +99,7 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     wait_for(lambda: '"web"' in local.get("/v1/health/service/web?dc=dc2").text, seconds=30, what="the other datacenter")
 
     tab = open_tab(local, "#/keys")
-    tab.fill("Datacenter", "dc2: 1 critical check")
+    tab.fill("Datacenter", "dc2: 1 critical")
     tab.shows("Leader dc2-s")
     tab.click("Delete all keys")
     tab.shows("in dc2?")

@@ -38,7 +38,7 @@ def test_one_login_for_all_tabs_and_no_all_clear_from_hidden_checks(agents, open
     rules = 'service "web" { policy = "read" } node_prefix "" { policy = "read" }'
     agent.put("/v1/acl/policy", {"Name": "web-read", "Rules": rules}, headers=AS_ROOT)
     reader = agent.put("/v1/acl/token", {"Description": "web team", "Policies": [{"Name": "web-read"}]}, headers=AS_ROOT).json()
-    first.shows("Health is unknown. Log in to see the checks.", "You are not logged in")
+    first.shows("Health is unknown without a token", "You are not logged in")
     second.shows("No services are visible with your permissions.")
     first.check_appearance("logged-out")
 
@@ -58,7 +58,7 @@ def test_one_login_for_all_tabs_and_no_all_clear_from_hidden_checks(agents, open
     assert first.run("JSON.stringify([localStorage, sessionStorage])") == "[{},{}]"
 
     second.log_in(reader["SecretID"])
-    first.shows("ACLs hide failing checks from your token.", "web team")
+    first.shows("ACLs hide problems from your token", "web team")
     third = open_tab(agent, "#/service/web?node=n1&instance=web")
     assert third.why_disabled("Deregister") == 'Your token lacks service:write on "web".'
     assert agent.request("DELETE", f"/v1/acl/token/{reader['AccessorID']}", headers=AS_ROOT).status == 200
@@ -105,7 +105,7 @@ def test_consuls_urls_behind_a_prefix_proxy_with_a_content_path(agents, open_tab
         tab.shows("Nothing is wrong")
         proxy.unrouted = ("/v1/health/",)
         agent.put("/v1/agent/service/register", {"Name": "db", "Check": {"TTL": "1h", "Status": "passing"}})
-        tab.shows("The agent's API is not available at /tools/v1/health/state/", "Health is unknown")
+        tab.shows("The agent's API is not available at /tools/v1/status/problems", "Health is unknown")
         assert "has no leader" not in tab.text()
     finally:
         proxy.close()

@@ -3,6 +3,7 @@ import concurrent.futures
 import datetime
 import re
 import signal
+import socket
 
 import pytest
 
@@ -84,3 +85,14 @@ def test_who_is_alone_leaves_at_once(agents, how):
     times = [datetime.datetime.fromisoformat(time) for time in re.findall(r"^(\S+)Z .*(?:leave requested|Caught|Exit code)",
                                                                         server.log_text(), re.M)]
     assert times[-1] - times[0] < datetime.timedelta(seconds=2), "the pool has nobody to hear of it"
+
+
+def test_an_agent_stops_during_a_join(agents):
+    """The sanitizer run also checks that the unanswered request is freed."""
+    server = agents()
+    with socket.create_server(("127.0.0.1", 0)) as silent, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        silent.settimeout(20)
+        pool.submit(server.put, f"/v1/agent/join/127.0.0.1:{silent.getsockname()[1]}?wan=1")
+        with silent.accept()[0]:
+            server.stop(seconds=20)
+    assert "Exit code" in server.log_text() and "timed out" not in server.log_text()

@@ -33,7 +33,7 @@ def test_each_datacenter_is_judged_by_itself(agents, chromium, tmp_path):
     for folder in ("pki", "snapshots"):
         (tmp_path / folder).mkdir()
     ca = certificate(tmp_path / "pki", "ca", *CA)
-    leaf = ca.issue("server", "subjectAltName=DNS:localhost", valid=(-DAY, 5.5 * DAY))
+    leaf = ca.issue("server", "subjectAltName=DNS:localhost", valid=(-60 * DAY, 5.5 * DAY))
     primary = {"primary_datacenter": "dc1"}
     here = site(agents, "dc1").server(UI_FLAG, config={**primary, "snapshots": {"path": str(tmp_path / "snapshots"), "interval": "1h"}})
     join = f"-retry-join-wan={wan_address(here)}"
@@ -41,7 +41,6 @@ def test_each_datacenter_is_judged_by_itself(agents, chromium, tmp_path):
     second.server(join, UI_FLAG, expect=2, wait=False, config={**primary, "tls": {"defaults": leaf.settings(ca)}})
     second.server(expect=2, config=primary)
     third = site(agents, "dc3").server(join, config=primary)
-    make_shop(here)
 
     tab = Tab(here, "#/datacenters", within=chromium)
     card(tab, "dc1", "primary", "Healthy", "Leader dc1-s1", "1 of 1 respond", "Mesh CA expires in", "Scheduled every 1 h")
@@ -49,12 +48,14 @@ def test_each_datacenter_is_judged_by_itself(agents, chromium, tmp_path):
     card(tab, "dc3", "Healthy, no scheduled backup", "Last backup not scheduled", "Replication up to date")
     assert tab.run("document.querySelector('.site h3').innerText").strip() == "dc2"  # worst first
     tab.check_appearance("datacenters")
+    make_shop(here)
+    wait_for(lambda: '"api"' in second.servers[0].get("/v1/config/service-intentions").text, what="the replicated intentions")
 
     third.pause()
     second.servers[1].kill()
     assert "Leader" not in card(tab, "dc3", "Unreachable")
     card(tab, "dc2", "No leader", "1 of 2 respond", "dc2-s2 does not respond", "Replication unknown")
-    card(tab, "dc1", "Healthy")
+    card(tab, "dc1", "Critical", "Leader dc1-s1", "1 of 1 respond")
     tab.check_appearance("datacenters-outage")
 
     without_quorum = Tab(second.servers[0], "#/datacenters", within=chromium)

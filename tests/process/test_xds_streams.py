@@ -10,6 +10,7 @@ from support.agent import wait_for
 from support.envoy_mesh import grpc_ports, start_envoy, xds_agent
 from support.mesh_traffic import HOST, api, echoes, entry, intentions, opened, refused, served_by, set_health, steady_traffic, wait_for_ca
 from support.ports import free_port
+from support.problems import problem
 from support.sites import site
 from support.xds_client import CLUSTERS, ENDPOINTS, LISTENERS, DeltaStream, in_sync, streams_of
 
@@ -152,7 +153,7 @@ def test_a_stream_is_sent_only_what_has_changed(agents, streams):
     [status] = streams_of(agent, "db-proxy")
     assert not status["InSync"] and [each["Type"] for each in status["Rejections"]] == ["cluster"]
     assert agent.log_text().count("rejected the cluster update") == metric(agent, 'rejections{type="cluster"}') == 1
-    assert "c2VjcmV0" not in agent.log_text() + json.dumps(status)
+    assert "c2VjcmV0" not in agent.log_text() + json.dumps([status, problem(agent, "proxy_rejected", Service="db")])
 
 
 @pytest.mark.safety

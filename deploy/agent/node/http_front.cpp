@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "deploy/agent/config/agent_config_peering.hpp"
+#include "deploy/agent/config/agent_config_ui.hpp"
 #include "deploy/agent/logging/audit_sinks.hpp"
 #include "gateway/http/audit/auditor.hpp"
 #include "gateway/http/gateway.hpp"
@@ -39,6 +40,8 @@ gateway::gateway_options gateway_options_of(const agent_config& config) {
   options.primary_datacenter = config.primary_datacenter;
   options.ui_content_path = config.ui.content_path;
   options.ui_dir = config.ui.directory;
+  options.metrics =
+      std::make_shared<gateway::ui_metrics>(read_ui_metrics(config.source.ui_config()).valid);
   options.acl_enabled = config.acl.enabled;
   options.acl_default_policy = config.acl.enabled ? config.acl.default_policy : "allow";
   options.default_intention_policy = config.default_intention_policy;
@@ -147,7 +150,7 @@ messages::result<std::unique_ptr<http_front>> http_front::open(caf::actor_system
         system, thread, std::move(settings),
         {needs.routers[i], needs.registry, needs.self, needs.node, needs.cache, needs.pools,
          needs.events, needs.leaves, needs.access, needs.shared.empty() ? nullptr : needs.shared[i],
-         needs.restorer, needs.proxies, needs.xds, needs.services},
+         needs.restorer, needs.proxies, needs.xds, needs.services, needs.problems},
         static_cast<std::uint8_t>(i)));
     lanes.push_back({&thread, made->gateways.back().entry});
     if (!config.audit_sinks.empty())

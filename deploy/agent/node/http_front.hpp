@@ -50,6 +50,7 @@ struct http_front_needs {
   caf::actor proxies = {};
   caf::actor xds = {};
   std::shared_ptr<const actors::published_services> services = {};
+  caf::actor problems = {};
 };
 
 class http_front {

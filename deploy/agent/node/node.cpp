@@ -78,7 +78,7 @@ void node::parts::stop() {
     };
     (end_one(actors), ...);
   };
-  end(lookups, external_checker, check_coordinator);
+  end(problem_monitor, lookups, external_checker, check_coordinator);
   end(peering, autopilot, node_excluder, federator, server_keeper, duties, coordinate_sender,
       events, leaves, self, registry, keeper, cache, links);
   for (auto& replicator : replicators)
@@ -167,6 +167,7 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
   made->record_servers();
   made->start_restorer();
   made->start_grpc();
+  made->start_problem_monitor();
   if (auto opened = made->start_http(); !opened)
     return opened.error();
   if (auto opened = made->start_dns(); !opened)

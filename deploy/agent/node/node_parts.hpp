@@ -137,6 +137,7 @@ struct node::parts {
   caf::actor check_coordinator;
   caf::actor external_checker;
   caf::actor lookups;
+  caf::actor problem_monitor;
   actors::archive_keeper_actor archives;  // of a server
   actors::state_restorer_actor restorer;
   actors::snapshot_schedule_actor snapshot_schedule;  // none, if none is asked for
@@ -177,6 +178,7 @@ struct node::parts {
   void start_node_excluder();
   void start_check_coordinator();
   void start_external_checker();
+  void start_problem_monitor();
   void start_observer();
   void announce_stop();
   void start_archives();

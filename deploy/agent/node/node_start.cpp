@@ -206,11 +206,27 @@ void node::parts::start_keeper(std::function<messages::result<void>()> on_leave)
 }
 
 result<void> node::parts::start_http() {
-  auto opened =
-      http_front::open(*system, config,
-                       {&threads, routers, registry, self, keeper, cache, pools, events, leaves,
-                        connections_per_client_max, access, tokens, tls.https, shared, restorer,
-                        directory->path(), mesh->load()->configs, xds, services});
+  auto opened = http_front::open(*system, config,
+                                 {&threads,
+                                  routers,
+                                  registry,
+                                  self,
+                                  keeper,
+                                  cache,
+                                  pools,
+                                  events,
+                                  leaves,
+                                  connections_per_client_max,
+                                  access,
+                                  tokens,
+                                  tls.https,
+                                  shared,
+                                  restorer,
+                                  directory->path(),
+                                  mesh->load()->configs,
+                                  xds,
+                                  services,
+                                  problem_monitor});
   if (!opened)
     return opened.error();
   http = std::move(*opened);

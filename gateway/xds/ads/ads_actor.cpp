@@ -146,7 +146,8 @@ class ads final : public ads_base {
   };
 
   caf::result<m::XdsStatus> on_status(const m::XdsStatusQuery& query) {
-    const auto who = tokens_.caller_of(query.context().token());
+    const auto who = query.context().this_node() ? m::result<actors::caller_ptr>(nullptr)
+                                                 : tokens_.caller_of(query.context().token());
     if (!who)
       return actors::to_caf(who.error());
     m::XdsStatus out;

@@ -7,7 +7,7 @@ import shutil
 import time
 import traceback
 
-from faults.chaos import injection
+from faults.chaos import injection, problems
 from faults.chaos.api import RECOVERY_SECONDS
 from faults.chaos.availability import observing
 from faults.chaos.checks import CHECKS, deadline, lacks_evidence
@@ -43,11 +43,12 @@ class Run:
                         self.play(episode, pool)
                     self.wait_until_stable()
                 self.topology.wait_for_exclusions_to_end()
+                problems.wait_until_empty(self.topology)
                 self.verdicts.append(self.writes.verdict())
         except Exception:  # the history so far often has the cause
             self.errors.append(traceback.format_exc())
         self.errors += [worker.failure for worker in self.workers if worker.failure]
-        self.verdicts += [check(self.history) for check in CHECKS]
+        self.verdicts += [check(self.history) for check in (*CHECKS, problems.faults_are_listed)]
         for verdict in self.verdicts:
             if sources := lacks_evidence(verdict, at_least=len(self.episodes) // 2 + 1):
                 self.errors.append(f"too little evidence that {verdict.claim}: {sources}")
@@ -63,6 +64,7 @@ class Run:
         for node in self.topology.clients:
             wait_for(lambda node=node: self.revocations.connect(node, 0)[0], 60, 0.1, f"the intentions at {node.label}")
         self.workers = [worker for part in (self.revocations, discovery, self.writes, self.reachability) for worker in part.workers()]
+        self.workers += [problems.watcher(node, self.history) for node in self.topology.servers]
 
     def wait_until_stable(self):
         """Before the faults this fills the caches; after them it lets the last revocations become due."""

@@ -79,6 +79,7 @@ COMMANDS = {
     "agent": lambda f, home: [b"-bind=127.0.0.1", b"-http-port=-1", b"-dns-port=-1", b"-config-file", *file_of(configuration)(f, home)],
     "catalog datacenters": texts, "catalog nodes": texts, "catalog services": texts, "catalog instances": texts,
     "operator external-checks": texts,
+    "status": texts,
     "config copy": texts, "config delete": texts, "config list": texts, "config read": texts, "config write": file_of(bodies.config_entry),
     "connect ca get-config": texts, "connect ca set-config": file_of(bodies.authority),
     "connect expose": texts,

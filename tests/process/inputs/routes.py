@@ -275,6 +275,7 @@ ROUTES = {
     "/v1/operator/upgrade/status": route(None, "dc"),
     "/v1/operator/replication": route(None, "dc pretty"),
     "/v1/operator/replication/source/": route(lambda f: f.text(b"dc2"), "dc cluster-id"),
+    "/v1/status/problems": route(None, "dc pretty"),
     "/v1/operator/external-checks": route(None, "dc pretty"),
     "/v1/operator/usage": route(None, READ + " global"),
     "/v1/operator/keyring": route(None, "relay-factor local-only", POST=bodies.gossip_key, PUT=bodies.gossip_key, DELETE=bodies.gossip_key),

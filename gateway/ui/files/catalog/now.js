@@ -1,95 +1,35 @@
-// What is down, since when and why, and the latest changes.
-import {acls_enabled} from "../core/config.js";
-import {copy} from "../core/dialogs.js";
-import {button, card, external_link, h, link, linked, plural, quiet, redraw, user_text} from "../core/dom.js";
+// The problem list, and the latest changes.
+import {copy, dialog} from "../core/dialogs.js";
+import {button, card, external_link, h, link, linked, quiet, redraw, user_text} from "../core/dom.js";
 import {List, Memory} from "../core/list.js";
 import {cluster_status} from "../core/live.js";
 import {place} from "../core/route.js";
-import {token} from "../core/session.js";
 import {ago, at, since} from "../core/times.js";
 import {outage_card} from "../cluster/outage.js";
 import {change_list} from "./changes.js";
-import {by_impact, causes, first_line, is_lost, main_check, runbook_of, title_of} from "./problems.js";
+import {problems_path, summary_of} from "./problems.js";
 
-/** @typedef {import("../core/shapes.js").ServiceRow} ServiceRow */
-/** @typedef {ReturnType<typeof row_of> & {gone?: boolean}} Row */
+/** @typedef {import("./problems.js").Problem} Problem */
+/** @typedef {Problem & {key: string, status: string, gone?: boolean}} Row */
 
 const shown_changes = 15;
-const named_services = 3;
 
-/** @param {ServiceRow[]} services @returns {Map<string, ServiceRow[]>} A service stands once for each instance. */
-function index_of(services) {
-  const index = new Map();
-  for (const service of services) {
-    index.set(`service/${service.name}`, [service]);
-    for (const node of service.nodes) {
-      if (!index.has(`node/${node}`)) index.set(`node/${node}`, []);
-      index.get(`node/${node}`).push(service);
-    }
-  }
-  return index;
+/** @param {Problem} problem */
+function place_of({Kind: kind, Service: service, Node: node}) {
+  if (service) return place("service", service);
+  if (node) return place("node", node);
+  if (kind === "hidden") return place("acls");
+  return place(/^(server|no_leader|redundancy|upgrade)/.test(kind) ? "servers" : "datacenters");
 }
 
-/** @param {import("./problems.js").Cause} cause @param {Map<string, ServiceRow[]>} index */
-function impact_of(cause, index) {
-  const instances = index.get(cause.service ? `service/${cause.service}` : `node/${cause.node}`) || [];
-  if (instances.length === 0) return {lost: 0, share: 0, extent: ""};
-  const [{total, failing}] = instances;
-  if (cause.status === "warning")
-    return {lost: 0, share: 0, extent: cause.service && `${plural(total, "instance")}, with a warning`};
-  const lost = [...new Set(instances.filter(is_lost).map(each => each.name))].sort();
-  const share = instances.reduce((most, each) => Math.max(most, each.failing / each.total), 0);
-  if (cause.service) return {lost: lost.length, share, extent: `${total - failing} of ${total} healthy`};
-  const more = lost.length > named_services ? ` and ${lost.length - named_services} more` : "";
-  const outage = lost.length ? `No healthy instance of ${lost.slice(0, named_services).join(", ")}${more}; ` : "";
-  return {lost: lost.length, share, extent: `${outage}${plural(instances.length, "instance")} affected`};
-}
-
-/**
- * @param {import("./problems.js").Cause} cause @param {Map<string, ServiceRow[]>} index
- * @param {import("../core/timeline.js").Timeline} timeline
- */
-function row_of(cause, index, timeline) {
-  const check = main_check(cause);
-  const times = (cause.kind === "down" ? [check] : cause.checks).map(each => timeline.of_check(each));
-  return {
-    key: cause.key,
-    status: cause.status,
-    href: cause.service ? place("service", cause.service) : place("node", cause.node),
-    since: times.filter(Boolean).sort()[0] || "",
-    title: title_of(cause),
-    why: first_line(check.Output) || first_line(check.Notes) || check.Name,
-    runbook: runbook_of(cause),
-    ...impact_of(cause, index),
-  };
-}
-
-/** @param {Row[]} rows */
-function summary_of(rows) {
-  const words = {critical: "critical", warning: "with a warning", maintenance: "in maintenance"};
-  const counts = Object.entries(words).map(([state, word]) => [rows.filter(row => row.status === state).length, word]);
-  return counts
-    .filter(([count]) => count)
-    .map(each => each.join(" "))
-    .join(", ");
-}
-
-/**
- * What to say when no failing check is known. Only complete and current results justify the all-clear.
- * @param {import("../core/frame.js").Frame} frame @param {boolean} is_loaded
- */
-function verdict(frame, is_loaded) {
-  const status = cluster_status();
-  if (frame.errors.length || status?.error) return "Health is unknown: the checks could not be read.";
-  if (!is_loaded || !status) return "Loading…";
-  if (!status.leader || frame.has("stale")) return "Health is unknown: checks are not updated without a leader.";
-  if (frame.has("filtered"))
-    return token()
-      ? "Health is unknown: ACLs hide failing checks from your token."
-      : "Health is unknown. Log in to see the checks.";
-  // Even with a default of allow, rules can hide checks from the anonymous token, and the agent does not say so.
-  if (acls_enabled && !token()) return "No failing check is visible without logging in.";
-  return "Nothing is wrong: every check passes.";
+/** @param {Problem} problem */
+function show_next_step({Title, Impact, Detail, NextStep}) {
+  const step = NextStep.split("`").map((text, i) => (i % 2 ? h("code", {}, text) : text));
+  const lines = [h("strong", {}, user_text(Title)), user_text(Impact), Detail && linked(Detail), step];
+  dialog(
+    "Next step",
+    lines.map(line => line && h("p", {}, line)),
+  );
 }
 
 /**
@@ -98,77 +38,82 @@ function verdict(frame, is_loaded) {
  * @returns {import("../core/frame.js").View}
  */
 export function open(here, frame) {
-  /** @type {Record<string, import("../core/health.js").Check[] | null>} */
-  const checks = {critical: null, warning: null};
-  let index = index_of([]);
-  let has_services = false;
+  /** @type {import("./problems.js").ProblemList | null} */
+  let found = null;
   /** @type {Memory<Row>} */
   const memory = new Memory(draw);
   /** @type {List<Row>} */
   const list = new List({
     label: "Problems",
     kind: "problems",
-    place: row => row.href,
+    place: place_of,
     draw: row => [
-      h("span", {class: "when"}, at(row.since), quiet(ago(row.since))),
+      h("span", {class: "when"}, at(row.Since), quiet(ago(row.Since))),
       h(
         "span",
         {class: "what"},
-        link(row.href, user_text(row.title)),
+        link(place_of(row), user_text(row.Title)),
         " ",
-        user_text(row.extent, {class: row.lost ? "critical" : "quiet", title: row.extent}),
+        user_text(row.Impact, {class: row.ServicesDown ? "critical" : "quiet", title: row.Impact}),
       ),
-      h("span", {class: "why"}, row.runbook && [external_link(row.runbook, "Runbook"), " "], linked(row.why)),
-      memory.dismissal(row, "ended"),
+      h(
+        "span",
+        {class: "why"},
+        row.Runbook && [external_link(row.Runbook, "Runbook"), " "],
+        linked(row.Detail || row.NextStep.replaceAll("`", "")),
+      ),
+      memory.dismissal(row, "ended") ||
+        h(
+          "span",
+          {class: "ended"},
+          button("?", () => show_next_step(row), {"aria-label": "Next step", title: "Next step"}),
+        ),
     ],
   });
   const heading = h("h2", {"aria-live": "polite"}, "Now");
   const sentence = h("p", {class: "well"});
   const changes = h("div");
 
+  function verdict() {
+    if (frame.errors.length || cluster_status()?.error) return "Health is unknown: the problems could not be read.";
+    if (!found) return "Loading…";
+    if (found.Omitted) return `${found.Omitted} more are not listed.`;
+    return found.Problems.length === 0 && !frame.is_outdated && "Nothing is wrong.";
+  }
+
   function draw_verdict() {
-    redraw(sentence, memory.present.length === 0 && verdict(frame, Boolean(checks.critical && checks.warning)));
+    redraw(sentence, verdict());
     sentence.hidden = !sentence.textContent;
   }
 
   function draw() {
-    const found = causes([...(checks.critical || []), ...(checks.warning || [])]);
-    if (found.length > 0 && !has_services) {
-      has_services = true;
-      /** @param {ServiceRow[]} services */
-      const take = services => {
-        index = index_of(services);
-        draw();
-      };
-      frame.watch("internal/ui/services?failing&changed", take, {shape: "services"});
-    }
-    memory.take(found.map(cause => row_of(cause, index, frame.timeline)));
-    list.show(memory.rows.sort((a, b) => Number(Boolean(a.gone)) - Number(Boolean(b.gone)) || by_impact(a, b)));
-    redraw(heading, summary_of(memory.present) || "Now");
+    list.show([...memory.present, ...memory.gone.values()]);
+    redraw(heading, (found && summary_of(found)) || "Now");
     draw_verdict();
     redraw(changes, change_list(frame.timeline, shown_changes));
   }
 
+  /** @param {import("./problems.js").ProblemList} body */
+  function take(body) {
+    found = body;
+    // A problem that an incomplete list lacks may not have ended.
+    const is_partial = body.Omitted > 0 || body.Problems.some(each => each.Kind === "unchecked");
+    memory.present = memory.present.filter(row => !is_partial && row.status !== "unknown");
+    memory.take(body.Problems.map(each => ({...each, key: each.ID, status: each.Severity})));
+    draw();
+  }
+
   function as_text() {
-    const lines = [...memory.present]
-      .sort(by_impact)
-      .map(row =>
-        [at(row.since), since(row.since), row.title, row.extent, row.why, row.runbook].filter(Boolean).join("  "),
-      );
+    const lines = memory.present.map(row =>
+      [at(row.Since), since(row.Since), row.Title, row.Impact, row.Detail, row.Runbook].filter(Boolean).join("  "),
+    );
     const banners = [...document.querySelectorAll("#trouble-text, #partial:not([hidden])")].map(
       each => each.textContent,
     );
     return [...banners, ...lines, sentence.textContent].filter(Boolean).join("\n");
   }
 
-  for (const state of Object.keys(checks)) {
-    /** @param {any} body */
-    const take = body => {
-      checks[state] = body;
-      draw();
-    };
-    frame.watch(`health/state/${state}`, take, {on_error: draw_verdict});
-  }
+  frame.watch(problems_path, take, {on_error: draw_verdict});
   frame.on_status(draw_verdict);
   draw();
   const head = h(

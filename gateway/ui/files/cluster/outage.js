@@ -1,4 +1,5 @@
 // What to do without a leader. The steps follow deploy/docs/runbook/quorum-loss.md.
+import {local_datacenter} from "../core/config.js";
 import {h, link, note, plural, redraw, user_text} from "../core/dom.js";
 import {cluster_status} from "../core/live.js";
 import {datacenter, place} from "../core/route.js";
@@ -20,13 +21,22 @@ function diagnosis() {
   return h(
     "p",
     {},
-    failed.length > 0 && ["Failed servers: ", h("strong", {}, user_text(failed.join(", "))), ". "],
-    voters.length > 0 &&
-      `Gossip sees ${alive} of ${plural(voters.length, "voter")} alive, and a quorum needs ${quorum}.`,
+    failed.length > 0 && ["Unreachable from this agent: ", h("strong", {}, user_text(failed.join(", "))), ". "],
+    voters.length > 0 && `It sees ${alive} of ${plural(voters.length, "voter")} alive, and a quorum needs ${quorum}.`,
     roster() && servers.length === 0 && "The servers are not visible to you.",
     failed.length === 0 && advice,
   );
 }
+
+const partition_check = () => [
+  h(
+    "p",
+    {},
+    h("strong", {}, "First ask each of the other servers for its leader."),
+    " If one names a leader, this is a network partition: repair the network. A recovery would create a second cluster.",
+  ),
+  command("curl http://localhost:8500/v1/status/leader"),
+];
 
 const steps = () => [
   h(
@@ -100,9 +110,13 @@ export function outage_card(frame, with_steps) {
     if (element.hidden) return redraw(element);
     redraw(
       element,
-      h("h2", {}, `${datacenter()} has no ${status?.error ? "reachable " : ""}leader`),
+      h("h2", {}, `This agent reaches no leader of ${datacenter()}`),
       diagnosis(),
-      with_steps ? steps() : h("p", {}, link(place("servers"), "Show the servers and the recovery steps")),
+      with_steps ? partition_check() : h("p", {}, link(place("servers"), "Show the servers and what to do")),
+      // From another datacenter, a WAN outage looks the same as dead servers.
+      with_steps &&
+        datacenter() === local_datacenter &&
+        h("details", {"data-key": "recovery"}, h("summary", {}, "No server has a leader"), steps()),
     );
   });
   return element;

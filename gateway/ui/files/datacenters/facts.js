@@ -1,8 +1,9 @@
-// Judges what is known of a datacenter or a peer. Unknown is never reported as fine. Pure.
+// Describes a datacenter or a peer. The problem list rates each fact. Pure.
 import {duration} from "../core/times.js";
 
 /** @typedef {"passing" | "warning" | "critical" | "unknown" | "plain"} Tone */
 /** @typedef {{label: string, tone: Tone, text: string, details?: string[], caveat?: string}} Fact */
+/** @typedef {import("../catalog/problems.js").ProblemList} ProblemList */
 /**
  * @typedef {object} Server
  * @property {string} Node
@@ -20,18 +21,9 @@ import {duration} from "../core/times.js";
  * @typedef {{Datacenter: string, PrimaryDatacenter: string, Now: string, MeshEnabled: boolean, RootExpires?: string,
  *   SigningExpires?: string, Servers: Server[]}} Status
  */
-/**
- * @typedef {{Kind: string, Source: string, Destination: string, Prefix?: string, State: string, LagSeconds: number,
- *   LastErrorMessage?: string, StopReason?: string}} Replicator
- */
+/** @typedef {{Kind: string, Source: string, Prefix?: string, State: string, LagSeconds: number}} Replicator */
 /** @typedef {{Vec: number[], Height: number, Adjustment: number}} Coordinate */
 /** @typedef {{Datacenter: string, Coordinates: {Coord: Coordinate}[] | null}} CoordinateMap */
-
-const DAY_MS = 86400e3;
-// As in deploy/monitoring/alerts.yml.
-const CERTIFICATE_WARNING_MS = 14 * DAY_MS;
-const CERTIFICATE_CRITICAL_MS = 2 * DAY_MS;
-export const LAG_WARNING_MS = 60e3;
 
 const TONES = ["critical", "warning", "unknown", "passing", "plain"];
 /** @param {Tone} tone Lower is worse. */
@@ -39,6 +31,18 @@ export const rank_of = tone => TONES.indexOf(tone);
 /** @param {{tone: Tone}[]} facts @returns {Tone} */
 export const worst_of = facts =>
   /** @type {Tone} */ (TONES.find(tone => facts.some(each => each.tone === tone)) ?? "plain");
+
+/**
+ * Gives a fact the severity of the problems that concern it. It passes only if the list is complete.
+ * @param {Fact} fact @param {ProblemList | null} list @param {string[]} kinds @param {string} [subject]
+ * @returns {Fact}
+ */
+export function rated(fact, list, kinds, subject) {
+  const own = list?.Problems.filter(each => kinds.includes(each.Kind) && (!subject || each.Subject === subject)) ?? [];
+  const is_complete = list && !list.Counts.unknown && !list.Omitted;
+  const tone = fact.tone === "passing" && !is_complete ? "plain" : fact.tone;
+  return {...fact, tone: worst_of([{tone}, ...own.map(each => ({tone: /** @type {Tone} */ (each.Severity)}))])};
+}
 
 /** @param {string} label @param {string} why @returns {Fact} */
 export const unknown = (label, why) => ({label, tone: "unknown", text: "unknown", details: [why]});
@@ -52,9 +56,8 @@ const name_of = server => server.Node || server.Address;
 /** @param {string} label @param {string} time @param {number} now @returns {Fact} */
 export function expiry(label, time, now) {
   const left = Date.parse(time) - now;
-  const tone = left < CERTIFICATE_CRITICAL_MS ? "critical" : left < CERTIFICATE_WARNING_MS ? "warning" : "passing";
   const text = left < 0 ? `expired ${duration(-left)} ago` : `expires in ${duration(left)}`;
-  return {label, tone, text: `${text} (${time.slice(0, 10).replaceAll("-", "-\u2060")})`}; // no line break in the date
+  return {label, tone: "passing", text: `${text} (${time.slice(0, 10).replaceAll("-", "-\u2060")})`}; // no line break in the date
 }
 
 /**
@@ -73,18 +76,22 @@ function as_far_as_known(fact, servers) {
   };
 }
 
-/** @param {Server[]} servers @returns {Fact[]} */
-function server_facts(servers) {
+/** @param {Server[]} servers @param {ProblemList} list @returns {Fact[]} */
+function server_facts(servers, list) {
   const leader = servers.find(each => each.Leader);
   const lost = servers.filter(each => each.State === "unreachable");
   return [
     {label: "Leader", tone: leader ? "passing" : "critical", text: leader ? name_of(leader) : "none"},
-    {
-      label: "Servers",
-      tone: lost.length === 0 ? "passing" : leader ? "warning" : "critical",
-      text: `${servers.length - lost.length} of ${servers.length} respond`,
-      details: lost.map(each => `${name_of(each)} does not respond`),
-    },
+    rated(
+      {
+        label: "Servers",
+        tone: "passing",
+        text: `${servers.length - lost.length} of ${servers.length} respond`,
+        details: lost.map(each => `${name_of(each)} does not respond`),
+      },
+      list,
+      ["server_unreachable", "server_unhealthy", "redundancy", "slow_disk"],
+    ),
   ];
 }
 
@@ -123,26 +130,21 @@ function backup_fact(servers, now) {
   const [saved, failed] = [latest("LastSnapshot"), latest("LastSnapshotFailure")];
   const details = [`Scheduled every ${duration(interval)}`];
   if (failed > saved) details.push(`The last attempt failed ${duration(now - failed)} ago`);
-  const is_idle = servers.some(each => each.Leader && each.State === "ok" && !each.SnapshotIntervalSeconds);
-  if (is_idle) details.push("The leader has no schedule, and only the leader saves");
-  const is_overdue = saved ? now - saved > 2 * interval : failed > 0;
-  return {
-    label,
-    details,
-    text: saved ? `${duration(now - saved)} ago${is_overdue ? ", overdue" : ""}` : "none yet",
-    tone: is_overdue ? "critical" : failed > saved || !saved || is_idle ? "warning" : "passing",
-  };
+  return {label, details, tone: saved ? "passing" : "plain", text: saved ? `${duration(now - saved)} ago` : "none yet"};
 }
 
-/** Times are compared with that datacenter's clock, not the browser's. @param {Status} status @returns {Fact[]} */
-export function status_facts(status) {
+/**
+ * Times are compared with that datacenter's clock, not the browser's.
+ * @param {Status} status @param {ProblemList} list @returns {Fact[]}
+ */
+export function status_facts(status, list) {
   const now = Date.parse(status.Now);
   const servers = status.Servers;
   return [
-    ...server_facts(servers),
-    ca_fact(status, now),
-    as_far_as_known(tls_fact(servers, now), servers),
-    as_far_as_known(backup_fact(servers, now), servers),
+    ...server_facts(servers, list),
+    rated(ca_fact(status, now), list, ["ca_certificate"]),
+    rated(as_far_as_known(tls_fact(servers, now), servers), list, ["certificate"]),
+    rated(as_far_as_known(backup_fact(servers, now), servers), list, ["backup"]),
   ];
 }
 
@@ -150,32 +152,17 @@ export function status_facts(status) {
 export function replication_fact(replicators) {
   const label = "Replication";
   if (replicators.length === 0) return {label, tone: "plain", text: "none"};
-  const judged = replicators.map(each => {
-    const what = `${each.Kind}${each.Prefix ? ` ${each.Prefix}` : ""} from ${each.Source}`;
-    const is_broken = each.State === "failing" || each.State === "stopped";
-    /** @type {Tone} */
-    const tone = is_broken
-      ? "critical"
-      : each.State !== "ok" || each.LagSeconds * 1000 > LAG_WARNING_MS
-        ? "warning"
-        : "passing";
-    const why = is_broken ? each.StopReason || each.LastErrorMessage : "";
-    return {
-      tone,
-      what,
-      text: `${what}: ${each.State}, ${short_duration(each.LagSeconds * 1000)} behind${why ? `: ${why}` : ""}`,
-    };
-  });
+  const names = replicators.map(
+    ({Kind, Prefix, Source, State}) =>
+      `${Kind}${Prefix ? ` ${Prefix}` : ""} from ${Source}${State === "ok" ? "" : ` (${State})`}`,
+  );
   const lag = 1000 * Math.max(...replicators.map(each => each.LagSeconds));
-  const bad = judged.filter(each => each.tone !== "passing");
-  const tone = worst_of(judged);
-  const text =
-    tone === "critical" ? "failing" : lag === 0 && tone === "passing" ? "up to date" : `${short_duration(lag)} behind`;
+  const is_current = lag === 0 && replicators.every(each => each.State === "ok");
   return {
     label,
-    tone,
-    text,
-    details: bad.length > 0 ? bad.map(each => each.text) : [judged.map(each => each.what).join(", ")],
+    tone: is_current ? "passing" : "plain",
+    text: is_current ? "up to date" : `${short_duration(lag)} behind`,
+    details: [names.join(", ")],
   };
 }
 

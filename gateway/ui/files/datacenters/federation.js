@@ -3,8 +3,9 @@ import {ApiError, get, message_of} from "../core/api.js";
 import {local_datacenter} from "../core/config.js";
 import {card, h, link, note, redraw, tag, user_text} from "../core/dom.js";
 import {place} from "../core/route.js";
+import {problems_path, summary_of} from "../catalog/problems.js";
 import {site_card} from "./card.js";
-import {rank_of, replication_fact, round_trip_fact, status_facts, unknown, worst_of} from "./facts.js";
+import {rank_of, rated, replication_fact, round_trip_fact, status_facts, unknown, worst_of} from "./facts.js";
 
 /** @typedef {import("./facts.js").Fact} Fact */
 /** @typedef {{facts: Fact[], state?: {tone: import("./facts.js").Tone, text: string}, is_primary?: boolean}} Report */
@@ -12,6 +13,7 @@ import {rank_of, replication_fact, round_trip_fact, status_facts, unknown, worst
 const REFRESH_MS = 3000;
 const TIMEOUT_MS = 5000; // a datacenter waits 2 s for a silent server
 const REQUESTS_MAX = 3;
+const PROBLEMS_SHOWN_MAX = 3;
 const SUMMARIES = {
   critical: "Critical",
   warning: "Warning",
@@ -34,6 +36,25 @@ async function read_leader(dc, refusal) {
 
 /** @param {string} dc @returns {Promise<Report>} */
 async function read_report(dc) {
+  /** @type {import("./facts.js").ProblemList} */
+  const list = await get(problems_path, {dc, stale: true, timeout_ms: TIMEOUT_MS}).catch(error => {
+    // A token may be valid in one datacenter only.
+    if (error instanceof ApiError && error.status === 403)
+      return {Status: "unknown", Counts: {unknown: 1}, Problems: []};
+    throw error;
+  });
+  const report = await read_details(dc, list);
+  report.facts.unshift({
+    label: "Problems",
+    tone: list.Status === "ok" ? "passing" : list.Status,
+    text: summary_of(list) || "none",
+    details: list.Problems.slice(0, PROBLEMS_SHOWN_MAX).map(each => `${each.Title}: ${each.Impact}`),
+  });
+  return report;
+}
+
+/** @param {string} dc @param {import("./facts.js").ProblemList} list @returns {Promise<Report>} */
+async function read_details(dc, list) {
   const options = {dc, stale: true, timeout_ms: TIMEOUT_MS};
   /** @type {import("./facts.js").Status} */
   let status;
@@ -43,14 +64,14 @@ async function read_report(dc) {
     if (error instanceof ApiError && [403, 501].includes(error.status)) return read_leader(dc, error);
     throw error;
   }
-  const facts = status_facts(status);
+  const facts = status_facts(status, list);
   const has_leader = status.Servers.some(each => each.Leader);
   const replication = has_leader
     ? await get("operator/replication", options).then(replication_fact, error =>
         unknown("Replication", message_of(error)),
       )
     : unknown("Replication", "Only a leader replicates");
-  facts.splice(2, 0, replication);
+  facts.splice(2, 0, rated(replication, list, ["replication"]));
   return {
     facts,
     is_primary: status.PrimaryDatacenter === dc,

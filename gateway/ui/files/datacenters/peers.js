@@ -5,8 +5,9 @@ import {confirm, copy, dialog, notify} from "../core/dialogs.js";
 import {button, card, field, h, link, note, plural, redraw, user_text} from "../core/dom.js";
 import {datacenter, place} from "../core/route.js";
 import {duration} from "../core/times.js";
+import {problems_path} from "../catalog/problems.js";
 import {site_card} from "./card.js";
-import {expiry, LAG_WARNING_MS, rank_of, short_duration, unknown, worst_of} from "./facts.js";
+import {expiry, rank_of, rated, short_duration, unknown, worst_of} from "./facts.js";
 
 /**
  * @typedef {object} Peering
@@ -16,6 +17,8 @@ import {expiry, LAG_WARNING_MS, rank_of, short_duration, unknown, worst_of} from
  * @property {{ImportedServices?: string[] | null, ExportedServices?: string[] | null, RoundTripMs?: number,
  *   LagMs?: number, SyncedUntil?: string, Problem?: string, RootsExpire?: string}} [StreamStatus]
  */
+
+/** @typedef {import("./facts.js").ProblemList} ProblemList */
 
 const REFRESH_MS = 2000;
 const NAMES_SHOWN_MAX = 200;
@@ -31,8 +34,8 @@ const STATES = {
   TERMINATED: {tone: "critical", text: "Terminated"},
 };
 
-/** @param {Peering} peering @param {boolean} is_stale @returns {import("./facts.js").Fact[]} */
-function facts_of({State, Remote, StreamStatus: stream = {}}, is_stale) {
+/** @param {Peering} peering @param {boolean} is_stale @param {ProblemList | null} list */
+function facts_of({Name, State, Remote, StreamStatus: stream = {}}, is_stale, list) {
   /** @type {import("./facts.js").Fact[]} */
   const facts = [];
   if (State === "PENDING") facts.push({label: "Token", tone: "plain", text: "not yet used by the peer"});
@@ -49,10 +52,11 @@ function facts_of({State, Remote, StreamStatus: stream = {}}, is_stale) {
   } else if (State === "ACTIVE" && stream.RoundTripMs) {
     const lag = stream.LagMs ?? 0;
     const text = lag ? `exports are ${short_duration(lag)} behind` : "exports are up to date";
-    facts.push({label: "Replication", tone: lag > LAG_WARNING_MS ? "warning" : "passing", text});
+    facts.push(rated({label: "Replication", tone: "passing", text}, list, ["peering"], Name));
     facts.push({label: "Round trip", tone: "plain", text: short_duration(stream.RoundTripMs)});
   }
-  if (stream.RootsExpire) facts.push(expiry("Peer's CA", stream.RootsExpire, Date.now()));
+  if (stream.RootsExpire)
+    facts.push(rated(expiry("Peer's CA", stream.RootsExpire, Date.now()), list, ["peer_certificate"], Name));
   return facts;
 }
 
@@ -135,9 +139,9 @@ async function remove(name) {
   if (await confirm("Delete the peering?", text, {action: "Delete", danger: true, submit})) notify("Peering deleted");
 }
 
-/** @param {Peering} peering @param {boolean} is_stale */
-function judged(peering, is_stale) {
-  const facts = facts_of(peering, is_stale);
+/** @param {Peering} peering @param {boolean} is_stale @param {ProblemList | null} list */
+function judged(peering, is_stale, list) {
+  const facts = facts_of(peering, is_stale, list);
   const own = STATES[peering.State] ?? {tone: "unknown", text: peering.State};
   return {
     peering,
@@ -170,11 +174,14 @@ function peer_card({peering: {Name, State, StreamStatus: stream}, facts, state})
 export function peers_section(frame) {
   const message = h("div", {}, note("Loading…"));
   const cards = h("ul", {class: "sites"});
+  /** @type {ProblemList | null} */
+  let list = null;
+  frame.watch(problems_path, body => (list = body), {on_error: () => (list = null)});
   // Polled: round-trip time and lag change without the index.
   frame.poll(async () => {
     try {
       const {body, stale} = await read("peerings", {timeout_ms: 5000});
-      const peers = /** @type {Peering[]} */ (body ?? []).map(each => judged(each, stale));
+      const peers = /** @type {Peering[]} */ (body ?? []).map(each => judged(each, stale, list));
       redraw(cards, peers.sort((a, b) => rank_of(a.state.tone) - rank_of(b.state.tone)).map(peer_card));
       redraw(message, peers.length === 0 && note(stale ? "No peers, as last known." : "No peers."));
     } catch (error) {

@@ -47,15 +47,15 @@ function trouble(frame) {
     return [errors || stale || "", frame?.is_denied && !token() && button("Log in", log_in)];
   }
   const failed = failed_servers(roster());
-  const names = failed.length ? ` Failed servers: ${failed.join(", ")}.` : "";
-  const steps = here.view !== "servers" && link(place("servers"), "Recovery steps");
+  const names = failed.length ? ` Unreachable from this agent: ${failed.join(", ")}.` : "";
+  const steps = here.view !== "servers" && link(place("servers"), "What to do");
   if (status.error)
     return [
       `The servers of ${datacenter()} cannot be reached: ${status.error.replace(/\.?$/, ".")}${names}`,
       failed.length > 0 && steps,
     ];
   return [
-    `${datacenter()} has no leader: nothing can be changed, and what you see may be out of date.${names} ${errors}`.trim(),
+    `${datacenter()} has no leader that this agent can reach: nothing can be changed here, and what you see may be out of date.${names} ${errors}`.trim(),
     steps,
   ];
 }

@@ -1,11 +1,11 @@
 // The header: the choice of datacenter, its servers, and how current the data is.
-import {get, read} from "../core/api.js";
+import {get} from "../core/api.js";
 import {local_datacenter} from "../core/config.js";
 import {by_id, h, plural} from "../core/dom.js";
 import {cluster, cluster_status, watch} from "../core/live.js";
 import {datacenter, here, place} from "../core/route.js";
 import {duration, since} from "../core/times.js";
-import {causes} from "../catalog/problems.js";
+import {problems_path, summary_of} from "../catalog/problems.js";
 import {refresh_roster, roster} from "../cluster/roster.js";
 import {views} from "../views.js";
 
@@ -56,10 +56,7 @@ function list_datacenters(names) {
 /** @param {string} dc */
 async function health_of(dc) {
   try {
-    const {body, filtered, stale} = await read("health/state/critical", {dc, stale: true, timeout_ms: 4000});
-    if (stale) return "no leader";
-    if (body.length) return plural(body.length, "critical check");
-    return filtered ? "" : "no critical checks";
+    return summary_of(await get(problems_path, {dc, stale: true, timeout_ms: 5000})) || "no problems";
   } catch (error) {
     return /** @type {any} */ (error).status === 403 ? "" : "unreachable";
   }
@@ -90,8 +87,7 @@ export function follow_datacenter(changes) {
   const count = by_id("critical-count");
   count.textContent = "";
   stop_counting();
-  stop_counting = watch("health/state/critical", checks => {
-    const critical = causes(checks || []).filter(each => each.status === "critical").length;
+  stop_counting = watch(problems_path, ({Counts: {critical}}) => {
     count.textContent = critical ? ` ${critical}` : "";
   });
   draw();

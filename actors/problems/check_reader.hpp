@@ -1,0 +1,30 @@
+// Reads the failing checks from a server's state. Its cost does not depend on those that pass.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <unordered_map>
+
+#include "actors/problems/check_rules.hpp"
+#include "storage/lmdb/transaction.hpp"
+
+namespace troupe::actors::problems {
+
+// Of failing checks, and again of instances on failing nodes.
+inline constexpr std::size_t rows_read_max = 10'000;
+
+class check_reader {
+ public:
+  // Differs whenever the result of read() may.
+  static std::uint64_t version(const storage::read_transaction& txn);
+  // A check that the timeline does not mention has failed since it was first read.
+  failing_checks read(const storage::read_transaction& txn, unix_time now);
+
+ private:
+  void follow_timeline(const storage::read_transaction& txn);
+
+  std::uint64_t timeline_read_ = 0;
+  std::unordered_map<std::string, unix_time> since_;  // by the check's key
+};
+
+}  // namespace troupe::actors::problems

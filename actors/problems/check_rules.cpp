@@ -1,0 +1,211 @@
+#include "actors/problems/check_rules.hpp"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace troupe::actors::problems {
+
+namespace {
+
+using m::acl::resource;
+using role = failing_check::role;
+
+constexpr std::size_t services_named_max = 3;
+
+struct cause {
+  draft problem;
+  const failing_check* main = nullptr;
+  std::string_view runbook = {};
+  unix_time since = unix_time::max();
+  std::set<const affected_instance*> instances = {};
+};
+
+auto weight_of(const failing_check& check) {
+  return std::tuple(!check.is_critical, check.is, !check.sidecar.empty(), check.text.empty());
+}
+
+bool has_role(const std::vector<failing_check>& checks, role wanted) {
+  return std::ranges::any_of(checks, [&](const auto& each) { return each.is == wanted; });
+}
+
+// Whether an alias check only repeats one of these.
+bool repeats(const failing_check& alias, const std::vector<failing_check>& checks) {
+  return std::ranges::any_of(checks, [&](const auto& each) {
+    return each.is != role::alias && (each.is_critical || !alias.is_critical);
+  });
+}
+
+class check_grouping {
+ public:
+  check_grouping(const failing_checks& failing, const may_read& may, bool reads_all_nodes)
+      : failing_(failing), may_(may), reads_all_nodes_(reads_all_nodes) {}
+
+  check_problems run() {
+    for (const auto& [key, node] : failing_.nodes) {
+      if (may_(resource::node, node.name))
+        add_node(node);
+      else
+        out_.has_hidden = true;
+    }
+    for (auto& [id, each] : causes_)
+      out_.problems.push_back(describe(each));
+    if (failing_.is_truncated)
+      out_.problems.push_back(unchecked("all health checks", "Too many are failing"));
+    return std::move(out_);
+  }
+
+ private:
+  cause& add(draft problem, const failing_check& check) {
+    auto& found = causes_[id_of(problem.kind, problem.subject, problem.service)];
+    if (found.main == nullptr || weight_of(check) < weight_of(*found.main)) {
+      found.problem = std::move(problem);
+      found.main = &check;
+    }
+    if (found.runbook.empty())
+      found.runbook = check.runbook;
+    found.since = std::min(found.since, check.since);
+    return found;
+  }
+
+  cause& add_of_node(const std::string& node, const failing_check& check) {
+    const auto as = [&](std::string_view kind, std::string_view severity,
+                        const std::string& text) -> cause& {
+      return add({kind, severity, "Node " + node + text, {}, node, {}, node}, check);
+    };
+    switch (check.is) {
+      case role::gossip:
+        return as("node_down", critical, " is down");
+      case role::exclusion:
+        return as("node_unresponsive", critical, " is unresponsive");
+      case role::maintenance:
+        return as("maintenance", maintenance, " is in maintenance");
+      default:
+        return as("node_check", check.is_critical ? critical : warning, ": " + check.name);
+    }
+  }
+
+  cause& add_of_instance(const std::string& node, const std::string& service,
+                         const failing_check& check) {
+    if (check.is == role::exclusion)
+      return add_of_node(node, check);
+    if (check.is == role::maintenance)
+      return add({"maintenance",
+                  maintenance,
+                  service + " is in maintenance on " + node,
+                  {},
+                  node,
+                  service,
+                  node},
+                 check);
+    const auto title = check.sidecar.empty() ? service : "The sidecar of " + service;
+    return add({"service_check", check.is_critical ? critical : warning, title, {}, node, service},
+               check);
+  }
+
+  // A node that is down or in maintenance explains all else that fails on it.
+  void add_node(const affected_node& node) {
+    const bool is_out =
+        has_role(node.checks, role::gossip) || has_role(node.checks, role::maintenance);
+    std::set<cause*> own;
+    for (const auto& check : node.checks) {
+      if (!is_out || check.is == role::gossip || check.is == role::maintenance)
+        own.insert(&add_of_node(node.name, check));
+    }
+    for (const auto& [id, instance] : node.instances) {
+      if (!may_(resource::service, instance.service)) {
+        out_.has_hidden = out_.has_hidden || (!is_out && !instance.checks.empty());
+        continue;
+      }
+      auto causes = own;
+      add_instance(node, instance, is_out, causes);
+      for (auto* each : causes)
+        each->instances.insert(&instance);
+    }
+  }
+
+  void add_instance(const affected_node& node, const affected_instance& instance, bool is_node_out,
+                    std::set<cause*>& causes) {
+    const bool is_out = is_node_out || has_role(instance.checks, role::maintenance);
+    bool is_down = std::ranges::any_of(node.checks, &failing_check::is_critical);
+    for (const auto& check : instance.checks) {
+      if ((is_out && check.is != role::maintenance) ||
+          (check.is == role::alias &&
+           (repeats(check, instance.checks) || repeats(check, node.checks))))
+        continue;
+      if (!check.sidecar.empty() && !may_(resource::service, check.sidecar)) {
+        out_.has_hidden = true;
+        continue;
+      }
+      is_down = is_down || check.is_critical;
+      causes.insert(&add_of_instance(node.name, instance.service, check));
+    }
+    down_[instance.service] += is_down ? 1 : 0;
+  }
+
+  m::Problem describe(cause& of) const {
+    of.problem.detail = of.main->text.empty() ? of.main->name : of.main->text;
+    auto problem = make_problem(of.problem);
+    problem.set_since(of.since.count());
+    problem.set_runbook(std::string(of.runbook));
+    std::set<std::string> services;
+    for (const auto* instance : of.instances)
+      services.insert(instance->service);
+    if (of.main->is <= role::exclusion) {
+      problem.add_explains(id_of("agent", problem.node()));
+      if (services.empty() || services == std::set<std::string>{"consul"})
+        problem.add_caused_by(id_of("server_unreachable", problem.node()));
+    }
+    if (services.empty())
+      return problem;
+    problem.set_impact(counted(of.instances.size(), "instance") +
+                       (of.main->is_critical ? " affected" : " with a warning"));
+    if (of.main->is_critical && reads_all_nodes_)
+      add_outages(services, problem);
+    return problem;
+  }
+
+  void add_outages(const std::set<std::string>& services, m::Problem& problem) const {
+    std::vector<std::string_view> named;
+    for (const auto& service : services) {
+      const auto down = down_.at(service);
+      const auto total = std::max(down, failing_.instance_counts.at(service));
+      problem.set_failing_share(std::max(problem.failing_share(),
+                                         static_cast<double>(down) / static_cast<double>(total)));
+      if (!problem.service().empty())
+        problem.set_impact(fmt::format(
+            "{}{} of {} healthy", failing_.is_truncated ? "At most " : "", total - down, total));
+      if (down < total)
+        continue;
+      problem.set_services_down(problem.services_down() + 1);
+      problem.add_explains(outage_of(service));
+      if (named.size() < services_named_max)
+        named.emplace_back(service);
+    }
+    if (named.empty() || !problem.service().empty())
+      return;
+    const auto more = problem.services_down() - std::ssize(named);
+    problem.set_impact(fmt::format("No healthy instance of {}{}; {}", fmt::join(named, ", "),
+                                   more > 0 ? fmt::format(" and {} more", more) : "",
+                                   problem.impact()));
+  }
+
+  const failing_checks& failing_;
+  const may_read& may_;
+  bool reads_all_nodes_;
+  std::unordered_map<std::string, cause> causes_;      // by ID
+  std::unordered_map<std::string, std::size_t> down_;  // critical instances, by service
+  check_problems out_;
+};
+
+}  // namespace
+
+check_problems group_checks(const failing_checks& failing, const may_read& may,
+                            bool reads_all_nodes) {
+  return check_grouping(failing, may, reads_all_nodes).run();
+}
+
+}  // namespace troupe::actors::problems

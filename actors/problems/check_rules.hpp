@@ -1,0 +1,54 @@
+// Groups failing health checks by their root cause. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "actors/problems/kinds.hpp"
+
+namespace troupe::actors::problems {
+
+struct failing_check {
+  // Of two checks with the same status, the first role explains more.
+  enum class role : std::uint8_t { gossip, exclusion, maintenance, plain, alias };
+
+  role is = role::plain;
+  bool is_critical = true;
+  std::string name = {};
+  std::string text = {};  // the first line of its output or notes
+  std::string runbook = {};
+  std::string sidecar = {};  // that service's name, if it is a check of the instance's sidecar
+  unix_time since{0};
+};
+
+struct affected_instance {
+  std::string service;
+  std::vector<failing_check> checks = {};
+};
+
+struct affected_node {
+  std::string name;
+  std::vector<failing_check> checks = {};
+  // By ID, without sidecars. All of them if one of the node's own checks fails.
+  std::map<std::string, affected_instance> instances = {};
+};
+
+struct failing_checks {
+  std::map<std::string, affected_node> nodes;                    // by folded name
+  std::unordered_map<std::string, std::size_t> instance_counts;  // of their services
+  bool is_truncated = false;
+};
+
+struct check_problems {
+  problem_set problems;
+  bool has_hidden = false;
+};
+
+// A service's number of instances is shown only to a caller who `reads_all_nodes`.
+check_problems group_checks(const failing_checks& failing, const may_read& may,
+                            bool reads_all_nodes);
+
+}  // namespace troupe::actors::problems

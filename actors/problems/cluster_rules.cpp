@@ -1,0 +1,234 @@
+#include "actors/problems/cluster_rules.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "messages/ca/lifecycle.hpp"
+#include "messages/failure_text.hpp"
+#include "messages/text/ascii.hpp"
+#include "messages/version.hpp"
+
+namespace troupe::actors::problems {
+
+namespace {
+
+constexpr auto lag_max = 60s;
+constexpr std::chrono::days peer_root_warning{14};
+constexpr std::chrono::days ca_critical{2};
+
+std::string tolerance_text(std::size_t reachable, std::size_t voters) {
+  const auto quorum = voters / 2 + 1;
+  const auto counts = fmt::format("{} of {} reachable", reachable, counted(voters, "voter"));
+  if (reachable < quorum)
+    return fmt::format("{}, and a quorum needs {}", counts, quorum);
+  return reachable == quorum ? counts + "; the next failure is an outage"
+                             : fmt::format("{}; {} more may fail", counts, reachable - quorum);
+}
+
+void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
+                std::size_t expected_voters, problem_set& found) {
+  std::size_t voters = 0;
+  std::size_t reachable = 0;
+  for (const auto& server : status.servers()) {
+    const bool responds = server.state() != "unreachable";
+    const auto& name = server.node().empty() ? server.address() : server.node();
+    voters += server.voter() ? 1 : 0;
+    reachable += server.voter() && responds ? 1 : 0;
+    if (responds)
+      continue;
+    found.push_back(make_problem({.kind = "server_unreachable",
+                                  .severity = critical,
+                                  .title = "Server " + name + " is unreachable from " + own_node,
+                                  .subject = name}));
+    found.back().add_explains(id_of("agent", name));
+  }
+  // Autopilot removes a dead server, and with it every other sign of the failure.
+  const auto expected = std::max<std::size_t>(expected_voters, voters == 2 ? 3 : 0);
+  if (voters > 0 && voters < expected)
+    found.push_back(
+        make_problem({"redundancy", warning,
+                      fmt::format("Only {} of {} expected servers vote", voters, expected)}));
+  for (auto& each : found)
+    each.set_impact(tolerance_text(reachable, voters));
+}
+
+void add_versions(const m::DatacenterStatus& status, problem_set& found) {
+  std::set<std::string> versions;
+  for (const auto& server : status.servers()) {
+    if (server.state() != "unreachable")
+      versions.insert(server.version().empty() ? "an older one" : server.version());
+  }
+  if (versions.size() > 1)
+    found.push_back(make_problem({.kind = "upgrade",
+                                  .severity = warning,
+                                  .title = "The servers run different versions",
+                                  .detail = fmt::to_string(fmt::join(versions, ", ")),
+                                  .subject = "versions"}));
+}
+
+void add_backup(const m::DatacenterStatus& status, problem_set& found) {
+  unix_time saved{0};
+  unix_time failed{0};
+  std::chrono::duration<double> interval{0};
+  bool leader_lacks_schedule = false;
+  for (const auto& server : status.servers()) {
+    saved = std::max(saved, unix_time(server.last_snapshot()));
+    failed = std::max(failed, unix_time(server.last_snapshot_failure()));
+    interval = std::max(interval, decltype(interval)(server.snapshot_interval_seconds()));
+    if (server.leader() && server.state() == "ok")
+      leader_lacks_schedule = server.snapshot_interval_seconds() == 0;
+  }
+  const bool is_overdue = saved > 0s ? unix_time(status.now()) - saved > 2 * interval : failed > 0s;
+  if (interval == 0s || !(is_overdue || failed > saved || leader_lacks_schedule))
+    return;
+  found.push_back(make_problem(
+      {.kind = "backup",
+       .severity = is_overdue ? critical : warning,
+       .title = leader_lacks_schedule ? "The leader has no backup schedule, and only it saves"
+                : failed > saved      ? "The last scheduled backup failed"
+                                      : "The scheduled backup is overdue",
+       .detail = saved > 0s ? "The newest is of " + utc_text(saved) : "None has been saved",
+       .caused_by = {id_of("no_leader")}}));
+}
+
+}  // namespace
+
+problem_set server_problems(const m::DatacenterStatus& status, const std::string& own_node,
+                            std::size_t expected_voters) {
+  problem_set found;
+  add_quorum(status, own_node, expected_voters, found);
+  add_versions(status, found);
+  add_backup(status, found);
+  return found;
+}
+
+problem_set autopilot_problems(const m::AutopilotState& state) {
+  problem_set found;
+  for (const auto& server : state.servers()) {
+    const auto& name = server.name();
+    if (!server.healthy())
+      found.push_back(make_problem(
+          {.kind = "server_unhealthy",
+           .severity = warning,
+           .title = "Server " + name + " does not keep up with the leader",
+           .subject = name,
+           .caused_by = {id_of("agent", name), id_of("slow_disk", name), id_of("no_leader")}}));
+  }
+  return found;
+}
+
+problem_set feature_level_problems(const m::RaftStatus& own) {
+  if (own.leader_id().empty() || own.configuration().servers().empty() ||
+      own.configuration().feature_level() >= m::log_vocabulary)
+    return {};
+  return {make_problem({.kind = "upgrade",
+                        .severity = warning,
+                        .title = "The upgrade is not finalized",
+                        .detail = "Until it is, a rollback remains possible",
+                        .caused_by = {id_of("upgrade", "versions")}})};
+}
+
+problem_set datacenter_problems(const std::string& name, const m::result<m::RaftStatus>& probe) {
+  if (probe && !probe->leader_id().empty())
+    return {};
+  return {make_problem(
+      {.kind = "datacenter",
+       .severity = critical,
+       .title = "Datacenter " + name + (probe ? " reports no leader" : " is unreachable"),
+       .detail = probe ? "" : m::text_of(probe.error()),
+       .subject = name})};
+}
+
+problem_set peering_problems(const m::PeeringList& list, unix_time now) {
+  problem_set found;
+  for (const auto& peering : list.peerings()) {
+    const auto& name = peering.name();
+    const auto& state = peering.state();
+    const auto& stream = peering.stream_status();
+    const auto add = [&](std::string_view kind, bool is_critical, const std::string& title) {
+      found.push_back(make_problem(
+          {kind, is_critical ? critical : warning, title, stream.problem(), {}, {}, name}));
+    };
+    if (state == "FAILING" || state == "TERMINATED" || state == "ESTABLISHING") {
+      add("peering", state != "ESTABLISHING",
+          "The peering with " + name + " is " + m::folded(state));
+      found.back().set_since(stream.synced_until());
+    } else if (std::chrono::milliseconds(stream.lag_ms()) > lag_max) {
+      add("peering", false, "Peer " + name + " is more than a minute behind");
+    }
+    if (const unix_time end(stream.roots_expire()); end > 0s && end - now < peer_root_warning)
+      add("peer_certificate", end - now < ca_critical,
+          "The CA of peer " + name + " is valid until " + utc_text(end));
+  }
+  return found;
+}
+
+problem_set replication_problems(const m::ReplicationStatus& status) {
+  problem_set found;
+  for (const auto& each : status.replicators()) {
+    const bool is_broken = each.state() == "failing" || each.state() == "stopped";
+    if (!is_broken && std::chrono::duration<double>(each.lag_seconds()) <= lag_max)
+      continue;
+    const auto what =
+        fmt::format("{}{}{} from {} to {}", each.kind(), each.prefix().empty() ? "" : " ",
+                    each.prefix(), each.source(), each.destination());
+    found.push_back(make_problem(
+        {.kind = "replication",
+         .severity = is_broken ? critical : warning,
+         .title = "Replication of " + what + " is " +
+                  (is_broken ? each.state() : "more than a minute behind"),
+         .detail = each.stop_reason().empty() ? each.last_error_message() : each.stop_reason(),
+         .subject = what,
+         .caused_by = {id_of("datacenter", each.source()),
+                       id_of("datacenter", each.destination())}}));
+  }
+  return found;
+}
+
+problem_set traffic_problems(const m::Traffic& traffic) {
+  const auto name_of = [](const m::TrafficService& end) {
+    if (!end.peer().empty())
+      return end.name() + "?peer=" + end.peer();
+    return end.datacenter().empty() ? end.name() : end.name() + "?dc=" + end.datacenter();
+  };
+  problem_set found;
+  for (const auto& edge : traffic.edges()) {
+    const auto rates = edge.history().begin();
+    if (rates == edge.history().end() || rates->minutes_ago() > 0 ||
+        2 * rates->failed() <= rates->connections())
+      continue;
+    const auto& to = edge.destination();
+    const auto pair = name_of(edge.source()) + " to " + name_of(to);
+    found.push_back(make_problem(
+        {.kind = "traffic",
+         .severity = warning,
+         .title = "Connections from " + pair + (rates->denied() > 0 ? " are denied" : " fail"),
+         .service = to.peer().empty() ? to.name() : edge.source().name(),
+         .subject = pair,
+         .caused_by = {id_of("upstream", name_of(to), edge.source().name()), outage_of(name_of(to)),
+                       id_of("datacenter", to.datacenter()), id_of("peering", to.peer())}}));
+  }
+  return found;
+}
+
+problem_set ca_problems(const m::CaRoots& roots, unix_time now) {
+  namespace ca = m::certificates;
+  const auto active = std::ranges::find_if(roots.roots(), &m::CaRoot::active);
+  if (active == roots.roots().end())
+    return {make_problem({.kind = "ca_certificate",
+                          .severity = warning,
+                          .title = "The mesh CA has no signing certificate yet",
+                          .caused_by = {id_of("no_leader")}})};
+  const auto notice = ca::notice_of_expiry(*active, now / 1s);
+  if (!notice)
+    return {};
+  const bool is_urgent = notice->expired || ca::has_expired(*active, (now + ca_critical) / 1s);
+  return {make_problem({"ca_certificate", is_urgent ? critical : warning,
+                        notice->expired ? "The mesh CA is not valid" : "The mesh CA expires soon",
+                        notice->text})};
+}
+
+}  // namespace troupe::actors::problems

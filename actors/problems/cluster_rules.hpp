@@ -1,0 +1,29 @@
+// Finds the problems in what a server learns about its datacenter and others. Pure.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "actors/problems/kinds.hpp"
+#include "messages/ca/connect.pb.h"
+#include "messages/cluster/autopilot.pb.h"
+#include "messages/cluster/datacenter_status.pb.h"
+#include "messages/cluster/replication.pb.h"
+#include "messages/mesh/traffic.pb.h"
+#include "messages/peering/peering_api.pb.h"
+#include "messages/result.hpp"
+
+namespace troupe::actors::problems {
+
+// Unreachable servers, lost redundancy, mixed versions and backups, as seen from `own_node`.
+problem_set server_problems(const m::DatacenterStatus& status, const std::string& own_node,
+                            std::size_t expected_voters);
+problem_set autopilot_problems(const m::AutopilotState& state);
+problem_set feature_level_problems(const m::RaftStatus& own);
+problem_set datacenter_problems(const std::string& name, const m::result<m::RaftStatus>& probe);
+problem_set peering_problems(const m::PeeringList& list, unix_time now);
+problem_set replication_problems(const m::ReplicationStatus& status);
+problem_set traffic_problems(const m::Traffic& traffic);
+problem_set ca_problems(const m::CaRoots& roots, unix_time now);
+
+}  // namespace troupe::actors::problems

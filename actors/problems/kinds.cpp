@@ -1,0 +1,147 @@
+#include "actors/problems/kinds.hpp"
+
+#include <algorithm>
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include "messages/catalog/timeline.hpp"
+#include "messages/text/ascii.hpp"
+#include "messages/text/utf8.hpp"
+
+namespace troupe::actors::problems {
+
+namespace {
+
+using enum visibility;
+
+constexpr kind kinds[] = {
+    {"no_leader", everyone, "Writes fail here, and health is not updated",
+     "Run `troupe status` on the other servers first: if one has a leader, repair the network. "
+     "Otherwise see runbook/quorum-loss.md."},
+    {"servers_unreachable", everyone, "This agent serves only what it has cached",
+     "Run `troupe status` on a server. If it responds, check this agent's path to the RPC port."},
+    {"server_unreachable", operators, "",
+     "Start the server or repair its network. See runbook/alerts.md#unhealthy-servers."},
+    {"server_unhealthy", operators, "It does not count towards the failure tolerance",
+     "Run `troupe operator autopilot state`. See runbook/alerts.md#unhealthy-servers.", 5s},
+    {"redundancy", operators, "",
+     "Start or replace the missing servers. After a planned reduction, lower bootstrap_expect."},
+    {"datacenter", everyone, "Requests, failover and replication that need it fail",
+     "Run `troupe status` in that datacenter. If it has a leader, check the WAN link."},
+    {"peering", peering, "Imported and exported services are outdated or missing",
+     "Run `troupe peering read -name NAME` on both sides. See peering.md#a-failing-peering."},
+    {"peer_certificate", peering, "Connections to the peer fail after it expires",
+     "Have the peer rotate its root CA."},
+    {"replication", operators, "Changes at the source do not take effect here",
+     "Run `troupe operator replication status`. See replication.md#status.", 5s},
+    {"backup", operators, "A restore would lose more than one interval of writes",
+     "Read the leader's log. See backups.md#scheduled-snapshots."},
+    {"ca_certificate", everyone, "No certificates are issued while it is invalid",
+     "See runbook/expired-certificates.md."},
+    {"upgrade", operators, "Some features of the new version are unavailable",
+     "Run `troupe operator upgrade status`, upgrade the remaining servers, then finalize."},
+    {"node_down", catalog, "No instances affected",
+     "Start the agent or repair its network. If it is gone for good, run `troupe force-leave`."},
+    {"node_unresponsive", catalog, "No instances affected",
+     "Check the node's load and network. See unresponsive-nodes.md."},
+    {"node_check", catalog, "No instances affected", "Fix what the check's output reports."},
+    {"service_check", catalog, "",
+     "Fix what the check's output reports. `troupe catalog instances` lists the instances."},
+    {"maintenance", catalog, "No instances affected",
+     "When the work is done, run `troupe maint -disable` on the node."},
+    {"traffic", catalog, "Most attempts of the last minute have failed",
+     "Run `troupe intention why` for the pair, and `troupe troubleshoot proxy` at the source."},
+    {"agent_silent", catalog, "Its own problems are unknown, and its checks may be outdated",
+     "Run `troupe status` on it. It needs the servers' RPC port and node:write for its name."},
+    {"agent_version", catalog, "It does not report its own problems", "Upgrade the agent."},
+    {"slow_disk", agent, "Writes are slow whenever the quorum needs this server",
+     "Check the disk of its data directory. See runbook/alerts.md#elections-and-slow-commits."},
+    {"shedding", agent, "Clients get 429 or 503",
+     "Find the heaviest callers. See runbook/alerts.md#overload."},
+    {"certificate", agent, "TLS connections fail after it expires",
+     "Renew it. See runbook/expired-certificates.md."},
+    {"proxy_stale", agent, "Changes to intentions and endpoints do not reach it",
+     "Run `troupe troubleshoot proxy` on the node.", 5s},
+    {"proxy_rejected", agent, "It keeps its previous configuration, if it has one",
+     "Correct the setting that the message names. See xds.md#status."},
+    {"upstream", agent, "Connections to it fail", "Run `troupe troubleshoot proxy` on the node.",
+     5s},
+    {"agent_unchecked", agent, "Problems may be missing from this list",
+     "Read the agent's log, and fix its listed problems first."},
+    {"unchecked", everyone, "Problems may be missing from this list",
+     "Fix the other problems first, or ask an agent closer to the source."},
+    {"hidden", everyone, "Problems may be missing from this list",
+     "Use a token with operator:read, peering:read, and read access to all nodes and services."},
+};
+
+std::string printable(std::string_view text) {
+  return m::in_one_line(m::to_valid_utf8(m::utf8_front(text, text_bytes_max)));
+}
+
+}  // namespace
+
+std::span<const kind> all_kinds() {
+  return kinds;
+}
+
+const kind* find_kind(std::string_view name) {
+  const auto* found = std::ranges::find(kinds, name, &kind::name);
+  return found == std::end(kinds) ? nullptr : found;
+}
+
+std::string id_of(std::string_view kind, std::string_view subject, std::string_view service) {
+  return fmt::format("{}/{}/{}", kind, service, subject);
+}
+
+m::Problem make_problem(const draft& from) {
+  m::Problem made;
+  made.set_id(id_of(from.kind, from.subject, from.service));
+  made.set_kind(std::string(from.kind));
+  made.set_severity(std::string(from.severity));
+  made.set_title(printable(from.title));
+  made.set_detail(printable(from.detail));
+  made.set_node(from.node);
+  made.set_service(from.service);
+  made.set_subject(from.subject);
+  made.mutable_caused_by()->Assign(from.caused_by.begin(), from.caused_by.end());
+  return made;
+}
+
+m::Problem unchecked(const std::string& what, const std::string& why) {
+  return make_problem({.kind = "unchecked",
+                       .severity = unknown,
+                       .title = "Could not check " + what,
+                       .detail = why,
+                       .subject = what});
+}
+
+std::string outage_of(std::string_view service) {
+  return id_of("outage", m::folded(service));
+}
+
+bool is_visible(const m::Problem& problem, const may_read& may) {
+  using m::acl::resource;
+  const auto* found = find_kind(problem.kind());
+  const auto rule = found == nullptr ? operators : found->shown_to;
+  if ((rule == operators && !may(resource::operator_, {})) ||
+      (rule == peering && !may(resource::peering, {})))
+    return false;
+  if (problem.kind() == "traffic" && !may(resource::intention, problem.service()))
+    return false;
+  if (problem.kind() == "upstream" &&
+      !may(resource::service, problem.subject().substr(0, problem.subject().find('?'))))
+    return false;
+  return (problem.node().empty() || may(resource::node, problem.node())) &&
+         (problem.service().empty() || may(resource::service, problem.service()));
+}
+
+std::string counted(std::size_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+std::string utc_text(unix_time time) {
+  return fmt::format("{:%F %T} UTC", fmt::gmtime(std::time_t{time / 1s}));
+}
+
+}  // namespace troupe::actors::problems

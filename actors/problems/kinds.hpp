@@ -1,0 +1,77 @@
+// The kinds of problems: who may see each, and what to do about it.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "messages/acl/permissions.hpp"
+#include "messages/problems/problems.pb.h"
+
+namespace troupe::actors::problems {
+
+namespace m = troupe::messages;
+using namespace std::chrono_literals;
+
+using problem_set = std::vector<m::Problem>;
+using steady_time = std::chrono::steady_clock::time_point;
+using unix_time = std::chrono::nanoseconds;
+using may_read = std::function<bool(m::acl::resource, std::string_view name)>;
+
+inline constexpr std::string_view critical = "critical";
+inline constexpr std::string_view warning = "warning";
+inline constexpr std::string_view unknown = "unknown";
+inline constexpr std::string_view maintenance = "maintenance";
+
+inline constexpr std::size_t text_bytes_max = 400;
+
+enum class visibility : std::uint8_t {
+  everyone,
+  operators,  // operator:read
+  peering,    // peering:read
+  catalog,    // node:read and service:read for the names that it has
+  agent,      // the same, and agents report it of themselves
+};
+
+struct kind {
+  std::string_view name;
+  visibility shown_to;
+  std::string_view impact;  // unless the problem has its own
+  std::string_view next_step;
+  std::chrono::seconds delay{0};  // shorter ones are part of normal operation
+};
+
+std::span<const kind> all_kinds();
+// Null for an unknown name.
+const kind* find_kind(std::string_view name);
+
+struct draft {
+  std::string_view kind;
+  std::string_view severity;
+  std::string title;
+  std::string detail = {};
+  std::string node = {};
+  std::string service = {};
+  std::string subject = {};
+  std::vector<std::string> caused_by = {};
+};
+
+// Without the node, so that the same problem on many nodes is listed once.
+std::string id_of(std::string_view kind, std::string_view subject = {},
+                  std::string_view service = {});
+m::Problem make_problem(const draft& from);
+m::Problem unchecked(const std::string& what, const std::string& why);
+// For `caused_by` and `explains`: the service has no healthy instance.
+std::string outage_of(std::string_view service);
+
+bool is_visible(const m::Problem& problem, const may_read& may);
+
+// "1 instance", "2 instances"
+std::string counted(std::size_t count, std::string_view noun);
+std::string utc_text(unix_time time);
+
+}  // namespace troupe::actors::problems

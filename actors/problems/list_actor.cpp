@@ -1,0 +1,212 @@
+#include "actors/problems/list_actor.hpp"
+
+#include <algorithm>
+#include <ctime>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include <caf/actor_clock.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+
+#include "actors/problems/check_reader.hpp"
+#include "actors/problems/problem_list.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/runtime/protobuf_messages.hpp"
+#include "actors/runtime/spawn_metered.hpp"
+#include "storage/lmdb/checked_read.hpp"
+
+namespace troupe::actors::problems {
+
+namespace {
+
+constexpr auto state_age_max = 5s;
+constexpr std::size_t cached_lists_max = 32;
+// Reading the checks may take 1/250 of a core, and save up for this long.
+constexpr int rest_per_cpu_time = 250;
+constexpr auto saved_rest_max = 10s;
+
+std::chrono::nanoseconds thread_cpu_time() {
+  timespec used{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+}
+
+bool reads_all(const caller_ptr& who, resource of) {
+  return !who || who->may.allow_under(of, {}, access::read);
+}
+
+bool reads_everything(const caller_ptr& who) {
+  const auto may = read_access_of(who);
+  return reads_all(who, resource::node) && reads_all(who, resource::service) &&
+         reads_all(who, resource::intention) && may(resource::operator_, {}) &&
+         may(resource::peering, {});
+}
+
+class list_state {
+ public:
+  using pointer = caf::stateful_actor<list_state>*;
+  static constexpr const char* name = "problem_list";
+
+  explicit list_state(pointer self) : self_(self) {}
+
+  caf::behavior start(monitor_needs needs) {
+    needs_ = std::move(needs);
+    // All from the monitor.
+    return {
+        [this](m::Problems& found) {
+          is_changed_ = is_changed_ || found.SerializeAsString() != monitored_.SerializeAsString();
+          monitored_ = std::move(found);
+        },
+        [this](const m::ProblemTick&) { refresh(); },
+        [this](const m::ProblemsQuery& query) { return on_query(query); },
+    };
+  }
+
+ private:
+  caf::result<m::ProblemList> on_query(const m::ProblemsQuery& query) {
+    const auto who =
+        needs_.access ? needs_.access->find(query.context()) : m::result<caller_ptr>(nullptr);
+    if (!who)
+      return to_caf(who.error());
+    refresh();
+    auto list = reads_everything(*who) ? whole_ : restricted_list(*who);
+    list.mutable_sources(0)->set_checked_at(checked_at_.count());
+    if (needs_.datacenters) {
+      for (auto& each : needs_.datacenters())
+        list.add_datacenters(std::move(each));
+    }
+    return list;
+  }
+
+  const m::ProblemList& restricted_list(const caller_ptr& who) {
+    if (restricted_.size() >= cached_lists_max)
+      restricted_.clear();
+    const auto [found, is_new] = restricted_.try_emplace({who->rights, is_named(*who)});
+    if (is_new || who->rights.empty())
+      found->second = make_list(causes_for(who), source_for(who));
+    return found->second;
+  }
+
+  void refresh() {
+    const moment now{self_->clock().now(), unix_time(unix_now_ns())};
+    const auto began = thread_cpu_time();
+    const bool may_read_state = now.steady >= rests_until_;
+    if (may_read_state)
+      read_checks(now.wall);
+    check_leader(now);
+    if (!std::exchange(is_changed_, false))
+      return;
+    auto causes = causes_for(nullptr);
+    set_gauges(causes);
+    whole_ = make_list(std::move(causes), source_for(nullptr));
+    restricted_.clear();
+    if (may_read_state)
+      rests_until_ = std::max(rests_until_, now.steady - saved_rest_max) +
+                     (thread_cpu_time() - began) * rest_per_cpu_time;
+  }
+
+  void read_checks(unix_time now) {
+    const auto read = storage::checked_read(*needs_.state, [&](const auto& txn) {
+      const auto version = check_reader::version(txn);
+      if (version != version_)
+        checks_ = reader_.read(txn, now);
+      return version;
+    });
+    is_changed_ = is_changed_ || !read || *read != version_;
+    version_ = read ? std::optional(*read) : std::nullopt;
+    checked_at_ = now;
+  }
+
+  void check_leader(moment now) {
+    const auto& raft = *needs_.leads;
+    problem_set found;
+    if (!raft.leader_known())
+      found = {unchecked(leader_sources, "They are not updated without a leader"),
+               no_leader(needs_.datacenter)};
+    else if (!version_ || !raft.is_complete() || raft.last_contact() > state_age_max)
+      found = {unchecked("health", "This server's state is outdated")};
+    is_changed_ = is_changed_ || found.size() != own_.lasting(now.steady).size();
+    own_.set("leader", std::move(found), now);
+  }
+
+  problem_set causes_for(const caller_ptr& who) const {
+    const auto may = read_access_of(who);
+    auto found = group_checks(checks_, may, reads_all(who, resource::node));
+    for (const auto& each : monitored_.problems()) {
+      if (is_visible(each, may))
+        found.problems.push_back(each);
+      else
+        found.has_hidden = true;
+    }
+    std::ranges::move(own_.lasting(steady_time::max()), std::back_inserter(found.problems));
+    // As elsewhere, an anonymous caller does not learn whether anything was hidden.
+    if (who && !is_named(*who))
+      found.problems.push_back(
+          make_problem({"hidden", unknown, "Health is unknown without a token"}));
+    else if (found.has_hidden)
+      found.problems.push_back(
+          make_problem({"hidden", unknown, "ACLs hide problems from your token"}));
+    return root_causes(std::move(found.problems));
+  }
+
+  m::ProblemSource source_for(const caller_ptr& who) const {
+    m::ProblemSource source;
+    source.set_datacenter(needs_.datacenter);
+    source.set_checked_at(checked_at_.count());
+    if (read_access_of(who)(resource::node, needs_.node))
+      source.set_node(needs_.node);
+    return source;
+  }
+
+  void set_gauges(const problem_set& causes) {
+    for (auto& [labels, count] : counts_)
+      count = 0;
+    for (const auto& each : causes)
+      ++counts_[{each.kind(), each.severity()}];
+    for (const auto& [labels, count] : counts_)
+      process_metrics()
+          .gauge({"problems", {{"kind", labels.first}, {"severity", labels.second}}},
+                 "Entries of the problem list, on each server.")
+          .set(count);
+  }
+
+  pointer self_;
+  monitor_needs needs_;
+  m::Problems monitored_;
+  problem_sources own_;
+  check_reader reader_;
+  failing_checks checks_;
+  std::optional<std::uint64_t> version_;  // of checks_; unset: they could not be read
+  unix_time checked_at_{0};
+  steady_time rests_until_;
+  bool is_changed_ = true;
+  m::ProblemList whole_;
+  std::map<std::pair<std::string, bool>, m::ProblemList> restricted_;  // by rights and is_named()
+  // By kind and severity. One series exists from the start, so that the metric is never absent.
+  std::map<std::pair<std::string, std::string>, int> counts_{{{"no_leader", "critical"}, 0}};
+};
+
+}  // namespace
+
+m::Problem no_leader(const std::string& datacenter) {
+  return make_problem({"no_leader", critical, "This server sees no leader in " + datacenter,
+                       "The other servers have failed, or a partition separates it from them"});
+}
+
+may_read read_access_of(caller_ptr who) {
+  return [who = std::move(who)](resource of, std::string_view name) {
+    return !who || who->may.allow(of, name, access::read);
+  };
+}
+
+caf::actor spawn_problem_list(caf::actor_system& system, monitor_needs needs) {
+  return spawn_metered<caf::detached>(system,
+                                      [needs = std::move(needs)](list_state::pointer self) mutable {
+                                        return self->state.start(std::move(needs));
+                                      });
+}
+
+}  // namespace troupe::actors::problems

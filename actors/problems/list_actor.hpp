@@ -1,0 +1,20 @@
+// A server's problem list: the monitor's findings and the failing checks, for each caller and for
+// the metric. It has its own thread, because it reads the state.
+#pragma once
+
+#include <string>
+
+#include "actors/problems/monitor_actor.hpp"
+
+namespace troupe::actors::problems {
+
+// What cannot be checked without a leader.
+inline constexpr auto leader_sources = "health, agents, replication and peerings";
+
+m::Problem no_leader(const std::string& datacenter);
+// Null reads everything.
+may_read read_access_of(caller_ptr who);
+
+caf::actor spawn_problem_list(caf::actor_system& system, monitor_needs needs);
+
+}  // namespace troupe::actors::problems

@@ -1,0 +1,108 @@
+#include "actors/problems/list_request.hpp"
+
+#include <memory>
+
+#include <caf/typed_response_promise.hpp>
+
+#include "actors/problems/list_actor.hpp"
+#include "actors/problems/problem_list.hpp"
+#include "actors/runtime/knowledge.hpp"
+#include "actors/runtime/outside.hpp"
+#include "messages/failure_text.hpp"
+
+namespace troupe::actors::problems {
+
+namespace {
+
+class list_request : public std::enable_shared_from_this<list_request> {
+ public:
+  list_request(caf::event_based_actor& self, const monitor_needs& needs, m::ProblemsQuery query,
+               own_view own)
+      : self_(self),
+        needs_(needs),
+        query_(std::move(query)),
+        own_(std::move(own)),
+        response_(self.make_response_promise<m::ProblemList>()) {}
+
+  caf::result<m::ProblemList> start() {
+    const auto& asked = query_.context().datacenter();
+    fetch(asked.empty() || wants_all() ? needs_.datacenter : asked);
+    return response_;
+  }
+
+ private:
+  bool wants_all() const { return query_.context().datacenter() == "*"; }
+
+  void fetch(const std::string& datacenter) {
+    auto query = query_;
+    query.mutable_context()->set_datacenter(datacenter);
+    ++missing_;
+    ask<m::ProblemList>(self_, needs_.router, std::move(query),
+                        [request = shared_from_this(), datacenter](const auto& found) {
+                          request->on_result(datacenter, found);
+                        });
+  }
+
+  void on_result(const std::string& datacenter, const m::result<m::ProblemList>& found) {
+    const bool is_first = list_.sources().empty();
+    if (!found && is_first && found.error().code == m::errc::forbidden &&
+        is_conclusive(found.error())) {
+      response_.deliver(to_caf(found.error()));
+      return;
+    }
+    merge_list(found ? *found : without_servers(datacenter, found.error()), list_);
+    if (found && is_first && wants_all()) {
+      for (const auto& other : found->datacenters()) {
+        if (other != datacenter)
+          fetch(other);
+      }
+    }
+    if (--missing_ == 0)
+      response_.deliver(std::move(list_));
+  }
+
+  m::ProblemList without_servers(const std::string& datacenter, const m::failure& why) const {
+    m::ProblemSource source;
+    source.set_datacenter(datacenter);
+    source.set_checked_at(unix_now_ns());
+    const auto reason =
+        why.code == m::errc::unknown_request ? "Its servers predate 0.12.0" : m::text_of(why);
+    if (datacenter != needs_.datacenter)
+      return make_list({unchecked("datacenter " + datacenter, reason)}, source);
+
+    const auto who =
+        needs_.access ? needs_.access->find(query_.context()) : m::result<caller_ptr>(nullptr);
+    const auto may = who ? read_access_of(*who) : may_read([](auto, auto) { return false; });
+    if (may(resource::node, needs_.node))
+      source.set_node(needs_.node);
+    auto found = own_.problems;
+    std::erase_if(found, [&](const auto& each) { return !is_visible(each, may); });
+    found.push_back(unchecked(wants_all() ? "any datacenter" : "datacenter " + datacenter, reason));
+    const bool has_responded =
+        is_conclusive(why) || why.code == m::errc::forbidden || why.code == m::errc::overloaded;
+    if (needs_.leads != nullptr && !needs_.leads->leader_known())
+      found.push_back(no_leader(needs_.datacenter));
+    else if (needs_.leads == nullptr && !has_responded)
+      found.push_back(make_problem({"servers_unreachable", critical,
+                                    "This agent reaches no working server of " + datacenter}));
+    found.back().set_since(own_.cut_off_since.count());
+    return make_list(root_causes(std::move(found)), source);
+  }
+
+  caf::event_based_actor& self_;
+  const monitor_needs& needs_;
+  m::ProblemsQuery query_;
+  own_view own_;
+  caf::typed_response_promise<m::ProblemList> response_;
+  m::ProblemList list_;
+  int missing_ = 0;
+};
+
+}  // namespace
+
+caf::result<m::ProblemList> fetch_list(caf::event_based_actor& self, const monitor_needs& needs,
+                                       m::ProblemsQuery query, own_view own) {
+  return std::make_shared<list_request>(self, needs, std::move(query), std::move(own))->start();
+}
+
+}  // namespace troupe::actors::problems

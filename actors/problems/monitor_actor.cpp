@@ -1,0 +1,294 @@
+#include "actors/problems/monitor_actor.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include <caf/actor_clock.hpp>
+#include <caf/actor_registry.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+
+#include "actors/problems/agent_reports.hpp"
+#include "actors/problems/cluster_rules.hpp"
+#include "actors/problems/list_actor.hpp"
+#include "actors/problems/list_request.hpp"
+#include "actors/problems/problem_list.hpp"
+#include "actors/runtime/knowledge.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/runtime/spawn_metered.hpp"
+#include "messages/failure_text.hpp"
+
+namespace troupe::actors::problems {
+
+namespace {
+
+constexpr auto tick_interval = 1s;
+constexpr auto poll_interval = 2s;
+constexpr auto slow_poll_interval = 3s;
+constexpr auto interval_per_edge = 20ms;  // bounds the share of a core in a large mesh
+
+class monitor_state {
+ public:
+  using pointer = caf::stateful_actor<monitor_state>*;
+  static constexpr const char* name = "problem_monitor";
+
+  explicit monitor_state(pointer self) : self_(self) {}
+  ~monitor_state() { self_->system().registry().erase(monitor_name); }
+
+  caf::behavior start(monitor_needs needs) {
+    needs_ = std::move(needs);
+    if (is_server()) {
+      list_ = spawn_problem_list(self_->system(), needs_);
+      self_->link_to(list_);
+    }
+    on_tick();
+    return {
+        // From the HTTP API.
+        [this](const m::LocalProblemsQuery& local) {
+          return fetch_list(*self_, needs_, local.query(), agent_view());
+        },
+        // From the routers.
+        [this](m::ProblemsQuery& query) {
+          publish();
+          return self_->delegate(list_, std::move(query));
+        },
+        [this](const m::AgentProblemReport& report) { return on_report(report); },
+        // From its own timer.
+        [this](const m::ProblemTick&) { on_tick(); },
+    };
+  }
+
+ private:
+  bool is_server() const { return needs_.leads != nullptr; }
+  moment now() const { return {self_->clock().now(), unix_time(unix_now_ns())}; }
+
+  void on_tick() {
+    self_->delayed_send(self_, tick_interval, m::ProblemTick{});
+    poll_own();
+    send_report();
+    if (!is_server())
+      return;
+    follow_leadership();
+    poll_cluster();
+    poll_datacenters();
+    publish();
+    self_->send(list_, m::ProblemTick{});
+  }
+
+  // One request at a time for each source, so that a slow one delays no other. True: it is the
+  // source's first.
+  template <class Response, class Request, class Then>
+  bool poll(const std::string& source, std::chrono::milliseconds interval, const caf::actor& whom,
+            Request request, Then then) {
+    const auto [due, is_first] = due_.try_emplace(source);
+    const auto began = now().steady;
+    if (began < due->second)
+      return false;
+    due->second = steady_time::max();
+    ask<Response>(*self_, whom, std::move(request),
+                  [this, source, then, next = began + interval](const m::result<Response>& found) {
+                    due_[source] = next;
+                    then(found);
+                    has_news_ = true;
+                  });
+    return is_first;
+  }
+
+  void poll_own() {
+    const auto& node = needs_.node;
+    if (auto& due = due_["load"]; now().steady >= due) {
+      due = now().steady + poll_interval;
+      own_.set("load", load_.judge(process_metrics().totals(), node, now().steady), now());
+      own_.set("certificates", certificate_problems(needs_.certificates(), node, now().wall),
+               now());
+    }
+    const auto keep = [this](const char* source, auto rule) {
+      return [this, source, rule](const auto& found) {
+        if (found)
+          return own_.set(source, rule(*found), now());
+        own_.fail(source,
+                  make_problem({"agent_unchecked", unknown,
+                                "Could not check the proxies on " + needs_.node,
+                                m::text_of(found.error()), needs_.node}),
+                  now());
+      };
+    };
+    poll<m::Problems>("proxies", poll_interval, needs_.proxies, m::ProxyProblemsQuery{},
+                      keep("proxies", [](const auto& found) {
+                        return problem_set(found.problems().begin(), found.problems().end());
+                      }));
+    poll<m::XdsStatus>(
+        "xds", poll_interval, needs_.xds, as_this_node<m::XdsStatusQuery>(),
+        keep("xds", [&node](const auto& found) { return xds_problems(found, node); }));
+  }
+
+  void send_report() {
+    const std::string source = "the agents";
+    auto report = make_report(needs_.node, own_.lasting(now().steady));
+    auto content = report.SerializeAsString();
+    const auto interval = report_interval(needs_.pool_members());
+    if (!is_server() && content == reported_ && now().steady < reported_at_ + interval)
+      return;
+    const auto then = [this, source, content](const m::result<m::Problems>& all) {
+      if (all || is_conclusive(all.error())) {
+        reported_ = content;
+        reported_at_ = now().steady;
+        unreported_since_.reset();
+      } else if (!unreported_since_) {
+        unreported_since_ = now().wall;
+      }
+      if (!all)
+        return fail(source, m::text_of(all.error()));
+      agents_.assign(all->problems().begin(), all->problems().end());
+      std::erase_if(agents_, [&](const auto& each) { return each.node() == needs_.node; });
+      cluster_.set(source, agents_, now());
+    };
+    // A fault that all agents have must not flood the leader.
+    poll<m::Problems>(source, is_server() ? tick_interval : interval / 10, needs_.router,
+                      as_this_node(std::move(report)), then);
+  }
+
+  caf::result<m::Problems> on_report(const m::AgentProblemReport& report) {
+    follow_leadership();
+    if (!reports_) {
+      const auto leader = needs_.leads->leader();
+      return to_caf({m::errc::not_leader, leader ? *leader : ""});
+    }
+    reports_->receive(report, now().steady);
+    m::Problems all;
+    if (own_work(report.context(), needs_.datacenter)) {
+      for (auto& each : reports_->all())
+        *all.add_problems() = std::move(each);
+    }
+    return all;
+  }
+
+  void follow_leadership() {
+    if (!needs_.leads->leads())
+      reports_.reset();
+    else if (!reports_)
+      reports_.emplace(agents_, now().steady);
+  }
+
+  void fail(const std::string& source, const std::string& why) {
+    auto notice = unchecked(source, why);
+    notice.add_caused_by(id_of("unchecked", leader_sources));
+    cluster_.fail(source, std::move(notice), now());
+  }
+
+  template <class Response, class Request, class Rule>
+  void check(const std::string& source, std::chrono::milliseconds interval, Request request,
+             Rule rule) {
+    const auto then = [this, source, rule](const m::result<Response>& found) {
+      if (found)
+        cluster_.set(source, rule(*found), now());
+      else
+        fail(source, m::text_of(found.error()));
+    };
+    if (poll<Response>(source, interval, needs_.router, as_this_node(std::move(request)), then))
+      fail(source, "No response yet");
+  }
+
+  void poll_cluster() {
+    check<m::DatacenterStatus>(
+        "the servers", poll_interval, m::DatacenterStatusQuery{}, [this](const auto& status) {
+          return server_problems(status, needs_.node, needs_.expected_voters);
+        });
+    check<m::RaftStatus>("the upgrade", poll_interval, m::RaftStatusQuery{},
+                         feature_level_problems);
+    check<m::AutopilotState>("autopilot", poll_interval, m::AutopilotStateQuery{},
+                             autopilot_problems);
+    check<m::ReplicationStatus>("replication", poll_interval, m::ReplicationStatusQuery{},
+                                replication_problems);
+    if (needs_.has_peering)
+      check<m::PeeringList>(
+          "peerings", slow_poll_interval, m::PeeringsQuery{},
+          [this](const auto& list) { return peering_problems(list, now().wall); });
+    m::CaRootsQuery roots;
+    roots.mutable_options()->set_consistency(m::STALE);
+    if (needs_.has_mesh)
+      check<m::CaRoots>("the mesh CA", poll_interval, std::move(roots),
+                        [this](const auto& found) { return ca_problems(found, now().wall); });
+    if (needs_.has_mesh)
+      check<m::Traffic>("traffic", slow_poll_interval + traffic_edges_ * interval_per_edge,
+                        m::TrafficQuery{}, [this](const auto& found) {
+                          traffic_edges_ = found.edges_size();
+                          return traffic_problems(found);
+                        });
+    if (reports_)
+      poll<m::Members>("members", report_interval(needs_.pool_members()) / 4, needs_.pool,
+                       as_this_node<m::MembersQuery>(), [this](const auto& members) {
+                         if (members && reports_)
+                           reports_->review(*members, now().steady);
+                       });
+  }
+
+  void poll_datacenters() {
+    if (!needs_.datacenters)
+      return;
+    const auto before = std::exchange(datacenters_, needs_.datacenters());
+    std::erase(datacenters_, needs_.datacenter);
+    for (const auto& other : before) {
+      if (std::ranges::count(datacenters_, other) == 0)
+        cluster_.remove("datacenter " + other);
+    }
+    for (const auto& other : datacenters_) {
+      const auto source = "datacenter " + other;
+      auto probe = as_this_node<m::RaftStatusQuery>();
+      probe.mutable_context()->set_datacenter(other);
+      const auto then = [this, source, other](const m::result<m::RaftStatus>& status) {
+        if (std::ranges::count(datacenters_, other) > 0)
+          cluster_.set(source, datacenter_problems(other, status), now());
+      };
+      if (poll<m::RaftStatus>(source, slow_poll_interval, needs_.router, std::move(probe), then))
+        cluster_.fail(source, unchecked(source, "No response yet"), now());
+    }
+  }
+
+  void publish() {
+    if (!std::exchange(has_news_, false))
+      return;
+    m::Problems all;
+    for (const auto* sources : {&cluster_, &own_}) {
+      for (auto& each : sources->lasting(now().steady))
+        *all.add_problems() = std::move(each);
+    }
+    self_->send(list_, std::move(all));
+  }
+
+  own_view agent_view() const {
+    return {own_.lasting(now().steady), unreported_since_.value_or(now().wall)};
+  }
+
+  pointer self_;
+  monitor_needs needs_;
+  caf::actor list_;                         // of a server
+  std::map<std::string, steady_time> due_;  // by source; max(): a request is under way
+  problem_sources own_;
+  problem_sources cluster_;
+  bool has_news_ = true;
+  load_rules load_;
+  int traffic_edges_ = 0;
+  std::string reported_;
+  steady_time reported_at_;
+  std::optional<unix_time> unreported_since_;
+  problem_set agents_;                    // as the leader last listed them
+  std::optional<agent_reports> reports_;  // while this server leads
+  std::vector<std::string> datacenters_;
+};
+
+}  // namespace
+
+caf::actor spawn_problem_monitor(caf::actor_system& system, monitor_needs needs) {
+  auto monitor =
+      spawn_metered(system, [needs = std::move(needs)](monitor_state::pointer self) mutable {
+        return self->state.start(std::move(needs));
+      });
+  system.registry().put(monitor_name, caf::actor_cast<caf::strong_actor_ptr>(monitor));
+  return monitor;
+}
+
+}  // namespace troupe::actors::problems

@@ -1,0 +1,43 @@
+// Polls an agent's sources of problems, and reports its own to the leader.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <caf/actor.hpp>
+#include <caf/atom.hpp>
+
+#include "actors/problems/agent_rules.hpp"
+#include "actors/runtime/authorize.hpp"
+#include "actors/runtime/leadership.hpp"
+
+namespace troupe::actors::problems {
+
+// In the actor system's registry: the routers start before it.
+inline constexpr auto monitor_name = caf::atom("problems");
+
+struct monitor_needs {
+  std::string datacenter;
+  std::string node;
+  access_rules access;
+  caf::actor router;
+  caf::actor pool;  // the LAN's gossip_member
+  caf::actor proxies;
+  caf::actor xds;
+  std::function<std::size_t()> pool_members;
+  std::function<std::vector<validity>()> certificates;
+
+  // Of a server. Both outlive the actor.
+  const storage::environment* state = nullptr;
+  const leadership* leads = nullptr;
+  std::function<std::vector<std::string>()> datacenters = {};  // unset: it has no WAN pool
+  std::size_t expected_voters = 0;
+  bool has_mesh = false;
+  bool has_peering = false;
+};
+
+caf::actor spawn_problem_monitor(caf::actor_system& system, monitor_needs needs);
+
+}  // namespace troupe::actors::problems

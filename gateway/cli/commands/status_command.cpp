@@ -1,0 +1,123 @@
+// status: the problem list, with an exit code as monitoring plugins have it.
+#include <algorithm>
+#include <array>
+#include <chrono>
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "gateway/cli/api_client.hpp"
+#include "gateway/cli/command.hpp"
+#include "gateway/cli/output_format.hpp"
+#include "messages/catalog/timeline.hpp"
+#include "messages/json/json_codec.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "messages/problems/problems.pb.h"
+
+namespace troupe::gateway::cli {
+
+namespace {
+
+using messages::in_one_line;
+
+constexpr int unknown_exit = 3;
+constexpr int detailed_by_default = 4;
+constexpr int listed_by_default = 10;
+
+int exit_code_of(const std::string& status) {
+  constexpr std::array<std::string_view, unknown_exit> known{"ok", "warning", "critical"};
+  return static_cast<int>(std::ranges::find(known, status) - known.begin());
+}
+
+std::string summary_of(const messages::ProblemList& list) {
+  std::vector<std::string> views;
+  for (const auto& source : list.sources())
+    views.push_back(source.datacenter() +
+                    (source.node().empty() ? "" : " as seen by " + source.node()));
+  std::ranges::sort(views);
+  std::vector<std::string> counts;
+  for (const auto* severity : {"critical", "warning", "unknown", "maintenance"}) {
+    if (list.counts().contains(severity))
+      counts.push_back(fmt::format("{} {}", list.counts().at(severity), severity));
+  }
+  if (counts.empty())
+    counts.emplace_back("no problems");
+  constexpr std::array words{"OK", "WARNING", "CRITICAL", "UNKNOWN"};
+  return in_one_line(fmt::format("{}: {} ({})",
+                                 words.at(static_cast<std::size_t>(exit_code_of(list.status()))),
+                                 fmt::join(counts, ", "), fmt::join(views, ", "))) +
+         "\n";
+}
+
+std::string text_of(const messages::Problem& problem, bool with_datacenter, bool is_detailed) {
+  const auto line = [](std::string_view label, const std::string& text) {
+    return text.empty() ? "" : fmt::format("{:<12} {}\n", label, in_one_line(text));
+  };
+  const auto head = line(problem.severity(), (with_datacenter ? problem.datacenter() + ": " : "") +
+                                                 problem.title() + ". " + problem.impact());
+  if (!is_detailed)
+    return head;
+  const std::time_t since = std::chrono::nanoseconds(problem.since()) / std::chrono::seconds(1);
+  return head +
+         line("  since", fmt::format("{:%FT%TZ}{}{}", fmt::gmtime(since),
+                                     problem.detail().empty() ? "" : ": ", problem.detail())) +
+         line("  next", problem.runbook().empty() ? problem.next_step() : problem.runbook());
+}
+
+void show(const messages::ProblemList& list, bool shows_all, const terminal& with) {
+  auto text = summary_of(list) + (list.problems().empty() ? "" : "\n");
+  const auto shown =
+      shows_all ? list.problems_size() : std::min(list.problems_size(), listed_by_default);
+  for (int i = 0; i < shown; ++i)
+    text +=
+        text_of(list.problems(i), list.sources_size() > 1, shows_all || i < detailed_by_default);
+  if (const auto more = list.problems_size() - shown + list.omitted(); more > 0)
+    text += fmt::format("and {} more\n", more);
+  if (!shows_all && list.problems_size() > detailed_by_default)
+    text += "Use -detailed for the whole list.\n";
+  with.out(text);
+}
+
+int status(const command& self, const std::vector<std::string>& args, const terminal& with) {
+  api_client client;
+  output_format format;
+  bool is_detailed = false;
+  messages::go_flags flags;
+  flags.add("detailed", &is_detailed, "Show every problem with its start time and next step.");
+  format.add_flag(flags);
+  client.add_flags(flags);
+  if (const auto done = format.read_flags(self, flags, args, with))
+    return *done == 0 ? 0 : unknown_exit;
+  if (!flags.rest().empty()) {
+    wrong_words(self, flags, "status takes no arguments; use -datacenter=NAME", with);
+    return unknown_exit;
+  }
+  const auto response = client.expect("GET", "/v1/status/problems");
+  messages::ProblemList list;
+  const auto read = response ? messages::from_json(response->body, list, {.ignore_unknown = true})
+                             : messages::result<void>(response.error());
+  if (!read) {
+    failed_request(with, "Error reading the problem list", read.error());
+    return unknown_exit;
+  }
+  if (format.is_json())
+    show_json(std::string_view(response->body), with);
+  else
+    show(list, is_detailed, with);
+  return exit_code_of(list.status());
+}
+
+}  // namespace
+
+std::vector<command> status_commands() {
+  return {
+      {"status", "Show whether anything is wrong", "[options]",
+       "Lists the problems of a datacenter, or of all with -datacenter='*', worst first. Exits "
+       "with "
+       "0 if all is well, 1 for warnings, 2 for critical problems and 3 if the status is unknown.",
+       "$0 status\n$0 status -datacenter='*' -format=json", status},
+  };
+}
+
+}  // namespace troupe::gateway::cli
