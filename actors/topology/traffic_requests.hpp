@@ -16,6 +16,9 @@ struct rule<m::TrafficReport>
     return agent_scope::token;
   }
   static bool is_for_the_leader(const m::TrafficReport& /*request*/) { return true; }
+  // Reports have their own limit, and must not use up that of the applications.
+  static constexpr rate_class rate = rate_class::exempt;
+  static bool is_rate_limited(const m::TrafficReport& /*request*/) { return false; }
   static early_response<answer> settle(m::TrafficReport& request, const router::settling& here);
   static m::result<void> permit(const m::TrafficReport& request, const asking& who);
   static bool route(m::TrafficReport& request, router::router_state& router);

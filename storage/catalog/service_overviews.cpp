@@ -309,8 +309,8 @@ bool has_changed_destination(const counted_services& services, const counted_ser
 }
 
 // Null for a service of sidecars. A list of changes withdraws its row by one without instances.
-ServiceOverview* add_row(const ServiceOverview& row, bool is_of_sidecars,
-                         messages::ServicesOverview& out) {
+ServiceOverview* add_overview(const ServiceOverview& row, bool is_of_sidecars,
+                              messages::ServicesOverview& out) {
   if (!is_of_sidecars)
     return &(*out.add_services() = row);
   if (out.changed_since() != 0) {
@@ -362,7 +362,7 @@ void add_rows(const read_transaction& txn, const counted_services& services,
       if (!has_changed && !(is_in_mesh && has_mesh_news(row.name())))
         continue;
       auto* shown =
-          add_row(row, !includes_mesh(query) && has_only_sidecars(services, *service), out);
+          add_overview(row, !includes_mesh(query) && has_only_sidecars(services, *service), out);
       if (shown == nullptr)
         continue;
       if (!proxies.empty())

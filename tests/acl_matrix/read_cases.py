@@ -99,6 +99,10 @@ MESH = [
     *gets("internal/ui/{}", ["gateway-services-nodes/web", "gateway-intentions/web", "service-topology/web?kind="]),
     *gets("internal/ui/topology internal/ui/datacenter operator/upgrade/status", in_consul=False),
     *gets("internal/ui/metrics-proxy/query internal/ui/exported-services?peer=other"),
+    *gets("internal/ui/proxy-diagnosis/unknown", in_consul=False, compare_names=False),
+    Case("PUT /v1/internal/ui/traffic", {"Service": "web", "Counts": [{"Other": {"Name": "db"}, "Connections": 1}]}, in_consul=False),
+    *gets("internal/ui/traffic", in_consul=False),
+    Case("POST /v1/internal/ui/intention-impact", {"Kind": "service-intentions", "Name": "db"}, in_consul=False),
     *gets("exported-services imported-services", in_consul=False),
 ]
 DNS = [

@@ -61,13 +61,15 @@ MORE_CASES = [
     *(Case(f"GET /v1/agent/{path}") for path in ("connect/proxy/front-sidecar-proxy", "services", "metrics?format=prometheus")),
     *(Case(f"GET /v1/agent/health/service/{by}/{name}") for by in ("id", "name") for name in ("front-sidecar-proxy", "unknown")),
     *(Case(f"GET /v1/catalog/{path}/unknown") for path in ("node", "node-services")),
+    Case("GET /v1/internal/ui/proxy-diagnosis/front-sidecar-proxy"),
     Case("GET /v1/connect/ca/roots?pem=true"),
     Case("PUT /v1/kv/%FF?ttl=1h"),
     Case("GET /v1/kv/%FF"),
     Case("PUT /v1/agent/force-leave/c1"),
 ]
-# These need a new cluster, a second server or datacenter, or TLS, or they end the agent.
+# These need a new cluster, a second server or datacenter, TLS or Prometheus, or they end the agent.
 WITHOUT_SUCCESS = {
+    "GET /v1/internal/ui/metrics-proxy/{path}",
     "PUT /v1/acl/bootstrap",
     "POST /v1/acl/logout",
     "PUT /v1/agent/leave",

@@ -103,7 +103,7 @@ def test_consuls_urls_behind_a_prefix_proxy_with_a_content_path(agents, open_tab
         agent.put("/v1/agent/check/pass/service:web")
         tab.go("#/now")
         tab.shows("Nothing is wrong")
-        proxy.unrouted = ("/v1/health/",)
+        proxy.unrouted = ("/v1/status/problems",)
         agent.put("/v1/agent/service/register", {"Name": "db", "Check": {"TTL": "1h", "Status": "passing"}})
         tab.shows("The agent's API is not available at /tools/v1/status/problems", "Health is unknown")
         assert "has no leader" not in tab.text()

@@ -377,7 +377,7 @@ def test_how_many_connections_another_node_may_have(agents):
     client_of(server, agents)
     second = agents("-node=n3", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False, wait=False)
     wait_for(lambda: len(second.get("/v1/agent/members").json()) == 3, what="the pool")
-    assert "too many connections" in second.get("/v1/kv/a").text
+    wait_for(lambda: "too many connections" in second.get("/v1/kv/a").text, what="the refusal")
 
 
 def test_who_connects_to_a_server_says_who_he_is(agents):

@@ -29,10 +29,11 @@ BANNED = [
     (r"for \(.* : (\*.*\b(all|load|lock)\(\)\)|.*\b(all|load|lock)\(\)->)", (),
      "a range-for does not keep a temporary shared_ptr alive: give it a name"),
     # A sink of spdlog takes its lock as a type; readers of the Raft log on other threads share its index.
-    # All I/O threads share the last DNS results, the cached lists and the journal that updates them.
+    # All I/O threads share the last DNS results, the cached lists, the journal that updates them, and query and traffic counts.
     (r"std::thread\b(?!::hardware_concurrency)|std::mutex\b",
      ("actors/runtime/", "actors/telemetry/", "bench/", "tests/", "deploy/agent/logging/log_lines", "storage/log/raft_log_reader",
-      "deploy/agent/logging/queued_sink", "gateway/dns/stale_fallback", "actors/blocking_query/list_cache", "storage/lmdb/write_journal"),
+      "deploy/agent/logging/queued_sink", "gateway/dns/stale_fallback", "actors/blocking_query/list_cache", "storage/lmdb/write_journal",
+      "actors/catalog/query_metrics", "actors/topology/traffic_requests"),
      "threads belong to actors/runtime"),
     (r"caf/all\.hpp", (), "it makes every file slow to compile"),
 ]
@@ -75,7 +76,7 @@ def include_faults(name, text):
 # Pure functions of one feature that another uses; actors/README.md gives the reasons.
 AGREED = {("agent", "health_prober"), ("ca", "acl"), ("cluster", "acl"), ("cluster", "ca"), ("prepared_query", "catalog"),
           ("topology", "proxy_config"), ("txn", "catalog"), ("rpc", "acl"), ("cli", "agent"), ("cli", "health_prober"), ("cli", "mesh_proxy"),
-          ("agent", "mesh_proxy"), ("peering", "config_entry")}
+          ("agent", "mesh_proxy"), ("peering", "config_entry"), ("proxy_config", "problems")}
 
 
 def faults():

@@ -1,6 +1,5 @@
 #include "deploy/agent/node/bootstrap_snapshot.hpp"
 
-#include <chrono>
 #include <cstddef>
 #include <filesystem>
 #include <system_error>
@@ -87,11 +86,10 @@ result<storage::server_storage> open_or_import(const storage::data_directory& di
                    "the import of a snapshot was interrupted: start with -bootstrap-snapshot "
                    "again, or delete import-requested in " +
                        directory.path().string() + " to start without data"};
-  const auto began = std::chrono::steady_clock::now();
+  const auto began = actors::steady_now();
   auto opened = storage::open_server_storage(directory);
   if (opened && opened->machine->report().restored_from.index.value != 0)
-    actors::raft::record_restore(actors::process_metrics(),
-                                 std::chrono::steady_clock::now() - began);
+    actors::raft::record_restore(actors::process_metrics(), actors::steady_now() - began);
   if (!opened || !has_snapshot)
     return opened;
   if (!opened->is_new) {

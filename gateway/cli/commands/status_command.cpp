@@ -9,10 +9,10 @@
 
 #include "gateway/cli/api_client.hpp"
 #include "gateway/cli/command.hpp"
+#include "gateway/cli/json_text.hpp"
 #include "gateway/cli/output_format.hpp"
 #include "messages/catalog/timeline.hpp"
 #include "messages/json/json_codec.hpp"
-#include "gateway/cli/json_text.hpp"
 #include "messages/problems/problems.pb.h"
 
 namespace troupe::gateway::cli {
@@ -50,7 +50,7 @@ std::string summary_of(const messages::ProblemList& list) {
          "\n";
 }
 
-std::string text_of(const messages::Problem& problem, bool with_datacenter, bool is_detailed) {
+std::string problem_text(const messages::Problem& problem, bool with_datacenter, bool is_detailed) {
   const auto line = [](std::string_view label, const std::string& text) {
     return text.empty() ? "" : fmt::format("{:<12} {}\n", label, in_one_line(text));
   };
@@ -70,8 +70,8 @@ void show(const messages::ProblemList& list, bool shows_all, const terminal& wit
   const auto shown =
       shows_all ? list.problems_size() : std::min(list.problems_size(), listed_by_default);
   for (int i = 0; i < shown; ++i)
-    text +=
-        text_of(list.problems(i), list.sources_size() > 1, shows_all || i < detailed_by_default);
+    text += problem_text(list.problems(i), list.sources_size() > 1,
+                         shows_all || i < detailed_by_default);
   if (const auto more = list.problems_size() - shown + list.omitted(); more > 0)
     text += fmt::format("and {} more\n", more);
   if (!shows_all && list.problems_size() > detailed_by_default)

@@ -33,7 +33,8 @@ constexpr config_key common_keys[] = {
     {"unacknowledged_timeout_ms", value_kind::number},
     {"xds_fetch_timeout_ms", value_kind::number},
     {"envoy_listener_tracing_json", value_kind::text},
-    {"audit_connections"},  // reported with the intentions
+    {"audit_connections"},        // reported with the intentions
+    {"disable_traffic_reports"},  // Envoy sends none
     // proxy-defaults sets these for all API and ingress gateways.
     {m::trusted_hops_key},
     {m::proxy_protocol_key},

@@ -259,6 +259,11 @@ ROUTES = {
     "/v1/internal/ui/gateway-services-nodes/": route(name, READ),
     "/v1/internal/ui/topology": route(None, READ),
     "/v1/internal/ui/service-topology/": route(name, READ + " kind"),
+    "/v1/internal/ui/proxy-diagnosis/": route(name, "node"),
+    "/v1/internal/ui/traffic": route(None, READ, PUT=lambda f: {"Service": f.word(), "Counts": f.several(lambda: {
+        "Other": {"Name": f.word(), "Datacenter": f.word()}, "Connections": f.number(1)})}),
+    "/v1/internal/ui/intention-impact": route(None, "dc", POST=lambda f: {
+        "Kind": f.word(b"service-intentions"), "Name": f.word(), "Sources": f.several(lambda: {"Name": f.word(), "Action": f.word(b"deny")})}),
     "/v1/internal/ui/datacenter": route(None, READ),
     "/v1/internal/ui/catalog-overview": route(None, READ),
 

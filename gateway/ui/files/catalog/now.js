@@ -46,7 +46,7 @@ export function open(here, frame) {
   const list = new List({
     label: "Problems",
     kind: "problems",
-    place: place_of,
+    place: row => place_of(row),
     draw: row => [
       h("span", {class: "when"}, at(row.Since), quiet(ago(row.Since))),
       h(
