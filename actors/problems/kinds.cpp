@@ -38,7 +38,7 @@ constexpr kind kinds[] = {
     {"backup", operators, "A restore would lose more than one interval of writes",
      "Read the leader's log. See backups.md#scheduled-snapshots."},
     {"ca_certificate", everyone, "No certificates are issued while it is invalid",
-     "See runbook/expired-certificates.md."},
+     "See runbook/expired-certificates.md.", 5s},
     {"upgrade", operators, "Some features of the new version are unavailable",
      "Run `troupe operator upgrade status`, upgrade the remaining servers, then finalize."},
     {"node_down", catalog, "No instances affected",

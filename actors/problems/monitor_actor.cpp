@@ -210,8 +210,12 @@ class monitor_state {
     m::CaRootsQuery roots;
     roots.mutable_options()->set_consistency(m::STALE);
     if (needs_.has_mesh)
-      check<m::CaRoots>("the mesh CA", poll_interval, std::move(roots),
-                        [this](const auto& found) { return ca_problems(found, now().wall); });
+      check<m::CaRoots>("the mesh CA", poll_interval, std::move(roots), [this](const auto& found) {
+        // The first leader creates the CA.
+        if (found.roots().empty() && !needs_.leads->leader_known())
+          return problem_set();
+        return ca_problems(found, now().wall);
+      });
     if (needs_.has_mesh)
       check<m::Traffic>("traffic", slow_poll_interval + traffic_edges_ * interval_per_edge,
                         m::TrafficQuery{}, [this](const auto& found) {

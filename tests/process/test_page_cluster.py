@@ -54,7 +54,7 @@ def test_without_a_quorum(agents, open_tab):
     tab.shows("dc1 has no leader", "Health is unknown")
     tab.log_in(TOKEN)
     tab.click("What to do")
-    tab.click("No server has a leader")
+    tab.click("If no server has a leader")
     tab.shows("troupe data-dir recover")
     for name, state in (("dc1-s1", "alive"), ("dc1-s2", "failed"), ("dc1-s3", "failed")):
         tab.row(name, state, "voter")
@@ -97,6 +97,8 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
         each.put("/v1/agent/service/register", {"Name": "web", "Check": {"TTL": "1h"}})
     remote[0].put(f"/v1/agent/join/{wan_address(local)}?wan=1")
     wait_for(lambda: '"web"' in local.get("/v1/health/service/web?dc=dc2").text, seconds=30, what="the other datacenter")
+    for each in remote:
+        wait_for(lambda server=each: server.get("/v1/status/problems").json()["Counts"] == {"critical": 1}, seconds=30, what="one problem")
 
     tab = open_tab(local, "#/keys")
     tab.fill("Datacenter", "dc2: 1 critical")

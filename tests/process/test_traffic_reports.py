@@ -100,3 +100,11 @@ def test_commands_warn_of_the_traffic_that_they_cut(server):
         "web to db: the intention web => db has L7 rules, so the destination's built-in proxy denies every connection."
     ]
     assert warnings("config delete", "-kind=service-intentions", "-name=db") == [by_default("api")]
+
+
+def test_a_rate_limit_spares_reports_and_a_refused_check_is_not_silent(agents):
+    server = agents(config={"limits": {"request_limits": {"mode": "enforcing", "read_rate": 0.001}}})
+    wait_for(lambda: server.get("/v1/kv/a").status == 429, what="the limit")
+    assert report(server, "web", "db") == 200
+    done = run(server, "intention create", "-deny", "web", "db")
+    assert done.returncode == 0 and "could not check" in done.stderr

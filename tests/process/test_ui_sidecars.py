@@ -123,7 +123,7 @@ def test_the_agent_opens_no_connection_for_a_diagnosis(server):
         assert "callee in dc1 has 1 healthy" in found and "PRIVATE KEY" not in found
         assert select.select([listener], [], [], 0)[0] == []
     for tail in ("absent", "absent?node=far", "to?node=absent"):
-        assert [each["Result"] for each in ok(server, "GET", f"internal/ui/proxy-diagnosis/{tail}")] == ["NOT RUN"]
+        assert ask(server, "GET", f"/v1/internal/ui/proxy-diagnosis/{tail}", ROOT).status == 404
 
 
 def test_a_gateway_shows_its_kind_and_services(server, tab):

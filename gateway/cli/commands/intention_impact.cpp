@@ -14,16 +14,18 @@ namespace {
 
 constexpr std::chrono::seconds impact_timeout{3};
 
-// A failure is silent: older agents lack the endpoint, and the write reports any other cause.
 void print_impact(api_client client, messages::ServiceIntentions entry,
                   api_client::parameters query, const terminal& with) {
   attention deadline;
   deadline.wait_at_most(impact_timeout);
   client.mind(&deadline);
   entry.set_kind("service-intentions");
-  const auto response = client.expect("POST", "/v1/internal/ui/intention-impact", std::move(query),
-                                      messages::to_json(entry));
-  if (!response)
+  const auto response = client.request("POST", "/v1/internal/ui/intention-impact", std::move(query),
+                                       messages::to_json(entry));
+  if (response ? response->status >= 429 : attention::clock::now() >= deadline.until)
+    with.err("Warning: could not check whether this change cuts observed traffic.\n");
+  // Older agents lack the endpoint, and the write reports any other cause.
+  if (!response || response->status != 200)
     return;
   const auto impact = object_of(response->body);
   for (const auto& cut : objects_in(impact, "Cut"))

@@ -168,9 +168,10 @@ messages::result<messages::ProxyConfig> config_without_keys(
   if (!answer)
     return answer.error();
   if (answer->status != 200)
-    return messages::failure{
-        answer->status == 403 ? messages::errc::forbidden : messages::errc::failed,
-        excerpt(answer->body)};
+    return messages::failure{answer->status == 403   ? messages::errc::forbidden
+                             : answer->status == 404 ? messages::errc::not_found
+                                                     : messages::errc::failed,
+                             excerpt(answer->body)};
   messages::ProxyConfig config;
   if (const auto read = messages::from_json(answer->body, config, {.ignore_unknown = true}); !read)
     return read.error();

@@ -29,6 +29,8 @@ api_response diagnose_proxy(const cli::api_client& client, const std::string& no
                                    : cli::compute_proxy_config(client, node, id);
   if (!config && config.error().code == m::errc::forbidden)
     return render_failure(config.error());
+  if (!config && config.error().code == m::errc::not_found)
+    return text_response(404, "Proxy not found: " + config.error().detail);
   const std::string remedy = "Run `troubleshoot proxy` on the proxy's node.";
   cli::diagnosis found;
   found.begin_section("Proxy " + id);

@@ -116,7 +116,7 @@ export function outage_card(frame, with_steps) {
       // From another datacenter, a WAN outage looks the same as dead servers.
       with_steps &&
         datacenter() === local_datacenter &&
-        h("details", {"data-key": "recovery"}, h("summary", {}, "No server has a leader"), steps()),
+        h("details", {"data-key": "recovery"}, h("summary", {}, "If no server has a leader"), steps()),
     );
   });
   return element;

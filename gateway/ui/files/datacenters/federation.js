@@ -48,7 +48,7 @@ async function read_report(dc) {
     label: "Problems",
     tone: list.Status === "ok" ? "passing" : list.Status,
     text: summary_of(list) || "none",
-    details: list.Problems.slice(0, PROBLEMS_SHOWN_MAX).map(each => `${each.Title}: ${each.Impact}`),
+    details: list.Problems.slice(0, PROBLEMS_SHOWN_MAX).map(each => `• ${each.Title}: ${each.Impact}`),
   });
   return report;
 }
