@@ -191,6 +191,8 @@ class Reader:
     def _filled(self, text, host):
         for each in WITHOUT_USER:
             text = text.replace(each, "")
+        # They have no sudo, and the path of the binary may be closed to other users.
+        text = text.replace("sudo -u proxy troupe", f"setpriv --reuid=proxy --pdeathsig KILL /dev/fd/3 3<{BINARY}")
         values = {**self.values, "OWN_ADDRESS": host.address}
         return re.sub(rf"\b({'|'.join(PRINTED)}|OWN_ADDRESS)\b", lambda found: values[found[0]], text)
 

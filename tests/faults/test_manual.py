@@ -81,11 +81,29 @@ def test_a_guide_on_the_development_server(reader, development_server, page):
 
 def test_two_services_in_the_mesh(reader, development_server):
     reader.follow("mesh.md", skip=[MESH_CLUSTER])
+    reader.type(*runbook.blocks("../mesh.md", "A proxy's configuration"))
 
 
 @pytest.mark.parametrize("page", ["external-checks.md", "locality.md", "status.md"])
 def test_a_guide_that_starts_its_own_agent(reader, page):
     reader.follow(page)
+
+
+def test_hosted_sidecars_outlive_the_agent_until_they_are_stopped(reader):
+    (reader.host().config / "web.hcl").write_text('service { name = "web", port = 80, connect { sidecar_service { hosted = true } } }')
+    probe = "echo > /dev/tcp/127.0.0.1/21000"
+    reader.type(f"systemctl start troupe\n{probe} && echo open  # => open\nsystemctl stop troupe\n{probe}")
+    reader.follow("hosted-sidecars.md")
+    assert not reader.host().run(probe)[0]
+
+
+@pytest.mark.skipif(pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1", reason="namespaces and other users need root")
+def test_a_transparent_proxy(reader, development_server):
+    db = 'service { name = "db", port = 8500, connect { sidecar_service {} } }'
+    (reader.host().home / "db.hcl").write_text(db)
+    reader.type("ip route add default dev eth0\ntroupe services register db.hcl\nsudo -u proxy troupe connect proxy -sidecar-for db &")
+    reader.follow("transparent-proxy.md")
+    reader.type("curl $(dig @127.0.0.1 -p 8600 +short db.virtual.consul)/v1/status/leader  # => 8300")
 
 
 def install_envoy(reader):
