@@ -83,6 +83,8 @@ void agent_reports::receive(const m::AgentProblemReport& report, steady_time now
     auto& added = found.emplace_back(
         make_problem({of->name, severity, each.title(), each.detail(), node, each.service(),
                       of->name == "slow_disk" ? node : each.subject()}));
+    if (!each.arguments().empty())
+      added.add_arguments(each.arguments(0));
     added.set_since(std::max<std::int64_t>(each.since(), 0));
     *added.mutable_caused_by() = each.caused_by();
     added.add_caused_by(id_of("agent", node));

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "messages/mesh/service_spelling.hpp"
+
 namespace troupe::actors::problems {
 
 namespace {
@@ -14,7 +16,8 @@ constexpr double write_mean_ms_max = 250;
 constexpr double write_wait_ms_max = 1000;
 constexpr std::chrono::seconds certificate_warning = std::chrono::days{14};
 
-draft stale_proxy(const std::string& service, const std::string& node, const std::string& why) {
+draft stale_proxy(const std::string& id, const std::string& service, const std::string& node,
+                  const std::string& why) {
   return {
       .kind = "proxy_stale",
       .severity = warning,
@@ -22,7 +25,8 @@ draft stale_proxy(const std::string& service, const std::string& node, const std
       .detail = why,
       .node = node,
       .service = service,
-      .caused_by = {id_of("no_leader"), id_of("servers_unreachable")}};
+      .caused_by = {id_of("no_leader"), id_of("servers_unreachable")},
+      .arguments = {id}};
 }
 
 // What may explain that a target is empty or outdated.
@@ -37,8 +41,13 @@ const m::ProxyTarget* dead_target(const m::ProxyUpstream& upstream) {
   const auto& targets = upstream.targets();
   const auto may_work = [&](const std::string& id) {
     const auto found = targets.find(id);
-    return found == targets.end() || found->second.unknown() ||
-           std::ranges::any_of(found->second.endpoints(), &m::ProxyEndpoint::healthy);
+    if (found == targets.end())
+      return true;
+    const auto& target = found->second;
+    if (std::ranges::any_of(target.endpoints(), &m::ProxyEndpoint::healthy))
+      return target.problem_reason() != m::spelling_reason;
+    // A failed lookup leaves the last known endpoints, if there were any.
+    return target.pending();
   };
   for (const auto& split : upstream.splits()) {
     if (split.weight() > 0 && !split.targets().empty() &&
@@ -57,12 +66,21 @@ std::optional<draft> dead_upstream(const m::ProxyConfig& config, const m::ProxyU
   const auto* target = dead_target(upstream);
   if (is_implied || upstream.unknown() || (target == nullptr && upstream.problem().empty()))
     return std::nullopt;
-  draft found{"upstream", critical, {}, upstream.problem(), {}, {}, upstream.name()};
+  draft found{"upstream", critical, "has no endpoint for", upstream.problem(),
+              {},         {},       upstream.name()};
   if (target == nullptr)
     return found;
   found.caused_by = {source_of(upstream, *target)};
   if (found.caused_by[0] == id_of("datacenter", config.datacenter()))
     found.caused_by = {outage_of(target->service())};
+  if (target->unknown()) {
+    found.title = "cannot look up";
+    found.detail =
+        target->problem() + " (a proxy that is older than its agent keeps its endpoints)";
+    found.caused_by.insert(found.caused_by.end(),
+                           {id_of("no_leader"), id_of("servers_unreachable")});
+    return found;
+  }
   const std::string what = target->mesh_gateway().empty() ? "instance in the mesh" : "mesh gateway";
   found.detail =
       target->problem().empty()
@@ -129,19 +147,25 @@ problem_set certificate_problems(std::vector<validity> certificates, const std::
 problem_set proxy_problems(const m::ProxyConfig& config, const std::string& service,
                            const std::string& node) {
   problem_set found;
-  auto stale = stale_proxy(service, node, "Some of its inputs cannot be refreshed");
+  auto stale =
+      stale_proxy(config.service().id(), service, node, "Some of its inputs cannot be refreshed");
   bool is_stale = config.has_outdated_since() || config.partial();
   for (const auto& upstream : config.upstreams()) {
     is_stale = is_stale || upstream.unknown();
     for (const auto& [id, target] : upstream.targets()) {
       is_stale = is_stale || target.unknown();
+      if (target.unknown()) {
+        stale.detail = "An upstream cannot be looked up: " + target.problem();
+        stale.caused_by.push_back(id_of("upstream", upstream.name(), service));
+      }
       if (auto source = source_of(upstream, target);
           std::ranges::count(stale.caused_by, source) == 0)
         stale.caused_by.push_back(std::move(source));
     }
     if (auto dead = dead_upstream(config, upstream)) {
-      dead->title = fmt::format("{} on {} has no endpoint for {}", service, node, upstream.name());
+      dead->title = fmt::format("{} on {} {} {}", service, node, dead->title, upstream.name());
       dead->node = node;
+      dead->arguments = stale.arguments;
       dead->service = service;
       found.push_back(make_problem(*dead));
     }
@@ -151,9 +175,9 @@ problem_set proxy_problems(const m::ProxyConfig& config, const std::string& serv
   return found;
 }
 
-m::Problem unconfigured_proxy(const std::string& service, const std::string& node,
-                              const std::string& why) {
-  auto problem = stale_proxy(service, node, why);
+m::Problem unconfigured_proxy(const std::string& id, const std::string& service,
+                              const std::string& node, const std::string& why) {
+  auto problem = stale_proxy(id, service, node, why);
   problem.title = fmt::format("The proxy of {} on {} gets no configuration", service, node);
   return make_problem(problem);
 }
@@ -169,7 +193,8 @@ problem_set xds_problems(const m::XdsStatus& status, const std::string& node) {
            fmt::format("The proxy of {} on {} rejects its configuration", service, node),
            fmt::format("{} {}: {}", first.type(), first.name(), first.message()), node, service}));
     } else if (!stream.problem().empty() && stream.age() == 0) {  // else proxy_problems() has it
-      found.push_back(make_problem(stale_proxy(service, node, stream.problem())));
+      found.push_back(
+          make_problem(stale_proxy(stream.proxy_id(), service, node, stream.problem())));
     }
   }
   return found;

@@ -35,8 +35,8 @@ problem_set certificate_problems(std::vector<validity> certificates, const std::
 
 problem_set proxy_problems(const m::ProxyConfig& config, const std::string& service,
                            const std::string& node);
-m::Problem unconfigured_proxy(const std::string& service, const std::string& node,
-                              const std::string& why);
+m::Problem unconfigured_proxy(const std::string& id, const std::string& service,
+                              const std::string& node, const std::string& why);
 problem_set xds_problems(const m::XdsStatus& status, const std::string& node);
 
 }  // namespace troupe::actors::problems

@@ -74,7 +74,16 @@ class check_grouping {
   cause& add_of_node(const std::string& node, const failing_check& check) {
     const auto as = [&](std::string_view kind, std::string_view severity,
                         const std::string& text) -> cause& {
-      return add({kind, severity, "Node " + node + text, {}, node, {}, node}, check);
+      return add({kind,
+                  severity,
+                  "Node " + node + text,
+                  {},
+                  node,
+                  {},
+                  node,
+                  {},
+                  kind == "node_down" ? std::vector{node} : std::vector<std::string>()},
+                 check);
     };
     switch (check.is) {
       case role::gossip:
@@ -88,7 +97,7 @@ class check_grouping {
     }
   }
 
-  cause& add_of_instance(const std::string& node, const std::string& service,
+  cause& add_of_instance(const std::string& node, const std::string& id, const std::string& service,
                          const failing_check& check) {
     if (check.is == role::exclusion)
       return add_of_node(node, check);
@@ -99,10 +108,20 @@ class check_grouping {
                   {},
                   node,
                   service,
-                  node},
+                  node,
+                  {},
+                  {"-service", check.sidecar.empty() ? id : ""}},
                  check);
     const auto title = check.sidecar.empty() ? service : "The sidecar of " + service;
-    return add({"service_check", check.is_critical ? critical : warning, title, {}, node, service},
+    return add({"service_check",
+                check.is_critical ? critical : warning,
+                title,
+                {},
+                node,
+                service,
+                {},
+                {},
+                {service}},
                check);
   }
 
@@ -121,14 +140,14 @@ class check_grouping {
         continue;
       }
       auto causes = own;
-      add_instance(node, instance, is_out, causes);
+      add_instance(node, id, instance, is_out, causes);
       for (auto* each : causes)
         each->instances.insert(&instance);
     }
   }
 
-  void add_instance(const affected_node& node, const affected_instance& instance, bool is_node_out,
-                    std::set<cause*>& causes) {
+  void add_instance(const affected_node& node, const std::string& id,
+                    const affected_instance& instance, bool is_node_out, std::set<cause*>& causes) {
     const bool is_out = is_node_out || has_role(instance.checks, role::maintenance);
     bool is_down = std::ranges::any_of(node.checks, &failing_check::is_critical);
     for (const auto& check : instance.checks) {
@@ -141,13 +160,16 @@ class check_grouping {
         continue;
       }
       is_down = is_down || check.is_critical;
-      causes.insert(&add_of_instance(node.name, instance.service, check));
+      causes.insert(&add_of_instance(node.name, id, instance.service, check));
     }
     down_[instance.service] += is_down ? 1 : 0;
   }
 
   m::Problem describe(cause& of) const {
     of.problem.detail = of.main->text.empty() ? of.main->name : of.main->text;
+    if (of.problem.kind == "service_check")
+      of.problem.detail +=
+          (of.main->text.empty() ? " (on " : " (" + of.main->name + " on ") + of.problem.node + ")";
     auto problem = make_problem(of.problem);
     problem.set_since(of.since.count());
     problem.set_runbook(std::string(of.runbook));

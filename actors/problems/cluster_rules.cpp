@@ -29,12 +29,14 @@ std::string tolerance_text(std::size_t reachable, std::size_t voters) {
 }
 
 void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
-                std::size_t expected_voters, problem_set& found) {
+                std::size_t expected_voters, std::vector<std::string> departed,
+                problem_set& found) {
   std::size_t voters = 0;
   std::size_t reachable = 0;
   for (const auto& server : status.servers()) {
     const bool responds = server.state() != "unreachable";
     const auto& name = server.node().empty() ? server.address() : server.node();
+    std::erase(departed, name);
     voters += server.voter() ? 1 : 0;
     reachable += server.voter() && responds ? 1 : 0;
     if (responds)
@@ -45,12 +47,15 @@ void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
                                   .subject = name}));
     found.back().add_explains(id_of("agent", name));
   }
-  // Autopilot removes a dead server, and with it every other sign of the failure.
-  const auto expected = std::max<std::size_t>(expected_voters, voters == 2 ? 3 : 0);
+  // Autopilot removes a dead server, and clusters are planned with an odd number.
+  const auto expected =
+      std::max(expected_voters, voters == 2 || !departed.empty() ? voters | 1U : 0);
+  std::ranges::sort(departed);
   if (voters > 0 && voters < expected)
-    found.push_back(
-        make_problem({"redundancy", warning,
-                      fmt::format("Only {} of {} expected servers vote", voters, expected)}));
+    found.push_back(make_problem(
+        {"redundancy", voters < 3 && !departed.empty() ? critical : warning,
+         fmt::format("Only {} of {} expected servers vote", voters, expected),
+         departed.empty() ? "" : fmt::format("Failed or left: {}", fmt::join(departed, ", "))}));
   for (auto& each : found)
     each.set_impact(tolerance_text(reachable, voters));
 }
@@ -74,8 +79,11 @@ void add_backup(const m::DatacenterStatus& status, problem_set& found) {
   unix_time failed{0};
   std::chrono::duration<double> interval{0};
   bool leader_lacks_schedule = false;
+  std::string failed_on;
   for (const auto& server : status.servers()) {
     saved = std::max(saved, unix_time(server.last_snapshot()));
+    if (unix_time(server.last_snapshot_failure()) > failed)
+      failed_on = "; the cause is in the log of " + server.node();
     failed = std::max(failed, unix_time(server.last_snapshot_failure()));
     interval = std::max(interval, decltype(interval)(server.snapshot_interval_seconds()));
     if (server.leader() && server.state() == "ok")
@@ -90,16 +98,17 @@ void add_backup(const m::DatacenterStatus& status, problem_set& found) {
        .title = leader_lacks_schedule ? "The leader has no backup schedule, and only it saves"
                 : failed > saved      ? "The last scheduled backup failed"
                                       : "The scheduled backup is overdue",
-       .detail = saved > 0s ? "The newest is of " + utc_text(saved) : "None has been saved",
+       .detail = (saved > 0s ? "The newest is of " + utc_text(saved) : "None has been saved") +
+                 (failed > saved ? failed_on : ""),
        .caused_by = {id_of("no_leader")}}));
 }
 
 }  // namespace
 
 problem_set server_problems(const m::DatacenterStatus& status, const std::string& own_node,
-                            std::size_t expected_voters) {
+                            std::size_t expected_voters, std::vector<std::string> departed) {
   problem_set found;
-  add_quorum(status, own_node, expected_voters, found);
+  add_quorum(status, own_node, expected_voters, std::move(departed), found);
   add_versions(status, found);
   add_backup(status, found);
   return found;
@@ -149,8 +158,15 @@ problem_set peering_problems(const m::PeeringList& list, unix_time now) {
     const auto& state = peering.state();
     const auto& stream = peering.stream_status();
     const auto add = [&](std::string_view kind, bool is_critical, const std::string& title) {
-      found.push_back(make_problem(
-          {kind, is_critical ? critical : warning, title, stream.problem(), {}, {}, name}));
+      found.push_back(make_problem({kind,
+                                    is_critical ? critical : warning,
+                                    title,
+                                    stream.problem(),
+                                    {},
+                                    {},
+                                    name,
+                                    {},
+                                    {name}}));
     };
     if (state == "FAILING" || state == "TERMINATED" || state == "ESTABLISHING") {
       add("peering", state != "ESTABLISHING",
@@ -209,7 +225,11 @@ problem_set traffic_problems(const m::Traffic& traffic) {
          .service = to.peer().empty() ? to.name() : edge.source().name(),
          .subject = pair,
          .caused_by = {id_of("upstream", name_of(to), edge.source().name()), outage_of(name_of(to)),
-                       id_of("datacenter", to.datacenter()), id_of("peering", to.peer())}}));
+                       id_of("datacenter", to.datacenter()), id_of("peering", to.peer())},
+         .arguments = {edge.source().peer().empty()
+                           ? edge.source().name()
+                           : "peer:" + edge.source().peer() + "/" + edge.source().name(),
+                       to.name()}}));
   }
   return found;
 }

@@ -15,6 +15,8 @@ namespace {
 
 using enum visibility;
 
+constexpr std::string_view no_instances = "No visible instance affected";
+
 constexpr kind kinds[] = {
     {"no_leader", everyone, "Writes fail here, and health is not updated",
      "Run `troupe status` on the other servers first: if one has a leader, repair the network. "
@@ -26,11 +28,12 @@ constexpr kind kinds[] = {
     {"server_unhealthy", operators, "It does not count towards the failure tolerance",
      "Run `troupe operator autopilot state`. See runbook/alerts.md#unhealthy-servers.", 5s},
     {"redundancy", operators, "",
-     "Start or replace the missing servers. After a planned reduction, lower bootstrap_expect."},
+     "Start or replace the missing servers. If they left on purpose, see status.md#kinds."},
     {"datacenter", everyone, "Requests, failover and replication that need it fail",
      "Run `troupe status` in that datacenter. If it has a leader, check the WAN link."},
     {"peering", peering, "Imported and exported services are outdated or missing",
-     "Run `troupe peering read -name NAME` on both sides. See peering.md#a-failing-peering."},
+     "Run `troupe peering read -name{}`, and the same at the peer. See "
+     "peering.md#a-failing-peering."},
     {"peer_certificate", peering, "Connections to the peer fail after it expires",
      "Have the peer rotate its root CA."},
     {"replication", operators, "Changes at the source do not take effect here",
@@ -41,17 +44,17 @@ constexpr kind kinds[] = {
      "See runbook/expired-certificates.md.", 5s},
     {"upgrade", operators, "Some features of the new version are unavailable",
      "Run `troupe operator upgrade status`, upgrade the remaining servers, then finalize."},
-    {"node_down", catalog, "No instances affected",
-     "Start the agent or repair its network. If it is gone for good, run `troupe force-leave`."},
-    {"node_unresponsive", catalog, "No instances affected",
+    {"node_down", catalog, no_instances,
+     "Start the agent or repair its network. If it is gone for good, run `troupe force-leave{}`."},
+    {"node_unresponsive", catalog, no_instances,
      "Check the node's load and network. See unresponsive-nodes.md."},
-    {"node_check", catalog, "No instances affected", "Fix what the check's output reports."},
+    {"node_check", catalog, no_instances, "Fix what the check's output reports."},
     {"service_check", catalog, "",
-     "Fix what the check's output reports. `troupe catalog instances` lists the instances."},
-    {"maintenance", catalog, "No instances affected",
-     "When the work is done, run `troupe maint -disable` on the node."},
+     "Fix what the check's output reports. See also `troupe catalog instances -service{}`."},
+    {"maintenance", catalog, no_instances,
+     "When the work is done, run `troupe maint -disable{}` on the node."},
     {"traffic", catalog, "Most attempts of the last minute have failed",
-     "Run `troupe intention why` for the pair, and `troupe troubleshoot proxy` at the source."},
+     "Run `troupe intention why{}`, and see the diagnosis of the source's instances in the UI."},
     {"agent_silent", catalog, "Its own problems are unknown, and its checks may be outdated",
      "Run `troupe status` on it. It needs the servers' RPC port and node:write for its name."},
     {"agent_version", catalog, "It does not report its own problems", "Upgrade the agent."},
@@ -62,11 +65,11 @@ constexpr kind kinds[] = {
     {"certificate", agent, "TLS connections fail after it expires",
      "Renew it. See runbook/expired-certificates.md."},
     {"proxy_stale", agent, "Changes to intentions and endpoints do not reach it",
-     "Run `troupe troubleshoot proxy` on the node.", 5s},
+     "Run `troupe troubleshoot proxy -proxy-id{}` on the node.", 5s},
     {"proxy_rejected", agent, "It keeps its previous configuration, if it has one",
      "Correct the setting that the message names. See xds.md#status."},
-    {"upstream", agent, "Connections to it fail", "Run `troupe troubleshoot proxy` on the node.",
-     5s},
+    {"upstream", agent, "Connections to it fail",
+     "Run `troupe troubleshoot proxy -proxy-id{}` on the node.", 5s},
     {"agent_unchecked", agent, "Problems may be missing from this list",
      "Read the agent's log, and fix its listed problems first."},
     {"unchecked", everyone, "Problems may be missing from this list",
@@ -105,6 +108,7 @@ m::Problem make_problem(const draft& from) {
   made.set_service(from.service);
   made.set_subject(from.subject);
   made.mutable_caused_by()->Assign(from.caused_by.begin(), from.caused_by.end());
+  made.mutable_arguments()->Assign(from.arguments.begin(), from.arguments.end());
   return made;
 }
 
@@ -118,6 +122,17 @@ m::Problem unchecked(const std::string& what, const std::string& why) {
 
 std::string outage_of(std::string_view service) {
   return id_of("outage", m::folded(service));
+}
+
+std::string next_step_of(const kind& of, const m::Problem& problem) {
+  // An operator pastes the command, so a name must mean nothing to a shell.
+  const auto is_plain = [](char c) {
+    return m::is_alphanumeric(c) || c == '-' || c == '_' || c == '.' || c == ':' || c == '/';
+  };
+  std::string words;
+  for (const auto& each : problem.arguments())
+    words += " " + (!each.empty() && std::ranges::all_of(each, is_plain) ? each : "NAME");
+  return fmt::format(fmt::runtime(of.next_step), words);
 }
 
 bool is_visible(const m::Problem& problem, const may_read& may) {

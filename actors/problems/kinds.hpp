@@ -40,8 +40,8 @@ enum class visibility : std::uint8_t {
 struct kind {
   std::string_view name;
   visibility shown_to;
-  std::string_view impact;  // unless the problem has its own
-  std::string_view next_step;
+  std::string_view impact;        // unless the problem has its own
+  std::string_view next_step;     // "{}" stands for the problem's arguments
   std::chrono::seconds delay{0};  // shorter ones are part of normal operation
 };
 
@@ -58,6 +58,7 @@ struct draft {
   std::string service = {};
   std::string subject = {};
   std::vector<std::string> caused_by = {};
+  std::vector<std::string> arguments = {};
 };
 
 // Without the node, so that the same problem on many nodes is listed once.
@@ -68,6 +69,7 @@ m::Problem unchecked(const std::string& what, const std::string& why);
 // For `caused_by` and `explains`: the service has no healthy instance.
 std::string outage_of(std::string_view service);
 
+std::string next_step_of(const kind& of, const m::Problem& problem);
 bool is_visible(const m::Problem& problem, const may_read& may);
 
 // "1 instance", "2 instances"

@@ -24,8 +24,8 @@ namespace {
 
 constexpr auto state_age_max = 5s;
 constexpr std::size_t cached_lists_max = 32;
-// Reading the checks may take 1/250 of a core, and save up for this long.
-constexpr int rest_per_cpu_time = 250;
+// Reading the checks may take 1/500 of a core, and save up for this long.
+constexpr int rest_per_cpu_time = 500;
 constexpr auto saved_rest_max = 10s;
 
 std::chrono::nanoseconds thread_cpu_time() {
@@ -146,7 +146,7 @@ class list_state {
     if (who && !is_named(*who))
       found.problems.push_back(
           make_problem({"hidden", unknown, "Health is unknown without a token"}));
-    else if (found.has_hidden)
+    else if (found.has_hidden && whole_.status() != "ok")
       found.problems.push_back(
           make_problem({"hidden", unknown, "ACLs hide problems from your token"}));
     return root_causes(std::move(found.problems));

@@ -67,8 +67,14 @@ class list_request : public std::enable_shared_from_this<list_request> {
     source.set_checked_at(unix_now_ns());
     const auto reason =
         why.code == m::errc::unknown_request ? "Its servers predate 0.12.0" : m::text_of(why);
-    if (datacenter != needs_.datacenter)
-      return make_list({unchecked("datacenter " + datacenter, reason)}, source);
+    if (datacenter != needs_.datacenter) {
+      auto notice = unchecked("datacenter " + datacenter, reason);
+      if (why.code == m::errc::no_path)
+        notice.set_next_step("Compare its name with `troupe catalog datacenters`.");
+      else if (why.code == m::errc::forbidden && is_conclusive(why))
+        notice.set_next_step("Use a global token: a local one is valid in one datacenter.");
+      return make_list({std::move(notice)}, source);
+    }
 
     const auto who =
         needs_.access ? needs_.access->find(query_.context()) : m::result<caller_ptr>(nullptr);

@@ -19,6 +19,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
+#include "messages/cluster/server_tags.hpp"
 #include "messages/failure_text.hpp"
 
 namespace troupe::actors::problems {
@@ -195,7 +196,7 @@ class monitor_state {
   void poll_cluster() {
     check<m::DatacenterStatus>(
         "the servers", poll_interval, m::DatacenterStatusQuery{}, [this](const auto& status) {
-          return server_problems(status, needs_.node, needs_.expected_voters);
+          return server_problems(status, needs_.node, needs_.expected_voters, departed_servers_);
         });
     check<m::RaftStatus>("the upgrade", poll_interval, m::RaftStatusQuery{},
                          feature_level_problems);
@@ -222,12 +223,21 @@ class monitor_state {
                           traffic_edges_ = found.edges_size();
                           return traffic_problems(found);
                         });
+    poll<m::Members>("members", report_interval(needs_.pool_members()) / 4, needs_.pool,
+                     as_this_node<m::MembersQuery>(), [this](const auto& members) {
+                       if (members)
+                         on_members(*members);
+                     });
+  }
+
+  void on_members(const m::Members& members) {
     if (reports_)
-      poll<m::Members>("members", report_interval(needs_.pool_members()) / 4, needs_.pool,
-                       as_this_node<m::MembersQuery>(), [this](const auto& members) {
-                         if (members && reports_)
-                           reports_->review(*members, now().steady);
-                       });
+      reports_->review(members, now().steady);
+    departed_servers_.clear();
+    for (const auto& each : members.members()) {
+      if (each.status() != m::Member::ALIVE && m::tag_of(each, "role") == "consul")
+        departed_servers_.push_back(each.name());
+    }
   }
 
   void poll_datacenters() {
@@ -282,6 +292,7 @@ class monitor_state {
   problem_set agents_;                    // as the leader last listed them
   std::optional<agent_reports> reports_;  // while this server leads
   std::vector<std::string> datacenters_;
+  std::vector<std::string> departed_servers_;
 };
 
 }  // namespace

@@ -135,7 +135,8 @@ m::ProblemList make_list(problem_set causes, const m::ProblemSource& source) {
     if (const auto others = static_cast<std::size_t>(problem.other_nodes()); others > 0)
       *problem.mutable_title() += " (and on " + counted(others, "other node") + ")";
     if (const auto* of = find_kind(problem.kind())) {
-      problem.set_next_step(std::string(of->next_step));
+      if (problem.next_step().empty())
+        problem.set_next_step(next_step_of(*of, problem));
       if (problem.impact().empty())
         problem.set_impact(std::string(of->impact));
     }

@@ -184,7 +184,7 @@ m::Problems proxy_config_core::problems(time_point now) const {
     const auto& service = identity_of(*record);
     if (!entry.config) {
       *found.add_problems() =
-          problems::unconfigured_proxy(service, agent_.node, entry.missing.detail);
+          problems::unconfigured_proxy(record->id(), service, agent_.node, entry.missing.detail);
       continue;
     }
     for (auto& each : problems::proxy_problems(*entry.config, service, agent_.node))

@@ -128,8 +128,10 @@ void add_mesh_endpoints(const google::protobuf::RepeatedPtrField<m::CheckService
     return served_spelling(each.service(), out.service());
   };
   if (!instances.empty() &&
-      std::ranges::find(instances, out.service(), spelling) == instances.end())
+      std::ranges::find(instances, out.service(), spelling) == instances.end()) {
     out.set_problem(m::spelling_mismatch(out.service(), spelling(instances[0])));
+    out.set_problem_reason(m::spelling_reason);
+  }
 }
 
 bool uses_gateways(const std::string& mode, const m::ProxyTarget& target,

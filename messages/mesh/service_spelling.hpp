@@ -13,4 +13,7 @@ inline std::string spelling_mismatch(const std::string& written, const std::stri
          "; mesh connections fail unless the case matches";
 }
 
+// The ProblemReason of a proxy's target with that mismatch. No request fails with it.
+inline constexpr const char* spelling_reason = "case_mismatch";
+
 }  // namespace troupe::messages

@@ -8,6 +8,7 @@ import pytest
 
 from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import wait_for
+from support.command import command
 from support.mesh_traffic import Mesh, api, set_health, wait_for_ca
 from support.problems import PATH, all_clear, exactly, problem
 from support.sites import site, wan_address
@@ -55,10 +56,40 @@ def test_the_command_and_the_metric_follow_the_list(agents):
     assert problem(agent, "service_check", Service="web.v2")["Since"] == found["Since"]
 
 
+def test_next_steps_work_as_printed(agents, mesh):
+    agent = wait_for_ca(agents())
+
+    def follow(found):
+        return command(agent, *found["NextStep"].split("`")[1].split()[1:])
+
+    api(agent, "PUT", "agent/service/register", {"Name": "shop", "ID": "shop.1"})
+    for flags in (["-service=shop.1"], []):
+        run(agent, "maint", "-enable", *flags)
+        follow(problem(agent, "maintenance"))
+        all_clear(agent)
+    mesh.service(agent, "db")
+    far = {"DestinationName": "db", "Datacenter": "dc9"}
+    mesh.service(agent, "web", ["DB", far])
+    for subject, cause in (("DB", "unless the case matches"), ("db?dc=dc9", "No path to datacenter")):
+        found = problem(agent, "upstream", Subject=subject)
+        assert cause in found["Detail"] and cause in follow(found).stdout
+    exactly(agent, "upstream", "upstream")
+    assert "catalog datacenters" in run(agent, "status", "-datacenter=dc9").stdout
+    register(agent, "cache", status="critical")
+    assert "critical" in follow(problem(agent, "service_check", Service="cache")).stdout
+    register(agent, "a;b", status="critical")
+    assert "-service NAME`" in problem(agent, "service_check", Service="a;b")["NextStep"]
+
+
 @pytest.mark.safety
 def test_a_token_learns_only_what_it_may_read(agents):
     agent = wait_for_ca(agents(config=DENY))
     team = token_for(agent, 'service_prefix "web" { policy = "read" } node "a" { policy = "read" }')["SecretID"]
+    register(agent, "idle", node="spare")
+    register(agent, "idle", node="other")
+    planned = {"CheckID": "_node_maintenance", "Name": "planned", "Status": "critical"}
+    api(agent, "PUT", "catalog/register", {"Node": "spare", "SkipNodeUpdate": True, "Check": planned})
+    problem(agent, "maintenance")
     all_clear(agent, token=team)
     assert exactly(agent, "hidden", token=None)["Status"] == "unknown"
     register(agent, "web")

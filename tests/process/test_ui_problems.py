@@ -29,13 +29,13 @@ def test_a_triple_failure_in_eight_tabs(agents, open_tab):
     west.kill()
     exactly(servers[0], "redundancy", "datacenter", "peering")  # autopilot has removed the server
     for tab in tabs[:3]:
-        tab.row("Only 2 of 3 expected servers vote", "the next failure is an outage")
+        tab.row("Only 2 of 3 expected servers vote", "the next failure is an outage", "Failed or left: s3")
         tab.row("Datacenter dc2 is unreachable")
         tab.row("The peering with west is failing")
         assert "Nothing is wrong" not in tab.text()
     for tab in tabs:
-        tab.shows("Now 2")
-    tabs[3].shows("2 critical, 1 with a warning")
+        tab.shows("Now 3")
+    tabs[3].shows("3 critical")
     tabs[0].check_appearance("now-triple")
     tabs[0].click("Next step", within="Datacenter dc2")
     tabs[0].shows("check the WAN link")

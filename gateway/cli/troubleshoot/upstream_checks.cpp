@@ -15,6 +15,7 @@
 #include "gateway/cli/troubleshoot/sidecar_trial.hpp"
 #include "messages/json/json_codec.hpp"
 #include "messages/legacy_errors.hpp"
+#include "messages/mesh/service_spelling.hpp"
 #include "messages/network/host_port.hpp"
 
 namespace troupe::gateway::cli {
@@ -194,6 +195,8 @@ class upstream_checker {
       to_.note(fmt::format(
           "{} has no healthy instance, so traffic fails over",
           target_label(targets.at(list.front()), chain_target(upstream, list.front()))));
+    if (target.problem_reason() == messages::spelling_reason)
+      return to_.fail("The " + excerpt(target.problem()), "Correct the upstream's name.");
     const auto& mode = target.mesh_gateway();
     to_.pass(fmt::format("{} has {} healthy of {} {}", label, healthy_count(target),
                          target.endpoints_size(),

@@ -108,6 +108,14 @@ TEST(problem_rules, an_unfinished_upgrade_lag_and_an_overdue_backup) {
               ElementsAre("warning replication//acl from a to b"));
 }
 
+TEST(problem_rules, four_voters_are_too_few_only_after_one_has_gone) {
+  m::DatacenterStatus status;
+  while (status.servers_size() < 4)
+    status.add_servers()->set_voter(true);
+  EXPECT_THAT(server_problems(status, "a", 0), IsEmpty());
+  EXPECT_EQ(server_problems(status, "a", 0, {"e"}).at(0).detail(), "Failed or left: e");
+}
+
 TEST(problem_rules, a_certificate_warns_by_its_lifetime) {
   using std::chrono::days;
   EXPECT_THAT(certificate_problems({{0s, days(3)}, {0s, days(3'000'000)}}, "a", days(2)),
@@ -128,7 +136,7 @@ TEST(problem_rules, a_disk_is_slow_by_its_recent_writes) {
   EXPECT_THAT(judge(1002, 1600, 2s + load_rules::hold), IsEmpty());
 }
 
-TEST(problem_rules, an_upstream_with_a_failover_works_and_an_unknown_one_is_not_empty) {
+TEST(problem_rules, an_upstream_with_a_failover_or_with_last_known_endpoints_works) {
   const auto with_failover = [](const std::string& target) {
     return brief(proxy_problems(
         parsed<m::ProxyConfig>("upstreams {name: 'db' splits {weight: 1 targets: ['a', 'b']} "
@@ -137,8 +145,13 @@ TEST(problem_rules, an_upstream_with_a_failover_works_and_an_unknown_one_is_not_
         "web", "n"));
   };
   EXPECT_THAT(with_failover("endpoints {healthy: true}"), IsEmpty());
+  EXPECT_THAT(with_failover("endpoints {healthy: true} problem: 'timeout'"), IsEmpty());
   EXPECT_THAT(with_failover("endpoints {}"), ElementsAre("critical upstream/web/db"));
-  EXPECT_THAT(with_failover("unknown: true"), ElementsAre("warning proxy_stale/web/"));
+  EXPECT_THAT(with_failover("unknown: true"),
+              ElementsAre("critical upstream/web/db", "warning proxy_stale/web/"));
+  for (const auto* target :
+       {"unknown: true pending: true", "unknown: true endpoints {healthy: true}"})
+    EXPECT_THAT(with_failover(target), ElementsAre("warning proxy_stale/web/"));
 }
 
 TEST(problem_reports, an_agent_cannot_report_or_hide_the_problems_of_others) {
