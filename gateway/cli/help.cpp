@@ -42,6 +42,7 @@ const std::map<std::string_view, group> groups{
     {"services",
      {"Manage service registrations and exports", "services register -name=web -port=8080"}},
     {"migrate", {"Check and verify a migration from Consul", "migrate check"}},
+    {"sync", {"Keep another system's services in the catalog", "sync kubernetes"}},
     {"snapshot", {"Save, restore and inspect snapshots", "snapshot save backup.snap"}},
     {"session", {"Manage sessions for locks", "session list"}},
     {"operator", {"Manage Raft, Autopilot and replication", "operator raft list-peers"}},

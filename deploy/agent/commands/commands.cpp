@@ -255,6 +255,7 @@ std::vector<command> commands() {
        "it. Pass the complete configuration. Exits with 1 if it is invalid.",
        "$0 validate /etc/troupe", validate},
       sidecar_host_command(),
+      sync_kubernetes_command(),
   };
   for (auto& group : {secure_commands(), snapshot_commands(), debug_commands(), data_dir_commands(),
                       proxy_commands(), migrate_commands()})

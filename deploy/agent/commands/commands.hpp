@@ -1,5 +1,5 @@
 // The commands that need the agent's own code or that of its storage: agent, validate, secure,
-// snapshot, debug, data-dir, connect proxy, migrate.
+// snapshot, debug, data-dir, connect proxy, migrate, sync.
 #pragma once
 
 #include <vector>
@@ -16,5 +16,6 @@ std::vector<gateway::cli::command> data_dir_commands();
 std::vector<gateway::cli::command> proxy_commands();
 std::vector<gateway::cli::command> migrate_commands();
 gateway::cli::command sidecar_host_command();
+gateway::cli::command sync_kubernetes_command();
 
 }  // namespace troupe::agent

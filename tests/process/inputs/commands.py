@@ -115,6 +115,7 @@ COMMANDS = {
     "snapshot agent": None,  # goes on until it is ended: see test_snapshots.py
     "snapshot decode": file_of(configuration), "snapshot inspect": file_of(configuration), "snapshot restore": file_of(configuration),
     "snapshot save": lambda _, home: [os.fsencode(home / "saved")],
+    "sync kubernetes": None,  # runs until it is stopped: see test_kubernetes_sync.py
     "timeline": texts, "tls ca create": None, "tls cert create": None,  # write files where they are called: see test_tls.py
     "validate": file_of(configuration), "version": texts, "watch": watched,
 }

@@ -1,0 +1,212 @@
+#include "deploy/agent/kubernetes_sync/catalog_node.hpp"
+
+#include <utility>
+
+#include "gateway/cli/json_text.hpp"
+#include "messages/catalog/check_ids.hpp"
+#include "messages/json/json_codec.hpp"
+#include "messages/json/json_writer.hpp"
+#include "messages/txn/txn.pb.h"
+
+namespace troupe::agent::kubernetes_sync {
+
+using namespace std::chrono_literals;
+using gateway::cli::object_of;
+using gateway::cli::objects_in;
+using gateway::cli::text_at;
+using messages::errc;
+using messages::failure;
+using messages::result;
+
+namespace {
+
+std::string lock_prefix(const std::string& node) {
+  return "troupe/sync/" + node;
+}
+
+std::string readiness_check_id(const std::string& instance) {
+  return instance + ":ready";
+}
+
+std::string fenced_transaction(const write_batch& batch, const std::string& node,
+                               const std::string& session) {
+  messages::TxnOps all;
+  auto& fence = *all.add_ops()->mutable_kv();
+  fence.set_verb("check-session");
+  fence.set_key(lock_prefix(node) + "/.lock");
+  fence.set_session(session);
+  const auto add_service = [&](const char* verb, const synced_instance& instance) {
+    auto& op = *all.add_ops()->mutable_service();
+    op.set_verb(verb);
+    op.set_node(node);
+    *op.mutable_service() = instance.service;
+  };
+  for (const auto& each : batch.written) {
+    add_service("set", each);
+    auto& op = *all.add_ops()->mutable_check();
+    op.set_verb("set");
+    auto& check = *op.mutable_check();
+    check.set_node(node);
+    check.set_check_id(readiness_check_id(each.service.id()));
+    check.set_name("Kubernetes readiness");
+    check.set_service_id(each.service.id());
+    check.set_status(each.status);
+  }
+  for (const auto& each : batch.removed)
+    add_service("delete", each);
+  std::string body;
+  messages::json_writer out(body, false);
+  out.begin_array();
+  for (const auto& op : all.ops())
+    out.message(op);
+  out.end_array();
+  return body;
+}
+
+}  // namespace
+
+catalog_node::catalog_node(gateway::cli::api_client client, std::string name, int stop_descriptor)
+    : client_(std::move(client)),
+      context_{.descriptors = {stop_descriptor}},
+      name_(std::move(name)),
+      claim_(claim_alone(client_, lock_prefix(name_))) {
+  client_.never_stale();
+  client_.mind(&context_);
+}
+
+void catalog_node::start_timeout() {
+  context_.wait_at_most(10s);
+}
+
+result<void> catalog_node::ensure_node() {
+  const auto gossip_check = "CheckID == " + std::string(messages::serf_health_id);
+  const auto checks = client_.expect("GET", "/v1/health/node/" + name_, {{"filter", gossip_check}});
+  if (!checks)
+    return checks.error();
+  if (!gateway::cli::elements(checks->body).empty())
+    return failure{errc::failed, "-node-name names an agent, which would remove the instances"};
+  const boost::json::object node{
+      {"Node", name_},
+      {"Address", "127.0.0.1"},
+      {"NodeMeta", boost::json::object{{"external-source", "kubernetes"}}},
+      {"SkipNodeUpdate", true}};
+  const auto made = client_.expect("PUT", "/v1/catalog/register", {}, boost::json::serialize(node));
+  return made ? result<void>() : made.error();
+}
+
+// Unlike that of `troupe lock`, the session belongs to this node, so it needs no permission on an
+// agent's. Fenced writes need no lock delay.
+result<void> catalog_node::create_session() {
+  if (auto exists = ensure_node(); !exists)
+    return exists;
+  const boost::json::object session{{"Name", "troupe sync kubernetes"},
+                                    {"Node", name_},
+                                    {"NodeChecks", boost::json::array()},
+                                    {"TTL", "15s"},
+                                    {"LockDelay", "0s"}};
+  const auto made =
+      client_.expect("PUT", "/v1/session/create", {}, boost::json::serialize(session));
+  if (!made)
+    return made.error();
+  session_ = text_at(object_of(made->body), "ID");
+  return {};
+}
+
+result<void> catalog_node::renew_session() {
+  const auto renewed = client_.expect("PUT", "/v1/session/renew/" + session_, {}, {}, {200, 404});
+  if (!renewed)
+    return renewed.error();
+  if (renewed->status == 200)
+    return {};
+  session_.clear();
+  return failure{errc::conflict, "the lock's session was invalidated"};
+}
+
+result<bool> catalog_node::try_lock() {
+  using attempt = gateway::cli::lock_claim::attempt;
+  start_timeout();
+  if (auto valid = session_.empty() ? create_session() : renew_session(); !valid)
+    return valid.error();
+  const auto seen =
+      claim_->look({{"index", std::to_string(std::exchange(lock_index_, 0))}, {"wait", "3s"}});
+  if (!seen)
+    return seen.error();
+  if (claim_->is_held(*seen, session_))
+    return true;
+  const auto tried = claim_->try_to_take(*seen, session_);
+  if (!tried)
+    return tried.error();
+  if (*tried != attempt::taken)
+    lock_index_ = seen->index;
+  return *tried == attempt::taken;
+}
+
+result<void> catalog_node::renew_lock() {
+  start_timeout();
+  if (auto renewed = renew_session(); !renewed)
+    return renewed;
+  const auto seen = claim_->look({});
+  if (!seen)
+    return seen.error();
+  if (!claim_->is_held(*seen, session_))
+    return failure{errc::conflict, "lost the lock"};
+  return {};
+}
+
+void catalog_node::unlock() {
+  gateway::cli::attention despite_stop;
+  despite_stop.wait_at_most(3s);
+  client_.mind(&despite_stop);
+  if (!session_.empty() && client_.expect("PUT", "/v1/session/destroy/" + session_))
+    session_.clear();
+  client_.mind(&context_);
+}
+
+result<std::vector<synced_instance>> catalog_node::read() {
+  start_timeout();
+  const auto services = client_.expect("GET", "/v1/catalog/node-services/" + name_);
+  const auto checks =
+      services ? client_.expect("GET", "/v1/health/node/" + name_) : services.error();
+  if (!checks)
+    return checks.error();
+  std::map<std::string, std::string> statuses;
+  for (const auto& each : gateway::cli::elements(checks->body)) {
+    const auto* check = each.if_object();
+    if (check != nullptr &&
+        text_at(*check, "CheckID") == readiness_check_id(text_at(*check, "ServiceID")))
+      statuses[text_at(*check, "ServiceID")] = text_at(*check, "Status");
+  }
+  const auto list = object_of(services->body);
+  if (!list.contains("Services"))
+    return failure{errc::failed, "the response does not list the node's services"};
+  std::vector<synced_instance> all;
+  for (const auto& each : objects_in(list, "Services")) {
+    auto& [service, status] = all.emplace_back();
+    const auto text = boost::json::serialize(each);
+    if (auto parsed = messages::from_json(text, service, {.ignore_unknown = true}); !parsed)
+      return parsed.error();
+    service.clear_create_index();
+    service.clear_modify_index();
+    status = statuses[service.id()];
+  }
+  return all;
+}
+
+result<void> catalog_node::write(const write_batch& batch) {
+  start_timeout();
+  const auto response = client_.expect(
+      "PUT", "/v1/txn", {}, fenced_transaction(batch, name_, session_), {200, 400, 409, 413});
+  if (!response)
+    return failure{errc::failed, response.error().detail};
+  if (response->status == 200)
+    return {};
+  const auto errors = objects_in(object_of(response->body), "Errors");
+  if (errors.empty())
+    return failure{errc::bad_request, response->body};
+  const auto why = text_at(errors.front(), "What");
+  if (gateway::cli::number_at(errors.front(), "OpIndex") == "0")
+    return failure{errc::conflict, "lost the lock: " + why};
+  return failure{errc::bad_request, why};
+}
+
+}  // namespace troupe::agent::kubernetes_sync

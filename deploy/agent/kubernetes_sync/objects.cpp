@@ -1,0 +1,201 @@
+#include "deploy/agent/kubernetes_sync/objects.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <memory>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "actors/agent/registry/service_validation.hpp"
+#include "actors/runtime/http_text.hpp"
+#include "gateway/cli/json_text.hpp"
+#include "messages/go_compat/go_flags.hpp"
+#include "messages/limits/catalog.hpp"
+#include "messages/text/ascii.hpp"
+
+namespace troupe::agent::kubernetes_sync {
+
+using gateway::cli::object_at;
+using gateway::cli::objects_in;
+using gateway::cli::text_at;
+using messages::errc;
+using messages::failure;
+using messages::result;
+
+namespace {
+
+constexpr std::string_view annotation_prefix = "consul.hashicorp.com/service-";
+constexpr const char* pod_meta = "external-k8s-ref-name";
+constexpr const char* node_meta = "external-k8s-node-name";
+constexpr const char* zone_meta = "external-k8s-topology-zone";
+
+failure invalid_annotation(std::string_view name, std::string_view why) {
+  return {errc::bad_request, fmt::format("{}{}: {}", annotation_prefix, name, why)};
+}
+
+// Zero: not a number from 1 to 65535.
+std::int32_t positive_uint16(std::string_view text) {
+  std::uint16_t number = 0;
+  const auto* end = std::to_address(text.end());
+  return std::from_chars(text.data(), end, number).ptr == end ? number : 0;
+}
+
+void add_tags(std::string_view list, messages::NodeService& to) {
+  std::vector<std::string> tags(1);
+  for (const char each : list) {
+    if (each != ',')
+      tags.back() += each;
+    else if (tags.back().ends_with('\\'))
+      tags.back().back() = ',';
+    else
+      tags.emplace_back();
+  }
+  for (const auto& each : tags) {
+    if (const auto tag = actors::trimmed(each); !tag.empty())
+      to.add_tags(std::string(tag));
+  }
+}
+
+result<void> apply_annotation(std::string_view name, const std::string& value,
+                              const std::vector<boost::json::object>& ports, service_template& to) {
+  constexpr std::size_t tags_bytes_max = 2000;
+  constexpr std::string_view meta_prefix = "meta-";
+  const std::string word(actors::trimmed(value));
+  const auto number = positive_uint16(word);
+  if (name == "name") {
+    to.shared.set_service(word);
+  } else if (name == "port" && number != 0) {
+    to.shared.set_port(number);
+    to.port_name.reset();
+  } else if (name == "port" && !word.empty()) {
+    if (std::ranges::none_of(ports,
+                             [&](const auto& port) { return text_at(port, "name") == word; }))
+      return invalid_annotation(name, "neither a port number nor the name of one of its ports");
+    to.port_name = word;
+  } else if (name == "weight" && !word.empty()) {
+    if (number == 0)
+      return invalid_annotation(name, "not a number from 1 to 65535");
+    to.shared.mutable_weights()->set_passing(number);
+  } else if (name == "tags") {
+    if (word.size() > tags_bytes_max)
+      return invalid_annotation(name, fmt::format("longer than {} bytes", tags_bytes_max));
+    add_tags(word, to.shared);
+  } else if (name.starts_with(meta_prefix)) {
+    (*to.shared.mutable_meta())[std::string(name.substr(meta_prefix.size()))] = value;
+  }
+  return {};
+}
+
+result<bool> is_selected(const boost::json::object& annotations, const std::string& space,
+                         const service_selection& selection) {
+  const auto matches = [&](const std::string& each) { return each == space || each == "*"; };
+  if (std::ranges::any_of(selection.denied_namespaces, matches) ||
+      (!selection.allowed_namespaces.empty() &&
+       std::ranges::none_of(selection.allowed_namespaces, matches)))
+    return false;
+  const auto text = text_at(annotations, std::string(annotation_prefix) + "sync");
+  if (text.empty())
+    return selection.syncs_by_default;
+  if (const auto wanted = messages::parse_go_bool(actors::trimmed(text)))
+    return *wanted;
+  return invalid_annotation("sync", "neither true nor false");
+}
+
+// Kubernetes defines an absent condition as true. With publishNotReadyAddresses, only `serving`
+// follows the pod.
+bool is_endpoint_ready(const boost::json::object& conditions) {
+  const auto holds = [&](const char* name) {
+    return !conditions.contains(name) || gateway::cli::bool_at(conditions, name);
+  };
+  return holds("ready") && holds("serving");
+}
+
+}  // namespace
+
+std::string object_key(const boost::json::object& object) {
+  const auto metadata = object_at(object, "metadata");
+  return text_at(metadata, "namespace") + ":" + text_at(metadata, "name");
+}
+
+// "consul" is the servers' own service.
+bool is_valid_service_name(const std::string& name) {
+  constexpr std::size_t name_bytes_max = 255;
+  return !name.empty() && name.size() <= name_bytes_max && messages::folded(name) != "consul" &&
+         std::ranges::all_of(name, [](char each) {
+           return messages::is_alphanumeric(each) || each == '-' || each == '_' || each == '.';
+         });
+}
+
+result<std::optional<service_template>> parse_service(const boost::json::object& service,
+                                                      const service_selection& selection) {
+  const auto metadata = object_at(service, "metadata");
+  const auto annotations = object_at(metadata, "annotations");
+  const auto space = text_at(metadata, "namespace");
+  const auto selected = is_selected(annotations, space, selection);
+  if (!selected)
+    return selected.error();
+  if (!*selected)
+    return std::optional<service_template>();
+  service_template made;
+  made.shared.set_service(selection.prefix + text_at(metadata, "name") +
+                          (selection.adds_namespace_suffix ? "-" + space : ""));
+  made.shared.add_tags("k8s");
+  made.shared.mutable_weights()->set_passing(1);
+  made.shared.mutable_weights()->set_warning(1);
+  const auto ports = objects_in(object_at(service, "spec"), "ports");
+  if (!ports.empty())
+    made.port_name = text_at(ports.front(), "name");
+  for (const auto& each : annotations) {
+    const std::string key(each.key());
+    if (!key.starts_with(annotation_prefix))
+      continue;
+    const auto name = key.substr(annotation_prefix.size());
+    if (auto applied = apply_annotation(name, text_at(annotations, key), ports, made); !applied)
+      return applied.error();
+  }
+  if (!is_valid_service_name(made.shared.service()))
+    return invalid_annotation("name", "the service name is invalid or reserved");
+  auto& meta = *made.shared.mutable_meta();
+  meta["external-source"] = "kubernetes";
+  meta["external-k8s-ns"] = space;
+  auto largest = meta;
+  for (const std::string key : {pod_meta, node_meta, zone_meta})
+    largest.insert({key, ""});
+  if (!actors::validate_service_meta(largest))  // its error would put the value into the log
+    return invalid_annotation("meta-*",
+                              "a key is invalid, a value too long, or there are too many");
+  return std::optional(std::move(made));
+}
+
+endpoint_slice parse_slice(const boost::json::object& slice) {
+  const auto metadata = object_at(slice, "metadata");
+  endpoint_slice made;
+  made.service = text_at(metadata, "namespace") + ":" +
+                 text_at(object_at(metadata, "labels"), "kubernetes.io/service-name");
+  if (const auto type = text_at(slice, "addressType"); type != "IPv4" && type != "IPv6")
+    return made;
+  std::map<std::string, std::int32_t> ports;
+  for (const auto& port : objects_in(slice, "ports"))
+    ports[text_at(port, "name")] = positive_uint16(gateway::cli::number_at(port, "port"));
+  for (const auto& each : objects_in(slice, "endpoints")) {
+    // Further addresses are those of the same endpoint.
+    const auto addresses = gateway::cli::strings_in(each, "addresses");
+    if (addresses.empty())
+      continue;
+    auto& endpoint = made.endpoints[addresses.front()];
+    if (endpoint.is_ready)
+      continue;
+    endpoint = {.is_ready = is_endpoint_ready(object_at(each, "conditions")),
+                .ports = ports,
+                .meta = {{pod_meta, text_at(object_at(each, "targetRef"), "name")},
+                         {node_meta, text_at(each, "nodeName")},
+                         {zone_meta, text_at(each, "zone")}}};
+    std::erase_if(endpoint.meta, [](const auto& pair) {
+      return pair.second.empty() || pair.second.size() > messages::limits::meta_value_bytes_max;
+    });
+  }
+  return made;
+}
+
+}  // namespace troupe::agent::kubernetes_sync
