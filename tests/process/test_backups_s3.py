@@ -66,6 +66,37 @@ def test_the_endpoints_path_is_kept_and_a_redirect_followed(store, to_bucket):
         assert len(other.files) == 1 and not store.files
 
 
+SSE = "x-amz-server-side-encryption"
+
+
+@pytest.mark.parametrize(
+    "options, headers",
+    [
+        ({"s3_server_side_encryption": False}, {}),
+        ({"s3_server_side_encryption": True}, {SSE: "AES256"}),
+        ({"s3_server_side_encryption": True, "s3_enable_kms": True}, {SSE: "aws:kms"}),
+        ({"s3_enable_kms": True, "s3_kms_key": "alias/a"}, {SSE: "aws:kms", f"{SSE}-aws-kms-key-id": "alias/a"}),
+    ],
+)
+def test_only_uploads_request_encryption(agents, store, to_bucket, options, headers):
+    config = settings(store)
+    config["snapshots"]["aws_storage"] |= options
+    flags = [f"-aws-{name.replace('_', '-')}={str(value).lower()}" for name, value in options.items()]
+    for writer in (agents(config=config), to_bucket(store.endpoint, KEYS, "-aws-s3-key-prefix=other", *flags)):
+        wait_for_saves(writer, 1)
+    for request in store.requests:
+        sent = {name: value for name, value in request.headers.items() if name.startswith(SSE)}
+        assert sent == (headers if request.method == "PUT" else {})
+        assert all(name in request.headers["authorization"] for name in sent)
+
+
+def test_a_kms_key_is_never_ignored(agents, store, to_bucket):
+    config = settings(store)
+    config["snapshots"]["aws_storage"]["s3_kms_key"] = "a"
+    for writer in (agents(config=config, wait=False), to_bucket(store.endpoint, KEYS, "-aws-s3-kms-key=a")):
+        assert writer.process.wait(DEADLINE) == 1 and "key needs" in writer.log_text()
+
+
 def test_refused_deletions_are_logged_and_counted(agents, store):
     store.files[f"troupe-snapshot/{OLD}"] = b"x"
     store.intercept = lambda request: request.method == "DELETE" and refusal(403, "AccessDenied", "No.")
@@ -185,6 +216,32 @@ def test_a_missing_profile_is_an_error(store, issuer, to_bucket, tmp_path):
     wait_for_log(writer, "Error saving snapshot")
     assert f"{file} has no profile [backup]" in writer.log_text()
     assert not issuer.requests and not store.requests
+
+
+@pytest.mark.parametrize(
+    "profile, files, error",
+    [
+        ("default", {}, None),
+        ("default", {"config": "[default]\nregion = a\n[profile b]\nrole_arn = c"}, None),
+        ("b", {"config": "\ufeff[profile b]\r\nregion = a\r\n", "credentials": "[default]\naws_access_key_id = a"}, None),
+        ("", {"credentials": "[default]\nregion = a"}, None),
+        ("typo", {"config": "[profile b]\nregion = a"}, "has no profile [typo]"),
+        ("b", {"config": "[profile b]\nrole_arn = c"}, "sets credentials"),
+        ("default", {"config": "[default]\nsso_session = c"}, "sets credentials"),
+        ("b", {"credentials": "[b]\ncredential_process = c"}, "needs aws_access_key_id"),
+    ],
+)
+def test_only_a_profile_without_an_identity_uses_the_instances_role(store, issuer, to_bucket, tmp_path, profile, files, error):
+    (tmp_path / ".aws").mkdir()
+    for name, text in files.items():
+        (tmp_path / ".aws" / name).write_bytes(text.encode())
+    writer = to_bucket(store.endpoint, with_instance_role(issuer) | {"AWS_PROFILE": profile})
+    wait_for_log(writer, error or "Saved and verified")
+    assert store.uploaders == ([] if error else ["TEMPORARY1"])
+
+
+def test_a_metadata_service_that_does_not_respond_is_named(store, to_bucket):
+    wait_for_log(to_bucket(store.endpoint, {"AWS_EC2_METADATA_DISABLED": "false"}), "needs a metadata hop limit of 2")
 
 
 def environment_for(kind, issuer, token_file):

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -24,6 +25,8 @@ class credential_cache {
   // The first source that delivers is the only one used from then on. If its renewal fails, the
   // previous credentials serve until they expire. An empty key ID: no source exists here.
   messages::result<s3_credentials> get(const http_client::transport& over, std::int64_t unix_now_s);
+  // To append to an error after get() has found no source: " (why)", or nothing.
+  std::string absence_note() const;
   // The store has rejected them: the next get() fetches anew.
   void invalidate() { cached_.reset(); }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <string>
 
 #include "actors/cluster/snapshots/aws_credential_sources.hpp"
 #include "actors/cluster/snapshots/s3_settings.hpp"
@@ -15,11 +15,17 @@ struct fetched_credentials {
   s3_credentials keys;
   // Zero for a source that is cheap and can change at any time: it is read for every request.
   std::int64_t expires_unix_s = 0;
+  std::string why_absent = {};  // without keys; empty if it is not worth reporting
 };
 
-// Unset: this machine lacks the source, and nobody asked for it. `must_exist` makes that a failure.
-// Failures name the source and hold no secret.
-messages::result<std::optional<fetched_credentials>> fetch_credentials(
-    const credential_source& source, const http_client::transport& over, bool must_exist);
+// No keys: this machine lacks the source, and nobody asked for it. `must_exist` makes that a
+// failure. Failures name the source and hold no secret.
+messages::result<fetched_credentials> fetch_credentials(const credential_source& source,
+                                                        const http_client::transport& over,
+                                                        bool must_exist);
+
+// A session token of IMDSv2.
+messages::result<std::string> fetch_instance_token(const std::string& endpoint,
+                                                   const http_client::transport& over);
 
 }  // namespace troupe::actors::snapshots

@@ -66,14 +66,16 @@ result<source_list> ambient_sources(const environment_lookup& variable) {
   const auto path = variable("AWS_SHARED_CREDENTIALS_FILE");
   const auto profile = variable("AWS_PROFILE");
   const auto home = variable("HOME");
-  const shared_file_source file{value_or(path, home + "/.aws/credentials"),
-                                value_or(profile, "default"), !path.empty() || !profile.empty()};
-  source_list all;
-  if (file.is_required || !home.empty())
-    all.emplace_back(file);
-  if (file.is_required)
-    return all;
   const auto url = container_url(variable);
+  shared_file_source file{value_or(path, home + "/.aws/credentials"), value_or(profile, "default"),
+                          !path.empty() || (!profile.empty() && !url)};
+  if (file.is_required)
+    return source_list{file};
+  if (!profile.empty())
+    file.config_path = value_or(variable("AWS_CONFIG_FILE"), home + "/.aws/config");
+  source_list all;
+  if (!profile.empty() || !home.empty())
+    all.emplace_back(file);
   if (!url)
     return url.error();
   if (!url->empty())
@@ -118,29 +120,21 @@ result<std::vector<credential_source>> credential_sources(const s3_settings& set
   return ambient_sources(variable);
 }
 
-std::optional<s3_credentials> profile_credentials(std::string_view text, std::string_view profile) {
-  std::optional<s3_credentials> found;
+std::optional<profile_settings> parse_profile(std::string_view text, std::string_view section) {
+  std::optional<profile_settings> found;
   bool is_inside = false;
   while (!text.empty()) {
     const auto end = std::min(text.find('\n'), text.size());
     const auto line = without_ini_comment(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.starts_with('[')) {
-      is_inside = trimmed(line.substr(1, line.find(']') - 1)) == profile;
+      is_inside = trimmed(line.substr(1, line.find(']') - 1)) == section;
       if (is_inside)
         found.emplace();  // a repeated section replaces the earlier one whole
     }
     const auto equals = line.find('=');
-    if (!is_inside || !found || equals == std::string_view::npos)
-      continue;
-    const auto name = folded(trimmed(line.substr(0, equals)));
-    const auto value = trimmed(line.substr(equals + 1));
-    if (name == "aws_access_key_id")
-      found->key_id = value;
-    else if (name == "aws_secret_access_key")
-      found->secret = value;
-    else if (name == "aws_session_token")
-      found->session_token = value;
+    if (is_inside && found && equals != std::string_view::npos)
+      (*found)[folded(trimmed(line.substr(0, equals)))] = trimmed(line.substr(equals + 1));
   }
   return found;
 }

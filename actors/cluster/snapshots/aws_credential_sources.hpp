@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,7 +28,8 @@ struct web_identity_source {
 struct shared_file_source {
   std::string path;
   std::string profile;
-  bool is_required = false;  // the environment names the file or the profile
+  bool is_required = false;      // no other source may follow
+  std::string config_path = {};  // set if the environment names the profile
 };
 
 struct container_source {
@@ -48,8 +50,10 @@ using credential_source = std::variant<s3_credentials, web_identity_source, shar
 messages::result<std::vector<credential_source>> credential_sources(
     const s3_settings& settings, const environment_lookup& variable);
 
-// Of a shared credentials file. Unset: it has no such profile.
-std::optional<s3_credentials> profile_credentials(std::string_view text, std::string_view profile);
+using profile_settings = std::map<std::string, std::string>;  // names in lower case
+
+// Of a shared credentials or config file. Unset: it has no such section.
+std::optional<profile_settings> parse_profile(std::string_view text, std::string_view section);
 
 // Of the instance metadata service.
 std::string instance_endpoint(const environment_lookup& variable);

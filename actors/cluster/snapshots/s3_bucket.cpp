@@ -75,6 +75,14 @@ result<s3_request> upload_request(const std::filesystem::path& file) {
   return request;
 }
 
+// Only for uploads: S3 refuses these headers on other requests.
+void request_encryption(const s3_settings& settings, s3_request& upload) {
+  if (settings.enable_kms || settings.server_side_encryption)
+    upload.headers["x-amz-server-side-encryption"] = settings.enable_kms ? "aws:kms" : "AES256";
+  if (!settings.kms_key.empty())
+    upload.headers["x-amz-server-side-encryption-aws-kms-key-id"] = settings.kms_key;
+}
+
 bool is_s3_success(const http_client::response& response) {
   return response.status / 100 == 2;
 }
@@ -118,9 +126,10 @@ s3_bucket::s3_bucket(s3_settings settings, target_url endpoint, s3_needs needs)
       credentials_(credential_sources(settings_, needs_.environment)) {}
 
 result<void> s3_bucket::put(const std::string& name, const std::filesystem::path& file) {
-  const auto request = upload_request(file);
+  auto request = upload_request(file);
   if (!request)
     return failed("PUT", name, request.error().detail);
+  request_encryption(settings_, *request);
   const auto response = perform({*request, prefix_ + name, file});
   if (!response)
     return failed("PUT", name, response.error().detail);
@@ -170,7 +179,8 @@ result<http_client::response> s3_bucket::perform(const operation& what) {
     if (keys->key_id.empty() && settings_.endpoint.empty())
       return failure{errc::io,
                      "no credentials were found in the configuration, the environment, the shared "
-                     "credentials file, a container endpoint or instance metadata"};
+                     "credentials file, a container endpoint or instance metadata" +
+                         credentials_.absence_note()};
     auto response = follow_redirects(what, *keys);
     if (!response || is_s3_success(*response))
       return response;
@@ -229,7 +239,7 @@ std::string s3_bucket::refusal(const http_client::response& response,
     why += fmt::format(" (the bucket is in region {}, not {})", messages::go_quote(region),
                        messages::go_quote(settings_.region));
   if (keys.key_id.empty())
-    why += " (the request was not signed: no credentials were found)";
+    why += " (the request was not signed: no credentials were found)" + credentials_.absence_note();
   return why;
 }
 

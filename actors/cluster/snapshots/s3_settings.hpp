@@ -17,6 +17,9 @@ struct s3_settings {
   std::string endpoint = {};         // "http://127.0.0.1:9000"; empty: Amazon's of the region
   std::string key_prefix = "troupe-snapshot";
   s3_credentials credentials = {};
+  bool server_side_encryption = false;  // with keys that S3 manages
+  bool enable_kms = false;              // takes precedence
+  std::string kms_key = {};             // empty: the account's default key for S3
 };
 
 }  // namespace troupe::actors::snapshots

@@ -256,6 +256,12 @@ int run_snapshot_agent(const command& self, const std::vector<std::string>& args
       .add("aws-s3-key-prefix", &wanted.s3.key_prefix, "Prefix of the S3 object keys.")
       .add("aws-s3-endpoint", &wanted.s3.endpoint,
            "URL of an S3-compatible service. Default: Amazon S3.")
+      .add("aws-s3-server-side-encryption", &wanted.s3.server_side_encryption,
+           "Request encryption with keys that S3 manages (SSE-S3).")
+      .add("aws-s3-enable-kms", &wanted.s3.enable_kms,
+           "Request encryption with a KMS key (SSE-KMS), instead of SSE-S3.")
+      .add("aws-s3-kms-key", &wanted.s3.kms_key,
+           "ID, ARN or alias of the key for -aws-s3-enable-kms. Default: the key aws/s3.")
       .add("aws-access-key-id", &wanted.s3.credentials.key_id,
            "AWS access key ID. Default: the standard AWS credential chain.")
       .add("aws-secret-access-key", &wanted.s3.credentials.secret,
@@ -281,6 +287,8 @@ int run_snapshot_agent(const command& self, const std::vector<std::string>& args
     return wrong_words(self, flags,
                        "Error: -interval must be at least 1s, and -keep-for must not be negative",
                        with);
+  if (!wanted.s3.kms_key.empty() && !wanted.s3.enable_kms)
+    return wrong_words(self, flags, "Error: -aws-s3-kms-key needs -aws-s3-enable-kms", with);
   fs::path scratch;
   if (!wanted.s3.bucket.empty()) {
     const auto sources =

@@ -29,6 +29,9 @@ messages::result<void> take_snapshots(const messages::SnapshotsConfig& from,
     take(bucket.has_s3_endpoint(), bucket.s3_endpoint(), to.s3.endpoint);
     take(bucket.has_access_key_id(), bucket.access_key_id(), to.s3.credentials.key_id);
     take(bucket.has_secret_access_key(), bucket.secret_access_key(), to.s3.credentials.secret);
+    to.s3.server_side_encryption = bucket.s3_server_side_encryption();
+    to.s3.enable_kms = bucket.s3_enable_kms();
+    to.s3.kms_key = bucket.s3_kms_key();
   }
   take(from.has_interval(), from.interval(), to.interval);
   take(from.has_keep(), from.keep(), to.keep);
@@ -37,6 +40,8 @@ messages::result<void> take_snapshots(const messages::SnapshotsConfig& from,
     return wrong("snapshots: either path (a directory) or aws_storage.s3_bucket must be set");
   if (!to.path.empty() && !to.s3.bucket.empty())
     return wrong("snapshots: path and aws_storage cannot both be set");
+  if (!to.s3.kms_key.empty() && !to.s3.enable_kms)
+    return wrong("snapshots.aws_storage: s3_kms_key needs s3_enable_kms");
   if (to.interval < std::chrono::seconds{1})
     return wrong("snapshots.interval must be at least 1s");
   if (from.keep() < 0 || from.keep_for() < 0)

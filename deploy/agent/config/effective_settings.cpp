@@ -286,6 +286,9 @@ void put_backups(const agent_config& config, setting_values& to) {
   to.put("snapshots.aws_storage.s3_bucket", saved.s3.bucket);
   to.put("snapshots.aws_storage.s3_key_prefix", saved.s3.key_prefix);
   to.put("snapshots.aws_storage.s3_endpoint", saved.s3.endpoint);
+  to.put("snapshots.aws_storage.s3_server_side_encryption", saved.s3.server_side_encryption);
+  to.put("snapshots.aws_storage.s3_enable_kms", saved.s3.enable_kms);
+  to.put("snapshots.aws_storage.s3_kms_key", saved.s3.kms_key);
   if (config.replicate.empty())
     return;
   const auto& first = config.replicate.front();

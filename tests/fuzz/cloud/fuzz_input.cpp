@@ -151,7 +151,7 @@ void check_credentials(std::size_t index) {
       aws::container_source{local_url, "", "f"}, aws::instance_source{local_url}};
   const auto found = aws::fetch_credentials(sources.at(index), scripted_transport(), true);
   if (found)
-    ensure(*found && !(*found)->keys.key_id.empty() && !(*found)->keys.secret.empty());
+    ensure(!found->keys.key_id.empty() && !found->keys.secret.empty());
   else
     check_error(found.error().detail);
   for (const auto& request : script.requests)

@@ -36,7 +36,9 @@ TEST(credential_sources, the_first_that_is_named_is_the_only_one) {
   EXPECT_EQ(only<container_source>(all).url, "http://127.0.0.1:2/c");
   all["AWS_PROFILE"] = "backup";
   all["HOME"] = "/home/a";
-  EXPECT_EQ(only<shared_file_source>(all).path, "/home/a/.aws/credentials");
+  EXPECT_EQ(std::get<shared_file_source>(sources_of(all)->at(0)).path, "/home/a/.aws/credentials");
+  all["AWS_SHARED_CREDENTIALS_FILE"] = "/keys";
+  EXPECT_EQ(only<shared_file_source>(all).path, "/keys");
   all["AWS_WEB_IDENTITY_TOKEN_FILE"] = "/token";
   all["AWS_ROLE_ARN"] = "role";
   all["AWS_ENDPOINT_URL_STS"] = "http://127.0.0.1:3";
@@ -72,13 +74,15 @@ TEST(credential_sources, a_remote_container_endpoint_needs_tls) {
   EXPECT_FALSE(accepts("file:///c"));
 }
 
-TEST(profile_credentials, are_those_of_one_section) {
+TEST(parse_profile, reads_one_section) {
   const std::string text =
       "# keys\r\n[default]\r\naws_access_key_id=a\r\naws_secret_access_key = s/+=#x ; old\r\n"
       "[ backup ]\nAWS_ACCESS_KEY_ID = b\n;aws_secret_access_key = no\naws_session_token = t==";
   const auto shown = [&text](const char* profile) {
-    const auto keys = profile_credentials(text, profile);
-    return keys ? keys->key_id + "|" + keys->secret + "|" + keys->session_token : "none";
+    auto keys = parse_profile(text, profile);
+    return keys ? (*keys)["aws_access_key_id"] + "|" + (*keys)["aws_secret_access_key"] + "|" +
+                      (*keys)["aws_session_token"]
+                : "none";
   };
   EXPECT_EQ(shown("default"), "a|s/+=#x|");
   EXPECT_EQ(shown("backup"), "b||t==");
