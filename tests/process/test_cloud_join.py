@@ -3,6 +3,7 @@
 import json
 import socket
 import tarfile
+import threading
 import urllib.request
 
 import boto3
@@ -172,6 +173,8 @@ def test_ecs_and_public_addresses(agents):
         if action == "ListClusters":
             page, cursor = page_of(list(tasks), asked.get("nextToken"))
             return 200, json.dumps({"clusterArns": page, "nextToken": cursor})
+        if tasks[asked["cluster"]] is None:
+            return 400, json.dumps({"__type": "AccessDeniedException"})
         if action == "ListTasks":
             return 200, json.dumps({"taskArns": list(tasks[asked["cluster"]]) if asked.get("family", "consul") == "consul" else []})
         assert asked["include"] == ["TAGS"] and len(asked["tasks"]) <= 100
@@ -194,6 +197,10 @@ def test_ecs_and_public_addresses(agents):
         finds(hosts.client(f"{entry} service=ecs ecs_family=other"))
         hosts.joins(hosts.client(f"{entry} addr_type=public_v4"))
         finds(hosts.client(f"{entry} addr_type=public_v6"), "::1")
+        tasks = {"denied": None, **tasks}
+        restricted = hosts.client(f"{entry} service=ecs")
+        hosts.joins(restricted)
+        says(restricted, "ListTasks: status 400: AccessDeniedException")
 
 
 def test_more_addresses_than_one_join_takes(agents):
@@ -213,6 +220,8 @@ def test_gce(agents, tmp_path):
 
     zones = {
         "asia-east1-a": [instance(far)],
+        "us-east1-a": None,
+        "us-east1-b": [instance(own_address(), "web") | {"metadata": "x" * (17 << 20)}],
         "us-west1-a": [instance(own_address(), "web"), instance(own_address(), status="TERMINATED"), {}],
         "us-west1-b": [instance(own_address(), "web", role="web"), instance(hosts.address, role="server")],
     }
@@ -231,14 +240,16 @@ def test_gce(agents, tmp_path):
             (tmp_path / name).write_text(json.dumps(content))
         hosts.joins(hosts.client(f"{entry} tag_value=consul zone_pattern=us-.+ credentials_file={tmp_path}/account"))
         hosts.joins(hosts.client(f"{entry} label_key=role label_value=server", GOOGLE_APPLICATION_CREDENTIALS=tmp_path / "user"))
+        assert any(fields(each.query).get("filter") == 'labels.role = "server"' for each in api.requests)
         says(hosts.client(f"{entry} tag_value=a credentials_file={tmp_path}/external"), 'type "external_account" are not supported')
+
+
+def interface(*addresses, **tags):
+    return {"tags": tags, "properties": {"ipConfigurations": [{"properties": {"privateIPAddress": each}} for each in addresses]}}
 
 
 def test_azure(agents, tmp_path):
     hosts, second = fleet(agents), own_address()
-
-    def interface(*addresses, **tags):
-        return {"tags": tags, "properties": {"ipConfigurations": [{"properties": {"privateIPAddress": each}} for each in addresses]}}
 
     tagged = [interface(own_address()), interface(own_address(), consul="web"), interface(hosts.address, consul="server")]
     with azure(tagged, [interface(None), interface(second, hosts.address)]) as api, azure([], []) as other:
@@ -266,6 +277,42 @@ def test_azure(agents, tmp_path):
         for text in ("nextLink leads to another host", "status 302", "not a JSON object", "repeats a page", "exceeds 16777216 bytes"):
             says(troubled, text)
         assert not other.requests
+
+
+def test_a_slow_listing_is_joined_while_it_goes_on(agents):
+    hosts, last, released = fleet(agents), own_address(), threading.Event()
+
+    class slow(azure):
+        def respond(self, request):
+            if "skiptoken" in request.query:
+                released.wait()
+            return super().respond(request)
+
+    with slow([interface(hosts.address, a="b"), interface(last, a="b")], []) as api:
+        client = hosts.client(
+            f"provider=azure endpoint={api.endpoint} tag_name=a tag_value=b", AZURE_POD_IDENTITY_AUTHORITY_HOST=api.endpoint
+        )
+        wait_for(lambda: hosts.has_member(client), 30, what="the client in the catalog")
+        released.set()
+        finds(client, hosts.address, last)
+        assert "Cannot discover" not in client.log_text()
+
+
+def test_a_server_that_found_only_itself_before_a_failure_lists_again(agents):
+    ports = {"serf_wan": free_port()}
+    hosts, own = fleet(agents, ports=ports), own_address()
+    page = instances_xml(f"<privateIpAddress>{own}</privateIpAddress>")[1].replace("</Describe", "<nextToken>2</nextToken></Describe")
+    with listing(hosts.address) as api:
+        api.failures += [(200, page), (403, ""), (403, "")]
+        entry = f"{AWS} {STATIC_KEYS} endpoint={api.endpoint}"
+        finds(hosts.start(own, f"-retry-join-wan={entry}", server=True, ports=ports, datacenter="dc2"), own)
+        wait_for(lambda: "dc2" in hosts.server.get("/v1/catalog/datacenters").json(), 60, what="the federation")
+
+
+def test_a_metadata_service_that_does_not_respond_is_named(agents):
+    hosts = fleet(agents)
+    for client in (hosts.client(AWS), hosts.client(f"{AWS} region={aws_front.REGION}")):
+        says(client, "needs a metadata hop limit of 2")
 
 
 def test_a_silent_api_delays_neither_literal_addresses_nor_the_shutdown(agents, tmp_path):

@@ -140,7 +140,7 @@ class aws_metadata(credential_service):
 
 
 class google(cloud_api):
-    """The metadata server, the token endpoint and Compute Engine. `zones`: the instances of each."""
+    """The metadata server, the token endpoint and Compute Engine. `zones`: the instances of each, or None if it fails."""
 
     TOKEN = "hush-google"
 
@@ -173,14 +173,27 @@ class google(cloud_api):
             return 401, ""
         return self.failures.pop(0) if self.failures else self.list(request.path, fields(request.query))
 
+    def instances(self, zone, query, root):
+        found = self.zones[zone] or []
+        if "filter" in query:
+            key, value = re.fullmatch(r'labels\.([\w-]+) = "([\w-]+)"', query["filter"]).groups()
+            found = [each for each in found if each.get("labels", {}).get(key) == value]
+        if "fields" in query:
+            mask = re.fullmatch(re.escape(root) + r"\((.+)\),nextPageToken", query["fields"])[1]
+            names = {path.split("/")[0] for path in mask.split(",")}
+            found = [{name: each[name] for name in names & each.keys()} for each in found]
+        return found
+
     def list(self, path, query):
         what = path.removeprefix("/compute/v1/projects/shop/").split("/")
         if what == ["aggregated", "instances"]:
-            items = [{f"zones/{zone}": {"instances": instances}} for zone, instances in self.zones.items()]
+            items = [{f"zones/{zone}": {"instances": self.instances(zone, query, "items/*/instances")}} for zone in self.zones]
         elif what == ["zones"]:
             items = [{"name": zone} for zone in self.zones if re.fullmatch(query["filter"].removeprefix("name eq "), zone)]
+        elif self.zones[what[1]] is None:
+            return 403, ""
         else:
-            items = self.zones[what[1]]
+            items = self.instances(what[1], query, "items")
         page, cursor = page_of(items, query.get("pageToken"))
         return 200, json.dumps({"items": page[0] if what[0] == "aggregated" else page, "nextPageToken": cursor})
 

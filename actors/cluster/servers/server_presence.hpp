@@ -43,6 +43,8 @@ class server_presence {
            std::ranges::any_of(has_live_server, [](const auto& each) { return !each.second; });
   }
 
+  bool is_server() const { return is_server_; }
+
   // An estimate.
   std::size_t live_members() const { return members_; }
 

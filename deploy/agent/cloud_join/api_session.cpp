@@ -60,9 +60,10 @@ bool is_throttled(const http::response& response) {
 
 }  // namespace
 
-api_session::api_session(cancel_check is_canceled)
+api_session::api_session(cancel_check is_canceled, std::chrono::seconds timeout)
     : is_canceled_(std::move(is_canceled)),
-      deadline_(actors::steady_now() + cloud_discovery_timeout) {}
+      timeout_(timeout),
+      deadline_(actors::steady_now() + timeout) {}
 
 bool api_session::has_ended() const {
   return actors::steady_now() >= deadline_ || is_canceled_();
@@ -162,7 +163,7 @@ std::string api_session::printable(std::string error) const {
       error, [](unsigned char each) { return each < ' '; }, ' ');
   if (actors::steady_now() < deadline_)
     return error;
-  return fmt::format("timed out after {}s: {}", cloud_discovery_timeout.count(), error);
+  return fmt::format("timed out after {}s: {}", timeout_.count(), error);
 }
 
 result<void> for_each_page(
@@ -179,6 +180,19 @@ result<void> for_each_page(
     cursor = *std::move(next);
   }
   return failure{errc::failed, fmt::format("the listing has more than {} pages", cloud_pages_max)};
+}
+
+result<void> for_each_scope(
+    const api_session& session, const std::vector<std::string>& scopes,
+    const std::function<result<void>(const std::string& scope)>& read_scope) {
+  result<void> outcome;
+  for (const auto& scope : scopes) {
+    if (auto read = read_scope(scope); outcome)
+      outcome = std::move(read);
+    if (!outcome && session.has_ended())
+      break;
+  }
+  return outcome;
 }
 
 http::request metadata_get(std::string url, http::header_map headers) {

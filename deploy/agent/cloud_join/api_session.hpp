@@ -23,14 +23,14 @@ namespace http = actors::http_client;
 
 using parameter_map = std::map<std::string, std::string>;
 
-inline constexpr std::chrono::seconds cloud_discovery_timeout = 60s;
+inline constexpr std::chrono::seconds cloud_discovery_timeout = 30min;
 inline constexpr std::size_t cloud_pages_max = 1000;
 inline constexpr std::size_t cloud_response_bytes_max = std::size_t{16} << 20;
 inline constexpr std::size_t cloud_credential_bytes_max = std::size_t{4} << 20;
 
 class api_session final : public http::transport {
  public:
-  explicit api_session(cancel_check is_canceled);
+  explicit api_session(cancel_check is_canceled, std::chrono::seconds timeout = 60s);
 
   messages::result<http::response> send(const http::request& sent) const override;
   bool pause(std::chrono::milliseconds time) const override;
@@ -49,9 +49,11 @@ class api_session final : public http::transport {
   std::string printable(std::string error) const;
 
   http::transfer_options options;  // for the following requests
+  std::vector<std::string> found;  // addresses so far, for a listing that is slow or fails later
 
  private:
   cancel_check is_canceled_;
+  std::chrono::seconds timeout_;
   std::chrono::steady_clock::time_point deadline_;
   std::vector<std::string> secrets_;
 };
@@ -59,6 +61,11 @@ class api_session final : public http::transport {
 // Calls `read_page` with "", then with each cursor that it returns, until that is empty.
 messages::result<void> for_each_page(
     const std::function<messages::result<std::string>(const std::string& cursor)>& read_page);
+
+// A zone or cluster that fails does not hide the others. Returns the first failure.
+messages::result<void> for_each_scope(
+    const api_session& session, const std::vector<std::string>& scopes,
+    const std::function<messages::result<void>(const std::string& scope)>& read_scope);
 
 // For a service on this host or link: short timeouts, and no proxy.
 http::request metadata_get(std::string url, http::header_map headers);

@@ -44,17 +44,13 @@ result<std::string> instance_region(api_session& session) {
   if (actors::folded(variable("AWS_EC2_METADATA_DISABLED")) == "true")
     return failure{errc::failed, "AWS_EC2_METADATA_DISABLED is true"};
   const auto endpoint = aws::instance_endpoint(variable);
-  auto request = metadata_get(endpoint + "/latest/api/token",
-                              {{"x-aws-ec2-metadata-token-ttl-seconds", "300"}});
-  request.method = "PUT";
-  const auto body = session.fetch("instance metadata", request);
-  if (!body)
-    return body.error();
-  const std::string token(actors::trimmed(*body));
-  session.hide(token);
+  const auto token = aws::fetch_instance_token(endpoint, session);
+  if (!token)
+    return token.error();
+  session.hide(*token);
   const auto identity = session.fetch_json(
       "instance metadata", metadata_get(endpoint + "/latest/dynamic/instance-identity/document",
-                                        {{"x-aws-ec2-metadata-token", token}}));
+                                        {{"x-aws-ec2-metadata-token", *token}}));
   if (!identity)
     return identity.error();
   return (*identity)["region"].text();
@@ -88,14 +84,14 @@ result<aws::s3_credentials> aws_keys(const cloud_entry& entry, const std::string
     const bool is_sts = std::string_view(name) == "AWS_ENDPOINT_URL_STS";
     return first_of({variable(name), is_sts ? variable("AWS_ENDPOINT_URL") : ""});
   };
-  auto keys = aws::credential_cache(aws::credential_sources(settings, lookup))
-                  .get(session, signing_time_s());
+  aws::credential_cache cache(aws::credential_sources(settings, lookup));
+  auto keys = cache.get(session, signing_time_s());
   if (!keys)
     return keys;
   if (keys->key_id.empty())
-    return failure{
-        errc::failed,
-        "no credentials: attach an IAM role, or set access_key_id and secret_access_key"};
+    return failure{errc::failed,
+                   "no credentials" + cache.absence_note() +
+                       ": attach an IAM role, or set access_key_id and secret_access_key"};
   session.hide(keys->secret);
   session.hide(keys->session_token);
   return keys;
@@ -146,7 +142,7 @@ void add_ec2_addresses(pugi::xml_node instance, const std::string& type, address
   }
 }
 
-result<address_list> ec2_addresses(const cloud_entry& entry, const aws_client& client) {
+result<void> list_ec2(const cloud_entry& entry, const aws_client& client, address_list& found) {
   parameter_map form{{"Action", "DescribeInstances"},
                      {"Version", "2016-11-15"},
                      {"MaxResults", "200"},
@@ -154,8 +150,7 @@ result<address_list> ec2_addresses(const cloud_entry& entry, const aws_client& c
                      {"Filter.1.Value.1", entry["tag_value"]},
                      {"Filter.2.Name", "instance-state-name"},
                      {"Filter.2.Value.1", "running"}};
-  address_list found;
-  const auto listed = for_each_page([&](const std::string& cursor) -> result<std::string> {
+  return for_each_page([&](const std::string& cursor) -> result<std::string> {
     if (!cursor.empty())
       form["NextToken"] = cursor;
     auto plain = form_post({}, form);
@@ -174,9 +169,6 @@ result<address_list> ec2_addresses(const cloud_entry& entry, const aws_client& c
     }
     return std::string(page.child_value("nextToken"));
   });
-  if (!listed)
-    return listed.error();
-  return found;
 }
 
 // Empty parameters are left out. `tasks` is for DescribeTasks.
@@ -203,21 +195,22 @@ result<document> call_ecs(const aws_client& client, const std::string& action,
                                 {"x-amz-target", "AmazonEC2ContainerServiceV20141113." + action}}));
 }
 
-result<std::vector<std::string>> list_arns(const aws_client& client, const std::string& action,
-                                           parameter_map parameters, const std::string& field) {
-  std::vector<std::string> arns;
-  const auto listed = for_each_page([&](const std::string& cursor) -> result<std::string> {
+result<void> list_arns(
+    const aws_client& client, const std::string& action, parameter_map parameters,
+    const std::string& field,
+    const std::function<result<void>(const std::vector<std::string>&)>& on_page) {
+  return for_each_page([&](const std::string& cursor) -> result<std::string> {
     parameters["nextToken"] = cursor;
     const auto page = call_ecs(client, action, parameters);
     if (!page)
       return page.error();
+    std::vector<std::string> arns;
     for (const auto& arn : (*page)[field].items())
       arns.push_back(arn.text());
+    if (auto handled = on_page(arns); !handled)
+      return handled.error();
     return (*page)["nextToken"].text();
   });
-  if (!listed)
-    return listed.error();
-  return arns;
 }
 
 // Empty: the task does not match, or has no network interface of its own.
@@ -236,31 +229,39 @@ std::string task_address(const cloud_entry& entry, const document& task) {
   return {};
 }
 
-result<address_list> ecs_addresses(const cloud_entry& entry, const aws_client& client) {
+result<void> list_cluster_tasks(const cloud_entry& entry, const aws_client& client,
+                                const std::string& cluster, address_list& found) {
   constexpr std::size_t described_max = 100;  // the API's limit
-  const auto clusters = entry["ecs_cluster"].empty()
-                            ? list_arns(client, "ListClusters", {}, "clusterArns")
-                            : std::vector{entry["ecs_cluster"]};
-  if (!clusters)
-    return clusters.error();
-  address_list found;
-  for (const auto& cluster : *clusters) {
-    const auto tasks = list_arns(
-        client, "ListTasks",
-        {{"cluster", cluster}, {"desiredStatus", "RUNNING"}, {"family", entry["ecs_family"]}},
-        "taskArns");
-    if (!tasks)
-      return tasks.error();
-    for (std::size_t at = 0; at < tasks->size(); at += described_max) {
-      const auto batch = std::span(*tasks).subspan(at, std::min(described_max, tasks->size() - at));
-      const auto described = call_ecs(client, "DescribeTasks", {{"cluster", cluster}}, batch);
-      if (!described)
-        return described.error();
-      for (const auto& task : (*described)["tasks"].items())
-        found.push_back(task_address(entry, task));
-    }
-  }
-  return found;
+  return list_arns(
+      client, "ListTasks",
+      {{"cluster", cluster}, {"desiredStatus", "RUNNING"}, {"family", entry["ecs_family"]}},
+      "taskArns", [&](const std::vector<std::string>& tasks) -> result<void> {
+        for (std::size_t at = 0; at < tasks.size(); at += described_max) {
+          const auto batch =
+              std::span(tasks).subspan(at, std::min(described_max, tasks.size() - at));
+          const auto described = call_ecs(client, "DescribeTasks", {{"cluster", cluster}}, batch);
+          if (!described)
+            return described.error();
+          for (const auto& task : (*described)["tasks"].items())
+            found.push_back(task_address(entry, task));
+        }
+        return {};
+      });
+}
+
+result<void> list_ecs(const cloud_entry& entry, const aws_client& client, address_list& found) {
+  if (!entry["ecs_cluster"].empty())
+    return list_cluster_tasks(entry, client, entry["ecs_cluster"], found);
+  std::vector<std::string> clusters;
+  const auto listed = list_arns(client, "ListClusters", {}, "clusterArns",
+                                [&clusters](const std::vector<std::string>& page) {
+                                  clusters.insert(clusters.end(), page.begin(), page.end());
+                                  return result<void>();
+                                });
+  const auto searched = for_each_scope(*client.session, clusters, [&](const std::string& cluster) {
+    return list_cluster_tasks(entry, client, cluster, found);
+  });
+  return listed ? searched : listed;
 }
 
 }  // namespace
@@ -278,7 +279,10 @@ result<address_list> discover_aws(const cloud_entry& entry, api_session& session
   if (!url)
     return failure{errc::failed, "the AWS endpoint is not an http or https URL"};
   const aws_client client{&session, service, *region, *keys, endpoint, *url};
-  return service == "ecs" ? ecs_addresses(entry, client) : ec2_addresses(entry, client);
+  const auto listed = (service == "ecs" ? list_ecs : list_ec2)(entry, client, session.found);
+  if (!listed)
+    return listed.error();
+  return session.found;
 }
 
 }  // namespace troupe::agent::cloud_join

@@ -164,7 +164,6 @@ result<address_list> discover_azure(const cloud_entry& entry, api_session& sessi
     return token.error();
   const auto first = endpoint + "/subscriptions/" + actors::percent_encoded(*subscription) +
                      interfaces_path(entry);
-  address_list found;
   const auto listed = for_each_page([&](const std::string& link) -> result<std::string> {
     if (!link.empty() && !has_same_origin(first, link))
       return failure{errc::failed, "nextLink leads to another host, and is not followed"};
@@ -173,12 +172,12 @@ result<address_list> discover_azure(const cloud_entry& entry, api_session& sessi
     if (!page)
       return page.error();
     for (const auto& interface : (*page)["value"].items())
-      add_interface_addresses(entry, interface, found);
+      add_interface_addresses(entry, interface, session.found);
     return (*page)["nextLink"].text();
   });
   if (!listed)
     return listed.error();
-  return found;
+  return session.found;
 }
 
 }  // namespace troupe::agent::cloud_join

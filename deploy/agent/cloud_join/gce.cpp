@@ -153,7 +153,7 @@ struct compute_client {
 
   result<void> list(const std::string& path, parameter_map query,
                     const std::function<void(const document&)>& on_item) const {
-    query["maxResults"] = "200";
+    query["maxResults"] = "500";
     return for_each_page([&](const std::string& cursor) -> result<std::string> {
       query["pageToken"] = cursor;
       const auto page = session->fetch_json(
@@ -167,11 +167,28 @@ struct compute_client {
   }
 };
 
-result<void> list_instances(const compute_client& client, const std::string& zone_pattern,
+// The API cannot filter by network tag. A label that would need escaping is matched only here, too.
+std::string label_filter(const cloud_entry& entry) {
+  const auto key = entry["label_key"];
+  const auto value = entry["label_value"];
+  const bool is_plain = (key + value).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-") ==
+                        std::string::npos;
+  return is_plain && !key.empty() && !value.empty() ? fmt::format(R"(labels.{} = "{}")", key, value)
+                                                    : "";
+}
+
+result<void> list_instances(const compute_client& client, const cloud_entry& entry,
                             const std::function<void(const document&)>& on_instance) {
+  // A whole instance includes up to 512 KB of metadata.
+  const std::string fields = "(status,labels,tags/items,networkInterfaces/networkIP),nextPageToken";
+  const auto filter = label_filter(entry);
+  const auto zone_pattern = entry["zone_pattern"];
   // One listing for all zones: there are over a hundred. A zone that is down is left out.
   if (zone_pattern.empty())
-    return client.list("aggregated/instances", {{"returnPartialSuccess", "true"}},
+    return client.list("aggregated/instances",
+                       {{"returnPartialSuccess", "true"},
+                        {"filter", filter},
+                        {"fields", "items/*/instances" + fields}},
                        [&on_instance](const document& zone) {
                          for (const auto& instance : zone["instances"].items())
                            on_instance(instance);
@@ -180,11 +197,14 @@ result<void> list_instances(const compute_client& client, const std::string& zon
   auto listed =
       client.list("zones", {{"filter", "name eq " + zone_pattern}},
                   [&zones](const document& zone) { zones.push_back(zone["name"].text()); });
-  if (listed && zones.empty())
+  if (!listed)
+    return listed;
+  if (zones.empty())
     return failure{errc::failed, "zone_pattern matches no zone"};
-  for (auto zone = zones.begin(); listed && zone != zones.end(); ++zone)
-    listed = client.list("zones/" + actors::percent_encoded(*zone) + "/instances", {}, on_instance);
-  return listed;
+  return for_each_scope(*client.session, zones, [&](const std::string& zone) {
+    return client.list("zones/" + actors::percent_encoded(zone) + "/instances",
+                       {{"filter", filter}, {"fields", "items" + fields}}, on_instance);
+  });
 }
 
 }  // namespace
@@ -204,15 +224,14 @@ result<address_list> discover_gce(const cloud_entry& entry, api_session& session
     return token.error();
   const compute_client client{
       &session, endpoint + "/compute/v1/projects/" + actors::percent_encoded(*project), *token};
-  address_list found;
-  const auto listed = list_instances(client, entry["zone_pattern"], [&](const document& instance) {
+  const auto listed = list_instances(client, entry, [&](const document& instance) {
     const auto interfaces = instance["networkInterfaces"].items();
     if (!interfaces.empty() && instance_matches(entry, instance))
-      found.push_back(interfaces.front()["networkIP"].text());
+      session.found.push_back(interfaces.front()["networkIP"].text());
   });
   if (!listed)
     return listed.error();
-  return found;
+  return session.found;
 }
 
 }  // namespace troupe::agent::cloud_join

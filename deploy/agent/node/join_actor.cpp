@@ -38,9 +38,10 @@ bool needs_discovery(const std::string& entry) {
 }
 
 std::vector<std::string> discover_entry(const std::string& entry, const std::string& pool_name,
-                                        const cancel_check& is_canceled) {
+                                        const cancel_check& is_canceled,
+                                        const cloud_join::discovery_observer& observer) {
   if (cloud_join::is_cloud_entry(entry))
-    return cloud_join::discover(entry, pool_name, is_canceled);
+    return cloud_join::discover(entry, pool_name, is_canceled, observer);
   const auto command = entry.substr(asks_program.size());
   auto printed = program_addresses(command, is_canceled);
   if (printed)
@@ -62,12 +63,13 @@ m::JoinPool literal_addresses(const std::vector<std::string>& entries) {
 
 // The literal addresses, then the discovered ones. Blocks.
 m::JoinPool all_addresses(const std::vector<std::string>& entries, const std::string& pool_name,
-                          const cancel_check& is_canceled) {
+                          const cancel_check& is_canceled,
+                          const cloud_join::discovery_observer& observer) {
   std::vector<std::string> found;
   for (const auto& entry : entries) {
     if (!needs_discovery(entry) || is_canceled())
       continue;
-    const auto more = discover_entry(entry, pool_name, is_canceled);
+    const auto more = discover_entry(entry, pool_name, is_canceled, observer);
     found.insert(found.end(), more.begin(), more.end());
   }
   auto request = literal_addresses(entries);
@@ -81,6 +83,20 @@ m::JoinPool all_addresses(const std::vector<std::string>& entries, const std::st
   }
   request.mutable_addresses()->Add(found.begin(), found.end());
   return request;
+}
+
+// Joins while a listing goes on. The join that follows discovery reports the outcome.
+auto early_joiner(actors::gossip_member_actor pool) {
+  return [pool = std::move(pool),
+          count = std::size_t{0}](const std::vector<std::string>& addresses) mutable {
+    m::JoinPool request;
+    for (const auto& address : addresses) {
+      if (++count <= m::limits::pool_join_addresses_max)
+        request.add_addresses(address);
+    }
+    if (!request.addresses().empty())
+      caf::anon_send(pool, actors::as_this_node(std::move(request)));
+  };
 }
 
 class joining : public caf::event_based_actor {
@@ -112,14 +128,19 @@ class joining : public caf::event_based_actor {
   }
 
  private:
+  // The part of a listing that a server has joined may hold only itself, or only its datacenter.
+  bool needs_another_join() const {
+    return servers_.lacks_servers() || (servers_.is_server() && *is_listing_partial_);
+  }
+
   void on_tick() {
-    is_idle_ = has_joined_ && !servers_.lacks_servers();
+    is_idle_ = has_joined_ && !needs_another_join();
     if (!is_idle_)
       attempt();
   }
 
   void rejoin_later() {
-    is_idle_ = !servers_.lacks_servers();
+    is_idle_ = !needs_another_join();
     if (!is_idle_)
       delayed_send(this,
                    order_.options.interval + actors::servers::rejoin_delay(servers_.live_members()),
@@ -132,7 +153,7 @@ class joining : public caf::event_based_actor {
     auto literal = literal_addresses(addresses);
     if (std::ranges::none_of(addresses, needs_discovery))
       return join(std::move(literal));
-    // A cloud API may take a minute to fail. The join that follows discovery reports the outcome.
+    // A cloud API may take minutes to fail. The join that follows discovery reports the outcome.
     if (!literal.addresses().empty() && std::ranges::any_of(addresses, cloud_join::is_cloud_entry))
       request(order_.pool, attempt_timeout, actors::as_this_node(std::move(literal)))
           .then([](const m::PoolJoined&) {}, [](const caf::error&) {});
@@ -142,8 +163,15 @@ class joining : public caf::event_based_actor {
   void discover() {
     const auto found = std::make_shared<m::JoinPool>();
     auto work = [found, has_exited = has_exited_, addresses = order_.options.addresses,
-                 pool = order_.pool_name] {
-      *found = all_addresses(addresses, pool, [&has_exited] { return has_exited->load(); });
+                 pool = order_.pool_name, is_partial = is_listing_partial_,
+                 join_early = early_joiner(order_.pool)] {
+      bool stays_partial = false;
+      const auto on_failure = [&](bool has_found_some) {
+        stays_partial |= has_found_some || *is_partial;
+      };
+      *found = all_addresses(addresses, pool, [&has_exited] { return has_exited->load(); },
+                             {join_early, on_failure});
+      *is_partial = stays_partial;
     };
     auto tell = [found, self = caf::actor_cast<caf::actor>(this)] {
       caf::anon_send(self, std::move(*found));
@@ -195,6 +223,8 @@ class joining : public caf::event_based_actor {
   bool has_joined_ = false;
   bool is_idle_ = false;  // no attempt is scheduled or running
   std::shared_ptr<std::atomic<bool>> has_exited_ = std::make_shared<std::atomic<bool>>(false);
+  std::shared_ptr<std::atomic<bool>> is_listing_partial_ =
+      std::make_shared<std::atomic<bool>>(false);
   int attempts_ = 0;
 };
 
