@@ -24,4 +24,19 @@ std::vector<m::Command> first_access(const std::string& initial_management) {
   return all;
 }
 
+std::vector<m::Command> access_after_restore(const std::string& initial_management,
+                                             const std::string& accessor, std::int64_t now_ns) {
+  std::vector<m::Command> all(2);
+  auto& token = *all.front().mutable_acl()->mutable_bootstrap()->mutable_token();
+  token.set_accessor_id(accessor);
+  token.set_secret_id(initial_management);
+  token.set_description("Initial Management Token");
+  token.set_create_time(now_ns);
+  token.add_policies()->set_id(std::string(m::acl::management_policy_id));
+  auto& set = *all.back().mutable_acl()->mutable_token_set();
+  set.set_create(true);
+  *set.mutable_token() = token;
+  return all;
+}
+
 }  // namespace troupe::actors

@@ -123,7 +123,7 @@ def test_the_sample_gives_its_recorded_answers_after_a_restore_and_a_restart(ser
     first_write = next(index for index, each in enumerate(requests) if each["path"] == "acl/login")
     replay(server, requests[:first_write])
     assert_signs_under(server, roots_of(server)["Roots"][0]["RootCert"], tmp_path)
-    assert ask(server, "GET", "/v1/agent/self", ROOT).status == 403
+    wait_for(lambda: ask(server, "GET", "/v1/agent/self", ROOT).status == 200, what="the configured management token")
     assert "denied" in run(server, "acl tokenless-agents status", token=MANAGEMENT).stdout
 
     server.kill()

@@ -101,6 +101,7 @@ class leader_duties_state {
       return;
     term_ = change.term();
     leads_ = change.is_leader();
+    last_restore_.reset();
     begin_anew();
   }
 
@@ -114,6 +115,7 @@ class leader_duties_state {
     access_ = {.due = settings_.access_control ? due : time_point::max()};
     queue_bootstrap_entries();
     first_access_done_ = 0;
+    restore_checked_ = settings_.initial_management.empty();
     node_trust_checked_ = authority_configured_ = authority_waits_ = false;
     run_what_is_due();
   }
@@ -507,6 +509,8 @@ class leader_duties_state {
   // One after the other what is there from the beginning, then now and then tokens whose time is
   // over: they are good for nothing already.
   void look_after_access() {
+    if (!restore_checked_)
+      return check_for_restore();
     if (!node_trust_checked_)
       return check_node_trust();
     const auto first = first_access(settings_.initial_management);
@@ -527,6 +531,43 @@ class leader_duties_state {
           propose_access(std::move(command));
         },
         [this](const caf::error& why) { failed(access_, "failed to list ACL tokens", why); });
+  }
+
+  // Only a restore brings the configured token back. If every election did, it could not be
+  // revoked. A restore of an earlier term counts until the first ACL write, which may be a
+  // deletion.
+  void check_for_restore() {
+    ask<m::AclTokens>(
+        needs_.router, m::AclTokensQuery{},
+        [this](const m::AclTokens& all) {
+          const auto restored = all.meta().restored();
+          const bool is_of_this_term = last_restore_.value_or(restored) != restored;
+          std::vector<m::Command> commands;
+          if (is_of_this_term || (restored != 0 && all.meta().index() == restored))
+            commands = access_after_restore(settings_.initial_management, needs_.new_id(),
+                                            needs_.unix_now_s() * 1'000'000'000);
+          restore_access(std::move(commands), restored);
+        },
+        [this](const caf::error& why) { failed(access_, "failed to list ACL tokens", why); });
+  }
+
+  void restore_access(std::vector<m::Command> commands, std::uint64_t restored) {
+    if (commands.empty()) {
+      last_restore_ = restored;
+      restore_checked_ = true;
+      return done(access_, now());
+    }
+    m::Propose proposal;
+    *proposal.mutable_command() = std::move(commands.front());
+    commands.erase(commands.begin());
+    ask<m::CommandResult>(
+        needs_.raft_peer, std::move(proposal),
+        [this, commands, restored](const m::CommandResult& outcome) {
+          if (outcome.error().empty())
+            log::warn("acl: added the token of acl.tokens.initial_management after a restore");
+          restore_access(commands, restored);
+        },
+        [this](const caf::error& why) { failed(access_, "failed to initialize ACLs", why); });
   }
 
   // A new datacenter is marked as such before its anonymous token exists: see
@@ -651,6 +692,8 @@ class leader_duties_state {
   bootstrap_queue bootstrap_;
   bool authority_waits_ = false;  // for bootstrap entries
   std::size_t first_access_done_ = 0;
+  bool restore_checked_ = false;
+  std::optional<std::uint64_t> last_restore_;  // its index, as last read in this term
   bool node_trust_checked_ = false;
   bool authority_configured_ = false;
   expiry_announcer expiry_;

@@ -70,6 +70,7 @@ struct leader_duties_needs {
   // Send a DutyTick after storing a value.
   std::shared_ptr<const latest<reloaded_duties>> reloaded =
       std::make_shared<latest<reloaded_duties>>();
+  std::function<std::string()> new_id = {};  // needed with initial_management
 };
 
 leader_duties_actor spawn_leader_duties(caf::actor_system& system, leader_duties_settings settings,

@@ -261,7 +261,7 @@ void node::parts::start_leader_duties() {
       *system, std::move(settings_of_it),
       {raft.peer, routers.front(), self, [] { return actors::unix_now_ns() / 1'000'000'000; },
        gossip->lan(), raft.state_machine,
-       [path = directory->path()] { return load_local_ca(path); }, reloaded_duties});
+       [path = directory->path()] { return load_local_ca(path); }, reloaded_duties, random_uuid});
 }
 
 }  // namespace troupe::agent
