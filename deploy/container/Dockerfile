@@ -10,8 +10,8 @@ ARG JOBS
 RUN deploy/build troupe
 RUN deploy/container/rootfs build/deploy/agent/troupe /tmp && mkdir /rootfs && tar --numeric-owner -xpf /tmp/rootfs.tar -C /rootfs
 
-# deploy/image reads this stage too: keep each instruction on one line, and commands in JSON form.
-FROM scratch
+# deploy/image reads the stages below too: keep each instruction on one line, and commands in JSON form.
+FROM scratch AS unprivileged
 COPY --from=build /rootfs/ /
 ENV PATH=/usr/local/bin:/usr/bin
 ENV SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt
@@ -21,3 +21,11 @@ VOLUME /consul/data /var/lib/troupe
 HEALTHCHECK --interval=10s --timeout=15s --start-period=60s --retries=3 CMD ["/usr/local/bin/troupe-healthcheck"]
 ENTRYPOINT ["/usr/local/bin/docker-entrypoint.sh"]
 CMD ["agent", "-config-dir=/etc/troupe", "-client=0.0.0.0"]
+
+# Starts as Consul's image does. Not the default, since a start as root fails with --cap-drop=ALL or runAsNonRoot.
+FROM unprivileged AS consul
+USER 0:0
+CMD ["agent", "-dev", "-client=0.0.0.0"]
+
+# The last stage is the default target.
+FROM unprivileged

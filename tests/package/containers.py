@@ -6,6 +6,7 @@ import pathlib
 import signal
 import subprocess
 import tarfile
+import types
 
 from support.agent import wait_for
 
@@ -31,15 +32,20 @@ def children_of(pid):
     return [int(child) for listed in pathlib.Path(f"/proc/{pid}/task").glob("*/children") for child in listed.read_text().split()]
 
 
-def load_image(archive, root):
-    """Unpacks the archive that `docker load` takes. Returns its configuration."""
+def load_images(archive):
+    """Unpacks an archive that `docker load` takes, beside it. Returns its images by tag."""
+    images = {}
     with tarfile.open(archive) as parts:
-        [described] = json.load(parts.extractfile("manifest.json"))
-        [layer] = described["Layers"]
-        with tarfile.open(fileobj=parts.extractfile(layer)) as files:
-            files.extractall(root, numeric_owner=True)
-        (root / "etc/hosts").touch()
-        return json.load(parts.extractfile(described["Config"]))["config"] | {"RepoTags": described["RepoTags"]}
+        for described in json.load(parts.extractfile("manifest.json")):
+            root = archive.with_name(f"root-{described['Config']}")
+            for layer in described["Layers"]:
+                with tarfile.open(fileobj=parts.extractfile(layer)) as files:
+                    files.extractall(root, numeric_owner=True)
+            (root / "etc/hosts").touch()
+            config = json.load(parts.extractfile(described["Config"]))["config"]
+            image = types.SimpleNamespace(size=archive.stat().st_size, config=config, root=root)
+            images |= {tag.rpartition("/")[2]: image for tag in described["RepoTags"]}
+    return images
 
 
 class network:

@@ -1,34 +1,45 @@
-"""The container image and the Compose file, started as their configuration says: no container engine is needed."""
+"""The container image and the Compose file, started as their configuration says: no container engine is needed.
+
+The images are those of deploy/image, or with DOCKERFILE=1 those of the Dockerfile.
+"""
 
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
-import types
 
 import pytest
 
-from package.containers import children_of, container, load_image, network, run
+from package.containers import children_of, container, load_images, network, run
+from package.dockerfile import build_images
 from package.notices import assert_covered, elf_files
 from support.agent import BINARY, wait_for
 from support.certificates import authority
 from support.kubernetes import PROGRAMS
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "deploy"
+MANUAL = (DEPLOY / "docs/containers.md").read_text()
 SIZE_MAX = 88_000_000  # 13 MB of it are function names for crash reports, and 11 MB libcurl and its libraries
 SERVER = ["agent", "-server", "-bootstrap-expect=1"]
+FROM_DOCKERFILE = os.environ.get("DOCKERFILE") == "1"
 
+needs_compose = pytest.mark.skipif(not (PROGRAMS / "docker-compose").exists(), reason="needs docker-compose: put micromamba on PATH")
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root may unpack an image")
 
 
 @pytest.fixture(scope="module")
-def image(tmp_path_factory):
+def images(tmp_path_factory):
     home = tmp_path_factory.mktemp("image")
-    archive = pathlib.Path(run(DEPLOY / "image", BINARY, home).strip())
-    size, config = archive.stat().st_size, load_image(archive, home / "root")
-    yield types.SimpleNamespace(size=size, config=config, root=home / "root")
+    archives = build_images(home) if FROM_DOCKERFILE else [pathlib.Path(run(DEPLOY / "image", BINARY, home).strip())]
+    yield {tag: image for archive in archives for tag, image in load_images(archive).items()}
     shutil.rmtree(home)
+
+
+@pytest.fixture
+def image(images):
+    return images["troupe:latest"]
 
 
 @pytest.fixture
@@ -67,10 +78,10 @@ def agent_status(running):
     return dict(line.split(":\t", 1) for line in pathlib.Path(f"/proc/{agent}/status").read_text().splitlines() if ":\t" in line)
 
 
-def test_contents_and_notices(image):
+def test_contents_and_notices(images, image):
     assert image.size < SIZE_MAX
     assert image.config["User"] == "65532:65532"
-    assert f"troupe:{run(BINARY, 'version').split('troupe-')[1].split()[0]}" in image.config["RepoTags"]
+    assert FROM_DOCKERFILE or images[f"troupe:{run(BINARY, 'version').split('troupe-')[1].split()[0]}"] is image
     assert {"8300/tcp", "8301/udp", "8302/udp", "8500/tcp", "8600/udp"} <= set(image.config["ExposedPorts"])
     assert image.config["Healthcheck"]["Interval"] == 10 * 10**9
     assert_covered(image.root / "usr/share/doc/troupe", elf_files(image.root) - {"troupe"})
@@ -174,6 +185,9 @@ def test_other_commands_and_errors(image, net):
         (["sh", "-c", "true"], {"CONSUL_LOCAL_CONFIG": "{}"}, 1, "cannot write CONSUL_LOCAL_CONFIG"),
         (["validate", "/etc/troupe"], {"CONSUL_LOCAL_CONFIG": '{"no_such_key": 1}'}, 1, "no_such_key"),
         (["agent"], {"CONSUL_LOCAL_CONFIG": "{"}, 1, "CONSUL_LOCAL_CONFIG.json"),
+        (["agent"], {"CONSUL_UID": "1 --help", "user": "0:0"}, 1, "must be numbers"),
+        (["agent", "-x"], {"CONSUL_UID": "7"}, 1, "no effect: running as 65532:65532"),
+        (["agent", "-x"], {"CONSUL_BIND": "10.0.0.1"}, 1, "CONSUL_BIND is ignored"),
         (["agent"], {"CONSUL_CONFIG_DIR": "/no where"}, 1, "/no where"),
         (["agent"], {"CONSUL_BIND_INTERFACE": "eth9"}, 1, "CONSUL_BIND_INTERFACE: the interface 'eth9'"),
     ]
@@ -182,23 +196,49 @@ def test_other_commands_and_errors(image, net):
         assert ended[0] == code and text in ended[1], (command, ended)
 
 
-@pytest.mark.skipif(not (PROGRAMS / "docker-compose").exists(), reason="needs docker-compose: put micromamba on PATH")
-def test_the_compose_file_federates_two_datacenters(image, net):
-    rendered = run(PROGRAMS / "docker-compose", "-f", DEPLOY / "container/compose.yaml", "config", "--format=json")
-    services, running = json.loads(rendered)["services"], {}
-    for name, service in services.items():
-        assert service["image"] in image.config["RepoTags"] and service["hostname"] == name
-        assert [volume["target"] for volume in service["volumes"]] == ["/consul/data"]
-        assert all(port["host_ip"] == "127.0.0.1" for port in service.get("ports", []))
-        running[name] = docker_run(image, net, service["command"], name, **service["environment"])
+def compose_services(file):
+    return json.loads(run(PROGRAMS / "docker-compose", "-f", file, "config", "--format=json"))["services"]
+
+
+def wait_until_healthy(services, running):
     for name, service in services.items():
         check = service["healthcheck"]["test"][1:]
         wait_for(lambda name=name, check=check: running[name].started().exec(*check).returncode == 0, 60, every=0.3, what=name)
 
-    # The manual's example.
-    running["dc2-client"].output("consul", "services", "register", "-name=web", "-port=80")
-    ask = ["consul", "catalog", "nodes", "-datacenter=dc2", "-service=web"]
-    wait_for(lambda: net.addresses["dc2-client"] in running["dc1-client"].exec(*ask).stdout, 60, every=0.3)
-    dig = ["dig", "+short", f"@{net.addresses['dc1-server']}", "-p", "8600", "web.service.dc2.consul"]
+
+@needs_compose
+def test_the_compose_file_of_a_consul_user_needs_only_another_image(images, net):
+    services, running = compose_services(pathlib.Path(__file__).with_name("consul-compose.yaml")), {}
+    for name, service in services.items():
+        volumes = []
+        for each in service.get("volumes", []):
+            # Docker creates the directory of a bind mount as root.
+            owner = (0, 0) if each["type"] == "bind" else (100, 1000)
+            volumes.append((folder(net.home / pathlib.Path(each["source"]).name, owner, 0o755), each["target"], "rw"))
+        running[name] = docker_run(images[service["image"]], net, service.get("command"), name, volumes=volumes, **service["environment"])
+    wait_until_healthy(services, running)
+    assert ":8502 " in running["one"].output("netstat", "-ltn")
+    assert ":9302 " in running["dc1-server"].output("netstat", "-ltn")
+    wait_for(lambda: "dc1-client" in running["one"].output("curl", "-s", "http://dc1-server:8500/v1/catalog/nodes"), 30)
+    for name, ids in {"one": ["100", "1000"], "dc1-server": ["100", "1000"], "dc1-client": ["1234", "5678"]}.items():
+        status = agent_status(running[name])
+        assert [status[key].split()[0] for key in ("Uid", "Gid")] == ids and int(status["CapEff"], 16) == 0
+    assert [(net.home / name / "node-id").stat().st_uid for name in ("used-by-consul", "data")] == [100, 1234]
+
+
+@needs_compose
+def test_the_compose_file_federates_two_datacenters(images, image, net):
+    services, running = compose_services(DEPLOY / "container/compose.yaml"), {}
+    for name, service in services.items():
+        assert images[service["image"]] is image and service["hostname"] == name
+        assert [volume["target"] for volume in service["volumes"]] == ["/consul/data"]
+        assert all(port["host_ip"] == "127.0.0.1" for port in service.get("ports", []))
+        running[name] = docker_run(image, net, service["command"], name, **service["environment"])
+    wait_until_healthy(services, running)
+
+    register, ask = (line.split() for line in re.findall(r"^    docker compose exec (.*)", MANUAL, re.M))
+    running[register[0]].output(*register[1:])
+    wait_for(lambda: net.addresses["dc2-client"] in running[ask[0]].exec(*ask[1:]).stdout, 60, every=0.3)
+    dig = re.search(r"^    dig .*", MANUAL, re.M)[0].replace("127.0.0.1", net.addresses["dc1-server"]).split()
     assert run("nsenter", f"--target={net.namespaces['one']}", "--net", *dig).strip() == net.addresses["dc2-client"]
     assert running["dc2-client"].stop()[0] == 0

@@ -53,6 +53,7 @@ def preparations():
     compiles = {"locks": ("load",), "slots": 2}
     return [
         step("install plugged packages", [TESTS / "plugged/install"], locks=("apt",)),
+        step("install buildah", [DEPLOY_BUILD, "--with", "buildah", "--install-only"], locks=("apt",)),
         prepare("python"),
         prepare("js"),
         prepare("kubernetes", locks=("micromamba",)),

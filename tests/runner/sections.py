@@ -11,7 +11,7 @@ DEFAULT = "unit process faults gossip conformance acl python go official plugged
 CI = "lint tidy sanitized package roots".split()
 UPGRADES = [f"upgrade-{release}" for release in RELEASES]
 ROOTS = ["debian12", "debian13"]
-RELEASE = [*UPGRADES, "seeds", "soak", "sanitize-address", "sanitize-thread", *ROOTS]
+RELEASE = [*UPGRADES, "seeds", "soak", "sanitize-address", "sanitize-thread", *ROOTS, "dockerfile"]
 
 # These run once more, in datacenters that `troupe secure` has made.
 SECURED = "client_agent joining operator health_checks sessions"
@@ -112,12 +112,14 @@ def release_jobs(slots, seed):
         options = ("-s", "-k", keyword)
         return Pytest(section=section, arguments=[TESTS / path], options=options, alone=True, live=True, may_retry=False, **more)
 
+    image_tools = (*AGENT_AND_PYTHON, "prepare kubernetes", "install buildah")
     return [
         *(part(f"upgrade-{old}", "upgrade", old, timeout=600, needs=(*AGENT_AND_PYTHON, f"build {old}")) for old in RELEASES),
         *seeded_jobs(seed),
         part("soak", "soak", ""),
         *sanitize_jobs(SANITIZERS, [], slots),
         *(part(root, "roots/test_first_run.py", root, timeout=7200, needs=("prepare python",), isolate=False) for root in ROOTS),
+        part("dockerfile", "package/test_image.py", "", timeout=7200, needs=image_tools, isolate=False, environment={"DOCKERFILE": "1"}),
     ]
 
 
