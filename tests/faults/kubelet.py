@@ -1,7 +1,8 @@
-"""Runs the pods of StatefulSets and DaemonSets as processes: each pod in a network namespace, each container in a read-only root
-that holds only the agent, busybox and their libraries. /etc/hosts stands in for the cluster's DNS. Services have no addresses."""
+"""Runs the pods of workloads as processes: each pod in a network namespace, each container in a read-only root
+that holds only the agent, busybox and their libraries. /etc/hosts stands in for the cluster's DNS. Services resolve to their pods."""
 
 import base64
+import contextlib
 import os
 import pathlib
 import re
@@ -13,6 +14,7 @@ import subprocess
 
 from faults import namespaces
 from support.agent import BINARY
+from support.peering_wire import Forwarder
 
 
 def make_image(root):
@@ -39,14 +41,33 @@ class Pod:
         self.ip, self.home, self.network = f"10.7.0.{number}", kubelet.home / f"pod-{number}", namespaces.network()
         kubelet.switch.connect(f"p{number}", self.network, self.ip)
         self.fields = {"status.podIP": self.ip, "metadata.name": name, "spec.nodeName": node}
-        self.processes = {}
+        self.processes, self.environment = {}, {"PATH": "/usr/bin:/bin"}
         self.write_volumes()
+        if spec["automountServiceAccountToken"]:
+            self.mount_service_account()
         self.set_hosts([])
 
+    def mount_service_account(self):
+        """The API server appears on the pod's loopback."""
+        api, folder = self.kubelet.api, self.volume("account")
+        account = f"/api/v1/namespaces/{self.namespace}/serviceaccounts/{self.spec['serviceAccountName']}"
+        (folder / "token").write_text(api.must("POST", f"{account}/token", {"spec": {}})["status"]["token"])
+        shutil.copyfile(api.ca_file, folder / "ca.crt")
+        with self.network.entered():
+            listener = socket.create_server(("127.0.0.1", 443))
+        self.kubelet.forwarders.enter_context(Forwarder(("127.0.0.1", api.port), listener))
+        self.environment |= {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443"}
+        for container in self.containers.values():
+            container["volumeMounts"].append({"name": "account", "mountPath": "/var/run/secrets/kubernetes.io/serviceaccount"})
+
     def volume(self, name):
-        """A volume that the pod does not list is a claim, which outlives it."""
-        is_claim = all(each["name"] != name for each in self.spec["volumes"])
-        folder = self.kubelet.home / f"claim-{self.namespace}-{name}-{self.name}" if is_claim else self.home / name
+        """A volume that the pod does not list is a StatefulSet's claim, which outlives it."""
+        source = next((each for each in self.spec["volumes"] if each["name"] == name), {})
+        if "hostPath" in source:
+            folder = self.kubelet.home / self.fields["spec.nodeName"] / source["hostPath"]["path"][1:]
+            folder.mkdir(0o755, parents=True, exist_ok=True)
+            return folder
+        folder = self.home / name if source else self.kubelet.home / f"claim-{self.namespace}-{name}-{self.name}"
         folder.mkdir(parents=True, exist_ok=True)
         os.chown(folder, 0, self.spec["securityContext"]["fsGroup"])
         folder.chmod(0o2775)
@@ -72,9 +93,9 @@ class Pod:
         (self.home / "hosts").write_text("\n".join(["127.0.0.1 localhost", *lines, ""]))
 
     def command(self, container, words, **variables):
-        image, identity = self.kubelet.image, self.spec["securityContext"]
-        environment = {"PATH": "/usr/bin:/bin"}
-        for each in container["env"]:
+        image, identity = self.kubelet.image, self.spec["securityContext"] | container["securityContext"]
+        environment = dict(self.environment)
+        for each in container.get("env", []):
             field = each.get("valueFrom", {}).get("fieldRef", {}).get("fieldPath")
             environment[each["name"]] = (
                 self.fields[field] if field else re.sub(r"\$\((\w+)\)", lambda m: environment[m[1]], each.get("value", ""))
@@ -92,6 +113,9 @@ class Pod:
         return self.network.command("unshare", "--mount", "sh", "-ec", "\n".join(map(shlex.join, steps))), environment | variables
 
     def start(self):
+        for container in self.spec.get("initContainers", []):
+            command, environment = self.command(container, container["command"])
+            subprocess.run(command, env=environment, check=True)
         for name, container in self.containers.items():
             command, environment = self.command(container, container["command"] + container.get("args", []))
             with open(self.home / f"{name}.log", "ab") as log:
@@ -134,7 +158,7 @@ class Pod:
 class Kubelet:
     def __init__(self, api, home: pathlib.Path):
         self.api, self.home, self.image, self.pods = api, home, home / "image", []
-        self.switch = namespaces.switch()
+        self.switch, self.forwarders = namespaces.switch(), contextlib.ExitStack()
         make_image(self.image)
 
     def start(self, namespace, resource, name, suffix):
@@ -146,12 +170,12 @@ class Kubelet:
         pod.start()
         return pod
 
-    def publish_dns(self, only_own=False):
-        """The records of headless Services. `only_own`: each pod's resolver does not know the other pods yet."""
+    def publish_dns(self, only_own=False, also=None):
+        """The records of headless Services and of `also`. `only_own`: each pod's resolver does not know the other pods yet."""
         running, records = [pod for pod in self.pods if pod.processes], []
         for service in self.api.must("GET", "/api/v1/services")["items"]:
             spec, metadata = service["spec"], service["metadata"]
-            for pod in running if spec["clusterIP"] == "None" else []:
+            for pod in running if spec["clusterIP"] == "None" or metadata["name"] == also else []:
                 selected = pod.namespace == metadata["namespace"] and spec["selector"].items() <= pod.labels.items()
                 if selected and (spec.get("publishNotReadyAddresses") or pod.passes("readiness")):
                     records.append((pod, f"{pod.ip} {metadata['name']}.{pod.namespace}.svc.cluster.local"))
@@ -159,6 +183,7 @@ class Kubelet:
             pod.set_hosts([line for owner, line in records if owner is pod or not only_own])
 
     def close(self):
+        self.forwarders.close()
         for pod in self.pods:
             pod.stop(signal.SIGKILL)
             pod.network.close()

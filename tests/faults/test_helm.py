@@ -2,8 +2,10 @@
 
 import base64
 import json
+import os
 import pathlib
 import re
+import shlex
 import shutil
 import signal
 import socket
@@ -15,28 +17,27 @@ import pytest
 
 from faults.kubelet import Kubelet
 from support import dns
-from support.agent import wait_for
+from support.agent import BINARY, wait_for
 from support.failures import has_failed
 from support.kubernetes import PROGRAMS, kubernetes  # noqa: F401
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 CHART = REPOSITORY / "deploy/helm/troupe"
+MANUAL = (REPOSITORY / "deploy/docs/kubernetes.md").read_text()
 SECONDARY = ["datacenter=dc2", "federation.role=secondary", "federation.primaryDatacenter=dc1"]
 
 
 class Release:
-    """The release `troupe`, in a new namespace that enforces the Pod Security level "restricted"."""
+    """The release `troupe`, in a new namespace that enforces a Pod Security level."""
 
-    def __init__(self, api, namespace):
+    def __init__(self, api, namespace, level="restricted"):
         self.api, self.namespace, self.prefix = api, namespace, f"/api/v1/namespaces/{namespace}"
-        api.must(
-            "POST", "/api/v1/namespaces", {"metadata": {"name": namespace, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}
-        )
+        api.must("POST", "/api/v1/namespaces", {"metadata": {"name": namespace, "labels": {"pod-security.kubernetes.io/enforce": level}}})
 
     def helm(self, *words, values=()):
         command = [PROGRAMS / "helm", *words, f"--namespace={self.namespace}", *(f"--set={each}" for each in values)]
         environment = {"HOME": str(self.api.home), "KUBECONFIG": str(self.api.kubeconfig)}
-        return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
+        return subprocess.run(command, env=environment, cwd=REPOSITORY, capture_output=True, text=True, timeout=120, check=False)
 
     def apply(self, *values):
         done = self.helm("upgrade", "--install", "troupe", CHART, values=values)
@@ -53,7 +54,10 @@ class Release:
         return {each["metadata"]["name"].removeprefix("troupe-"): data for each, data in zip(found, decoded, strict=True)}
 
     def templates(self):
-        workloads = [self.api.must("GET", f"/apis/apps/v1/namespaces/{self.namespace}/{kind}") for kind in ("statefulsets", "daemonsets")]
+        workloads = [
+            self.api.must("GET", f"/apis/apps/v1/namespaces/{self.namespace}/{kind}")
+            for kind in ("statefulsets", "daemonsets", "deployments")
+        ]
         return [each["spec"]["template"] for found in workloads for each in found["items"]]
 
     def admission(self):
@@ -135,6 +139,47 @@ def test_install_upgrade_and_refused_values(kubernetes):  # noqa: F811
     assert {key for key, value in secrets["server"].items() if release.secrets()["server"][key] != value} == {"tls.crt", "tls.key"}
     kubernetes.must("DELETE", f"{release.prefix}/secrets/troupe-ca")
     release.refuses("troupe-ca is missing")
+
+
+def commands_of_manual(prefix):
+    """The words after the prefix."""
+    return [shlex.split(line) for line in re.findall(rf"^    {prefix} (.*)", MANUAL.replace("\\\n", ""), re.M)]
+
+
+def test_values_for_backups_client_storage_and_sync(kubernetes, tmp_path):  # noqa: F811
+    release = Release(kubernetes, "troupe")
+    release.refuses("needs a bucket", "backups.s3.encryption=AES256")
+    release.refuses("needs backups.s3.encryption", "backups.s3.bucket=b", "backups.s3.kmsKey=k")
+    release.refuses("not both", "client.storage.hostPath=/a", "client.storage.claimName=b")
+    # The values that --reuse-values takes from a release of 0.11.0.
+    release.apply("backups=null", "syncCatalog=null", "client.storage=null", "server.serviceAccountAnnotations=null")
+
+    release.apply("client.storage.claimName=shared", "syncCatalog.enabled=true", "syncCatalog.sourceNamespace=default")
+    assert release.admission() == [201, 201, 201]
+    mounts = release.templates()[1]["spec"]["containers"][0]["volumeMounts"]
+    assert {"name": "data", "mountPath": "/troupe/data", "subPathExpr": "$(NODE)"} in mounts
+    assert set(release.secrets()["sync"]) == {"ca.crt", "sync-token"}
+
+    def may_list(resource, namespace):
+        attributes = {"verb": "list", "resource": resource, "namespace": namespace}
+        review = {"spec": {"user": "system:serviceaccount:troupe:troupe-sync", "resourceAttributes": attributes}}
+        return kubernetes.must("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review)["status"]["allowed"]
+
+    wait_for(lambda: may_list("services", "default"))
+    assert not may_list("services", "troupe") and not may_list("secrets", "default")
+
+    [backups] = commands_of_manual("helm upgrade")
+    done = release.helm("upgrade", *backups, values=["backups.s3.credentialsSecret=aws"])
+    assert done.returncode == 0, done.stderr
+    account = kubernetes.must("GET", f"{release.prefix}/serviceaccounts/troupe-server")
+    assert account["metadata"]["annotations"]["eks.amazonaws.com/role-arn"] == "ROLE_ARN"
+    assert [each["spec"]["containers"][0].get("envFrom") for each in release.templates()] == [[{"secretRef": {"name": "aws"}}], None, None]
+    snapshots = json.loads(kubernetes.must("GET", f"{release.prefix}/configmaps/troupe-server")["data"]["chart.json"])["snapshots"]
+    assert snapshots["aws_storage"] == {"s3_bucket": "backups", "s3_region": "eu-central-1", "s3_enable_kms": True, "s3_kms_key": "KEY_ARN"}
+    (tmp_path / "a.json").write_text(
+        json.dumps({"server": True, "bind_addr": "127.0.0.1", "data_dir": str(tmp_path), "snapshots": snapshots})
+    )
+    subprocess.run([BINARY, "validate", tmp_path / "a.json"], check=True)
 
 
 @pytest.fixture
@@ -276,6 +321,56 @@ def test_the_pods_form_a_secure_datacenter_survive_new_addresses_and_federate(ku
     wait_for(lambda: peers().count(":8300") == 3, 90, every=1, what="the removal of the fourth server")
     logs = "".join(pod.log() for pod in kubelet.pods)
     assert not [key for key, value in primary.secrets()["server"].items() if value in logs]
+
+
+@pytest.mark.long
+def test_tokens_and_registrations_survive_a_restore_and_a_new_client_pod(kubernetes, kubelet):  # noqa: F811
+    release = Release(kubernetes, "restore", "privileged")
+    sync = ["syncCatalog.enabled=true", "syncCatalog.extraArgs={-repair-interval=2s}"]
+    release.apply("server.replicas=1", "client.storage.hostPath=/var/lib/clients", "backups.enabled=true", *sync)
+    secrets = release.secrets()["server"]
+    token, ports = secrets["management-token"], [{"port": 80}]
+    metadata = {"name": "shop", "annotations": {"consul.hashicorp.com/service-sync": "true"}}
+    kubernetes.must("POST", f"{release.prefix}/services", {"metadata": metadata, "spec": {"ports": ports}})
+    metadata = {"name": "shop", "labels": {"kubernetes.io/service-name": "shop"}}
+    endpoints = {"metadata": metadata, "addressType": "IPv4", "ports": ports, "endpoints": [{"addresses": ["10.7.0.200"]}]}
+    kubernetes.must("POST", "/apis/discovery.k8s.io/v1/namespaces/restore/endpointslices", endpoints)
+
+    def wait_for_services():
+        for name in ("cart", "shop"):
+            wait_for(lambda name=name: resolves(client, f"{name}.service.consul"), 150, every=0.5, what=name)
+
+    [server], client = start_servers(kubelet, "restore", [0]), start_client(kubelet, "restore")
+    kubelet.publish_dns()
+    wait_until("readiness", server, client)
+    kubelet.start("restore", "deployments", "troupe-sync", "a")
+    kubelet.publish_dns(also="troupe")
+    prints(client, token, "services register -name=cart -address=10.7.0.201 -port=80")
+    wait_for_services()
+    wait_for(lambda: list(server.volume("data").glob("backups/*.snap")), 60, what="a backup")
+
+    # While `setup` is paused, the tokens stay lost.
+    os.killpg(server.processes["setup"].pid, signal.SIGSTOP)
+    shutil.copyfile(REPOSITORY / "tests/data/consul/consul-1.14.11.snap", server.volume("troupe-tmp") / "backup.snap")
+    for command in commands_of_manual("kubectl -n troupe exec troupe-server-0 --"):
+        done = server.run(*command)
+        assert done.returncode == 0, done.stderr
+    wait_for(lambda: not server.passes("readiness") and not client.passes("readiness"), 60, every=1, what="unready pods")
+    prints(server, token, f"acl token create -secret={secrets['dns-token']} -templated-policy=builtin/dns")
+    probe = client.containers["agent"]["readinessProbe"]["exec"]["command"]
+    wait_for(lambda: "token is invalid" in client.run(*probe).stdout, 60, every=1, what="the check of the client's token")
+    os.killpg(server.processes["setup"].pid, signal.SIGCONT)
+    wait_until("readiness", server, client)
+    prints(client, secrets["metrics-token"], "acl token read -self", "troupe-metrics")
+    prints(client, token, "kv get app/text")
+    wait_for_services()
+
+    client.stop()
+    wait_for(lambda: not resolves(server, "cart.service.consul"), 60, every=0.5, what="the client's leave")
+    client = start_client(kubelet, "restore")
+    kubelet.publish_dns(also="troupe")
+    wait_until("readiness", client)
+    wait_for_services()
 
 
 def test_one_server_without_tls_and_acls_returns_at_a_new_address(kubernetes, kubelet):  # noqa: F811

@@ -82,9 +82,9 @@ class PeerClient(contextlib.AbstractContextManager):
 class Forwarder(contextlib.AbstractContextManager):
     """Forwards TCP to `target`, a host and a port that the test may change. While that is None, it closes new connections."""
 
-    def __init__(self, target):
+    def __init__(self, target, listener=None):
         self.target = target
-        self.listener = socket.create_server(("127.0.0.1", free_port()))
+        self.listener = listener or socket.create_server(("127.0.0.1", free_port()))
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
         self.sockets, self.muted = [], set()
         threading.Thread(target=self.accept, daemon=True).start()

@@ -40,6 +40,7 @@ server:
   service:
     type: ClusterIP
     annotations: {}
+  serviceAccountAnnotations: {}  # such as eks.amazonaws.com/role-arn, for backups
   resources:
     requests: { cpu: 100m, memory: 256Mi }
   # Agent settings. They go into a ConfigMap, so give secrets as { file: PATH } or { env: NAME }.
@@ -57,6 +58,11 @@ client:
   enabled: true
   # Also serve the API and gRPC on the node's address. Needs the Pod Security level "privileged".
   hostPorts: false
+  # Set one of these, or a client's registrations end with its pod.
+  storage:
+    hostPath: ""  # such as /var/lib/troupe-clients. Needs the Pod Security level "privileged".
+    claimName: ""  # an existing ReadWriteMany claim, in which each node gets a directory
+  serviceAccountAnnotations: {}
   resources:
     requests: { cpu: 50m, memory: 64Mi }
   extraConfig: {}
@@ -64,6 +70,34 @@ client:
   extraVolumes: []
   extraVolumeMounts: []
   podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
+
+# The leader saves snapshots: see deploy/docs/backups.md.
+backups:
+  enabled: false
+  interval: 1h
+  keep: 24  # 0: all
+  keepFor: ""  # default: no age limit
+  path: ""  # without a bucket. Default: /troupe/data/backups, which is lost with the server's volume.
+  s3:
+    bucket: ""
+    region: ""
+    keyPrefix: ""
+    endpoint: ""  # default: Amazon's
+    encryption: ""  # server-side: AES256 or aws:kms
+    kmsKey: ""
+    credentialsSecret: ""  # with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the pod's IAM role.
+
+# Registers Kubernetes Services in the catalog: see deploy/docs/kubernetes-sync.md.
+syncCatalog:
+  enabled: false
+  replicas: 2  # one is active
+  sourceNamespace: ""  # default: all, with a ClusterRole
+  extraArgs: []  # such as -k8s-default-sync
+  resources:
+    requests: { cpu: 20m, memory: 64Mi }
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""

@@ -18,6 +18,7 @@ rules_of() {
     client) echo 'node_prefix "" { policy = "write" } service_prefix "" { policy = "read" }' ;;
     dns) echo 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" } query_prefix "" { policy = "read" }' ;;
     metrics) echo 'agent_prefix "" { policy = "read" }' ;;
+    sync) printf '%s { policy = "write" }\n' 'node "kubernetes-sync"' 'session "kubernetes-sync"' 'key "troupe/sync/kubernetes-sync/.lock"' 'service_prefix ""' ;;
     replication) echo 'acl = "write" operator = "write" service_prefix "" { policy = "read" }' ;;
   esac
 }
@@ -40,6 +41,7 @@ put_token() {
 
 # An existing policy is left alone, so that rules which an operator has added stay.
 create_token() {
+  [ -s "$secrets/$1-token" ] || { echo "the Secret has no $1-token"; return 1; }
   has_token "$1" && return
   troupe acl policy read -token-file="$secrets/$ADMIN-token" -name="troupe-$1" >/dev/null 2>&1 ||
     troupe acl policy create -token-file="$secrets/$ADMIN-token" -name="troupe-$1" -rules="$(rules_of "$1")" >/dev/null
@@ -53,19 +55,18 @@ create_tokens() {
   done
 }
 
-created=
+# The tokens are checked for as long as the pod runs: a restore can remove them at any time.
+pause=
 while :; do
+  last_pause=$pause pause=3
   if ! leader=$(wget -q -Y off -O - http://127.0.0.1:8500/v1/status/leader 2>/dev/null); then
     echo "waiting for the agent"
   elif [ "$leader" = '""' ]; then
     join_servers
-  elif [ -n "$TOKENS" ]; then
-    wanted=$(cat "$secrets"/*-token | sha256sum)
-    if [ "$wanted" != "$created" ] && create_tokens; then
-      created=$wanted
-      echo "all ACL tokens exist"
-    fi
+  elif [ -n "$TOKENS" ] && create_tokens; then
+    [ "$last_pause" = 10 ] || echo "all ACL tokens exist"
+    pause=10
   fi
-  sleep 3 &
+  sleep $pause &
   wait $!
 done

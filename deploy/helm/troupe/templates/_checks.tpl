@@ -19,6 +19,16 @@
 {{- else if and (eq $federation.role "none") (or $federation.join $federation.hostPorts) }}
   {{- fail "federation.join and federation.hostPorts need a federation.role" }}
 {{- end }}
+{{- if and ($v.client.storage).hostPath ($v.client.storage).claimName }}
+  {{- fail "client.storage takes hostPath or claimName, not both" }}
+{{- end }}
+{{- $s3 := ($v.backups).s3 | default dict }}
+{{- if and (values $s3 | compact) (or (not $s3.bucket) $v.backups.path) }}
+  {{- fail "backups.s3 needs a bucket, and excludes backups.path" }}
+{{- end }}
+{{- if and $s3.kmsKey (ne $s3.encryption "aws:kms") }}
+  {{- fail "backups.s3.kmsKey needs backups.s3.encryption=aws:kms" }}
+{{- end }}
 {{- include "troupe.refuseSecrets" (list "server.extraConfig" $v.server.extraConfig) }}
 {{- include "troupe.refuseSecrets" (list "client.extraConfig" $v.client.extraConfig) }}
 {{- $servers := lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-server" (include "troupe.name" .)) | dig "spec" "replicas" 0 | int }}

@@ -1,3 +1,5 @@
+{{/* `helm upgrade --reuse-values` omits the defaults of values that the old chart lacked. Read those as (.parent).child. */}}
+
 {{- define "troupe.name" -}}
 {{- ternary .Release.Name (printf "%s-troupe" .Release.Name) (contains "troupe" .Release.Name) | trunc 44 | trimSuffix "-" -}}
 {{- end }}
@@ -44,7 +46,69 @@ labels:
 - { name: grpc, port: {{ include "troupe.grpcPort" . }}, targetPort: grpc }
 {{- end }}
 
+{{/* Takes the root and the workload's values. */}}
+{{- define "troupe.anyPod" -}}
+{{- $ := first . }}{{ $own := last . -}}
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+{{- with $.Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $key, $value := pick $own "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" }}
+{{- if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "troupe.anyContainer" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* Takes the values under `backups`. */}}
+{{- define "troupe.snapshots" -}}
+{{- $config := pick . "interval" "keep" }}{{ $s3 := .s3 | default dict }}
+{{- with .keepFor }}{{ $_ := set $config "keep_for" . }}{{ end }}
+{{- if $s3.bucket }}
+  {{- $storage := dict }}
+  {{- range $setting, $value := dict "s3_bucket" $s3.bucket "s3_region" $s3.region "s3_key_prefix" $s3.keyPrefix "s3_endpoint" $s3.endpoint
+        "s3_server_side_encryption" (eq $s3.encryption "AES256") "s3_enable_kms" (eq $s3.encryption "aws:kms") "s3_kms_key" $s3.kmsKey }}
+    {{- if $value }}{{ $_ := set $storage $setting $value }}{{ end }}
+  {{- end }}
+  {{- $_ := set $config "aws_storage" $storage }}
+{{- else }}
+  {{- $_ := set $config "path" (.path | default "/troupe/data/backups") }}
+{{- end }}
+{{- toJson $config }}
+{{- end }}
+
 {{/* The templates below take the root and the role, "server" or "client". */}}
+
+{{- define "troupe.serviceAccount" }}
+{{- $ := first . }}{{ $role := last . }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "troupe.metadata" (list $ (printf "-%s" $role)) | nindent 2 }}
+  {{- with (index $.Values $role).serviceAccountAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+automountServiceAccountToken: false
+{{- end }}
 
 {{- define "troupe.config" -}}
 {{- $ := first . }}{{ $v := $.Values }}{{ $isServer := eq (last .) "server" -}}
@@ -60,6 +124,9 @@ labels:
   {{- /* With min_quorum, a server whose pod is rescheduled keeps its vote. */}}
   {{- $config = merge $config (dict "bootstrap_expect" (int $v.server.replicas) "autopilot" (dict "min_quorum" (int $v.server.replicas))
         "ui_config" (dict "enabled" true) "retry_join_wan" $v.federation.join "retry_interval_wan" "3s") }}
+  {{- if ($v.backups).enabled }}
+    {{- $_ := set $config "snapshots" (include "troupe.snapshots" $v.backups | fromJson) }}
+  {{- end }}
 {{- end }}
 {{- if $v.tls.enabled }}
   {{- $_ := set $config "ports" (dict "https" 8501 "grpc" -1 "grpc_tls" 8503) }}
@@ -113,25 +180,7 @@ annotations:
 {{- $ := first . }}{{ $role := last . }}{{ $own := get $.Values $role -}}
 serviceAccountName: {{ include "troupe.name" $ }}-{{ $role }}
 automountServiceAccountToken: false
-enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
-{{- with $.Values.image.pullSecrets }}
-imagePullSecrets:
-  {{- range . }}
-  - name: {{ quote . }}
-  {{- end }}
-{{- end }}
-{{- range $key, $value := pick $own "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" }}
-{{- if $value }}
-{{ $key }}: {{ toJson $value }}
-{{- end }}
-{{- end }}
+{{ include "troupe.anyPod" (list $ $own) }}
 volumes:
   - name: config
     configMap: { name: {{ include "troupe.name" $ }}-{{ $role }} }
@@ -141,7 +190,13 @@ volumes:
   {{- else }}
   - { name: secrets, emptyDir: {} }
   {{- end }}
-  {{- if eq $role "client" }}
+  - { name: troupe-tmp, emptyDir: {} }
+  {{- if ($own.storage).hostPath }}
+  - name: data
+    hostPath: { path: {{ printf "%s/%s/%s" $own.storage.hostPath $.Release.Namespace $.Release.Name | clean | quote }}, type: DirectoryOrCreate }
+  {{- else if ($own.storage).claimName }}
+  - { name: data, persistentVolumeClaim: { claimName: {{ quote $own.storage.claimName }} } }
+  {{- else if eq $role "client" }}
   - { name: data, emptyDir: {} }
   {{- end }}
   {{- with $own.extraVolumes }}
@@ -150,12 +205,7 @@ volumes:
 {{- end }}
 
 {{- define "troupe.container" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: { drop: [ALL] }
+{{ include "troupe.anyContainer" . }}
 volumeMounts:
   - { name: config, mountPath: /troupe/config, readOnly: true }
   - { name: secrets, mountPath: /troupe/secrets, readOnly: true }
@@ -167,7 +217,12 @@ volumeMounts:
 name: agent
 command: [/bin/sh, /troupe/config/start.sh]
 {{ include "troupe.container" $ }}
-  - { name: data, mountPath: /troupe/data }
+  - { name: data, mountPath: /troupe/data{{ if ($own.storage).claimName }}, subPathExpr: $(NODE){{ end }} }
+  {{- $mounted := list }}
+  {{- range $own.extraVolumeMounts }}{{ $mounted = append $mounted (clean .mountPath) }}{{ end }}
+  {{- if not (has "/tmp" $mounted) }}
+  - { name: troupe-tmp, mountPath: /tmp }
+  {{- end }}
   {{- with $own.extraVolumeMounts }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
@@ -183,6 +238,10 @@ env:
   {{- with $own.extraEnv }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
+{{- with and (eq $role "server") ($.Values.backups).enabled (($.Values.backups).s3).credentialsSecret }}
+envFrom:
+  - secretRef: { name: {{ quote . }} }
+{{- end }}
 ports:
   {{- range $name, $port := dict "api" (include "troupe.apiPort" $) "grpc" (include "troupe.grpcPort" $) }}
   - { name: {{ $name }}, containerPort: {{ $port }}{{ if $own.hostPorts }}, hostPort: {{ $port }}{{ end }} }
@@ -200,9 +259,9 @@ ports:
 startupProbe: { tcpSocket: { port: dns-tcp }, periodSeconds: 2, failureThreshold: 900 }
 livenessProbe: { tcpSocket: { port: dns-tcp }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
 readinessProbe:
-  {{- $needsToken := and (eq $role "server") $.Values.acls.enabled }}
+  {{- $token := ternary (include "troupe.admin" $) "client" (eq $role "server") }}
   exec:
-    command: [/bin/sh, /troupe/config/ready.sh, {{ $role }}{{ if $needsToken }}, /troupe/secrets/{{ include "troupe.admin" $ }}-token{{ end }}]
+    command: [/bin/sh, /troupe/config/ready.sh, {{ $role }}{{ if $.Values.acls.enabled }}, /troupe/secrets/{{ $token }}-token{{ end }}]
   periodSeconds: 5
   timeoutSeconds: 10
 resources: {{ toJson $own.resources }}

@@ -2,11 +2,7 @@
 {{- $role := list . "client" }}
 {{- $metadata := include "troupe.metadata" (list . "-client") }}
 {{- $selector := printf "%s\napp.kubernetes.io/component: client" (include "troupe.selector" .) }}
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  {{- $metadata | nindent 2 }}
-automountServiceAccountToken: false
+{{- include "troupe.serviceAccount" $role }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -28,6 +24,17 @@ spec:
       {{- include "troupe.podMetadata" $role | nindent 6 }}
     spec:
       {{- include "troupe.pod" $role | nindent 6 }}
+      {{- if (.Values.client.storage).hostPath }}
+      # The kubelet creates the directory as root, and fsGroup does not apply to it.
+      initContainers:
+        - name: own-data
+          command: [chown, "65532:65532", /troupe/data]
+          {{- $asRoot := dict "runAsUser" 0 "runAsNonRoot" false "capabilities" (dict "add" (list "CHOWN")) }}
+          {{- merge (dict "securityContext" $asRoot) (include "troupe.anyContainer" . | fromYaml) | toYaml | nindent 10 }}
+          volumeMounts:
+            - { name: data, mountPath: /troupe/data }
+          resources: {{ toJson .Values.client.resources }}
+      {{- end }}
       containers:
         - {{ include "troupe.agent" $role | indent 10 | trim }}
 ---

@@ -41,6 +41,7 @@ can read the whole of any Secret that one of its pods mounts.
 {{- end }}
 {{- if $v.acls.enabled }}
   {{- $roles := list "recovery" "client" "dns" "metrics" (ternary "" "management" $isSecondary) (ternary "replication" "" (eq $v.federation.role "primary")) }}
+  {{- if ($v.syncCatalog).enabled }}{{ $roles = append $roles "sync" }}{{ end }}
   {{- range compact $roles }}
     {{- $server = merge $server (dict (printf "%s-token" .) (uuidv4 | b64enc)) }}
   {{- end }}
@@ -69,6 +70,9 @@ can read the whole of any Secret that one of its pods mounts.
     {{- $_ := set $annotations $role (dict "troupe/certificate" $request "troupe/renew-at" (toString $renewAt)) }}
   {{- end }}
   {{- $_ := set $secrets "metrics" (pick $server "ca.crt" "metrics-token") }}
+  {{- if ($v.syncCatalog).enabled }}
+    {{- $_ := set $secrets "sync" (pick $server "ca.crt" "sync-token") }}
+  {{- end }}
 {{- end }}
 
 {{- $_ := set $secrets "server" $server }}

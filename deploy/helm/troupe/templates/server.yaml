@@ -2,12 +2,8 @@
 {{- $role := list . "server" }}
 {{- $metadata := include "troupe.metadata" (list . "-server") }}
 {{- $selector := printf "%s\napp.kubernetes.io/component: server" (include "troupe.selector" .) }}
-# It has no role: no pod uses the Kubernetes API.
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  {{- $metadata | nindent 2 }}
-automountServiceAccountToken: false
+# It has no role: no agent uses the Kubernetes API.
+{{- include "troupe.serviceAccount" $role }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -53,7 +49,7 @@ spec:
             - { name: SERVERS, value: {{ include "troupe.servers" . }} }
             - { name: ADMIN, value: {{ include "troupe.admin" . }} }
             - name: TOKENS
-              value: "{{ if .Values.acls.enabled }}client dns metrics{{ end }}{{ if eq .Values.federation.role "primary" }} replication{{ end }}"
+              value: "{{ if .Values.acls.enabled }}client dns metrics{{ if (.Values.syncCatalog).enabled }} sync{{ end }}{{ end }}{{ if eq .Values.federation.role "primary" }} replication{{ end }}"
           resources:
             requests: { cpu: 10m, memory: 16Mi }
             limits: { memory: 128Mi }

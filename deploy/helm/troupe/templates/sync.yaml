@@ -1,0 +1,69 @@
+{{- if (.Values.syncCatalog).enabled }}
+{{- $v := .Values }}{{ $own := $v.syncCatalog }}{{ $name := include "troupe.name" . }}
+{{- $metadata := include "troupe.metadata" (list . "-sync") }}
+{{- $kind := ternary "ClusterRole" "Role" (empty $own.sourceNamespace) }}
+{{- /* Releases in other namespaces may have the same name. */}}
+{{- $role := dict "name" (printf "%s-sync:%s" $name .Release.Namespace) "labels" (include "troupe.labels" . | fromYaml) }}
+{{- with $own.sourceNamespace }}{{ $_ := set $role "namespace" . }}{{ end }}
+{{- include "troupe.serviceAccount" (list . "sync") }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}
+metadata: {{ toJson $role }}
+rules:
+  - { apiGroups: [""], resources: [services], verbs: [list, watch] }
+  - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}Binding
+metadata: {{ toJson $role }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ quote $role.name }} }
+subjects:
+  - { kind: ServiceAccount, name: {{ $name }}-sync, namespace: {{ quote .Release.Namespace }} }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  {{- $metadata | nindent 2 }}
+spec:
+  replicas: {{ $own.replicas | default 2 }}
+  {{- /* Not the agents' name, by which the DNS Service and the PodMonitor select. */}}
+  {{- $labels := dict "app.kubernetes.io/name" "troupe-sync" "app.kubernetes.io/instance" .Release.Name }}
+  selector:
+    matchLabels: {{ toJson $labels }}
+  template:
+    metadata:
+      labels: {{ toJson $labels }}
+    spec:
+      serviceAccountName: {{ $name }}-sync
+      automountServiceAccountToken: true
+      {{- include "troupe.anyPod" (list . $own) | nindent 6 }}
+      {{- if $v.tls.enabled }}
+      volumes:
+        - name: secrets
+          secret: { secretName: {{ $name }}-sync, defaultMode: 288 }  # 0440
+      {{- end }}
+      containers:
+        - name: sync
+          {{- include "troupe.anyContainer" . | nindent 10 }}
+          command: [troupe, sync, kubernetes]
+          args:
+            - -http-addr={{ ternary "https" "http" $v.tls.enabled }}://{{ $name }}.{{ .Release.Namespace }}.svc.{{ $v.clusterDomain }}:{{ include "troupe.apiPort" . }}
+            {{- if $v.tls.enabled }}
+            - -ca-file=/troupe/secrets/ca.crt
+            {{- end }}
+            {{- if $v.acls.enabled }}
+            - -token-file=/troupe/secrets/sync-token
+            {{- end }}
+            {{- with $own.sourceNamespace }}
+            - -k8s-source-namespace={{ . }}
+            {{- end }}
+            {{- range $own.extraArgs }}
+            - {{ quote . }}
+            {{- end }}
+          {{- if $v.tls.enabled }}
+          volumeMounts:
+            - { name: secrets, mountPath: /troupe/secrets, readOnly: true }
+          {{- end }}
+          resources: {{ $own.resources | default dict | toJson }}
+{{- end }}
