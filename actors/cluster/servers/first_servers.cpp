@@ -33,6 +33,9 @@ first_step next_step(const server_list& known, const std::string& self) {
     }
     if (!server.is_alive)
       continue;
+    // It may return as the importer, which promises made to this server would then delay.
+    if (server.runs_consul && !own->second.snapshot.empty())
+      return wait_for_others{"member " + server.node + " was last seen running Consul"};
     voters += server.non_voter ? 0 : 1;
     alive.push_back(server);
   }

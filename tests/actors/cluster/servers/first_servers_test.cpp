@@ -69,6 +69,15 @@ TEST(first_servers, only_the_first_with_a_snapshot_asks_and_none_while_it_is_dow
     EXPECT_TRUE(asked_by(list, id).empty()) << id;
 }
 
+TEST(first_servers, an_importer_waits_for_a_server_that_still_runs_consul) {
+  auto consul = some_server("c", 3);
+  (*consul.mutable_tags())["build"] = "1.14.11:abc";
+  auto list = list_of({with_snapshot(some_server("a", 1)), some_server("b", 2), consul});
+  EXPECT_TRUE(asked_by(list, "id-a").empty());
+  list.take(event(MemberEvent::UPDATED, {some_server("c", 3)}));
+  EXPECT_EQ(asked_by(list, "id-a").size(), 3u);
+}
+
 TEST(first_servers, wait_for_one_that_elects_itself) {
   auto alone = some_server("b", 2, 0);
   (*alone.mutable_tags())["bootstrap"] = "1";
