@@ -11,11 +11,12 @@ import time
 import pytest
 from test_consul_snapshots import KV, MANAGEMENT, REGISTER, SAMPLE, TOKEN, config_entry, piped, sample_records, write_snapshot
 
-from support.access import DENY, ROOT, ask, run
+from support.access import DENY, ask, run
 from support.agent import wait_for
 from support.mesh_traffic import api, wait_for_ca
 
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
+UNKNOWN = "99999999-0000-0000-0000-000000000000"
 SESSION = 3
 
 
@@ -27,11 +28,12 @@ def restored(agents, *flags, snapshot=SAMPLE):
 
 
 class Consul(http.server.ThreadingHTTPServer):
-    """Serves a snapshot of Consul. The other responses, and who may read them, are those of `agent`."""
+    """Serves a snapshot of Consul, and `responses` by path. The other responses, and who may read them, are those of `agent`."""
 
     def __init__(self, agent):
         super().__init__(("127.0.0.1", 0), ConsulHandler)
         self.agent, self.snapshot, self.port = agent, SAMPLE, self.server_address[1]
+        self.responses = {}
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
@@ -43,7 +45,8 @@ class ConsulHandler(http.server.BaseHTTPRequestHandler):
         body = response.text.replace('"troupe-', '"').encode()
         if is_snapshot and response.status == 200:
             body = pathlib.Path(self.server.snapshot).read_bytes()
-        self.send_response(response.status)
+        status, body = self.server.responses.get(self.path, (response.status, body))
+        self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -133,6 +136,27 @@ def test_check_reports_blockers_and_what_it_could_not_read(consul, tmp_path):
     assert run(server, "migrate check").returncode == 1
 
 
+def test_check_finds_secondaries_that_would_lose_their_tokens(consul):
+    good = {"Enabled": True, "Running": True, "ReplicationType": "tokens", "ReplicatedTokenIndex": 7}
+    good |= {"LastSuccess": "2026-01-02T00:00:00Z", "LastError": "2026-01-01T00:00:00Z"}
+    statuses = {
+        "dc1": (200, {"Enabled": False}),
+        "good": (200, good),
+        "no-acls": (401, "ACL support disabled"),
+        "policies": (200, good | {"ReplicationType": "policies"}),
+        "stopped": (200, good | {"Running": False}),
+        "new": (200, good | {"ReplicatedTokenIndex": 0}),
+        "failing": (200, good | {"LastError": "2026-01-03T00:00:00Z"}),
+        "down": (500, "No path to datacenter"),
+    }
+    consul.responses = {f"/v1/acl/replication?dc={name}": (code, json.dumps(body).encode()) for name, (code, body) in statuses.items()}
+    consul.responses["/v1/catalog/datacenters"] = 200, json.dumps(list(statuses)).encode()
+    found = [
+        (each["Severity"], each["Subjects"]) for each in report(consul, "check")[1]["Findings"] if each["Topic"] == "token-replication"
+    ]
+    assert found == [("blocker", ["policies"]), ("blocker", ["stopped", "new", "failing"]), ("unchecked", ["down"])]
+
+
 def test_verify_tells_losses_from_expected_changes_and_shows_no_secret(agents, consul, tmp_path):
     server = restored(agents)
     code, found = report(server, "verify", f"-snapshot={SAMPLE}")
@@ -178,8 +202,8 @@ def test_verify_tells_losses_from_expected_changes_and_shows_no_secret(agents, c
 
     for flags, token, remedy in [
         ([f"-snapshot={SAMPLE}"], limited, 'acl = "write"'),
-        ([f"-snapshot={SAMPLE}"], ROOT, "use Consul's management token"),
-        ([from_other[0], f"-consul-token={ROOT}"], MANAGEMENT, "use Consul's management token"),
+        ([f"-snapshot={SAMPLE}"], UNKNOWN, "use Consul's management token"),
+        ([from_other[0], f"-consul-token={UNKNOWN}"], MANAGEMENT, "use Consul's management token"),
     ]:
         done = run(server, "migrate verify", *flags, token=token)
         assert (done.returncode, done.stdout) == (1, "")

@@ -1,6 +1,8 @@
 """Moves a live Consul datacenter to troupe and back, by deploy/docs/migration.md. $CONSUL names Consul's binary."""
 
 import collections
+import http.client
+import itertools
 import json
 import os
 import shutil
@@ -14,6 +16,7 @@ from test_consul_snapshots import openssl
 
 from support.access import DENY, ROOT, ask, run
 from support.agent import BINARY, agent, wait_for
+from support.dns import SERVFAIL, parse, query, udp_client
 from support.envoy_mesh import ENVOY, EnvoyMesh, Web, call, fetch, grpc_ports
 from support.mesh_traffic import HOST, Application, api, wait_for_ca
 from support.ports import free_port
@@ -335,33 +338,160 @@ def test_check_and_verify_read_a_running_consul(hosts, agents, tmp_path):
     assert 'missing: key "late"' in text and "not imported: unsupported record type Peering" in text
 
 
-@pytest.mark.timeout(400)
+class Probe(threading.Thread):
+    """Repeats a request ten times a second. `attempt` returns "ok", "unavailable", or a description of a wrong response."""
+
+    TIMEOUT = 1
+
+    def __init__(self, attempt):
+        super().__init__(daemon=True)
+        self.attempt, self.done, self.samples = attempt, threading.Event(), []
+        eventually(lambda: attempt() == "ok", "a probe's first success")
+        self.start()
+
+    def run(self):
+        while not self.done.wait(0.1):
+            began = time.monotonic()
+            try:
+                self.samples.append((began, self.attempt()))
+            except (OSError, http.client.HTTPException):
+                self.samples.append((began, "unavailable"))
+
+    def wait_until_steady(self):
+        known = len(self.samples)
+        eventually(lambda: [outcome for _, outcome in self.samples[known:][-5:]] == ["ok"] * 5, "five successes in a row")
+
+    def changes(self, since):
+        firsts = (next(group) for _, group in itertools.groupby(self.samples, lambda each: each[1]))
+        return ", ".join(f"{at - since:.1f} s {outcome}" for at, outcome in list(firsts)[1:])
+
+
+class Site:
+    """Three servers and a client of a federation with ACLs, and with default timing."""
+
+    def __init__(self, hosts, name, tokens):
+        acl = {"enabled": True, "default_policy": "deny", "tokens": {"agent": ROOT}}
+        common = {"datacenter": name, "primary_datacenter": "dc1", "retry_interval": "1s", "retry_interval_wan": "1s", "acl": acl}
+        server = {"server": True, "bootstrap_expect": 3, "connect": {"enabled": True}, "acl": acl | {"tokens": acl["tokens"] | tokens}}
+        self.name, self.written = name, []
+        self.servers = [hosts(f"{name}-s{n}", common | server) for n in (1, 2, 3)]
+        self.client = hosts(f"{name}-client", common | {"services": [{"name": "web", "port": 80, "token": ROOT}]})
+        self.client.ports["dns"] = free_port()
+
+    def start(self, primary):
+        for each in self.servers:
+            each.config["retry_join_wan"] = [f"{HOST}:{one.ports['serf_wan']}" for one in primary.servers]
+        for each in (*self.servers, self.client):
+            each.config["retry_join"] = [f"{HOST}:{one.ports['serf_lan']}" for one in self.servers]
+            each.run(CONSUL)
+        eventually(lambda: self.http("PUT", "kv/where", self.name) == "ok", f"{self.name} serving")
+        eventually(lambda: ask(self.client, "GET", "/v1/agent/connect/ca/leaf/web", ROOT).status == 200, f"the CA of {self.name}")
+
+    def wait_for_voters(self, host):
+        def voters():
+            found = ask(host, "GET", "/v1/operator/raft/configuration", ROOT)
+            return found.status == 200 and sum(each["Voter"] for each in found.json()["Servers"])
+
+        eventually(lambda: voters() == 3, f"three voters in {self.name}")
+
+    def http(self, method, path, body=None):
+        found = self.client.request(method, f"/v1/{path}", body, {"X-Consul-Token": ROOT}, Probe.TIMEOUT)
+        return "ok" if found.status == 200 else "unavailable" if found.status >= 500 else f"{found.status} {found.text[:100]}"
+
+    def dns(self, name):
+        with udp_client(self.client.ports["dns"]) as client:
+            client.settimeout(Probe.TIMEOUT)
+            client.send(query(name))
+            found = parse(client.recv(65535))
+        return "ok" if found.answers else "unavailable" if found.code == SERVFAIL else f"no records, code {found.code}"
+
+    def write(self):
+        key = f"probe/{uuid.uuid4()}"
+        began, outcome = time.monotonic(), self.http("PUT", f"kv/{key}", "x")
+        if outcome == "ok":
+            self.written.append((key, began, time.monotonic()))
+        return outcome
+
+    def probes(self, other):
+        attempts = {
+            "read": lambda: self.http("GET", "kv/where"),
+            "write": self.write,
+            "DNS": lambda: self.dns("web.service.consul"),
+            "remote read": lambda: self.http("GET", f"kv/where?dc={other.name}"),
+            "remote DNS": lambda: self.dns(f"web.service.{other.name}.consul"),
+            "config write": lambda: self.http("PUT", "config", {"Kind": "service-defaults", "Name": self.name}),
+        }
+        return {f"{self.name} {name}": Probe(attempt) for name, attempt in attempts.items()}
+
+    def move(self, steps):
+        first, snapshot = self.servers[0], self.servers[0].home / "consul.snap"
+        saved = time.monotonic()
+        first.cli(CONSUL, ROOT, "snapshot", "save", snapshot)
+        for each in self.servers:
+            each.kill()
+        stopped = steps[f"{self.name} stopped"] = time.monotonic()
+        for each in self.servers:
+            each.run_from(snapshot)
+        eventually(lambda: ask(first, "GET", "/v1/kv/where", ROOT).status == 200, "the data")
+        steps[f"{self.name} has a leader"] = time.monotonic()
+        self.wait_for_voters(first)
+        steps[f"{self.name} has three voters"] = time.monotonic()
+        first.cli(BINARY, ROOT, "migrate", "verify", "-snapshot", snapshot)
+        self.client.kill()
+        self.client.keep_consul_data()
+        self.client.run(BINARY)
+        steps[f"{self.name} client started"] = time.monotonic()
+        eventually(lambda: self.write() == "ok", "a write through the client")
+        kept = {key for key, began, ended in self.written if ended < saved or began > stopped}
+        assert kept <= set(api(first, "GET", "kv/probe/?keys&consistent"))
+
+
+def replication_findings(host):
+    found = json.loads(run(host, "migrate check", "-format=json").stdout)["Findings"]
+    return [(each["Severity"], each["Subjects"]) for each in found if each["Topic"] == "token-replication"]
+
+
+@pytest.mark.timeout(600)
 def test_federated_datacenters_move_one_after_the_other(hosts, tmp_path):
-    common = {"server": True, "bootstrap": True, "primary_datacenter": "dc1", "connect": {"enabled": True}, "retry_interval_wan": "1s"}
-    primary = hosts("s1", common | DENY)
-    acl = DENY["acl"] | {"enable_token_replication": True, "tokens": {"replication": ROOT}}
-    secondary = hosts("s2", common | {"datacenter": "dc2", "acl": acl, "retry_join_wan": [f"{HOST}:{primary.ports['serf_wan']}"]})
-    primary.run(CONSUL)
-    wait_for_ca(primary)
-    secondary.run(CONSUL)
-    eventually(lambda: ask(secondary, "GET", "/v1/agent/connect/ca/leaf/web", ROOT).status == 200, "the secondary's CA")
+    """With -s, it prints the times of the guide's section on downtime."""
+    dc1, dc2 = Site(hosts, "dc1", {"initial_management": ROOT}), Site(hosts, "dc2", {"replication": ROOT})
+    primary, secondary = dc1.servers[0], dc2.servers[0]
+    dc1.start(dc1)
+    api(primary, "PUT", "acl/policy", {"Name": "dns", "Rules": 'node_prefix "" { policy = "read" } service "web" { policy = "read" }'})
+    api(primary, "PUT", "acl/token/00000000-0000-0000-0000-000000000002", {"Policies": [{"Name": "dns"}]})
     management = [{"Name": "global-management"}]
+    uncached = api(primary, "PUT", "acl/token", {"Policies": management})["SecretID"]
+    dc2.start(dc1)
+    for each in (primary, dc2.client):
+        assert replication_findings(each) == [("blocker", ["dc2"])]
+    for each in dc2.servers:
+        each.config["acl"]["enable_token_replication"] = True
+        each.kill()
+        each.run(CONSUL)
+        dc2.wait_for_voters(each)
+    eventually(lambda: not replication_findings(primary), "token replication")
     local = api(secondary, "PUT", "acl/token", {"Local": True, "Policies": management})["SecretID"]
-    api(secondary, "PUT", "kv/where", "dc2")
     (tmp_path / "root.pem").write_text(api(primary, "GET", "connect/ca/roots")["Roots"][0]["RootCert"])
     assert "in this order: dc1, dc2." in secondary.cli(BINARY, ROOT, "migrate", "check")
 
-    for each in (primary, secondary):
-        snapshot = tmp_path / f"{each.name}.snap"
-        each.cli(CONSUL, ROOT, "snapshot", "save", snapshot)
-        each.kill()
-        each.run_from(snapshot)
-        eventually(lambda each=each: ask(each, "GET", "/v1/acl/tokens", ROOT).status == 200, "the management token")
-        print(each.cli(BINARY, ROOT, "migrate", "verify", "-snapshot", snapshot))
-        if each is primary:
-            eventually(lambda: MIXED in ask(primary, "GET", "/v1/kv/where?dc=dc2", ROOT).text, "the error naming Consul")
+    probes, steps, began = dc1.probes(dc2) | dc2.probes(dc1), {}, time.monotonic()
+    try:
+        dc1.move(steps)
+        eventually(lambda: MIXED in ask(primary, "GET", "/v1/kv/where?dc=dc2", ROOT).text, "the error naming Consul")
+        assert ask(dc2.client, "GET", "/v1/kv/where", uncached).status == 200
+        for site, kind in itertools.product(("dc1", "dc2"), ("read", "write", "DNS")):
+            probes[f"{site} {kind}"].wait_until_steady()
+        dc2.move(steps)
+        for each in probes.values():
+            each.wait_until_steady()
+    finally:
+        print(*(f"{step}: {at - began:.1f} s" for step, at in steps.items()), sep="\n")
+        for name, each in probes.items():
+            each.done.set()
+            print(f"{name}: {each.changes(began)}")
+    assert {outcome for each in probes.values() for _, outcome in each.samples} == {"ok", "unavailable"}
 
-    eventually(lambda: ask(primary, "GET", "/v1/kv/where?dc=dc2&raw", ROOT).text == "dc2", "a request to dc2")
+    assert ask(primary, "GET", "/v1/kv/where?dc=dc2&raw", ROOT).text == "dc2"
     assert ask(secondary, "GET", "/v1/kv/where", local).status == 200
     policy = api(primary, "PUT", "acl/policy", {"Name": "later"})["ID"]
     eventually(lambda: ask(secondary, "GET", f"/v1/acl/policy/{policy}", local).status == 200, "replication")

@@ -47,6 +47,41 @@ void check_version(const std::string& version, const std::string& node, findings
               node);
 }
 
+// Between the primary's move and its own, a secondary can resolve only the tokens that it stores.
+void check_token_replication(const api_client& client, const std::string& datacenter,
+                             findings& found) {
+  constexpr int acls_disabled = 401;
+  const auto response =
+      client.expect("GET", "/v1/acl/replication", {{"dc", datacenter}}, {}, {200, acls_disabled});
+  if (response && response->status == acls_disabled)
+    return;
+  const auto status = gateway::cli::object_of(response ? response->body : "");
+  if (!status.contains("Enabled"))
+    return found.add({severity::unchecked, "token-replication",
+                      "Token replication was not checked: " +
+                          (response ? "the response has no status" : response.error().detail),
+                      "Run the check again when these datacenters respond."},
+                     datacenter);
+  if (!bool_at(status, "Enabled"))
+    return;  // a primary
+  if (text_at(status, "ReplicationType") != "tokens")
+    return found.add({severity::blocker, "token-replication",
+                      "These secondary datacenters do not replicate tokens. From the primary's "
+                      "move until their own, they refuse every token that they have not cached.",
+                      "Before the primary moves, set acl.enable_token_replication and "
+                      "acl.tokens.replication on their servers, and restart those one at a time."},
+                     datacenter);
+  // Both times are RFC 3339 in UTC.
+  if (!bool_at(status, "Running") ||
+      gateway::cli::number_at(status, "ReplicatedTokenIndex") == "0" ||
+      text_at(status, "LastError") > text_at(status, "LastSuccess"))
+    found.add({severity::blocker, "token-replication",
+               "Token replication in these secondary datacenters fails or has not finished, so "
+               "they may lack tokens once the primary has moved.",
+               "Read /v1/acl/replication there. The replication token needs acl:write."},
+              datacenter);
+}
+
 void check_datacenters(const api_client& client, const object& settings, findings& found) {
   const auto listed = client.expect("GET", "/v1/catalog/datacenters");
   if (!listed)
@@ -59,12 +94,16 @@ void check_datacenters(const api_client& client, const object& settings, finding
       order.emplace_back(each.get_string());
   }
   std::ranges::stable_partition(order, [&](const auto& name) { return name == primary; });
-  if (order.size() > 1)
-    found.add({severity::warning, "datacenters",
-               "Consul and troupe cannot federate. Requests and replication between datacenters "
-               "stop until both have moved.",
-               fmt::format("Run this check in each, and move them in this order: {}.",
-                           fmt::join(order, ", "))});
+  if (order.size() <= 1)
+    return;
+  for (const auto& datacenter : order)
+    check_token_replication(client, datacenter, found);
+  found.add({severity::warning, "datacenters",
+             "Consul and troupe cannot federate. Requests and replication between datacenters "
+             "stop until both have moved.",
+             fmt::format(
+                 "Run this check in each before the first moves. Then move them in this order: {}.",
+                 fmt::join(order, ", "))});
 }
 
 void check_envoy(const object& self, findings& found) {
@@ -198,10 +237,6 @@ void check_configuration(const std::vector<std::string>& paths, findings& found)
                "This client has no agent token in its configuration, and one that was set through "
                "the API is lost at a restart.",
                "Set acl.tokens.agent."});
-  if (config->server && !config->watches.empty())
-    found.add({severity::warning, "configuration",
-               "This server's watches would see an empty datacenter until the restore.",
-               "Remove them for the first start."});
 }
 
 }  // namespace troupe::agent::migrate
