@@ -133,7 +133,7 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
     assert healthy_voters(local, "?dc=dc2")[heir] == "leader"
     remote[int(victim[-1]) - 1].kill()
     tab.until(lambda: any(victim in row and "failed" in row for row in tab.rows()), "gossip to detect the failure", seconds=90)
-    assert tab.row(victim, "failed").split("\t")[4:7] == ["-"] * 3  # no lag, last contact or stable time
+    assert tab.row(victim, "failed").split("\t")[5:8] == ["-"] * 3  # no lag, last contact or stable time
     tab.shows("2 of 3 servers healthy, 0 may fail")
     tab.click(victim)
     assert "Use the UI of an agent in dc2." in tab.why_disabled("Force leave")

@@ -122,6 +122,7 @@ def test_an_agent_reports_its_proxies_across_a_leader_change_and_speaks_for_itse
     all_clear(client)
     set_health(client, db, "fail")
     assert exactly(client, "service_check")["Problems"][0]["Service"] == "db"
+    wait_for(lambda: "'Healthy': False" in str(api(client, "GET", "agent/connect/proxy/web-sidecar-proxy")), what="the proxy's update")
 
     for each in servers:
         each.pause()

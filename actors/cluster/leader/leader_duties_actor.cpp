@@ -10,12 +10,10 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/acl/acl_review.hpp"
-#include "actors/acl/first_access.hpp"
-#include "actors/acl/requests.hpp"
 #include "actors/ca/requests.hpp"
 #include "actors/ca/root_review.hpp"
 #include "actors/catalog/requests.hpp"
+#include "actors/cluster/leader/acl_duty.hpp"
 #include "actors/cluster/leader/bootstrap_queue.hpp"
 #include "actors/cluster/leader/member_reconcile.hpp"
 #include "actors/cluster/leader/node_names.hpp"
@@ -81,6 +79,8 @@ class leader_duties_state {
   }
 
  private:
+  friend class acl_duty<leader_duties_state>;
+
   struct duty {
     time_point due = time_point::max();
     std::chrono::nanoseconds backoff{0};
@@ -101,7 +101,7 @@ class leader_duties_state {
       return;
     term_ = change.term();
     leads_ = change.is_leader();
-    last_restore_.reset();
+    acls_.on_new_term();
     begin_anew();
   }
 
@@ -114,9 +114,8 @@ class leader_duties_state {
     authority_ = {.due = settings_.connect_enabled ? due : time_point::max()};
     access_ = {.due = settings_.access_control ? due : time_point::max()};
     queue_bootstrap_entries();
-    first_access_done_ = 0;
-    restore_checked_ = settings_.initial_management.empty();
-    node_trust_checked_ = authority_configured_ = authority_waits_ = false;
+    acls_.restart();
+    authority_configured_ = authority_waits_ = false;
     run_what_is_due();
   }
 
@@ -170,7 +169,7 @@ class leader_duties_state {
     if (begin(tombstones_))
       look_at_tombstones();
     if (begin(access_))
-      look_after_access();
+      acls_.step();
     schedule_tick();
   }
 
@@ -504,135 +503,6 @@ class leader_duties_state {
         });
   }
 
-  // -- access control --------------------------------------------------------------
-
-  // One after the other what is there from the beginning, then now and then tokens whose time is
-  // over: they are good for nothing already.
-  void look_after_access() {
-    if (!restore_checked_)
-      return check_for_restore();
-    if (!node_trust_checked_)
-      return check_node_trust();
-    const auto first = first_access(settings_.initial_management);
-    if (first_access_done_ < first.size())
-      return propose_access(first[first_access_done_]);
-    ask<m::AclTokens>(
-        needs_.router, m::AclTokensQuery{},
-        [this](const m::AclTokens& all) {
-          const auto now_ns = needs_.unix_now_s() * 1'000'000'000;
-          const bool any_over =
-              std::any_of(all.tokens().begin(), all.tokens().end(), [&](const auto& token) {
-                return token.expiration_time() != 0 && token.expiration_time() <= now_ns;
-              });
-          if (!any_over)
-            return done(access_, now() + settings_.expiry_interval);
-          m::Command command;
-          command.mutable_acl()->set_expire_before_ns(now_ns);
-          propose_access(std::move(command));
-        },
-        [this](const caf::error& why) { failed(access_, "failed to list ACL tokens", why); });
-  }
-
-  // Only a restore brings the configured token back. If every election did, it could not be
-  // revoked. A restore of an earlier term counts until the first ACL write, which may be a
-  // deletion.
-  void check_for_restore() {
-    ask<m::AclTokens>(
-        needs_.router, m::AclTokensQuery{},
-        [this](const m::AclTokens& all) {
-          const auto restored = all.meta().restored();
-          const bool is_of_this_term = last_restore_.value_or(restored) != restored;
-          std::vector<m::Command> commands;
-          if (is_of_this_term || (restored != 0 && all.meta().index() == restored))
-            commands = access_after_restore(settings_.initial_management, needs_.new_id(),
-                                            needs_.unix_now_s() * 1'000'000'000);
-          restore_access(std::move(commands), restored);
-        },
-        [this](const caf::error& why) { failed(access_, "failed to list ACL tokens", why); });
-  }
-
-  void restore_access(std::vector<m::Command> commands, std::uint64_t restored) {
-    if (commands.empty()) {
-      last_restore_ = restored;
-      restore_checked_ = true;
-      return done(access_, now());
-    }
-    m::Propose proposal;
-    *proposal.mutable_command() = std::move(commands.front());
-    commands.erase(commands.begin());
-    ask<m::CommandResult>(
-        needs_.raft_peer, std::move(proposal),
-        [this, commands, restored](const m::CommandResult& outcome) {
-          if (outcome.error().empty())
-            log::warn("acl: added the token of acl.tokens.initial_management after a restore");
-          restore_access(commands, restored);
-        },
-        [this](const caf::error& why) { failed(access_, "failed to initialize ACLs", why); });
-  }
-
-  // A new datacenter is marked as such before its anonymous token exists: see
-  // storage/acl/node_trust.
-  void check_node_trust() {
-    const auto checked = [this] {
-      node_trust_checked_ = true;
-      review_stored_acls();
-      done(access_, now());
-    };
-    const auto retry = [this, checked](const caf::error& why) {
-      if (from_caf(why).code == m::errc::unknown_request)
-        return checked();  // beside a server of 0.10.0 it is an upgraded datacenter
-      failed(access_, "failed to set up ACLs", why);
-    };
-    ask<m::AclNodeTrust>(
-        needs_.router, m::AclNodeTrustQuery{},
-        [this, checked, retry](const m::AclNodeTrust& trust) {
-          warn_of(acl_warnings(trust));
-          if (trust.has_settings())
-            return checked();
-          m::Command command;
-          command.mutable_node_trust()->set_initialize(true);
-          propose(
-              std::move(command), [checked](const m::CommandResult&) { checked(); }, retry);
-        },
-        retry);
-  }
-
-  void review_stored_acls() {
-    const auto skipped = [](const caf::error& why) {
-      log::warn("acl: failed to check stored definitions: {}", text_of(why));
-    };
-    ask<m::AclPolicies>(
-        needs_.router, m::AclPoliciesQuery{},
-        [](const m::AclPolicies& all) { warn_of(acl_warnings(all)); }, skipped);
-    ask<m::AclAuthMethods>(
-        needs_.router, m::AclAuthMethodsQuery{},
-        [this, skipped](const m::AclAuthMethods& methods) {
-          ask<m::AclBindingRules>(
-              needs_.router, m::AclBindingRulesQuery{},
-              [methods](const m::AclBindingRules& rules) { warn_of(acl_warnings(methods, rules)); },
-              skipped);
-        },
-        skipped);
-  }
-
-  static void warn_of(const std::vector<std::string>& warnings) {
-    for (const auto& warning : warnings)
-      log::warn("acl: {}", warning);
-  }
-
-  // A refusal says that it was done before.
-  void propose_access(m::Command command) {
-    m::Propose proposal;
-    *proposal.mutable_command() = std::move(command);
-    ask<m::CommandResult>(
-        needs_.router, std::move(proposal),
-        [this](const m::CommandResult&) {
-          ++first_access_done_;
-          done(access_, now());
-        },
-        [this](const caf::error& why) { failed(access_, "failed to initialize ACLs", why); });
-  }
-
   // -- tombstones ------------------------------------------------------------------
 
   void look_at_tombstones() {
@@ -691,10 +561,7 @@ class leader_duties_state {
   duty entries_;
   bootstrap_queue bootstrap_;
   bool authority_waits_ = false;  // for bootstrap entries
-  std::size_t first_access_done_ = 0;
-  bool restore_checked_ = false;
-  std::optional<std::uint64_t> last_restore_;  // its index, as last read in this term
-  bool node_trust_checked_ = false;
+  acl_duty<leader_duties_state> acls_{this};
   bool authority_configured_ = false;
   expiry_announcer expiry_;
   round round_;

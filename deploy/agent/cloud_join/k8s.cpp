@@ -65,7 +65,6 @@ result<address_list> discover_k8s(const cloud_entry& entry, api_session& session
   http::request request{.headers = {{"accept", "application/json"}}};
   if (!access->authorization.empty())
     request.headers["authorization"] = access->authorization;
-  address_list found;
   const auto listed = for_each_page([&](const std::string& cursor) -> result<std::string> {
     request.url = with_query(url, {{"labelSelector", entry["label_selector"]},
                                    {"fieldSelector", entry["field_selector"]},
@@ -77,12 +76,12 @@ result<address_list> discover_k8s(const cloud_entry& entry, api_session& session
     if ((*page)["kind"].text() != "PodList")
       return failure{errc::failed, "listing pods: the response is not a PodList"};
     for (const auto& pod : (*page)["items"].items())
-      found.push_back(pod_address(pod, uses_host_network(entry)));
+      session.found.push_back(pod_address(pod, uses_host_network(entry)));
     return (*page)["metadata"]["continue"].text();
   });
   if (!listed)
     return listed.error();
-  return found;
+  return session.found;
 }
 
 }  // namespace troupe::agent::cloud_join
