@@ -4,7 +4,7 @@
 #include <string>
 
 namespace troupe::messages {
-class HealthChecks;
+class HealthChecks;  // NOLINT(readability-identifier-naming)
 }
 
 namespace troupe::actors {

@@ -150,6 +150,8 @@ def test_values_for_backups_client_storage_and_sync(kubernetes, tmp_path):  # no
     release = Release(kubernetes, "troupe")
     release.refuses("needs a bucket", "backups.s3.encryption=AES256")
     release.refuses("needs backups.s3.encryption", "backups.s3.bucket=b", "backups.s3.kmsKey=k")
+    for error, value in (("at least 1s", "interval=0s"), ("must be under", "path=/backups"), ("not a URL", "s3.bucket=s3://b")):
+        release.refuses(error, "backups.enabled=true", f"backups.{value}")
     release.refuses("not both", "client.storage.hostPath=/a", "client.storage.claimName=b")
     # The values that --reuse-values takes from a release of 0.11.0.
     release.apply("backups=null", "syncCatalog=null", "client.storage=null", "server.serviceAccountAnnotations=null")

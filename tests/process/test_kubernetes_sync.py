@@ -212,9 +212,9 @@ def test_annotations_and_selection(site):
     flags = ["-k8s-source-namespace=", "-k8s-default-sync", "-service-prefix=k-", "-add-k8s-namespace-suffix"]
     allowed = f"-allow-k8s-namespace={site.space}"
     for excluding in (["-allow-k8s-namespace=other"], [allowed, f"-deny-k8s-namespace={site.space}"]):
-        site.start(*flags, *excluding).logs(SYNCED).stop()
+        site.start(*flags, *excluding).logs(SYNCED).logs("no Service is selected").stop()
         assert list(site.call("catalog/services").json()) == ["consul"]
-    site.start(*flags, allowed).logs(SYNCED)
+    sync = site.start(*flags, allowed).logs(SYNCED)
     found = {each["Service"]: each for each in site.call(f"catalog/node-services/{NODE}").json()["Services"]}
     ports = {"shop": 9090, f"k-plain-{site.space}": 8080, f"k-numbered-{site.space}": 1234}
     assert {name: each["Port"] for name, each in found.items()} == ports
@@ -222,8 +222,9 @@ def test_annotations_and_selection(site):
     assert (shop["ID"], shop["Tags"], shop["Weights"]["Passing"]) == (f"k8s:{site.space}:web:10.0.0.1", ["k8s", "a", "b,c"], 7)
     origin = {"source": "kubernetes", "k8s-ns": site.space, "k8s-ref-name": "web-0", "k8s-node-name": "host", "k8s-topology-zone": "z"}
     assert shop["Meta"] == {"team": 'é"', **{f"external-{key}": value for key, value in origin.items()}}
-    site.service("web", name="store")
-    site.reaches("store", 1)
+    site.service("web", name="store.v1", tag="a")
+    sync.logs("service-tag: unknown").logs("with a dot")
+    site.reaches("store.v1", 1)
     assert site.hosts("shop") == []
 
 
@@ -369,6 +370,9 @@ def test_invalid_flags_and_the_node_of_an_agent_are_refused(site):
         "-watch-timeout=0s",
         "-repair-interval=2h",
         "-log-level=x",
+        "-allow-k8s-namespace=a,b",
+        "-deny-k8s-namespace=Default",
+        "-k8s-source-namespace=*",
         "-kubeconfig=/kubeconfig",
     ):
         done = run(site.server, "sync kubernetes", flag)

@@ -11,6 +11,7 @@ from support.agent import BINARY, wait_for
 from support.datacenter import voters
 from support.mesh_traffic import wait_for_ca
 from support.peering import generate_token, own_ports
+from support.problems import all_clear, problem
 from support.sites import site
 from support.upgrades import FINALIZE, STATUS, check_level_8_is_refused, check_level_8_works, level_8_snapshot, level_and_rollback, refusal
 from upgrade.cluster import SECONDS, Cluster, eventually, read, write
@@ -303,3 +304,17 @@ def test_a_secondary_creates_peerings_under_an_older_primary(agents, release):
     config = {"primary_datacenter": "dc1", "retry_join_wan": [f"127.0.0.1:{primary.ports['serf_wan']}"], "ports": ports}
     secondary = wait_for_ca(agents("-datacenter=dc2", config=config, port=ports["http"]))
     eventually(lambda: generate_token(secondary, "east"), "a peering token")
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_problem_list_follows_the_upgrade(cluster):
+    first, *others = upgrade_order(cluster, "last")
+    cluster.upgrade(first)
+    problem(cluster.servers[first], "upgrade", Subject="versions")
+    for name in others:
+        cluster.upgrade(name)
+    problem(cluster.servers[first], "agent_version", Node="c1")
+    problem(cluster.servers[first], "upgrade", Title="The upgrade is not finalized")
+    cluster.upgrade("c1")
+    write(cluster.client, FINALIZE)
+    all_clear(cluster.client)

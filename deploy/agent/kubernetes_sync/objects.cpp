@@ -83,6 +83,11 @@ result<void> apply_annotation(std::string_view name, const std::string& value,
     add_tags(word, to.shared);
   } else if (name.starts_with(meta_prefix)) {
     (*to.shared.mutable_meta())[std::string(name.substr(meta_prefix.size()))] = value;
+    if (!actors::validate_service_meta(to.shared.meta()))  // its error would log the value
+      return invalid_annotation(
+          name, "over a limit, or its key has more than letters, digits, '-' and '_'");
+  } else if (name != "sync" && name != "port" && name != "weight") {
+    to.warnings.push_back(invalid_annotation(name, "unknown, and ignored").detail);
   }
   return {};
 }
@@ -156,15 +161,16 @@ result<std::optional<service_template>> parse_service(const boost::json::object&
   }
   if (!is_valid_service_name(made.shared.service()))
     return invalid_annotation("name", "the service name is invalid or reserved");
+  if (made.shared.service().find('.') != std::string::npos)
+    made.warnings.emplace_back("DNS cannot find a service name with a dot");
   auto& meta = *made.shared.mutable_meta();
   meta["external-source"] = "kubernetes";
   meta["external-k8s-ns"] = space;
   auto largest = meta;
   for (const std::string key : {pod_meta, node_meta, zone_meta})
     largest.insert({key, ""});
-  if (!actors::validate_service_meta(largest))  // its error would put the value into the log
-    return invalid_annotation("meta-*",
-                              "a key is invalid, a value too long, or there are too many");
+  if (!actors::validate_service_meta(largest))
+    return invalid_annotation("meta-*", "there are too many");
   return std::optional(std::move(made));
 }
 

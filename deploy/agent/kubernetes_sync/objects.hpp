@@ -25,6 +25,7 @@ struct service_selection {
 struct service_template {
   messages::NodeService shared;          // by all instances
   std::optional<std::string> port_name;  // unset: the port of `shared`
+  std::vector<std::string> warnings;
 };
 
 struct slice_endpoint {

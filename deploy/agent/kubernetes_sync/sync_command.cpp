@@ -16,6 +16,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
+bool is_namespace_name(const std::string& name) {
+  return !name.empty() &&
+         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
+}
+
 struct sync_flags {
   sync_options options;
   std::string node = "kubernetes-sync";
@@ -60,6 +65,16 @@ struct sync_flags {
       return "-node-name is invalid or reserved: use letters, digits, '-', '_' and '.'.";
     if (!is_valid_service_name(options.selection.prefix + "a"))
       return "-service-prefix is invalid: use letters, digits, '-', '_' and '.'.";
+    for (const auto& [flag, names] :
+         {std::pair{"-k8s-source-namespace", std::vector{options.feed.source_namespace}},
+          {"-allow-k8s-namespace", options.selection.allowed_namespaces},
+          {"-deny-k8s-namespace", options.selection.denied_namespaces}}) {
+      const std::string everywhere = std::string_view(flag) == "-k8s-source-namespace" ? "" : "*";
+      for (const auto& name : names) {
+        if (name != everywhere && !is_namespace_name(name))
+          return std::string(flag) + " takes one name, of lowercase letters, digits and '-'.";
+      }
+    }
     for (const auto time : {options.repair_interval, options.feed.watch_timeout}) {
       if (time < 1s || time > 1h)
         return "-repair-interval and -watch-timeout must be between 1s and 1h.";

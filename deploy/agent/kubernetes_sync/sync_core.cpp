@@ -30,18 +30,25 @@ bool is_same_instance(const synced_instance& a, const synced_instance& b) {
 
 }  // namespace
 
+void sync_core::enqueue_change(const std::string& key) {
+  pending_.keys.insert(key);
+  if (has_catalog_)
+    watched_.keys.insert(key);
+}
+
 sync_core::service_state& sync_core::mark_all_dirty(const std::string& key) {
   auto& state = services_[key];
   for (const auto& each : state.slices_of)
     state.dirty.insert(each.first);
   for (const auto& each : state.stored)
     state.dirty.insert(each.first);
-  pending_.insert(key);
+  pending_.keys.insert(key);
   return state;
 }
 
 void sync_core::set_service(const std::string& key, std::optional<service_template> wanted) {
   auto& state = mark_all_dirty(key);
+  enqueue_change(key);
   state.wanted = std::move(wanted);
   state.is_frozen = false;
 }
@@ -69,7 +76,7 @@ void sync_core::set_slice(const std::string& key, endpoint_slice slice) {
       if (slices.empty())
         state.slices_of.erase(id);
       state.dirty.insert(id);
-      pending_.insert(in.service);
+      enqueue_change(in.service);
     }
   };
   auto& known = slices_[key];
@@ -81,6 +88,7 @@ void sync_core::set_slice(const std::string& key, endpoint_slice slice) {
 }
 
 void sync_core::set_catalog(std::vector<synced_instance> instances) {
+  has_catalog_ = true;
   for (auto& each : services_)
     each.second.stored.clear();
   for (auto& each : instances) {
@@ -149,15 +157,18 @@ write_batch sync_core::take_dirty(const std::string& key) {
 }
 
 std::optional<write_batch> sync_core::next_batch() {
-  while (!pending_.empty()) {
-    const auto next = pending_.upper_bound(last_turn_);
-    last_turn_ = next == pending_.end() ? *pending_.begin() : *next;
-    if (auto batch = take_dirty(last_turn_); !batch.written.empty() || !batch.removed.empty())
+  is_watched_turn_ = !is_watched_turn_;
+  while (!pending_.keys.empty()) {
+    auto& [keys, key] = is_watched_turn_ && !watched_.keys.empty() ? watched_ : pending_;
+    const auto next = keys.upper_bound(key);
+    key = next == keys.end() ? *keys.begin() : *next;
+    if (auto batch = take_dirty(key); !batch.written.empty() || !batch.removed.empty())
       return batch;
-    pending_.erase(last_turn_);
-    if (const auto& state = services_.at(last_turn_);
+    pending_.keys.erase(key);
+    watched_.keys.erase(key);
+    if (const auto& state = services_.at(key);
         !state.wanted && !state.is_frozen && state.slices_of.empty() && state.stored.empty())
-      services_.erase(last_turn_);
+      services_.erase(key);
   }
   return std::nullopt;
 }

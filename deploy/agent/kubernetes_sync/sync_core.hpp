@@ -51,14 +51,24 @@ class sync_core {
     std::set<std::string> dirty;
   };
 
+  // Services, which take turns.
+  struct service_queue {
+    std::set<std::string> keys;
+    std::string last;
+  };
+
+  void enqueue_change(const std::string& key);
   service_state& mark_all_dirty(const std::string& key);
   std::optional<synced_instance> desired(const std::string& key, const std::string& id) const;
   write_batch take_dirty(const std::string& key);
 
   std::map<std::string, service_state> services_;
   std::map<std::string, endpoint_slice> slices_;
-  std::set<std::string> pending_;  // Services, which take turns
-  std::string last_turn_;
+  // They alternate, so that a long first sync or repair delays a watched change by one write.
+  service_queue pending_;
+  service_queue watched_;
+  bool is_watched_turn_ = false;
+  bool has_catalog_ = false;
 };
 
 }  // namespace troupe::agent::kubernetes_sync

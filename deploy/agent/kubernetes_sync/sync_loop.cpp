@@ -59,6 +59,11 @@ class sync_term {
     if (is_deleted)
       return core_.set_service(key, std::nullopt);
     auto parsed = parse_service(object, options_->selection);
+    has_selected_ = has_selected_ || !parsed || parsed->has_value();
+    if (const auto* made = parsed ? &*parsed : nullptr; made != nullptr && made->has_value()) {
+      for (const auto& each : (*made)->warnings)
+        actors::log::warn("sync: Service {}: {}", key, each);
+    }
     if (parsed)
       return core_.set_service(key, *std::move(parsed));
     actors::log::warn("sync: Service {} is invalid: {}", key, parsed.error().detail);
@@ -96,8 +101,11 @@ class sync_term {
     }
     if (const auto batch = core_.next_batch())
       return write(*batch);
-    if (!std::exchange(has_caught_up_, true))
-      actors::log::info("sync: initial sync finished");
+    if (!std::exchange(has_caught_up_, true)) {
+      if (!has_selected_)
+        actors::log::warn("sync: no Service is selected: check the namespaces and annotations");
+      actors::log::info("sync: initial sync finished: written={} removed={}", written_, removed_);
+    }
     return std::min(renew_at_, repair_at_);
   }
 
@@ -106,6 +114,8 @@ class sync_term {
       actors::log::debug("sync: Service {}: wrote {} instances, removed {}", batch.service,
                          batch.written.size(), batch.removed.size());
       core_.committed(batch);
+      written_ += batch.written.size();
+      removed_ += batch.removed.size();
     } else if (done.error().code == errc::bad_request) {
       actors::log::warn("sync: Service {} was refused: {}", batch.service, done.error().detail);
       core_.refused(batch);
@@ -124,6 +134,9 @@ class sync_term {
   time_point repair_at_;
   time_point retry_at_;
   bool has_caught_up_ = false;
+  bool has_selected_ = false;
+  std::size_t written_ = 0;
+  std::size_t removed_ = 0;
 };
 
 result<void> lock_and_sync(const sync_options& options, catalog_node& node) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <caf/send.hpp>
+#include <fmt/format.h>
 
 #include "actors/blocking_query/list_cache.hpp"
 #include "actors/catalog/catalog_actor.hpp"

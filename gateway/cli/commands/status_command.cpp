@@ -54,8 +54,8 @@ std::string problem_text(const messages::Problem& problem, bool with_datacenter,
   const auto line = [](std::string_view label, const std::string& text) {
     return text.empty() ? "" : fmt::format("{:<12} {}\n", label, in_one_line(text));
   };
-  const auto head = line(problem.severity(), (with_datacenter ? problem.datacenter() + ": " : "") +
-                                                 problem.title() + ". " + problem.impact());
+  auto head = line(problem.severity(), (with_datacenter ? problem.datacenter() + ": " : "") +
+                                           problem.title() + ". " + problem.impact());
   if (!is_detailed)
     return head;
   const std::time_t since = std::chrono::nanoseconds(problem.since()) / std::chrono::seconds(1);

@@ -26,6 +26,21 @@
 {{- if and (values $s3 | compact) (or (not $s3.bucket) $v.backups.path) }}
   {{- fail "backups.s3 needs a bucket, and excludes backups.path" }}
 {{- end }}
+{{- if and ($v.backups).enabled $v.backups.path }}
+  {{- $isWritable := false }}
+  {{- range append ($v.server.extraVolumeMounts | default list) (dict "mountPath" "/troupe/data") }}
+    {{- $isWritable = or $isWritable (hasPrefix (print (clean .mountPath) "/") (print (clean $v.backups.path) "/")) }}
+  {{- end }}
+  {{- if not $isWritable }}
+    {{- fail "backups.path must be under /troupe/data or one of server.extraVolumeMounts" }}
+  {{- end }}
+{{- end }}
+{{- if and (($v.backups).interval) (not (regexMatch "[1-9][0-9.]*(h|s|m([^s]|$))" $v.backups.interval)) }}
+  {{- fail "backups.interval must be at least 1s" }}
+{{- end }}
+{{- if contains "/" ($s3.bucket | default "") }}
+  {{- fail "backups.s3.bucket is a name, not a URL; see backups.s3.keyPrefix" }}
+{{- end }}
 {{- if and $s3.kmsKey (ne $s3.encryption "aws:kms") }}
   {{- fail "backups.s3.kmsKey needs backups.s3.encryption=aws:kms" }}
 {{- end }}
