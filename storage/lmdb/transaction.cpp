@@ -14,6 +14,13 @@ using messages::result;
 
 namespace {
 
+// LMDB gives a reader its ID first, and copies that transaction's meta page afterwards. The second
+// commit from then overwrites the page, so a preempted reader would see later data under the old
+// ID.
+bool may_be_overtaken(MDB_txn* reader, const write_journal& journal) {
+  return journal.last_commit() >= mdb_txn_id(reader) + 2;
+}
+
 MDB_val val(std::string_view bytes) {
   return {bytes.size(), const_cast<char*>(bytes.data())};
 }
@@ -291,6 +298,10 @@ result<read_transaction> read_transaction::open(const environment& env) {
     return lmdb_failure(code, "reading", env.path());
   read_transaction made(env.seen_by(mdb_txn_id(txn)), txn);
   made.reading_ = true;
+  if (may_be_overtaken(txn, env.journal())) {
+    if (auto renewed = made.renew(); !renewed)
+      return renewed.error();
+  }
   return made;
 }
 
@@ -309,11 +320,13 @@ read_transaction::~read_transaction() {
 }
 
 result<void> read_transaction::renew() {
-  reset();
   failure_.reset();
-  if (const int code = mdb_txn_renew(txn_))
-    return lmdb_failure(code, "reading", env_->path());
-  active_ = true;
+  do {
+    reset();
+    if (const int code = mdb_txn_renew(txn_))
+      return lmdb_failure(code, "reading", env_->path());
+    active_ = true;
+  } while (may_be_overtaken(txn_, journal()));
   if (const auto& now = env_->home().seen_by(mdb_txn_id(txn_)); &now != env_) {
     close_cursors();  // they stand in the other tables
     env_ = &now;
@@ -431,6 +444,7 @@ result<void> write_transaction::commit() {
   if (const auto number = mdb_txn_id(txn_);
       outer_ == nullptr && &env_->home().seen_by(number) != env_)
     env_->home().use(env_->number(), number);
+  journal().begin_commit(mdb_txn_id(txn_));
   if (const int code = mdb_txn_commit(std::exchange(txn_, nullptr))) {
     failure_ = lmdb_failure(code, "writing", env_->path());
     return *failure_;

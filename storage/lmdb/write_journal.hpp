@@ -4,6 +4,7 @@
 // has not seen. Keys of aborted transactions stay in it, which only costs readers a lookup.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -38,6 +39,10 @@ class write_journal {
   // Stops recording the tables for which keys() was not called since the last sweep.
   void sweep();
 
+  // The moment of the last transaction that has begun to commit.
+  std::uint64_t last_commit() const { return last_commit_; }
+  void begin_commit(std::uint64_t moment) { last_commit_ = moment; }
+
  private:
   struct written_key {
     std::uint64_t moment;
@@ -52,6 +57,7 @@ class write_journal {
     void trim(std::size_t bytes_max);
   };
 
+  std::atomic<std::uint64_t> last_commit_{0};
   std::mutex mutex_;
   std::vector<table> tables_;
 };

@@ -1,7 +1,9 @@
 #include "storage/lmdb/transaction.hpp"
 
+#include <atomic>
 #include <map>
 #include <random>
+#include <thread>
 
 #include "tests/storage/replica.hpp"
 
@@ -49,6 +51,34 @@ rows modelled(const std::map<std::string, std::uint64_t>& model, const std::stri
        ++row)
     found.emplace_back(*row);
   return found;
+}
+
+// It takes a reader that is preempted inside LMDB, so there are more threads than cores.
+TEST(read_snapshots, hold_the_state_of_their_moment_during_writes) {
+  const temporary_directory directory;
+  const auto env = open_environment(directory, std::size_t{4} << 30U);
+  const auto first = read_transaction::open(*env)->moment();
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  std::atomic<int> mismatches = 0;
+  std::vector<std::jthread> readers;
+  while (readers.size() < std::min(2 * std::thread::hardware_concurrency(), 32U))
+    readers.emplace_back([&] {
+      auto txn = read_transaction::open(*env);
+      while (std::chrono::steady_clock::now() < end) {
+        ASSERT_TRUE(txn->renew());
+        if (txn->get<kv_tombstone_table>("k").value_or(first) != txn->moment())
+          ++mismatches;
+      }
+    });
+  for (auto moment = first + 1; std::chrono::steady_clock::now() < end; ++moment) {
+    auto txn = write_transaction::open(*env);
+    txn->put<kv_tombstone_table>("k", moment);
+    ASSERT_TRUE(txn->commit());
+    if (moment % 4 == 0)
+      std::this_thread::yield();
+  }
+  readers.clear();
+  EXPECT_EQ(mismatches, 0);
 }
 
 TEST(keys, sort_as_their_parts_do) {
