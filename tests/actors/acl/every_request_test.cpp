@@ -115,7 +115,8 @@ class every_request : public ::testing::Test {
       tests::fill_at_random(answer, random_, 4, tests::contents::codec);
       leave_visible(nobody_, answer);
       EXPECT_EQ(rows_of(answer), 0) << name << ": " << answer.ShortDebugString();
-    } else {
+    } else if (!std::is_same_v<Request, m::ProblemsQuery>) {
+      // That list is filtered before it is grouped: see process/test_status.py.
       ADD_FAILURE() << name
                     << " is answered, and nothing is left out: " << request.ShortDebugString();
     }

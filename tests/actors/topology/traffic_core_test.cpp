@@ -12,13 +12,13 @@ using namespace std::chrono_literals;
 class traffic_rates : public ::testing::Test {
  protected:
   void report(std::chrono::seconds at, const std::string& service, const std::string& other,
-              bool is_inbound = false, unsigned connections = 20, unsigned failed = 0) {
+              bool is_inbound = false, unsigned failed = 0) {
     messages::TrafficReport sent;
     sent.set_service(service);
     auto& counts = *sent.add_counts();
     counts.mutable_other()->set_name(other);
     counts.set_inbound(is_inbound);
-    counts.set_connections(connections);
+    counts.set_connections(20 + failed);
     counts.set_failed(failed);
     counts.set_open(3);
     core_.record(sent, at);
@@ -48,7 +48,7 @@ TEST_F(traffic_rates, add_up_over_proxies_and_stay_steady) {
 }
 
 TEST_F(traffic_rates, count_a_connection_once_and_a_retry_not_as_a_failure) {
-  report(0s, "db", "web", true, 30, 10);
+  report(0s, "db", "web", true, 10);
   EXPECT_EQ(read(0s).edges(0).history(0).failed(), 1);
   report(1s, "web", "db");
   const auto traffic = read(1s);
