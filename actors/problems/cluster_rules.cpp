@@ -56,8 +56,11 @@ void add_quorum(const m::DatacenterStatus& status, const std::string& own_node,
         {"redundancy", voters < 3 && !departed.empty() ? critical : warning,
          fmt::format("Only {} of {} expected servers vote", voters, expected),
          departed.empty() ? "" : fmt::format("Failed or left: {}", fmt::join(departed, ", "))}));
-  for (auto& each : found)
+  for (auto& each : found) {
     each.set_impact(tolerance_text(reachable, voters));
+    for (const auto& name : departed)  // autopilot's state lists a removed server a little longer
+      each.add_explains(id_of("agent", name));
+  }
 }
 
 void add_versions(const m::DatacenterStatus& status, problem_set& found) {

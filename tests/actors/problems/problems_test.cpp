@@ -114,6 +114,9 @@ TEST(problem_rules, four_voters_are_too_few_only_after_one_has_gone) {
     status.add_servers()->set_voter(true);
   EXPECT_THAT(server_problems(status, "a", 0), IsEmpty());
   EXPECT_EQ(server_problems(status, "a", 0, {"e"}).at(0).detail(), "Failed or left: e");
+  auto all = autopilot_problems(parsed<m::AutopilotState>("servers {name: 'e'}"));
+  all.push_back(server_problems(status, "a", 0, {"e"}).at(0));
+  EXPECT_THAT(brief(root_causes(all)), ElementsAre("warning redundancy//"));
 }
 
 TEST(problem_rules, a_certificate_warns_by_its_lifetime) {
