@@ -2,6 +2,32 @@
 rule_files: [../../deploy/monitoring/alerts.yml]
 evaluation_interval: 1m
 tests:
+  - name: CriticalProblem
+    interval: 1m
+    input_series:
+      - { series: 'consul_problems{job="troupe",dc="dc1",instance="a",kind="backup",severity="critical"}', values: "1x90" }
+      - { series: 'consul_problems{job="troupe",dc="dc2",instance="a",kind="maintenance",severity="maintenance"}', values: "1x90" }
+    alert_rule_test:
+      - eval_time: 60m
+        alertname: TroupeCriticalProblem
+        exp_alerts:
+          - exp_labels: { dc: dc1, kind: backup, severity: critical }
+            exp_annotations:
+              summary: "dc1 has a critical problem of the kind backup."
+              runbook_url: deploy/docs/status.md
+  - name: Problem
+    interval: 1m
+    input_series:
+      - { series: 'consul_problems{job="troupe",dc="dc1",instance="a",kind="backup",severity="warning"}', values: "1x90" }
+      - { series: 'consul_problems{job="troupe",dc="dc2",instance="a",kind="maintenance",severity="maintenance"}', values: "1x90" }
+    alert_rule_test:
+      - eval_time: 60m
+        alertname: TroupeProblem
+        exp_alerts:
+          - exp_labels: { dc: dc1, kind: backup, severity: warning }
+            exp_annotations:
+              summary: "dc1 has a problem of the kind backup."
+              runbook_url: deploy/docs/status.md
   - name: NoLeader
     interval: 1m
     input_series:
@@ -187,32 +213,6 @@ tests:
             exp_annotations:
               summary: "a has reached limits.rpc_rate."
               runbook_url: deploy/docs/limits.md#rpc
-  - name: CriticalProblem
-    interval: 1m
-    input_series:
-      - { series: 'consul_problems{job="troupe",dc="dc1",instance="a",kind="backup",severity="critical"}', values: "1x90" }
-      - { series: 'consul_problems{job="troupe",dc="dc2",instance="a",kind="maintenance",severity="maintenance"}', values: "1x90" }
-    alert_rule_test:
-      - eval_time: 60m
-        alertname: TroupeCriticalProblem
-        exp_alerts:
-          - exp_labels: { dc: dc1, kind: backup, severity: critical }
-            exp_annotations:
-              summary: "dc1 has a critical problem of the kind backup."
-              runbook_url: deploy/docs/status.md
-  - name: Problem
-    interval: 1m
-    input_series:
-      - { series: 'consul_problems{job="troupe",dc="dc1",instance="a",kind="backup",severity="warning"}', values: "1x90" }
-      - { series: 'consul_problems{job="troupe",dc="dc2",instance="a",kind="maintenance",severity="maintenance"}', values: "1x90" }
-    alert_rule_test:
-      - eval_time: 60m
-        alertname: TroupeProblem
-        exp_alerts:
-          - exp_labels: { dc: dc1, kind: backup, severity: warning }
-            exp_annotations:
-              summary: "dc1 has a problem of the kind backup."
-              runbook_url: deploy/docs/status.md
   - name: Overloaded
     interval: 1m
     input_series:

@@ -143,8 +143,9 @@ def test_every_query_has_data_and_real_failures_raise_their_alerts(agents, progr
     becomes(without_data, [])
     assert prometheus.get("label/dc/values", **{"match[]": 'up{job="troupe"}'}) == ["dc1", "dc2"]
     assert {rule["health"] for rule in prometheus.rules()} == {"ok"}
-    # dc2 has one server and no backups.
-    becomes(prometheus.active, {("NoFailureTolerance", "dc2"), ("BackupNotScheduled", "dc2")})
+    # dc2 has one server and no backups, and no sidecar of web listens.
+    becomes(prometheus.active, {("NoFailureTolerance", "dc2"), ("BackupNotScheduled", "dc2"), ("CriticalProblem", "dc1")})
+    becomes(lambda: {each["metric"]["kind"] for each in prometheus.get("query", query="consul_problems > 0")["result"]}, {"service_check"})
 
     def raises(*alerts):
         becomes(lambda: set(alerts) - prometheus.active(), set())
