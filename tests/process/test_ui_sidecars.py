@@ -1,6 +1,5 @@
 """A sidecar is part of its service; an instance's details and diagnosis; sessions, external nodes and versions."""
 
-import select
 import socket
 
 import pytest
@@ -121,7 +120,9 @@ def test_the_agent_opens_no_connection_for_a_diagnosis(server):
         ok(server, "PUT", "agent/service/register", {"Name": "from", "Kind": "connect-proxy", "Port": port, "Proxy": proxy})
         found = str(ok(server, "GET", "internal/ui/proxy-diagnosis/from"))
         assert "callee in dc1 has 1 healthy" in found and "PRIVATE KEY" not in found
-        assert select.select([listener], [], [], 0)[0] == []
+        listener.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            listener.accept()
     for tail in ("absent", "absent?node=far", "to?node=absent"):
         assert ask(server, "GET", f"/v1/internal/ui/proxy-diagnosis/{tail}", ROOT).status == 404
 
