@@ -1,7 +1,7 @@
 """A catalog proxy behind a load balancer, whose server loses its leader."""
 
 import contextlib
-import select
+import selectors
 import socket
 import socketserver
 import types
@@ -28,8 +28,10 @@ class Relay(socketserver.BaseRequestHandler):
             onward = socket.create_connection((HOST, GRPC_PORT))
         self.server.hits += 1
         other = {onward: self.request, self.request: onward}
-        with onward, contextlib.suppress(OSError):
-            while data := (source := select.select(other, [], [])[0][0]).recv(65536):
+        with onward, selectors.DefaultSelector() as readable, contextlib.suppress(OSError):
+            for each in other:
+                readable.register(each, selectors.EVENT_READ)
+            while data := (source := readable.select()[0][0].fileobj).recv(65536):
                 other[source].sendall(data)
 
 
