@@ -1,6 +1,7 @@
 """The Helm chart: installed into a real API server, and its pods run by kubelet.py."""
 
 import base64
+import contextlib
 import json
 import os
 import pathlib
@@ -16,10 +17,10 @@ import tempfile
 import pytest
 
 from faults.kubelet import Kubelet
-from support import dns
+from support import dns, runbook
 from support.agent import BINARY, wait_for
 from support.failures import has_failed
-from support.kubernetes import PROGRAMS, kubernetes  # noqa: F401
+from support.kubernetes import IS_INSTALLED, PROGRAMS, WHY_NOT, api_server, kubernetes  # noqa: F401
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 CHART = REPOSITORY / "deploy/helm/troupe"
@@ -139,6 +140,24 @@ def test_install_upgrade_and_refused_values(kubernetes):  # noqa: F811
     assert {key for key, value in secrets["server"].items() if release.secrets()["server"][key] != value} == {"tls.crt", "tls.key"}
     kubernetes.must("DELETE", f"{release.prefix}/secrets/troupe-ca")
     release.refuses("troupe-ca is missing")
+
+
+@pytest.mark.skipif(not IS_INSTALLED, reason=WHY_NOT)
+def test_the_manual_installs_a_primary_and_a_secondary_in_two_clusters(tmp_path_factory):
+    [install], [federate] = (runbook.blocks("../kubernetes.md", heading) for heading in ("Install", "Federation"))
+    # No pod runs here, so there is nothing to wait for.
+    examples = {"REGISTRY": "registry.example", "PRIMARY_SERVERS": "dc1.example", "--wait": "--set federation.role=primary"}
+    with contextlib.ExitStack() as stack:
+        dc1, dc2 = (stack.enter_context(contextlib.closing(api_server(tmp_path_factory.mktemp(name), name))) for name in ("dc1", "dc2"))
+        environment = {"HOME": dc1.home, "KUBECONFIG": f"{dc1.kubeconfig}:{dc2.kubeconfig}", "PATH": f"{PROGRAMS}:{os.environ['PATH']}"}
+        notes = runbook.run(install + federate, examples, environment, REPOSITORY)
+        primary, secondary = (api.must("GET", "/api/v1/namespaces/troupe/secrets/troupe-server")["data"] for api in (dc1, dc2))
+        assert all(primary[key] == secondary[key] for key in ("ca.crt", "gossip-key", "replication-token"))
+        assert primary["tls.key"] != secondary["tls.key"]
+
+        read_secrets = "".join(re.findall(r".* get secret .*\n", notes)[:2])
+        printed = runbook.run(read_secrets + 'cat ca.crt; printf %s "$CONSUL_HTTP_TOKEN"', None, environment, dc1.home)
+        assert printed.encode() == base64.b64decode(primary["ca.crt"]) + base64.b64decode(primary["management-token"])
 
 
 def commands_of_manual(prefix):

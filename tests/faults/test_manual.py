@@ -33,6 +33,10 @@ NOT_RUN = [
     ("monitoring.md", "`troupe timeline -follow"),  # never ends
 ]
 
+needs_root = pytest.mark.skipif(
+    pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1", reason="namespaces and other users need root"
+)
+
 
 @pytest.fixture
 def reader(scratch, request):
@@ -97,7 +101,7 @@ def test_hosted_sidecars_outlive_the_agent_until_they_are_stopped(reader):
     assert not reader.host().run(probe)[0]
 
 
-@pytest.mark.skipif(pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1", reason="namespaces and other users need root")
+@needs_root
 def test_a_transparent_proxy(reader, development_server):
     db = 'service { name = "db", port = 8500, connect { sidecar_service {} } }'
     (reader.host().home / "db.hcl").write_text(db)
@@ -108,6 +112,13 @@ def test_a_transparent_proxy(reader, development_server):
 
 def install_envoy(reader):
     (reader.host().root / "bin" / "envoy").symlink_to(ENVOY)
+
+
+def register_mesh_services(reader):
+    """Those of the mesh guide, without the proxy of `web` and without the intention."""
+    (_, services), (_, steps) = sections("mesh.md")["Two services"]
+    (reader.host().home / "services.hcl").write_text(services)
+    reader.type(steps.partition("troupe connect proxy")[0])
 
 
 GATEWAY_IS_UP = "troupe catalog instances -service=mesh-gateway  # => passing"
@@ -127,9 +138,7 @@ GATEWAY_IS_UP = "troupe catalog instances -service=mesh-gateway  # => passing"
 )
 def test_proxies_for_the_services_of_the_mesh_guide(reader, development_server, page, heading, outcome):
     install_envoy(reader)
-    (_, services), (_, steps) = sections("mesh.md")["Two services"]
-    (reader.host().home / "services.hcl").write_text(services)
-    reader.type(steps.partition("troupe connect proxy")[0])
+    register_mesh_services(reader)
     reader.follow(page, heading)
     reader.type(outcome)
     reader.follow("xds.md")
@@ -155,7 +164,7 @@ def test_the_config_entries_of_a_page_are_accepted(reader, development_server, p
 
 
 def start_with_acls(reader):
-    reader.type("""troupe agent -dev -hcl='acl { enabled = true, default_policy = "deny" }' &
+    reader.type("""troupe agent -dev -config-dir=. -hcl='acl { enabled = true, default_policy = "deny" }' &
         troupe acl bootstrap  # => SecretID
         export CONSUL_HTTP_TOKEN=MANAGEMENT_TOKEN""")
 
@@ -164,6 +173,47 @@ def self_signed(name, host):
     return (
         f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN={host} -addext subjectAltName=DNS:{host} -keyout {name}.key -out {name}.crt"
     )
+
+
+def test_envoy_with_tls_and_acls_and_its_troubleshooting(reader):
+    host = reader.host()
+    install_envoy(reader)
+    reader.type(f"{self_signed('agent', 'localhost')} && cp agent.crt ca.pem")
+    (host.home / "tls.hcl").write_text('ports { grpc_tls = 8503 }\ntls { grpc { cert_file = "agent.crt", key_file = "agent.key" } }')
+    start_with_acls(reader)
+    register_mesh_services(reader)
+    reader.type("troupe acl token create -service-identity=web\necho SECRET_ID > web.token\ntroupe intention create -deny '*' db")
+    [start], [transcript] = (runbook.blocks("../envoy.md", heading) for heading in ("TLS and ACLs", "Troubleshooting"))
+    host.spawn(f"env -u CONSUL_HTTP_TOKEN {start}")
+
+    troubleshoot = "CONSUL_HTTP_TOKEN=SECRET_ID " + transcript.splitlines()[0].removeprefix("$ ")
+    denial, remedy = re.search(r"(FAILED .*)\n.*`(.*)`", transcript).groups()
+    for expected in (denial, remedy):
+        reader.type(f"! {troubleshoot}  # => {expected}")
+    reader.type(f"troupe {remedy}\ncurl -I 127.0.0.1:9191  # => 200 OK\n{troubleshoot}  # => is connected to the agent")
+
+
+@needs_root
+def test_traffic_is_redirected_in_another_namespace(reader, development_server):
+    register_mesh_services(reader)
+    passwd = reader.host().root / "etc" / "passwd"
+    passwd.unlink()  # a link to the real one
+    passwd.write_text("envoy:x:4711:4711::/:/bin/false\n")
+    [redirect] = runbook.blocks("../envoy.md", "Redirect traffic")
+    succeeded, rules = reader.host().run(f"mount -t tmpfs tmpfs /run\nip netns add web\n{redirect}ip netns exec web iptables-save")
+    assert succeeded and all(rule in rules for rule in ("--uid-owner 4711", "--dport 22 -j RETURN", "--to-ports 15001")), rules
+    assert "CONSUL" not in reader.host().run("iptables-save")[1]
+
+
+def test_a_cluster_starts_from_a_scheduled_snapshot(reader, development_server):
+    [start], schedule = (runbook.blocks("../backups.md", heading) for heading in ("Start from a snapshot", "Scheduled snapshots"))
+    reader.type("troupe kv put app/limit 10")
+    reader.host().spawn(schedule[1].replace("/var/backups/troupe", "backups"))
+    reader.type("cp -v backups/*.snap backup.snap  # => backup.snap")
+    for address in ("10.0.0.2", "10.0.0.3", "10.0.0.4"):
+        reader.type(f"scp backup.snap {address}:")
+        reader.type(f"{start.strip()} -bind=OWN_ADDRESS -retry-join=10.0.0.2 &", address)
+    reader.type("troupe kv get app/limit  # => 10", "10.0.0.4")
 
 
 def test_an_api_gateway(reader):
@@ -257,6 +307,8 @@ def assert_secured(host):
 @pytest.mark.safety
 def test_two_datacenters_with_certificate_files(reader):
     reader.follow("multi-datacenter.md", skip=[BY_SECURE, PLAIN_FEDERATION])
+    [replication] = runbook.blocks("../acls.md", "Multiple datacenters")
+    reader.type(f'{replication.strip()}  # => "Running": true', "10.1.0.1")
     assert_secured(reader.host("10.1.0.1"))
 
 

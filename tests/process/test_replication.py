@@ -5,6 +5,7 @@ import signal
 
 import pytest
 
+from support import runbook
 from support.access import ROOT, ask, made, run
 from support.agent import wait_for
 from support.replication import METRICS, gauge, keys, rebuild, replicators, wait_for_state
@@ -132,8 +133,11 @@ def test_a_rebuilt_source_cannot_push_its_emptiness(agents):
     rebuild(source)
     wait_for(lambda: run(source, "join", "-wan", wan_address(destination)).returncode == 0, what="the join")
     wait_for(lambda: replicators(source)["kv"].get("PendingRemovals") == 1, seconds=40, what="the stop")
+    [resume] = runbook.blocks("../replication.md", "A rebuilt source")
+    refused = run(source, resume.removeprefix("troupe "))
+    assert refused.returncode == 1 and "-force" in refused.stderr
     assert keys(destination, "config/") == ["config/a"]
-    assert run(source, "operator replication resume", "-source=dc1", "-force").returncode == 0
+    assert run(source, resume.removeprefix("troupe "), "-force").returncode == 0
     wait_for(lambda: not keys(destination, "config/"), seconds=20, what="the accepted removal")
 
 

@@ -18,7 +18,7 @@ from support.agent import wait_for
 from support.certificates import CA, certificate, openssl
 from support.ports import free_port
 
-# Also holds helm and docker-compose.
+# Also holds helm, kubectl and docker-compose.
 PROGRAMS = pathlib.Path(os.environ.get("KUBERNETES_BIN") or pathlib.Path(os.environ.get("BUILD_DIR", "build")) / "kubernetes/bin")
 IS_INSTALLED = all((PROGRAMS / name).exists() for name in ("etcd", "kube-apiserver"))
 WHY_NOT = "kube-apiserver and etcd are not installed: set KUBERNETES_BIN, or put micromamba on PATH for tests/run to install them"
@@ -27,7 +27,7 @@ WHY_NOT = "kube-apiserver and etcd are not installed: set KUBERNETES_BIN, or put
 class api_server:
     """`url`, `ca_file`, the administrator's `token`, and a `kubeconfig` with all three. `ca` issues client certificates."""
 
-    def __init__(self, home):
+    def __init__(self, home, name="test"):
         self.home, self.processes = home, []
         port = free_port()
         self.port, self.url, self.token = port, f"https://127.0.0.1:{port}", secrets.token_hex(16)
@@ -38,10 +38,10 @@ class api_server:
         config = {
             "apiVersion": "v1",
             "kind": "Config",
-            "current-context": "test",
-            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "admin"}}],
-            "clusters": [{"name": "test", "cluster": {"server": self.url, "certificate-authority": str(self.ca_file)}}],
-            "users": [{"name": "admin", "user": {"token": self.token}}],
+            "current-context": name,
+            "contexts": [{"name": name, "context": {"cluster": name, "user": name}}],
+            "clusters": [{"name": name, "cluster": {"server": self.url, "certificate-authority": str(self.ca_file)}}],
+            "users": [{"name": name, "user": {"token": self.token}}],
         }
         self.kubeconfig.touch(0o600)
         self.kubeconfig.write_text(json.dumps(config))
