@@ -18,6 +18,7 @@ from support.mesh_traffic import api, wait_for_ca
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
 UNKNOWN = "99999999-0000-0000-0000-000000000000"
 SESSION = 3
+CA_PROVIDER_STATE = 14
 
 
 def restored(agents, *flags, snapshot=SAMPLE):
@@ -155,6 +156,26 @@ def test_check_finds_secondaries_that_would_lose_their_tokens(consul):
         (each["Severity"], each["Subjects"]) for each in report(consul, "check")[1]["Findings"] if each["Topic"] == "token-replication"
     ]
     assert found == [("blocker", ["policies"]), ("blocker", ["stopped", "new", "failing"]), ("unchecked", ["down"])]
+
+
+def test_check_names_the_real_cause_in_a_federation(consul, tmp_path):
+    status = {"Enabled": True, "ReplicationType": "tokens", "LastError": "2026-01-03T00:00:00Z", "LastErrorMessage": "No path to dc1"}
+    consul.responses = {
+        "/v1/catalog/datacenters": (200, b'["dc2", "dc1"]'),
+        "/v1/acl/replication?dc=dc2": (200, json.dumps(status).encode()),
+    }
+    consul.snapshot = write_snapshot(tmp_path / "no-key.snap", [each for each in sample_records() if each[0] != CA_PROVIDER_STATE])
+    config = tmp_path / "dc2.hcl"
+    config.write_text(f'datacenter = "dc2"\nbind_addr = "127.0.0.1"\ndata_dir = "{tmp_path}/data"')
+
+    text = run(consul, "migrate check", f"-config-file={config}", token=MANAGEMENT).stdout
+    assert 'Last error: "No path to dc1"' in text
+    assert "These files are for datacenter dc2, but dc1 was checked" in text
+    assert "until the primary issues one" in text and "Switch Consul to the built-in CA" not in text
+    text = run(consul, "migrate check", "-datacenter=dc2", f"-config-file={config}", token=MANAGEMENT).stdout
+    assert "The agents of dc2 were not checked" in text and "node:read" not in text and "These files" not in text
+    text = run(consul, "migrate check", token=token_with(consul.agent, 'acl = "write"')).stdout
+    assert "in this order: the primary, then the others" in text
 
 
 def test_verify_tells_losses_from_expected_changes_and_shows_no_secret(agents, consul, tmp_path):

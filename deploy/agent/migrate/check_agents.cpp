@@ -10,6 +10,7 @@
 #include "deploy/agent/node/preflight.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/grpc/envoy_versions.hpp"
+#include "messages/go_compat/go_quote.hpp"
 #include "messages/version.hpp"
 
 namespace troupe::agent::migrate {
@@ -72,13 +73,16 @@ void check_token_replication(const api_client& client, const std::string& datace
                       "acl.tokens.replication on their servers, and restart those one at a time."},
                      datacenter);
   // Both times are RFC 3339 in UTC.
-  if (!bool_at(status, "Running") ||
-      gateway::cli::number_at(status, "ReplicatedTokenIndex") == "0" ||
-      text_at(status, "LastError") > text_at(status, "LastSuccess"))
+  const bool is_failing = text_at(status, "LastError") > text_at(status, "LastSuccess");
+  const auto cause = is_failing ? text_at(status, "LastErrorMessage") : "";
+  if (is_failing || !bool_at(status, "Running") ||
+      gateway::cli::number_at(status, "ReplicatedTokenIndex") == "0")
     found.add({severity::blocker, "token-replication",
                "Token replication in these secondary datacenters fails or has not finished, so "
-               "they may lack tokens once the primary has moved.",
-               "Read /v1/acl/replication there. The replication token needs acl:write."},
+               "they may lack tokens once the primary has moved." +
+                   (cause.empty() ? "" : " Last error: " + messages::go_quote(cause)),
+               "Check that the primary is reachable and still runs Consul, and that the "
+               "replication token has acl:write and operator:write."},
               datacenter);
 }
 
@@ -98,6 +102,8 @@ void check_datacenters(const api_client& client, const object& settings, finding
     return;
   for (const auto& datacenter : order)
     check_token_replication(client, datacenter, found);
+  if (order.front() != primary)
+    order = {"the primary", "then the others"};
   found.add({severity::warning, "datacenters",
              "Consul and troupe cannot federate. Requests and replication between datacenters "
              "stop until both have moved.",
@@ -165,7 +171,7 @@ void check_member(const object& member, bool servers_have_acls, findings& found)
 
 }  // namespace
 
-messages::result<void> check_agent(const api_client& client, findings& found) {
+messages::result<std::string> check_agent(const api_client& client, findings& found) {
   const auto response = client.expect("GET", "/v1/agent/self", {}, {}, {200, 403});
   if (!response)
     return response.error();
@@ -179,15 +185,11 @@ messages::result<void> check_agent(const api_client& client, findings& found) {
                "The agent's edition, federation, TLS and Envoy settings were not checked: " +
                    (response->status == 403 ? response->body : "the response has no DebugConfig"),
                "Use a token with agent:read and operator:read."});
-  else if (!client.datacenter().empty() && client.datacenter() != text_at(settings, "Datacenter"))
-    found.add({severity::unchecked, "agent",
-               "The agents of " + client.datacenter() + " were not checked.",
-               "Run the check against an agent of that datacenter."});
   check_settings(settings, found);
   check_datacenters(client, settings, found);
   if (bool_at(settings, "ConnectEnabled") || self.contains("xDS"))
     check_envoy(self, found);
-  return {};
+  return text_at(object_at(self, "Config"), "Datacenter");
 }
 
 void check_members(const api_client& client, std::set<std::string> expected, findings& found) {
@@ -214,7 +216,8 @@ void check_members(const api_client& client, std::set<std::string> expected, fin
     found.add(hidden, node);
 }
 
-void check_configuration(const std::vector<std::string>& paths, findings& found) {
+void check_configuration(const std::vector<std::string>& paths, const std::string& datacenter,
+                         findings& found) {
   if (paths.empty())
     return found.add({severity::note, "configuration", "No configuration files were given.",
                       "Run the check with -config-dir on each kind of host."});
@@ -223,6 +226,11 @@ void check_configuration(const std::vector<std::string>& paths, findings& found)
     return found.add({severity::blocker, "configuration", config.error().detail,
                       "Correct it and check again. Put settings that the agent gets as flags into "
                       "one more -config-file."});
+  if (!datacenter.empty() && config->datacenter != datacenter)
+    found.add({severity::warning, "configuration",
+               fmt::format("These files are for datacenter {}, but {} was checked.",
+                           config->datacenter, datacenter),
+               "Give the files of that datacenter, unless a flag sets the agent's datacenter."});
   for (const auto& warning : config->warnings)
     found.add({severity::warning, "configuration", warning,
                "Remove or correct the setting, unless nothing depends on it."});

@@ -29,6 +29,10 @@ constexpr const char* peering_remedy =
 
 std::string remedy_of_loss(const std::string& loss) {
   const auto says = [&](const char* text) { return loss.find(text) != std::string::npos; };
+  if (loss.starts_with("the CA's private key") && says("(provider \"consul\")"))
+    return "A secondary has no signing certificate until the primary issues one. Give the "
+           "replication token operator:write, and look for CA errors in the log of Consul's "
+           "leader.";
   if (loss.starts_with("the CA's private key"))
     return "Switch Consul to the built-in CA (`consul connect ca set-config`), and wait until "
            "every proxy has a new certificate.";

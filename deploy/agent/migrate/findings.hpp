@@ -46,10 +46,12 @@ class findings {
 // Returns the nodes whose agents are alive according to the catalog.
 std::set<std::string> check_stored_data(const gateway::cli::api_client& client, findings& found,
                                         const gateway::cli::terminal& with);
-// Fails only if the agent cannot be reached, or is not Consul.
-messages::result<void> check_agent(const gateway::cli::api_client& client, findings& found);
+// Returns the agent's datacenter, or "" if the token hides it. Fails only if the agent cannot be
+// reached, or is not Consul.
+messages::result<std::string> check_agent(const gateway::cli::api_client& client, findings& found);
 void check_members(const gateway::cli::api_client& client, std::set<std::string> expected,
                    findings& found);
-void check_configuration(const std::vector<std::string>& paths, findings& found);
+void check_configuration(const std::vector<std::string>& paths, const std::string& datacenter,
+                         findings& found);
 
 }  // namespace troupe::agent::migrate

@@ -40,10 +40,17 @@ int run_check(const cli::command& self, const std::vector<std::string>& args,
   if (!flags.rest().empty())
     return cli::wrong_words(self, flags, "This command takes no arguments.", with);
   findings found;
-  if (const auto reached = check_agent(client, found); !reached)
-    return cli::failed_request(with, "Error querying Consul", reached.error());
-  check_members(client, check_stored_data(client, found, with), found);
-  check_configuration(paths, found);
+  const auto local = check_agent(client, found);
+  if (!local)
+    return cli::failed_request(with, "Error querying Consul", local.error());
+  const auto datacenter = client.datacenter().empty() ? *local : client.datacenter();
+  auto nodes = check_stored_data(client, found, with);
+  if (local->empty() || datacenter == *local)
+    check_members(client, std::move(nodes), found);
+  else
+    found.add({severity::unchecked, "agent", "The agents of " + datacenter + " were not checked.",
+               "Run the check against an agent of that datacenter."});
+  check_configuration(paths, datacenter, found);
   found.print(format.is_json(), with);
   return found.is_ready() ? 0 : exit_with_findings;
 }
