@@ -268,6 +268,12 @@ def test_azure(agents, tmp_path):
         scale_set = f'provider=azure endpoint={api.endpoint} resource_group="my group" vm_scale_set=servers'
         hosts.joins(hosts.client(scale_set, AZURE_POD_IDENTITY_AUTHORITY_HOST=api.endpoint), hosts.address, second)
 
+        api.failures.append((429, "", {"Retry-After": 120}))
+        throttled = hosts.client(scale_set, AZURE_POD_IDENTITY_AUTHORITY_HOST=api.endpoint)
+        says(throttled, "Retrying a cloud API request: wait=120000ms")
+        throttled.process.terminate()
+        throttled.process.wait(40)
+
         # One attempt each. The token goes nowhere else, and a bad response is no empty list.
         same_page = 200, json.dumps({"nextLink": f"{api.endpoint}/again?api-version=1"})
         api.failures += [(200, json.dumps({"nextLink": other.endpoint})), (302, "", {"Location": other.endpoint}), (200, "<html>")]

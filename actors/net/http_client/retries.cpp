@@ -39,7 +39,10 @@ result<response> send_with_retries(const transport& over, const std::function<re
     auto outcome = over.send(make());
     if (attempt >= policy.attempts || !is_transient(outcome, policy))
       return outcome;
-    if (!over.pause(std::min(std::max(backoff, retry_after(outcome)), policy.pause_max)))
+    const auto pause = std::min(std::max(backoff, retry_after(outcome)), policy.pause_max);
+    if (policy.on_retry)
+      policy.on_retry(outcome, pause);
+    if (!over.pause(pause))
       return failure{errc::unavailable, "canceled"};
     backoff = std::min(backoff * 2, policy.pause_max);
   }

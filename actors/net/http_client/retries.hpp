@@ -15,6 +15,9 @@ struct retry_policy {
   std::chrono::milliseconds pause_max = std::chrono::seconds{20};  // also caps Retry-After
   // For a service with transient errors besides 408, 429, 500, 502, 503 and 504.
   std::function<bool(const response&)> is_also_transient = nullptr;
+  // Called with the failed attempt, before the pause.
+  std::function<void(const messages::result<response>&, std::chrono::milliseconds pause)> on_retry =
+      nullptr;
 };
 
 // Returns the outcome of the last attempt. `make` is called for each, so that it can sign anew.

@@ -15,6 +15,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/target_url.hpp"
 #include "actors/runtime/text_file.hpp"
+#include "actors/telemetry/log.hpp"
 #include "messages/error_reason.hpp"
 
 namespace troupe::agent::cloud_join {
@@ -109,14 +110,22 @@ result<std::string> api_session::fetch(std::string_view what, const http::reques
   // Agents that start together must not retry together.
   constexpr std::uint64_t spread_ms = 400;
   const std::chrono::milliseconds first_pause(spread_ms + (actors::random_seed() % spread_ms));
-  auto response =
-      http::send_with_retries(*this, [&sent] { return sent; },
-                              {.first_pause = first_pause, .is_also_transient = is_throttled});
+  constexpr auto longest_pause = 5min;
+  const auto error_of = [what](const result<http::response>& failed) {
+    return fmt::format("{}: {}", what, failed ? api_error(*failed) : failed.error().detail);
+  };
+  const auto warn = [&](const result<http::response>& failed, std::chrono::milliseconds wait) {
+    actors::log::warn("agent: Retrying a cloud API request: wait={}ms error={}", wait.count(),
+                      printable(error_of(failed)));
+  };
+  auto response = http::send_with_retries(*this, [&sent] { return sent; },
+                                          {.first_pause = first_pause,
+                                           .pause_max = longest_pause,
+                                           .is_also_transient = is_throttled,
+                                           .on_retry = warn});
   if (response && response->status == status_ok)
     return std::move(response->body);
-  return failure{
-      errc::failed,
-      fmt::format("{}: {}", what, response ? api_error(*response) : response.error().detail)};
+  return failure{errc::failed, error_of(response)};
 }
 
 result<document> api_session::fetch_json(std::string_view what, const http::request& sent) const {
