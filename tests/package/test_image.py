@@ -147,6 +147,10 @@ def test_volumes_of_consuls_user_and_root(image, net):
     assert running.get("/v1/agent/self")["Config"]["NodeID"] == node_id.strip()
     assert "127.0.0.1:53 " in running.output("netstat", "-ltn")
     running.kill()
+    running = docker_run(image, net, SERVER, user="0:0", volumes=volumes, CONSUL_UID="123", CONSUL_GID="456").started()
+    assert running.get("/v1/agent/self")["Config"]["NodeID"] == node_id.strip()
+    running.kill()
+    assert {(each.stat().st_uid, each.stat().st_gid) for each in data.rglob("*")} == {(123, 456)}
     running = docker_run(image, net, ["-dev"], user="0:0", CONSUL_DISABLE_PERM_MGMT="").started()
     assert agent_status(running)["Uid"].split() == ["0"] * 4
 
