@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "gateway/cli/environment.hpp"
+#include "gateway/cli/shell_word.hpp"
 
 namespace troupe::gateway::cli {
 
@@ -56,11 +57,12 @@ std::optional<shell_file> fish_file(const fs::path& home, const std::string& pat
   std::error_code ignored;
   if (!fs::is_directory(folder, ignored))
     return std::nullopt;
-  return shell_file{folder / "completions" / (program + ".fish"),
-                    {fmt::format("complete -f -c {} -a '(COMP_LINE=(commandline -cp) {})'", program,
-                                 path_of_program)},
-                    {},
-                    true};
+  return shell_file{
+      folder / "completions" / (program + ".fish"),
+      {fmt::format("complete -f -c {} -a {}", program,
+                   shell_word("(COMP_LINE=(commandline -cp) " + path_of_program + ")"))},
+      {},
+      true};
 }
 
 std::vector<std::string> lines_of(const fs::path& path) {
@@ -120,8 +122,12 @@ int for_every_shell(const terminal& with, bool (*change)(const shell_file&),
                     std::string_view done) {
   const fs::path home = from_environment("HOME");
   std::error_code why;
-  const auto program = fs::read_symlink("/proc/self/exe", why).string();
-  const auto complete = program + ' ' + with.program;
+  const auto path = fs::read_symlink("/proc/self/exe", why).string();
+  // A path that works unquoted stays so, because uninstalling must find an older release's line.
+  const bool is_plain = path.find_first_of(" \t\n'\"\\$`&|;<>()[]{}*?") == std::string::npos;
+  const auto program = is_plain ? path : shell_word(path);
+  // The shell parses it twice: at its start, and at each Tab.
+  const auto complete = (is_plain ? path : shell_word(program)) + ' ' + with.program;
   int shells = 0;
   int failed = 0;
   for (const auto& file : {bash_file(home, complete), zsh_file(home, complete),

@@ -3,6 +3,7 @@ import os
 import pathlib
 import pty
 import select
+import shlex
 import shutil
 import subprocess
 import time
@@ -11,7 +12,7 @@ import pytest
 
 from support.agent import BINARY
 
-SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / "deploy" / "install" / "completion"
+SCRIPTS = shlex.quote(str(pathlib.Path(__file__).resolve().parents[2] / "deploy" / "install" / "completion"))
 START = {
     "bash": ["bash", "--norc", "--noprofile", "-i"],
     "zsh": ["zsh", "-f", "-i"],
@@ -70,18 +71,34 @@ def test_tab_completes_commands_flags_and_files(name, environment):
         on.close()
 
 
+@pytest.fixture(params=["plain+1", "it's my $dir"])
+def installed(request, tmp_path):
+    """A copy, because the program resolves links to itself."""
+    (tmp_path / request.param).mkdir()
+    yield shutil.copy(BINARY, tmp_path / request.param)
+    shutil.rmtree(tmp_path / request.param)
+
+
 @pytest.mark.parametrize("name, file", [("bash", ".bashrc"), ("zsh", ".zshrc")])
-def test_a_new_user_sets_it_up(name, file, environment):
+def test_a_new_user_sets_it_up(name, file, environment, installed):
     if not shutil.which(name):
         pytest.skip(f"{name} is not installed")
     pathlib.Path(environment["HOME"], file).touch()
-    subprocess.run(["troupe", "-autocomplete-install"], env=environment, check=True)
+    subprocess.run([installed, "-autocomplete-install"], env=environment, check=True)
     on = shell([name, "-i"], environment)
     try:
         on.types("echo re''ady\n", "ready")
         on.types("troupe versi\t-form\tjson\n", '"Version"')
     finally:
         on.close()
+
+
+@pytest.mark.skipif(not shutil.which("fish"), reason="fish is not installed")
+def test_a_fish_user_sets_it_up(environment, installed, tmp_path):
+    (tmp_path / "fish").mkdir()
+    environment["XDG_CONFIG_HOME"] = str(tmp_path)
+    subprocess.run([installed, "-autocomplete-install"], env=environment, check=True)
+    assert subprocess.check_output(["fish", "-c", "complete -C 'troupe versi'"], env=environment, timeout=30).split() == [b"version"]
 
 
 def test_fish_completes_commands_flags_and_files(environment):

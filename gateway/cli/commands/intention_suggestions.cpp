@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/cli/shell_word.hpp"
 #include "messages/mesh/intention_limits.hpp"
 #include "messages/mesh/intention_rules.hpp"
 #include "messages/text/ascii.hpp"
@@ -19,18 +20,6 @@ using destination_and_source = std::pair<std::string, std::string>;
 // An entry holds one intention for all spellings of a pair.
 destination_and_source intention_slot(std::string_view destination, std::string_view source) {
   return {messages::folded(destination), messages::folded(source)};
-}
-
-std::string shell_word(std::string_view text) {
-  const auto is_plain = [](char c) {
-    return messages::is_alphanumeric(c) || c == '-' || c == '_' || c == '.';
-  };
-  if (!text.empty() && std::ranges::all_of(text, is_plain))
-    return std::string(text);
-  std::string word = "'";
-  for (const char c : text)
-    word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
 }
 
 }  // namespace

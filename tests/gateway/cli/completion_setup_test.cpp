@@ -7,6 +7,8 @@
 
 #include <gtest/gtest.h>
 
+#include "gateway/cli/shell_word.hpp"
+
 namespace troupe::gateway::cli {
 namespace {
 
@@ -41,7 +43,8 @@ class completion_setup : public ::testing::Test {
 TEST_F(completion_setup, adds_a_line_once_and_takes_it_away) {
   write(".bashrc", "alias a=b\n");
   EXPECT_EQ(set_up_completion(with_), 0);
-  const auto program = fs::read_symlink("/proc/self/exe").string();
+  const auto path = fs::read_symlink("/proc/self/exe").string();
+  const auto program = path.find(' ') == std::string::npos ? path : shell_word(shell_word(path));
   const auto after = "alias a=b\ncomplete -C " + program + " troupe\n";
   EXPECT_EQ(read(".bashrc"), after);
   EXPECT_EQ(set_up_completion(with_), 0);
