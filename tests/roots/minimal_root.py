@@ -1,11 +1,13 @@
 """A minimal Debian root file system with one user, who may use sudo."""
 
 import contextlib
+import os
 import pathlib
 import shlex
 import shutil
 import subprocess
 import tempfile
+import time
 
 import pytest
 
@@ -18,10 +20,10 @@ HOME = "/home/user"
 CHECKOUT = f"{HOME}/my src"
 # Mounts and processes end with the command, so a root that is kept is a plain directory.
 NAMESPACES = ["unshare", "--mount", "--uts", "--pid", "--kill-child"]
-# sudo resolves the host name.
+# sudo resolves the host name. The tests need user namespaces, which need the root to be mounted on /.
 ENTER = (
-    'hostname localhost && cd "$0" && mount -t proc proc proc && mount -t devpts devpts dev/pts && '
-    'mount -t tmpfs tmpfs dev/shm && exec chroot . "$@"'
+    'hostname localhost && mount --bind "$0" "$0" && cd "$0" && mount -t proc proc proc && mount --rbind /sys sys && '
+    'mount --rbind /dev dev && mount -t tmpfs tmpfs dev/shm && mount --move . / && exec chroot . "$@"'
 )
 AS_USER = ["setpriv", "--reuid=user", "--regid=user", "--init-groups", "--reset-env"]
 
@@ -29,7 +31,7 @@ AS_USER = ["setpriv", "--reuid=user", "--regid=user", "--init-groups", "--reset-
 class Root:
     def __init__(self, path):
         self.path = path
-        # The root cannot see this host's cgroup limits.
+        # The user's environment is reset, so JOBS is passed on.
         self.jobs = int(subprocess.check_output([SOURCE / "deploy/jobs"]))
 
     def file(self, name):
@@ -76,3 +78,30 @@ def minimal_root(request, release, *packages, in_memory=False):
     yield root
     if not in_memory and request.session.testsfailed == failures:
         shutil.rmtree(folder)
+
+
+@contextlib.contextmanager
+def root_with_clone(request, release):
+    if not (SOURCE / ".git").exists():
+        pytest.skip("it clones HEAD, so it needs a git checkout")
+    with minimal_root(request, release, "git") as root:
+        subprocess.run(["git", "clone", "--quiet", "--bare", "--depth=1", SOURCE.as_uri(), root.file("/srv/troupe.git")], check=True)
+        root.run(f"sudo chown -R user /srv/troupe.git && git clone --depth=1 file:///srv/troupe.git '{CHECKOUT}'", HOME)
+        yield root
+
+
+def used_mib(path):
+    return int(subprocess.check_output(["du", "-sm", path]).split()[0])
+
+
+def measure(root, script, online=False):
+    disk, start = used_mib(root.path), time.monotonic()
+    print(f"\n$ JOBS={root.jobs} {script}", flush=True)
+    with subprocess.Popen([*([] if online else isolated()), *root.command(script)], stdin=subprocess.DEVNULL) as process:
+        _, status, usage = os.wait4(process.pid, 0)
+    print(
+        f"{script}: {time.monotonic() - start:.0f} s wall, {usage.ru_utime + usage.ru_stime:.0f} s CPU, "
+        f"largest process {usage.ru_maxrss // 1024} MiB, disk +{used_mib(root.path) - disk} MiB",
+        flush=True,
+    )
+    assert status == 0, f"{script} failed"

@@ -1,45 +1,21 @@
 """A new user's first run of HEAD in a minimal Debian: clone, build, the README's example, and the example again from the package."""
 
 import contextlib
-import os
 import re
 import subprocess
-import time
 
 import pytest
-from minimal_root import CHECKOUT, HOME, SOURCE, minimal_root
+from minimal_root import CHECKOUT, HOME, measure, root_with_clone, used_mib
 
 from faults import namespaces
 from faults.reader import PRELUDE, commands, sections
 from support.agent import wait_for
-from support.isolation import isolated
 
 
 @pytest.fixture(params=["bookworm", "trixie"], ids=["debian12", "debian13"])
 def root(request):
-    if not (SOURCE / ".git").exists():
-        pytest.skip("it clones HEAD, so it needs a git checkout")
-    with minimal_root(request, request.param, "git") as root:
-        subprocess.run(["git", "clone", "--quiet", "--bare", "--depth=1", SOURCE.as_uri(), root.file("/srv/troupe.git")], check=True)
-        root.run(f"sudo chown -R user /srv/troupe.git && git clone --depth=1 file:///srv/troupe.git '{CHECKOUT}'", HOME)
+    with root_with_clone(request, request.param) as root:
         yield root
-
-
-def used_mib(path):
-    return int(subprocess.check_output(["du", "-sm", path]).split()[0])
-
-
-def measure(root, script, online=False):
-    disk, start = used_mib(root.path), time.monotonic()
-    print(f"\n$ JOBS={root.jobs} {script}", flush=True)
-    with subprocess.Popen([*([] if online else isolated()), *root.command(script)], stdin=subprocess.DEVNULL) as process:
-        _, status, usage = os.wait4(process.pid, 0)
-    print(
-        f"{script}: {time.monotonic() - start:.0f} s wall, {usage.ru_utime + usage.ru_stime:.0f} s CPU, "
-        f"largest process {usage.ru_maxrss // 1024} MiB, disk +{used_mib(root.path) - disk} MiB",
-        flush=True,
-    )
-    assert status == 0, f"{script} failed"
 
 
 def follow_example(root, example, start, cwd, bin_folder):
