@@ -15,6 +15,7 @@ from support.agent import BINARY, answer, pause, wait_for
 from support.sanitizers import end_process
 
 from faults import namespaces
+from faults.privileges import require_tun
 
 BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or pathlib.Path(__file__).resolve().parents[2] / "build")
 SLOW_DISK = BUILD / "tests" / "faults" / "slow_disk.so"
@@ -24,6 +25,12 @@ HTTP_PORT = 8500
 # Nobody may do anything without a token, which whoever shows none is given: what goes on between the
 # nodes has to be allowed by itself.
 LOCKED = {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": ROOT, "default": ROOT}}
+
+
+def preloading(*libraries):
+    """The variables that preload them. LD_PRELOAD gets only their names, because it splits a path at its spaces."""
+    folders = [*(str(each.parent) for each in libraries), os.environ.get("LD_LIBRARY_PATH")]
+    return {"LD_PRELOAD": ":".join(each.name for each in libraries), "LD_LIBRARY_PATH": ":".join(filter(None, folders))}
 
 
 def share_number(path, number):
@@ -77,7 +84,7 @@ class node:
                                      *([f"-config-dir={self.sealing}"] if self.sealing else []),
                                      "-config-file", self.home / "agent.json"),
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL, start_new_session=True,
-                env={**os.environ, "LD_PRELOAD": f"{SLOW_DISK}:{SHIFTED_CLOCK}", "SLOW_DISK": str(self.delay),
+                env={**os.environ, **preloading(SLOW_DISK, SHIFTED_CLOCK), "SLOW_DISK": str(self.delay),
                      "CLOCK_AHEAD": str(self.clock)})
         self.is_running = True
 
@@ -315,6 +322,7 @@ class line:
     """Between two datacenters: so many milliseconds long, and some of what travels on it is lost."""
 
     def __init__(self, one, other, milliseconds=0, loss_percent=0):
+        require_tun()
         self.ends = [(one, other), (other, one)]
         paths = [each.switch.network.path for each in (one, other)]
         self.process = subprocess.Popen([sys.executable, LONG_WIRE, *paths, str(milliseconds), f"--loss={loss_percent}"],

@@ -192,7 +192,7 @@ class Reader:
         for each in WITHOUT_USER:
             text = text.replace(each, "")
         # They have no sudo, and the path of the binary may be closed to other users.
-        text = text.replace("sudo -u proxy troupe", f"setpriv --reuid=proxy --pdeathsig KILL /dev/fd/3 3<{BINARY}")
+        text = text.replace("sudo -u proxy troupe", f"setpriv --reuid=proxy --pdeathsig KILL /dev/fd/3 3<{shlex.quote(str(BINARY))}")
         values = {**self.values, "OWN_ADDRESS": host.address}
         return re.sub(rf"\b({'|'.join(PRINTED)}|OWN_ADDRESS)\b", lambda found: values[found[0]], text)
 

@@ -5,11 +5,13 @@ import pathlib
 import re
 import subprocess
 
+from faults.privileges import needs_root
 from support.agent import BINARY
 
 DEMO = pathlib.Path(__file__).resolve().parents[2] / "deploy" / "demo"
 
 
+@needs_root
 def test_the_demo_shows_two_datacenters_and_leaves_nothing(scratch):
     def namespaces_left():
         return [

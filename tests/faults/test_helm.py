@@ -17,6 +17,7 @@ import tempfile
 import pytest
 
 from faults.kubelet import Kubelet
+from faults.privileges import IS_ROOT
 from support import dns, runbook
 from support.agent import BINARY, wait_for
 from support.failures import has_failed
@@ -205,7 +206,7 @@ def test_values_for_backups_client_storage_and_sync(kubernetes, tmp_path):  # no
 
 @pytest.fixture
 def kubelet(kubernetes, scratch, request):  # noqa: F811
-    if not shutil.which("busybox") or pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1":
+    if not shutil.which("busybox") or not IS_ROOT:
         pytest.skip("needs busybox, and root to run containers as another user")
     made = Kubelet(kubernetes, pathlib.Path(tempfile.mkdtemp(dir=scratch)))
     yield made

@@ -8,6 +8,7 @@ import textwrap
 
 import pytest
 
+from faults.privileges import needs_root
 from faults.reader import DOCS, ROOT, Reader, commands, sections
 from support import runbook
 from support.envoy_mesh import ENVOY
@@ -32,10 +33,6 @@ NOT_RUN = [
     ("migration.md", "    rm -r /opt/consul/raft"),  # tests/process/test_migration_live.py
     ("monitoring.md", "`troupe timeline -follow"),  # never ends
 ]
-
-needs_root = pytest.mark.skipif(
-    pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1", reason="namespaces and other users need root"
-)
 
 
 @pytest.fixture

@@ -474,7 +474,7 @@ ip link set lo up
 ip addr add 192.0.2.9/32 dev lo
 mount --bind {tmp_path}/resolv.conf /etc/resolv.conf
 mount --bind {tmp_path}/nsswitch.conf /etc/nsswitch.conf
-{BINARY} agent -server -bootstrap-expect=1 -node=n1 -bind=127.0.0.1 -data-dir={tmp_path}/data \
+"{BINARY}" agent -server -bootstrap-expect=1 -node=n1 -bind=127.0.0.1 -data-dir={tmp_path}/data \
   -config-file={tmp_path}/agent.json >{tmp_path}/log 2>&1 &
 trap "kill $!" EXIT
 for i in $(seq 100); do

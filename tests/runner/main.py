@@ -58,7 +58,8 @@ def parse_options(arguments=None):
 def set_environment(options):
     os.environ["BUILD_DIR"] = str(BUILD)
     os.environ["TROUPE"] = os.path.abspath(options.no_build and os.environ.get("TROUPE") or BUILD / AGENT)
-    os.environ["PATH"] = f"{BUILD / 'go'}:{os.environ['PATH']}:{BUILD / 'seaweedfs/bin'}"
+    # A user's PATH lacks nft, tc and iptables.
+    os.environ["PATH"] = f"{BUILD / 'go'}:{os.environ['PATH']}:/usr/sbin:{BUILD / 'seaweedfs/bin'}"
     # An agent with a bucket and no keys would ask this machine's metadata service.
     os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
     # The Go clients take longer to optimize than to run.

@@ -25,7 +25,7 @@ def sanitizer_options(reports):
         # Linked with ASan, GCC's UBSan writes its details to stderr, and only the summary to the file.
         "UBSAN_OPTIONS": f"{log}:print_summary=1:report_error_type=1:print_stacktrace=1",
         # A second signal or a fatal error exits at once, without joining threads. The soak counts threads instead.
-        "TSAN_OPTIONS": f"{log}:report_thread_leaks=0:second_deadlock_stack=1:suppressions={TESTS}/support/tsan.supp",
+        "TSAN_OPTIONS": f"{log}:report_thread_leaks=0:second_deadlock_stack=1:suppressions='{TESTS}/support/tsan.supp'",
     }
 
 

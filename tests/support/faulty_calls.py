@@ -3,7 +3,7 @@
 import contextlib
 import re
 
-from faults.cluster import BUILD
+from faults.cluster import BUILD, preloading
 
 METRICS = {"telemetry": {"prometheus_retention_time": "1h", "disable_hostname": True}}
 
@@ -13,7 +13,7 @@ class FaultyCalls:
         library = BUILD / "tests" / "faults" / "faulty_calls.so"
         assert library.exists(), f"{library} is not built"
         self.file = folder / "faulty_calls"
-        self.environment = {"LD_PRELOAD": str(library), "FAULTY_CALLS": str(self.file)}
+        self.environment = {**preloading(library), "FAULTY_CALLS": str(self.file)}
 
     @contextlib.contextmanager
     def __call__(self, rule):
