@@ -114,13 +114,16 @@ class conversion {
   }
 
   conversion_report report() const {
-    conversion_report made{source_, datacenter(), importer_.warnings.lines(),
-                           importer_.blockers.lines()};
-    if (!importer_.renamed_from.empty() && importer_.renamed_from != importer_.renamed_to)
+    conversion_report made{source_, datacenter(), {}, {}, {}};
+    importer_.warnings.report(made.warnings, made.kinds);
+    importer_.blockers.report(made.blockers, made.kinds);
+    if (!importer_.renamed_from.empty() && importer_.renamed_from != importer_.renamed_to) {
       made.warnings.push_back(fmt::format(
           "the nodes move from datacenter {} to {}. ACL policies and identities, prepared queries "
           "and config entries that name a datacenter are unchanged: review them",
           messages::go_quote(importer_.renamed_from), messages::go_quote(importer_.renamed_to)));
+      made.kinds[made.warnings.back()] = loss_kind::none;
+    }
     for (const auto& [type, totals] : totals_) {
       *made.source.add_tables() = totals;
       made.source.mutable_tables()->rbegin()->set_name(record_type_name(type));

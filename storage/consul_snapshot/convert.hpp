@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,17 @@ struct conversion_options {
   std::string renamed_from = {};  // the snapshot must be of this one, and its nodes move
 };
 
+enum class loss_kind : std::uint8_t {
+  none,  // the record is imported whole
+  other,
+  unknown_field,
+  legacy,
+  enterprise,
+  peering,
+  builtin_ca_key,
+  external_ca_key,
+};
+
 struct conversion_report {
   // Consul's meta.json; `tables` are the record types, by Consul's names.
   messages::ArchiveFacts source;
@@ -40,6 +52,8 @@ struct conversion_report {
   // The same, where the loss changes who has access or breaks certificates. Only an operator may
   // accept these.
   std::vector<std::string> blockers;
+  // Of every warning and blocker.
+  std::map<std::string, loss_kind> kinds;
 };
 
 // By its meta.json alone.

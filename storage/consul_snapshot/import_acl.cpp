@@ -35,7 +35,7 @@ void drop_template_ids(value& record) {
 result<void> import_token(importer& to, value record) {
   // Without its rules, the token would fall back to the default policy.
   if (!record["Rules"].is_zero() || record["AccessorID"].is_zero()) {
-    to.blockers.add("legacy ACL token: left out; upgrade it in Consul first");
+    to.blockers.add("legacy ACL token: left out; upgrade it in Consul first", loss_kind::legacy);
     return {};
   }
   const bool is_legacy_management = record.take("Type").bytes == "management";
@@ -72,7 +72,8 @@ result<void> import_policy(importer& to, value record) {
         (row.id() == acl::management_policy_id ? acl::management_policy() : acl::reading_policy())
             .rules());
   for (const auto& warning : acl::parse_stored_rules(row.rules()).warnings)
-    to.warnings.add("ACL policy " + messages::go_quote(row.name()) + ": " + warning);
+    to.warnings.add("ACL policy " + messages::go_quote(row.name()) + ": " + warning,
+                    loss_kind::none);
   row.set_hash(hash_of(row));
   to.txn().put<acl_policy_table>(acl_policy_table::key(row.id()), row);
   to.txn().put<acl_policy_by_name_table>(acl_policy_by_name_table::key(row.name()), row.id());
@@ -103,7 +104,7 @@ result<void> import_auth_method(importer& to, value record) {
   if (row.name().empty())
     return missing("Name");
   for (const auto& warning : messages::auth::auth_method_warnings(row))
-    to.warnings.add(warning);
+    to.warnings.add(warning, loss_kind::none);
   to.txn().put<acl_auth_method_table>(acl_auth_method_table::key(row.name()), row);
   to.batch->bump(index_names::acl_auth_methods);
   return {};

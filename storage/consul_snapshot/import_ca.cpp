@@ -58,9 +58,11 @@ void store_root(importer& to, CaRoot root) {
 
 // The trust domain stays, so existing leaf certificates are accepted until they expire.
 result<void> replace_root(importer& to, const CaRoot& before) {
-  to.blockers.add("the CA's private key is not in the snapshot (provider " +
-                  messages::go_quote(to.ca.provider) +
-                  "): a new root of the built-in CA signs instead, without cross-signing");
+  to.blockers.add(
+      "the CA's private key is not in the snapshot (provider " +
+          messages::go_quote(to.ca.provider) +
+          "): a new root of the built-in CA signs instead, without cross-signing",
+      to.ca.provider == "consul" ? loss_kind::builtin_ca_key : loss_kind::external_ca_key);
   auto made = certificates::first_root(
       {}, to.ca.cluster_id.empty() ? before.external_trust_domain() : to.ca.cluster_id,
       to.unix_now_ns / certificates::ns_a_second);

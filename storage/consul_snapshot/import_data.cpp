@@ -41,7 +41,8 @@ void store_entry(importer& to, const messages::ConfigEntry& entry) {
   const auto name = config_entries::name_of(entry);
   if (const auto valid = config_entries::check(entry); !valid)
     to.warnings.add(kind + " " + messages::go_quote(name) +
-                    " is kept, but writing it again would fail: " + valid.error().detail);
+                        " is kept, but writing it again would fail: " + valid.error().detail,
+                    loss_kind::none);
   to.txn().put<config_entry_table>(config_entry_table::key(kind, name), entry);
   add_entry_links(to.txn(), entry);
   to.batch->bump(index_names::config_entries);

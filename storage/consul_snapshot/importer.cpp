@@ -8,18 +8,20 @@
 
 namespace troupe::storage::consul {
 
-void findings::add(const std::string& text) {
+void findings::add(const std::string& text, loss_kind kind) {
   constexpr std::size_t distinct_texts = 100;
-  const bool has_room = counts_.size() < distinct_texts || counts_.contains(text);
-  ++counts_[has_room ? text : "~ and further findings"];
+  if (counts_.size() < distinct_texts || counts_.contains({text, kind}))
+    ++counts_[{text, kind}];
+  else
+    ++counts_[{"~ and further findings", loss_kind::other}];
 }
 
-std::vector<std::string> findings::lines() const {
-  std::vector<std::string> all;
-  all.reserve(counts_.size());
-  for (const auto& [text, count] : counts_)
-    all.push_back(fmt::format("{} ({} record{})", text, count, count == 1 ? "" : "s"));
-  return all;
+void findings::report(std::vector<std::string>& lines,
+                      std::map<std::string, loss_kind>& kinds) const {
+  for (const auto& [finding, count] : counts_) {
+    lines.push_back(fmt::format("{} ({} record{})", finding.first, count, count == 1 ? "" : "s"));
+    kinds[lines.back()] = finding.second;
+  }
 }
 
 messages::result<bool> importer::fill(const value& from, google::protobuf::Message& into,
@@ -30,7 +32,8 @@ messages::result<bool> importer::fill(const value& from, google::protobuf::Messa
   if (!filled)
     return filled.error();
   if (filled->is_enterprise) {
-    blockers.add(what + " in or for an Enterprise namespace or partition: left out");
+    blockers.add(what + " in or for an Enterprise namespace or partition: left out",
+                 loss_kind::enterprise);
     return false;
   }
   if (into.ByteSizeLong() > row_bytes) {
@@ -39,7 +42,8 @@ messages::result<bool> importer::fill(const value& from, google::protobuf::Messa
   }
   for (const auto& field : filled->unknown_fields)
     (at_stake == risk::access ? blockers : warnings)
-        .add(what + ": the unknown field " + messages::go_quote(field) + " is left out");
+        .add(what + ": the unknown field " + messages::go_quote(field) + " is left out",
+             loss_kind::unknown_field);
   return true;
 }
 

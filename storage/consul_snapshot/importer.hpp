@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "storage/apply.hpp"
+#include "storage/consul_snapshot/convert.hpp"
 #include "storage/consul_snapshot/msgpack.hpp"
 
 namespace troupe::storage::consul {
@@ -16,11 +17,11 @@ namespace troupe::storage::consul {
 // Equal texts are counted.
 class findings {
  public:
-  void add(const std::string& text);
-  std::vector<std::string> lines() const;
+  void add(const std::string& text, loss_kind kind = loss_kind::other);
+  void report(std::vector<std::string>& lines, std::map<std::string, loss_kind>& kinds) const;
 
  private:
-  std::map<std::string, std::uint64_t> counts_;
+  std::map<std::pair<std::string, loss_kind>, std::uint64_t> counts_;
 };
 
 // The CA's records, which are imported together at the end.

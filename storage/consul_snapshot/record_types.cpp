@@ -21,6 +21,7 @@ struct record_type {
   const char* name;
   treatment how;
   messages::result<void> (*import)(importer&, value) = nullptr;
+  loss_kind loss = loss_kind::other;
 };
 
 // Tombstones only keep indexes from falling, which the restore's own index does.
@@ -52,7 +53,7 @@ constexpr record_type record_types[] = {
     {32, "ServiceVirtualIP", treatment::imported, import_virtual_ip},
     {33, "FreeVirtualIP", treatment::imported, import_free_virtual_ip},
     {34, "KindServiceName", treatment::unneeded},
-    {35, "Peering", treatment::warning},
+    {35, "Peering", treatment::warning, nullptr, loss_kind::peering},
     {38, "PeeringTrustBundle", treatment::warning},
     {40, "PeeringSecret", treatment::warning},
 };
@@ -77,11 +78,13 @@ messages::result<void> import_record(importer& to, std::uint8_t type, decoder& f
     auto record = from.next();
     return record ? known->import(to, *std::move(record)) : record.error();
   } else if (known->how == treatment::warning) {
-    to.warnings.add(fmt::format("unsupported record type {} ({}): left out", known->name, type));
+    to.warnings.add(fmt::format("unsupported record type {} ({}): left out", known->name, type),
+                    known->loss);
   } else if (known->how == treatment::blocker) {
     to.blockers.add(
         fmt::format("legacy record type {} ({}): left out; upgrade Consul to 1.9 or later first",
-                    known->name, type));
+                    known->name, type),
+        loss_kind::legacy);
   }
   return from.skip();
 }

@@ -19,6 +19,7 @@ ANONYMOUS = "00000000-0000-0000-0000-000000000002"
 UNKNOWN = "99999999-0000-0000-0000-000000000000"
 SESSION = 3
 CA_PROVIDER_STATE = 14
+PEERING = 35
 
 
 def restored(agents, *flags, snapshot=SAMPLE):
@@ -176,6 +177,22 @@ def test_check_names_the_real_cause_in_a_federation(consul, tmp_path):
     assert "The agents of dc2 were not checked" in text and "node:read" not in text and "These files" not in text
     text = run(consul, "migrate check", token=token_with(consul.agent, 'acl = "write"')).stdout
     assert "in this order: the primary, then the others" in text
+    text = run(consul, "migrate check", "-datacenter=dc2", token=token_with(consul.agent, 'acl = "write"', "second")).stdout
+    assert "The agents of dc2 were not checked" in text and "node:read" not in text
+
+
+def test_check_names_a_mistyped_token(consul):
+    done = run(consul, "migrate check", token=UNKNOWN)
+    assert (done.returncode, done.stdout) == (1, "")
+    assert "does not know the token" in done.stderr and UNKNOWN not in done.stderr
+
+
+def test_names_in_a_snapshot_do_not_choose_the_remedy(consul, tmp_path):
+    records = [config_entry("service-defaults", Name="x", Enterprise=1), (PEERING, {"Name": "other"})]
+    consul.snapshot = write_snapshot(tmp_path / "names.snap", [*sample_records(), *records])
+    remedies = {each["Topic"]: each["Remedy"] for each in report(consul, "check")[1]["Findings"] if each["Severity"] == "blocker"}
+    assert "If you set this field" in remedies["snapshot"]
+    assert "Migrate the peer too" in remedies["peering"]
 
 
 def test_verify_tells_losses_from_expected_changes_and_shows_no_secret(agents, consul, tmp_path):

@@ -10,6 +10,7 @@
 #include "deploy/agent/node/preflight.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "gateway/grpc/envoy_versions.hpp"
+#include "messages/error_reason.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/version.hpp"
 
@@ -175,6 +176,10 @@ messages::result<std::string> check_agent(const api_client& client, findings& fo
   const auto response = client.expect("GET", "/v1/agent/self", {}, {}, {200, 403});
   if (!response)
     return response.error();
+  if (response->reason == messages::error_reason::token_not_found)
+    return messages::failure{
+        messages::errc::bad_request,
+        "Consul does not know the token; give the SecretID of a management token"};
   const auto self = gateway::cli::object_of(response->body);
   if (text_at(object_at(self, "Config"), "Revision").starts_with("troupe"))
     return messages::failure{messages::errc::bad_request,

@@ -21,26 +21,26 @@ namespace {
 namespace json = boost::json;
 using gateway::cli::object_at;
 using gateway::cli::text_at;
+using storage::consul::loss_kind;
 
 constexpr const char* peering_remedy =
     "Migrate the peer too. Delete the peering before the cut-over, and establish it again under "
     "the "
     "same name afterwards.";
 
-std::string remedy_of_loss(const std::string& loss) {
-  const auto says = [&](const char* text) { return loss.find(text) != std::string::npos; };
-  if (loss.starts_with("the CA's private key") && says("(provider \"consul\")"))
+std::string remedy_of_loss(loss_kind kind) {
+  if (kind == loss_kind::builtin_ca_key)
     return "A secondary has no signing certificate until the primary issues one. Give the "
            "replication token operator:write, and look for CA errors in the log of Consul's "
            "leader.";
-  if (loss.starts_with("the CA's private key"))
+  if (kind == loss_kind::external_ca_key)
     return "Switch Consul to the built-in CA (`consul connect ca set-config`), and wait until "
            "every proxy has a new certificate.";
-  if (loss.starts_with("legacy"))
+  if (kind == loss_kind::legacy)
     return "Upgrade it in Consul, or replace it and delete it.";
-  if (says("Enterprise"))
+  if (kind == loss_kind::enterprise)
     return "Move it to the default namespace and partition.";
-  if (says("the unknown field"))
+  if (kind == loss_kind::unknown_field)
     return "If you set this field, replace what depends on it. If Consul derives it from other "
            "settings, keep those: they are imported.";
   return "Replace what depends on it, and remove it in Consul.";
@@ -49,11 +49,12 @@ std::string remedy_of_loss(const std::string& loss) {
 void check_conversion(const storage::consul::conversion_report& report, findings& found) {
   for (const auto& loss : report.blockers)
     found.add({severity::blocker, "snapshot", loss,
-               remedy_of_loss(loss) + " To accept the loss, use `snapshot restore " +
+               remedy_of_loss(report.kinds.at(loss)) +
+                   " To accept the loss, use `snapshot restore " +
                    storage::consul::flag_to_accept(loss) +
                    "`, or list that ID in bootstrap_snapshot.accept_loss."});
   for (const auto& change : report.warnings) {
-    if (change.starts_with("unsupported record type Peering ("))
+    if (report.kinds.at(change) == loss_kind::peering)
       found.add({severity::blocker, "peering",
                  "Peerings are not imported, and troupe cannot peer with Consul: " + change,
                  peering_remedy});

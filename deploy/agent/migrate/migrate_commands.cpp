@@ -45,11 +45,11 @@ int run_check(const cli::command& self, const std::vector<std::string>& args,
     return cli::failed_request(with, "Error querying Consul", local.error());
   const auto datacenter = client.datacenter().empty() ? *local : client.datacenter();
   auto nodes = check_stored_data(client, found, with);
-  if (local->empty() || datacenter == *local)
+  if (datacenter == *local)
     check_members(client, std::move(nodes), found);
   else
     found.add({severity::unchecked, "agent", "The agents of " + datacenter + " were not checked.",
-               "Run the check against an agent of that datacenter."});
+               "Run the check against an agent of that datacenter, with agent:read."});
   check_configuration(paths, datacenter, found);
   found.print(format.is_json(), with);
   return found.is_ready() ? 0 : exit_with_findings;
@@ -135,8 +135,8 @@ std::vector<std::string> left_out_of(const saved_state& state) {
   if (!report)
     return {};
   auto all = report->blockers;
-  std::ranges::copy_if(report->warnings, std::back_inserter(all), [](const std::string& text) {
-    return text.find("left out") != std::string::npos || text.starts_with('~');
+  std::ranges::copy_if(report->warnings, std::back_inserter(all), [&](const std::string& text) {
+    return report->kinds.at(text) != storage::consul::loss_kind::none;
   });
   return all;
 }
