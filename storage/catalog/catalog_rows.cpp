@@ -63,23 +63,34 @@ void touch_check(apply_context& batch, const HealthCheck& row,
     touch_instance(batch, *service);
 }
 
+template <class Index>
+std::optional<NodeService> first_instance(const write_transaction& txn, std::string_view name) {
+  const auto prefix = Index::of_name(name);
+  auto keys = txn.scan<Index>(prefix);
+  return keys.next() ? txn.get<service_table>(keys.key().substr(prefix.size())) : std::nullopt;
+}
+
 // Once the last instance of a name is gone, its index goes too: a name that never was and one that
 // is no more share the extinction index.
 void retire_name_if_unused(apply_context& batch, const std::string& service) {
-  const auto prefix = service_by_name_table::of_name(service);
-  if (batch.txn().scan<service_by_name_table>(prefix).next())
+  if (const auto other = first_instance<service_by_name_table>(batch.txn(), service)) {
+    if (other->service() != service)
+      batch.bump(index_names::connect_extinction);
     return;
+  }
   batch.drop_index(index_names::service(service));
   batch.bump(index_names::service_extinction);
 }
 
 void retire_connect_target_if_unused(apply_context& batch, const NodeService& former) {
   const auto target = connect_target(former);
-  if (target.empty() ||
-      batch.txn().scan<service_by_connect_table>(service_by_connect_table::of_name(target)).next())
+  if (target.empty())
     return;
-  batch.drop_index(index_names::connect(target));
-  batch.bump(index_names::connect_extinction);
+  const auto other = first_instance<service_by_connect_table>(batch.txn(), target);
+  if (!other)
+    batch.drop_index(index_names::connect(target));
+  if (!other || connect_target(*other) != target)
+    batch.bump(index_names::connect_extinction);
 }
 
 void note_elsewhere(write_transaction& txn, const NodeService& row) {
@@ -201,9 +212,11 @@ void put_service(apply_context& batch, const NodeService& row) {
   batch.counts().change_service(before ? &*before : nullptr, &row);
   if (before) {
     touch_instance(batch, *before);
-    retire_connect_target_if_unused(batch, *before);
-    if (folded(before->service()) != folded(row.service())) {
+    if (connect_target(*before) != connect_target(row))
+      retire_connect_target_if_unused(batch, *before);
+    if (before->service() != row.service())
       retire_name_if_unused(batch, before->service());
+    if (folded(before->service()) != folded(row.service())) {
       for (const auto& check : checks_of_instance(txn, row.node(), row.id()))
         add_to_indexes(txn, check, &row);  // they keep the former name
     }

@@ -20,7 +20,8 @@ inline std::string node(std::string_view name) {
 inline std::string connect(std::string_view service) {
   return "connect." + folded(service);
 }
-// When a service last lost the last of those.
+// When a service last lost the last of those. Also when a name may have gone while it remains in
+// another letter case, which a list of changed services cannot express either.
 inline const std::string connect_extinction = "connect_extinction";
 // The last catalog write by a version that maintains the indexes above.
 inline const std::string entities_tracked = "entities_tracked";

@@ -144,6 +144,32 @@ TEST_F(overview, tells_names_apart_that_differ_in_letter_case_alone) {
   EXPECT_EQ(out.services(2).instance_count(), 3);
 }
 
+TEST_F(overview, is_whole_after_one_spelling_of_a_name_has_gone) {
+  const auto is_whole_after = [&](const m::Command& first, const m::Command& second) {
+    store.run(first);
+    services();
+    store.run(second);
+    return services(found_at).changed_since() == 0;
+  };
+  const auto proxy = [&](const char* id, const char* destination) {
+    auto command = instance("n2", "proxy", id);
+    auto& service = *command.mutable_register_()->mutable_service();
+    service.set_kind("connect-proxy");
+    service.mutable_proxy()->set_destination_service_name(destination);
+    return command;
+  };
+  m::Command removal;
+  removal.mutable_deregister()->set_node("n2");
+  removal.mutable_deregister()->set_service_id("x");
+  EXPECT_FALSE(is_whole_after(instance("n2", "web", "x"), removal));
+  EXPECT_TRUE(is_whole_after(instance("n2", "WEB", "x"), removal));
+  EXPECT_TRUE(is_whole_after(instance("n2", "WEB", "x"), instance("n2", "web", "x")));
+  store.run(proxy("stays", "web"));
+  EXPECT_FALSE(is_whole_after(proxy("x", "web"), removal));
+  EXPECT_TRUE(is_whole_after(proxy("x", "WEB"), removal));
+  EXPECT_TRUE(is_whole_after(proxy("x", "WEB"), proxy("x", "web")));
+}
+
 TEST_F(overview, shows_which_services_have_a_proxy) {
   auto proxy = instance("n1", "web-proxy", "p1");
   auto& service = *proxy.mutable_register_()->mutable_service();
