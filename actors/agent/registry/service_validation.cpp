@@ -411,8 +411,9 @@ result<service_plan> plan_service(const ServiceDefinition& definition,
     if (!planned)
       return planned.error();
     // Releases up to 0.11.0 saved no local port for a service that has only Ports.
-    if (auto& proxy = *planned->service.mutable_proxy();
-        proxy.local_service_port() == 0 && proxy.local_service_socket_path().empty())
+    if (auto& proxy = *planned->service.mutable_proxy(); !definition.ports().empty() &&
+                                                         proxy.local_service_port() == 0 &&
+                                                         proxy.local_service_socket_path().empty())
       proxy.set_local_service_port(plan.main.service.port());
     plan.sidecar.push_back(*std::move(planned));
     return plan;

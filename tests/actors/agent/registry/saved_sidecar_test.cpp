@@ -17,6 +17,15 @@ TEST(saved_sidecar, of_0_11_0_gets_the_default_port_of_its_service) {
       saved, {.node = "n1", .rules = tests::health_rules(), .sidecar_port = {}, .was_kept = true});
   ASSERT_TRUE(planned) << planned.error().detail;
   EXPECT_EQ(planned->sidecar.at(0).service.proxy().local_service_port(), 81);
+
+  // The service got its Port after the sidecar was registered; a restart must not change the
+  // sidecar.
+  saved.clear_ports();
+  saved.set_port(80);
+  const auto later = plan_service(
+      saved, {.node = "n1", .rules = tests::health_rules(), .sidecar_port = {}, .was_kept = true});
+  ASSERT_TRUE(later) << later.error().detail;
+  EXPECT_EQ(later->sidecar.at(0).service.proxy().local_service_port(), 0);
 }
 
 }  // namespace
