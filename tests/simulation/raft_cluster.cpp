@@ -99,7 +99,7 @@ void raft_cluster::send(const messages::RaftMessage& message) {
 }
 
 // A message under way when its link is cut is lost with it. So is one to a server whose log is
-// damaged meanwhile: refilling relies on connections that end with the process.
+// damaged or erased meanwhile: refilling relies on connections that end with the process.
 void raft_cluster::deliver_later(const messages::RaftMessage& message) {
   auto& random = world_.random();
   auto takes = between(random, plan_.delay_min, plan_.delay_max);
@@ -109,7 +109,7 @@ void raft_cluster::deliver_later(const messages::RaftMessage& message) {
     if (!are_connected(message.from(), message.to()))
       return;
     for (auto& server : servers_) {
-      if (server->id() == message.to() && sent_at > server->damaged_at())
+      if (server->id() == message.to() && sent_at > server->log_lost_at())
         server->receive(message);
     }
   });

@@ -75,7 +75,7 @@ void raft_server::start() {
     clock_drift_permille_ = id_ == "s1" ? -700 : 450;
   raft_options options;
   options.replay_target = recover_state();
-  options.had_other_voters = damaged_at_ >= 0s;
+  options.had_other_voters = was_damaged_;
   options.self = {id_};
   if (machine_.servers_index > 0) {
     options.configuration = machine_.servers;
@@ -156,7 +156,8 @@ void raft_server::damage_log() {
     crash();
   if (is_clean_stop)  // its state is verified
     snapshot_ = machine_;
-  damaged_at_ = around_.world.now();
+  was_damaged_ = true;
+  log_lost_at_ = around_.world.now();
   disk_.damage(snapshot_position(), is_clean_stop,
                around_.fault != mutant::forgets_where_its_log_ended);
 }
@@ -174,6 +175,7 @@ bool raft_server::is_whole() const {
 void raft_server::lose_disk(bool is_told_its_first_servers) {
   if (!is_told_its_first_servers)
     first_configuration_.Clear();
+  log_lost_at_ = around_.world.now();
   disk_.erase();
   snapshot_ = {};
   machine_ = {};

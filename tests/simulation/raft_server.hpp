@@ -66,7 +66,7 @@ class raft_server {
   void lose_disk(bool is_told_its_first_servers);
   // Stops it first. Requires other voters.
   void damage_log();
-  virtual_time damaged_at() const { return damaged_at_; }
+  virtual_time log_lost_at() const { return log_lost_at_; }
   // Whether it has all that it ever acknowledged.
   bool is_whole() const;
   // Whether it would serve a stale read.
@@ -126,7 +126,8 @@ class raft_server {
   std::uint64_t run_ = 0;  // how often it was started
   std::uint64_t snapshots_installed_ = 0;
   virtual_time awake_at_{0};
-  virtual_time damaged_at_{-1};
+  virtual_time log_lost_at_{-1};  // in part or whole
+  bool was_damaged_ = false;
 
   // -- survives a crash --------------------------------------------------
   log_disk disk_;
