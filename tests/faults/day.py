@@ -65,7 +65,8 @@ class tenant:
     def register(self, after="register"):
         port = random.randrange(1000, 2000)
         self.ask("/v1/agent/service/register", {"Name": "db", "Port": port, "Check": {"TTL": "10h", "Status": "passing"}})
-        self.change("db", after, port=port, is_passing=True)
+        # A check that is registered again keeps its status.
+        self.change("db", after, port=port, is_passing=self.held["db"].is_passing or not self.held["db"].port)
 
     def deregister(self):
         self.ask("/v1/agent/service/deregister/db")

@@ -24,6 +24,7 @@ def metrics(agent):
     return ask(agent, "GET", "/v1/agent/metrics?format=prometheus", ROOT).text
 
 
+@pytest.mark.alone  # the held writes fail if a starved leader steps down
 def test_writes_that_pile_up_are_shed_unexecuted_while_the_agent_answers(agents):
     """Without a leader no write ends, which is the deterministic form of a slow one."""
     here = site(agents, "dc1")

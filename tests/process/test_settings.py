@@ -144,7 +144,7 @@ def test_the_log_as_json_and_in_a_file(agents, tmp_path):
                     and (tmp_path / "consul.log").read_text(), what="the line")
     lines = [json.loads(line) for line in text.splitlines()]
     assert {"@level", "@message", "@timestamp"} == set(lines[0])
-    assert all(line in agent.log_text() for line in text.splitlines()), "as on standard output"
+    wait_for(lambda: all(line in agent.log_text() for line in text.splitlines()), what="the same lines on standard output")
 
 
 def test_a_full_log_file_is_renamed_and_the_oldest_go(agents, tmp_path):
