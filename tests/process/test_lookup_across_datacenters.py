@@ -164,7 +164,8 @@ def test_watchers_learn_that_a_datacenter_has_lost_its_quorum(agents):
     others[0].start()
     expect(lambda line: '"LastKnown":[]' in line)
     register(survivor, 12)
-    assert local.next().data["Service"]["ID"] == "web2"
+    # The third server's failure may come first.
+    wait_for(lambda: '"ID":"web2"' in local.line(), 20, what="the new instance")
 
 
 def test_a_server_that_restarts_during_an_outage_still_names_the_datacenter(agents):
