@@ -100,6 +100,7 @@ def test_an_unreadable_file_is_not_replaced(server, name):
 
 def test_unreadable_credentials_are_named(agents, tmp_path):
     node = sealed_datacenter(agents, tmp_path).first
+    wait_for((node.data_dir / "credentials").is_dir, what="the first saved credentials")
     node.stop()
     assert "unreadable credentials" not in node.log_text()
     file = node.data_dir / "credentials/authorities.pem"
