@@ -90,12 +90,13 @@ class serf_member(member):
     def start(self, rejoin=False):
         self.rpc = f"{self.address}:{free_port(self.address)}"
         events, answer = self.home / "events", self.home / "answer"
-        # serf ends what it hands a script with a newline; $() takes it off again.
-        answer.write_text(f'#!/bin/sh\nprintf "%s:%s" {self.name} "$(cat)"\n')
         noted = self.home / "note"
-        noted.write_text(f'#!/bin/sh\nprintf "%s\\t%s\\n" "$SERF_USER_EVENT" "$(cat)" >>{events}\n')
-        for script in (answer, noted):
-            script.chmod(0o755)
+        # serf ends what it hands a script with a newline; $() takes it off again.
+        handlers = {answer: f'printf "%s:%s" {self.name} "$(cat)"', noted: f'printf "%s\\t%s\\n" "$SERF_USER_EVENT" "$(cat)" >>{events}'}
+        for script, text in handlers.items():
+            if not script.exists():  # a killed agent's handler may still be starting: ETXTBSY
+                script.write_text(f"#!/bin/sh\n{text}\n")
+                script.chmod(0o755)
         command = ["serf", "agent", f"-node={self.name}", f"-bind={self.at}", f"-rpc-addr={self.rpc}",
                    f"-event-handler=user={noted}", f"-event-handler=query:echo={answer}", "-log-level=debug"]
         command += [f"-tag={name}={value}" for name, value in self.tags.items()]
