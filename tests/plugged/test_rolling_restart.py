@@ -17,8 +17,10 @@ from support.mesh_traffic import HOST, api, intentions, wait_for_ca
 from support.ports import free_port, ports_of_its_own
 from support.sidecar_hosts import hosts_of
 
+# Only root may create the default temporary directories.
 NGINX = """daemon off; master_process off; pid nginx.pid; error_log stderr; events {{}}
-http {{ access_log off; keepalive_requests 1000000; server {{ listen 127.0.0.1:{port}; return 200 "hello"; }} }}"""
+http {{ client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
+access_log off; keepalive_requests 1000000; server {{ listen 127.0.0.1:{port}; return 200 "hello"; }} }}"""
 
 
 def start_cluster(agents):
