@@ -379,6 +379,8 @@ void raft_peer_state::publish() {
   needs_->shared->leader_is(status.leader ? status.leader->value : std::string());
   if (was_leader && (!leads || status.term != published_.term))
     fail_proposals_after(committed_);
+  if (status.leader)
+    retry_forwarded_reads(status.leader->value);
   measure_role(status);
   published_ = status;
   tell_subscribers(status);

@@ -96,6 +96,11 @@ struct raft_peer_state {
     bool leadership_only = false;
   };
 
+  struct forwarded_read {
+    std::string leader;
+    read wanted;
+  };
+
   using change_promise = caf::typed_response_promise<m::RaftServersChanged>;
   using transfer_promise = caf::typed_response_promise<m::RaftLeadershipTransferred>;
   struct server_change {
@@ -153,6 +158,7 @@ struct raft_peer_state {
   void propose(held_proposal wanted);
   void ask_read(read wanted);
   void ask_leader(const std::string& leader, read wanted);
+  void retry_forwarded_reads(const std::string& new_leader);
   void serve_held();
   void expire_held();
   void fail_proposals_after(messages::log_index index);
@@ -204,8 +210,9 @@ struct raft_peer_state {
   std::deque<held_proposal> held_proposals_;
   std::deque<logged_proposal> proposals_;  // not being applied yet; indexes ascend
   std::deque<read> held_reads_;
-  std::map<std::uint64_t, read> reads_;                   // by ticket
-  std::multimap<messages::log_index, read> ready_reads_;  // once this is applied here
+  std::map<std::uint64_t, read> reads_;                      // by ticket
+  std::multimap<messages::log_index, read> ready_reads_;     // once this is applied here
+  std::map<std::uint64_t, forwarded_read> forwarded_reads_;  // by ticket
   std::uint64_t last_ticket_ = 0;
 
   std::string promised_to_;  // the server that may begin the datacenter until then

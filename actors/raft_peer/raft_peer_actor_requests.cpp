@@ -1,7 +1,6 @@
 // The raft_peer's proposals and reads, from their arrival to their response.
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <string>
 #include <utility>
 
@@ -163,16 +162,36 @@ void raft_peer_state::ask_leader(const std::string& leader, read wanted) {
   m::ReadIndexQuery query;
   query.set_always_confirm(wanted.always_confirm);
   query.set_forwarded(true);
-  auto asked = std::make_shared<read>(std::move(wanted));
-  // A leader that falls silent is the link's to notice.
+  const auto ticket = ++last_ticket_;
+  forwarded_reads_.emplace(ticket, forwarded_read{leader, std::move(wanted)});
+  // The link times out if the leader falls silent.
   self_->request(*peer, caf::infinite, std::move(query))
       .then(
-          [this, asked](const m::ReadIndexReply& reply) {
-            ready_reads_.emplace(messages::log_index{reply.index()}, std::move(*asked));
+          [this, ticket](const m::ReadIndexReply& reply) {
+            const auto sent = forwarded_reads_.extract(ticket);
+            if (sent.empty())
+              return;
+            ready_reads_.emplace(messages::log_index{reply.index()},
+                                 std::move(sent.mapped().wanted));
             answer_applied_reads();
             arm_timer();
           },
-          [again, asked](const caf::error&) { again(std::move(*asked)); });
+          [this, again, ticket](const caf::error&) {
+            if (const auto sent = forwarded_reads_.extract(ticket))
+              again(std::move(sent.mapped().wanted));
+          });
+}
+
+// A slow link to the previous leader times out long after the election, and each reader's later
+// reads would queue behind the one in flight.
+void raft_peer_state::retry_forwarded_reads(const std::string& new_leader) {
+  for (auto each = forwarded_reads_.begin(); each != forwarded_reads_.end();) {
+    const auto sent = each++;
+    if (sent->second.leader == new_leader)
+      continue;
+    held_reads_.push_back(std::move(sent->second.wanted));
+    forwarded_reads_.erase(sent);
+  }
 }
 
 // A leader was won or heard of: what waited for one goes on, or is told whom to ask.

@@ -1,6 +1,7 @@
 """Client agents and a server that has lost the other servers, but still responds to them."""
 
 import json
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -142,3 +143,28 @@ def test_a_server_that_hears_no_leader_reads_from_another_and_does_not_go_back(s
     block(server, *scene.quorum)
     assert [status() for _ in range(2)] == [500, 500]
     assert not scene.authorized()
+
+
+def test_reads_move_to_a_new_leader_before_the_link_to_the_old_one_times_out(start_datacenter):
+    datacenter = start_datacenter()
+    wait_for(lambda: datacenter.leader().get("/v1/operator/autopilot/health").json()["FailureTolerance"] == 1, 30)
+    leader = datacenter.leader()
+    assert leader.put("/v1/kv/key", 1).status == 200
+
+    def read(server):
+        return server.get("/v1/kv/key?raw&consistent", 15).text
+
+    # Late pongs lengthen a link's timeout. Each pause is shorter than an election timeout.
+    for _ in range(8):
+        leader.pause()
+        time.sleep(0.4)
+        leader.go_on()
+        assert read(leader) == "1"
+    leader, followers = datacenter.leader(), datacenter.followers()
+    block(leader, *followers)
+    for follower in followers:
+        block(follower, leader)
+    with ThreadPoolExecutor() as pool:
+        reads = [pool.submit(read, follower) for follower in followers]
+        datacenter.leader(followers[0], but_not=leader)
+        assert [each.result(2) for each in reads] == ["1", "1"]
