@@ -9,6 +9,7 @@ Environment:
 import argparse
 import os
 import pathlib
+import resource
 import tempfile
 
 from runner import sections
@@ -84,7 +85,14 @@ def chosen_jobs(options):
     return [job for job in jobs if job.section in names]
 
 
+def raise_open_file_limit():
+    """Tests open thousands of connections, and Debian's default is 1,024. Capped, since some programs loop over the whole range."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, 65536)), hard))
+
+
 def run(jobs, slots, strict):
+    raise_open_file_limit()
     summary = Summary(strict)
     try:
         with tempfile.TemporaryDirectory(prefix="troupe-jobs-") as folder, supervised():

@@ -160,6 +160,14 @@ def test_the_table_has_the_cpu_time_of_a_jobs_children(run):
     assert [line.split()[3:] for line in lines if line.startswith("busy")] == [["0:01", "passed"]]
 
 
+def test_jobs_may_open_more_files_than_debians_default():
+    source = """
+from runner import jobs, main
+raise SystemExit(main.run([jobs.Job(section="a", arguments=["bash", "-c", "test $(ulimit -n) = 4096"])], 1, False))
+"""
+    subprocess.run(["prlimit", "--nofile=1024:4096", sys.executable, "-c", source], cwd=TESTS, check=True)
+
+
 def test_an_idle_job_has_the_lowest_priority(run):
     script = "chrt -p $$ | grep SCHED_IDLE && ! grep -sv 'nice 19' /proc/self/autogroup"
     assert run(shell("a", script, idle=True))[0] == 0
