@@ -68,7 +68,7 @@ def test_names_with_others_below_them_exist(server):
         for at in range(1, len(labels)):
             assert outcome(server, ".".join(labels[at:])) == (0, []), labels[at:]
     # An empty response for these would end the search list of musl's resolver.
-    for name in ("db", "dc9.dc", "service.dc9", "example.com", "db.service", "example.com.service", "db.node", "_db._tcp.service"):
+    for name in ("db", "dc9.dc", "service.dc9", "example.com", "db.service", "example.com.service", "www.node", "_db._tcp.service"):
         assert outcome(server, name + ".consul") == (NXDOMAIN, []), name
 
 
