@@ -105,6 +105,8 @@ constexpr switch_option switches[] = {
      [](swim_settings& of) -> bool& { return of.lifeguard.settles_directly; }},
     {"call-the-dead", "notify dead members periodically, so that live ones refute",
      [](swim_settings& of) -> bool& { return of.lifeguard.calls_the_dead; }},
+    {"verify-deaths", "repeat accusations, and let a member refute an unexpected death report",
+     [](swim_settings& of) -> bool& { return of.lifeguard.verifies_deaths; }},
     {"damp-refutations", "hold out members that refute repeatedly",
      [](swim_settings& of) -> bool& { return of.damping.counts_refutations; }},
     {"damp-returns", "hold out members that return from the dead repeatedly",

@@ -49,8 +49,17 @@ bool suspicion_timers::confirm(member_number about, member_number from) {
     return false;
   *counted = from;
   ++running->confirmations;
-  running->ends = running->started + suspicion_length(running->term, running->confirmations);
-  schedule(about, running->ends);
+  shorten(about, running->started + suspicion_length(running->term, running->confirmations));
+  return true;
+}
+
+bool suspicion_timers::shorten(member_number about, time_point latest) {
+  auto* running = running_.find(about);
+  ensure(running != nullptr);
+  if (running->ends < latest)
+    return false;
+  running->ends = latest;
+  schedule(about, latest);
   return true;
 }
 

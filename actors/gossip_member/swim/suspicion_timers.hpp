@@ -39,6 +39,8 @@ class suspicion_timers {
   // True if this is news: one runs, wants more, and this one had not been counted. The end may come
   // nearer, to the past even.
   bool confirm(member_number about, member_number from);
+  // One runs about this member. False if it already ends before `latest`.
+  bool shorten(member_number about, time_point latest);
   void cancel(member_number about);
 
   // max(): none. A little early at times: take_due() then finds nothing.

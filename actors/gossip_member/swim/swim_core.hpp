@@ -316,13 +316,19 @@ class swim_core {
   bool is_held_out(const update& message, const member_record& known, time_point now);
   void start_suspicion(const update& message, identity_number identity, time_point now);
   void refute(const update& accusation, time_point now);
+  void send_alive(member_number about, member_number to);
   void announce_self(incarnation_number incarnation, identity_number identity, time_point now);
   void tick_suspicions(time_point now);
   void accuse(member_number target, incarnation_number known, time_point now);
+  void notify_suspect(member_number suspect);
+  void repeat_accusations();
+  bool defers_death(const update& report, time_point now);
+  nanoseconds shortest_suspicion() const;
   void prolong_hold(const update& message, time_point now);
   bool is_of_held_out(const update& accusation, time_point now);
   std::uint32_t unknown_among(std::span<const remote_record> records) const;
   void merge_record(const remote_record& record, time_point now);
+  void report_disagreement(const remote_record& record);
   void claim_name(const remote_record& record, time_point now);
   void tell(const update& message, time_point now, int sends = 0);
   void note(event_kind kind, member_number about, identity_number before, identity_number after);
@@ -386,6 +392,7 @@ class swim_core {
   prng& random_;
 
   std::vector<member_number> drawn_;
+  std::vector<member_number> accused_;  // by this member's own probes
   flap_damping damping_;
   name_claims claims_;
   growth_pace growth_;

@@ -212,6 +212,7 @@ void swim_core::finish_probe_of_held_out(time_point now) {
 void swim_core::end_probe(int health_delta) {
   round_.is_running = false;
   health_.add(health_delta);
+  repeat_accusations();
 }
 
 // Whom each member draws from all is called by about `drawn` members an interval, whatever the size

@@ -143,8 +143,12 @@ time_point swim_core::name_is_free(const member_record& known) const {
     return time_point::min();
   if (known.state() != member_state::dead || !settings_.frees_names_of_the_dead)
     return time_point::max();
-  return known.changed_at() + suspicion_min(settings_.suspicion_multiplier, table_.counts().known(),
-                                            settings_.probe_interval);
+  return known.changed_at() + shortest_suspicion();
+}
+
+nanoseconds swim_core::shortest_suspicion() const {
+  return suspicion_min(settings_.suspicion_multiplier, table_.counts().known(),
+                       settings_.probe_interval);
 }
 
 // Whoever cannot be heard for long hears nobody, and so accuses everybody.
@@ -164,7 +168,11 @@ void swim_core::on_suspect(const update& message, time_point now) {
     ++counters_.unknown;
     return;
   }
-  if (message.incarnation < known.incarnation() || is_of_held_out(message, now))
+  const bool is_outdated = message.incarnation < known.incarnation();
+  // The accuser may have missed the refutation.
+  if (is_outdated && message.about == self_ && !leaving_ && settings_.lifeguard.verifies_deaths)
+    send_alive(self_, message.from);
+  if (is_outdated || is_of_held_out(message, now))
     return;
   if (known.state() == member_state::suspect) {
     // The first few independent suspicions are told on, so that others' timers shorten, too.
@@ -188,7 +196,24 @@ void swim_core::accuse(member_number target, incarnation_number known, time_poin
   on_suspect(accusation, now);
   const bool is_news = is_first && table_.at(target).state() == member_state::suspect;
   if (is_news && settings_.lifeguard.settles_directly)
-    send_with_news(address_of(target), std::monostate{}, 0, accusation);
+    notify_suspect(target);
+  if (is_news && settings_.lifeguard.verifies_deaths)
+    accused_.push_back(target);
+}
+
+void swim_core::notify_suspect(member_number suspect) {
+  send_with_news(address_of(suspect), std::monostate{}, 0,
+                 {.kind = update_kind::suspect,
+                  .about = suspect,
+                  .incarnation = table_.at(suspect).incarnation(),
+                  .from = self_});
+}
+
+// Gossip stops within a second, so an accusation made during a partition would never be refuted.
+void swim_core::repeat_accusations() {
+  std::erase_if(accused_, [this](member_number each) { return !suspicions_.is_running(each); });
+  for (const auto each : accused_)
+    notify_suspect(each);
 }
 
 void swim_core::start_suspicion(const update& message, identity_number identity, time_point now) {
@@ -197,7 +222,7 @@ void swim_core::start_suspicion(const update& message, identity_number identity,
   table_.put(message.about, {member_state::suspect, message.incarnation, identity, now});
   const auto n = table_.counts().known();
   const auto wanted = settings_.confirmations_wanted();
-  const auto min = suspicion_min(settings_.suspicion_multiplier, n, settings_.probe_interval);
+  const auto min = shortest_suspicion();
   const suspicion_term term{
       .min = min,
       .max = std::chrono::duration_cast<nanoseconds>(min * settings_.suspicion_max_multiplier),
@@ -241,6 +266,8 @@ void swim_core::on_dead(const update& message, time_point now) {
     refute(message, now);
     return;
   }
+  if (!is_leave && defers_death(message, now))
+    return;
   suspicions_.cancel(message.about);
   tell(message, now);
   ++counters_.deaths;
@@ -249,6 +276,25 @@ void swim_core::on_dead(const update& message, time_point now) {
                              message.incarnation, known.identity(), now});
   note(is_leave ? event_kind::left : event_kind::failed, message.about, known.identity(),
        known.identity());
+}
+
+// A real failure is suspected everywhere long before anyone declares it. A report without such a
+// suspicion may come from across a healed partition, so the member gets one interval to refute it.
+bool swim_core::defers_death(const update& report, time_point now) {
+  if (!settings_.lifeguard.verifies_deaths || report.from == self_)
+    return false;
+  const auto known = table_.at(report.about);
+  if (known.is_alive() || report.incarnation > known.incarnation()) {
+    auto suspicion = report;
+    suspicion.kind = update_kind::suspect;
+    suspicions_.cancel(report.about);
+    start_suspicion(suspicion, known.identity(), now);
+  } else if (now - known.changed_at() >= shortest_suspicion() / 2) {
+    return false;
+  }
+  if (suspicions_.shorten(report.about, now + settings_.probe_interval))
+    notify_suspect(report.about);
+  return true;
 }
 
 // Whoever's probe of it failed, at whatever incarnation: all hold it out until none has failed for
@@ -274,13 +320,19 @@ void swim_core::refute(const update& accusation, time_point now) {
   constexpr auto largest = std::numeric_limits<std::uint32_t>::max();
   const incarnation_number next{above.value == largest ? largest : above.value + 1};
   announce_self(next, own.identity(), now);
-  const auto accuser = accusation.from;
-  if (settings_.lifeguard.settles_directly && accuser != self_ && table_.at(accuser).is_known())
-    send_with_news(address_of(accuser), std::monostate{}, 0,
-                   {.kind = update_kind::alive,
-                    .about = self_,
-                    .incarnation = next,
-                    .identity = own.identity()});
+  if (settings_.lifeguard.settles_directly)
+    send_alive(self_, accusation.from);
+}
+
+void swim_core::send_alive(member_number about, member_number to) {
+  if (to == self_ || !table_.at(to).is_known())
+    return;
+  const auto& held = table_.at(about);
+  send_with_news(address_of(to), std::monostate{}, 0,
+                 {.kind = update_kind::alive,
+                  .about = about,
+                  .incarnation = held.incarnation(),
+                  .identity = held.identity()});
 }
 
 void swim_core::announce_self(incarnation_number incarnation, identity_number identity,
@@ -334,6 +386,7 @@ void swim_core::merge_record(const remote_record& record, time_point now) {
   switch (record.state) {
     case member_state::alive:
       message.identity = record.identity;
+      report_disagreement(record);
       on_alive(message, now);
       return;
     case member_state::left:
@@ -350,6 +403,16 @@ void swim_core::merge_record(const remote_record& record, time_point now) {
     case member_state::unknown:
       return;
   }
+}
+
+// A restart can reuse an incarnation with other metadata, and then neither record replaces the
+// other. Each side of the push/pull sends the member its own, and the member refutes the wrong one.
+void swim_core::report_disagreement(const remote_record& record) {
+  const auto& held = table_.at(record.about);
+  if (held.is_alive() && held.incarnation() == record.incarnation &&
+      !is_same_announcement(held.identity(), record.identity) &&
+      is_same_address(held.identity(), record.identity))
+    send_alive(record.about, record.about);
 }
 
 // Others have this member's name at another address, perhaps that of its own earlier run: they keep

@@ -64,7 +64,8 @@ swim_settings swim_settings::paper() {
                     .listens_first = false,
                     .pings_again = false,
                     .settles_directly = false,
-                    .calls_the_dead = false};
+                    .calls_the_dead = false,
+                    .verifies_deaths = false};
   made.damping = {.counts_refutations = false, .counts_returns = false};
   return made;
 }

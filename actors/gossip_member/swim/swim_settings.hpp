@@ -50,6 +50,10 @@ struct lifeguard_settings {
   // second or two. Else the end of a partition is noticed by chance, as late as half a minute
   // after.
   bool calls_the_dead = true;
+
+  // Ours: a member that was cut off suspects healthy ones, which never hear of it. So accusations
+  // are repeated, and a reported death is checked if the member has had no time to refute.
+  bool verifies_deaths = true;
 };
 
 // Ours (flap_damping.hpp): who flaps is held out, for what is counted here.

@@ -299,6 +299,40 @@ TEST(one_way_link, is_gone_around_by_indirect_pings) {
   EXPECT_EQ(events, 0U);
 }
 
+// Of 40 partitions of 3 to 42 s, how many made the majority declare one of its own members failed.
+int harmful_partitions(std::uint32_t members, std::uint32_t minority,
+                       const swim_settings& settings) {
+  int harmful = 0;
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+    gossip_world world{pool_of(members, settings, seed)};
+    bool is_harmful = false;
+    world.observe([&](const observation& what) {
+      is_harmful |= what.event.kind == event_kind::failed && what.observer.value >= minority &&
+                    what.event.about.value >= minority;
+    });
+    for (const auto change : {&network_model::cut, &network_model::mend}) {
+      world.run_for(std::chrono::seconds{3 + seed});
+      for (std::uint32_t inside = 0; inside < minority; ++inside)
+        for (std::uint32_t outside = minority; outside < members; ++outside) {
+          (world.network().*change)({inside}, {outside});
+          (world.network().*change)({outside}, {inside});
+        }
+    }
+    world.run_for(60s);
+    harmful += is_harmful;
+  }
+  return harmful;
+}
+
+TEST(healed_partition, fails_no_member_of_the_majority) {
+  auto trusting = swim_settings::lan();
+  trusting.lifeguard.verifies_deaths = false;
+  for (const auto& [members, minority] : {std::pair{5U, 1U}, {5U, 2U}, {16U, 5U}, {64U, 1U}}) {
+    EXPECT_EQ(harmful_partitions(members, minority, swim_settings::lan()), 0) << members;
+    EXPECT_GT(harmful_partitions(members, minority, trusting), 2) << members;
+  }
+}
+
 TEST(slow_member, is_kept_by_lifeguard_and_lost_by_plain_swim_more_often) {
   // Ten of 64 block for two seconds of every three: what the paper's local health is for.
   const auto false_failures = [](const swim_settings& settings) {

@@ -148,6 +148,36 @@ TEST(gossip_pool, gives_a_dead_members_name_to_one_that_starts_elsewhere_within_
   }
 }
 
+TEST(gossip_pool, learns_the_new_tags_of_all_restarted_members_from_one_push_pull) {
+  const auto only_joins = [](gossip::pool_settings& of) { of.swim.push_pull_interval = 0s; };
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    pool_world world(seed);
+    grow(world, 4, {}, only_joins);
+    world.run_for(5s);
+    const auto rebuild = [&](std::size_t number) -> pool_world::node& {
+      auto& old = *world.nodes()[number];
+      world.kill(old);
+      auto& made = world.start(old.name, {}, [&](gossip::pool_settings& settings) {
+        only_joins(settings);
+        settings.advertise = old.where;
+        settings.serf.tags = {{"is", "new"}};
+      });
+      made.where = old.where;
+      return made;
+    };
+    auto& survivor = *world.nodes()[3];
+    auto& first = rebuild(0);
+    ASSERT_TRUE(world.join(rebuild(1), first));
+    ASSERT_TRUE(world.join(rebuild(2), first));
+    world.run_for(2s);
+    ASSERT_TRUE(world.join(survivor, first));
+    world.run_for(2s);
+    for (const char* name : {"a", "b", "c"})
+      EXPECT_EQ(survivor.pool->serf().find(name)->tags, (gossip::serf::tag_map{{"is", "new"}}))
+          << name << ", seed " << seed;
+  }
+}
+
 // Two that live and have one name: whoever had it first keeps it, and everybody is told.
 TEST(gossip_pool, leaves_a_living_members_name_to_it) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {

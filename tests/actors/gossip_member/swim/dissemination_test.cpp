@@ -41,7 +41,7 @@ TEST(gossip, falls_silent_when_all_is_told_and_the_core_does_not_wake_for_it) {
 }
 
 TEST(gossip, goes_to_the_newly_dead_but_neither_to_the_left_nor_to_the_long_dead) {
-  auto settings = swim_settings::lan();
+  auto settings = trusting_death_reports();
   settings.probe_interval = 1h;
   one_core pool{settings};
   pool.meet({"dead", "left"});

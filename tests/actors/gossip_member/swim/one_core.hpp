@@ -15,11 +15,19 @@ namespace troupe::actors::gossip::swim {
 
 using namespace std::chrono_literals;
 
+// Lets a test make a member dead with one message.
+inline swim_settings trusting_death_reports() {
+  auto settings = swim_settings::lan();
+  settings.lifeguard.verifies_deaths = false;
+  return settings;
+}
+
 class one_core {
  public:
   using filter = std::function<bool(member_number, identity_number)>;
 
-  explicit one_core(const swim_settings& settings = swim_settings::lan(), filter is_welcome = {})
+  explicit one_core(const swim_settings& settings = trusting_death_reports(),
+                    filter is_welcome = {})
       : core(std::make_shared<const swim_settings>(settings), number("self"), identity("self"),
              {directory, random, std::move(is_welcome), nullptr}, now) {
     take_output();

@@ -149,6 +149,7 @@ TEST(probe, turns_call_the_dead_who_may_have_come_back) {
   for (const bool calls : {true, false}) {
     auto settings = without_stream_pings();
     settings.lifeguard.calls_the_dead = calls;
+    settings.lifeguard.verifies_deaths = false;
     one_core pool{settings};
     pool.meet({"b", "c", "d", "e"});
     pool.hear_dead("c", 1, "b");

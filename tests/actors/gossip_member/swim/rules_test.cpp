@@ -114,7 +114,7 @@ TEST(alive, may_take_the_name_of_one_that_left_at_any_incarnation) {
 }
 
 swim_settings freeing_names() {
-  auto settings = swim_settings::lan();
+  auto settings = trusting_death_reports();
   settings.frees_names_of_the_dead = true;
   return settings;
 }
