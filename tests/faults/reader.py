@@ -43,6 +43,7 @@ curl() {
   else command curl -sS --fail-with-body -m 30 "$@"; fi
 }
 """
+REPLACED_FOLDERS = ("etc", "var/lib")
 
 
 def sections(page):
@@ -75,11 +76,13 @@ class Host:
     def __init__(self, switch, directory, address):
         self.address, self.name, self.root = address, "host-" + address.replace(".", "-"), directory / address
         self.home, self.config, self.data = self.root / "home", self.root / "etc" / "troupe", self.root / "data"
-        for each in (self.home, self.config, self.data, self.root / "bin", self.root / "real-etc"):
+        for each in (self.home, self.config, self.data, self.root / "bin", self.root / "var/lib/troupe"):
             each.mkdir(parents=True)
-        # A mount point for /etc/troupe would have to be created in the real /etc, so /etc is replaced by links to it.
-        for name in set(os.listdir("/etc")) - {"troupe"}:
-            (self.root / "etc" / name).symlink_to(self.root / "real-etc" / name)
+        # A mount point would have to be created in the real folder, so that is replaced by links to its entries.
+        for folder in REPLACED_FOLDERS:
+            (self.root / "real" / folder).mkdir(parents=True)
+            for name in set(os.listdir(f"/{folder}")) - {"troupe"}:
+                (self.root / folder / name).symlink_to(self.root / "real" / folder / name)
         shutil.copy(ROOT / "deploy" / "install" / "troupe.hcl", self.config)
         (self.config / "loaded-machine.hcl").write_text("performance { raft_multiplier = 10 }\n")
         (self.root / "bin" / "troupe").symlink_to(BINARY)
@@ -91,10 +94,9 @@ class Host:
         self.processes, self.service = [], None
 
     def _shell(self, script):
-        prepared = (
-            f"hostname {self.name} && mkdir -p /var/lib/troupe && mount --bind {self.data} /var/lib/troupe && "
-            f"mount --rbind /etc {self.root}/real-etc && mount --bind {self.root}/etc /etc && cd {self.home} || exit\n{script}"
-        )
+        mounts = [f"mount --rbind /{each} {self.root}/real/{each} && mount --bind {self.root}/{each} /{each}" for each in REPLACED_FOLDERS]
+        steps = [f"hostname {self.name}", *mounts, f"mount --bind {self.data} /var/lib/troupe", f"cd {self.home}"]
+        prepared = f"{' && '.join(steps)} || exit\n{script}"
         return self.network.command("unshare", "--mount", "--uts", "setpriv", "--pdeathsig", "KILL", "bash", "-c", prepared)
 
     def run(self, command):

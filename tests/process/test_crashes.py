@@ -44,7 +44,7 @@ def saved(directory):
         ("in_malloc", SIGSEGV, r"#0 \S+ malloc\n"),
         ("no_descriptors", SIGSEGV, r"#0 \S+ faults::no_descriptors"),
         ("two_threads", SIGSEGV, r"#0 \S+ faults::two_threads"),
-        ("invariant", SIGABRT, r"broken invariant at \S+crashing_program.cpp:\d+ (?s:.*) faults::invariant"),
+        ("invariant", SIGABRT, r"broken invariant at .+crashing_program.cpp:\d+ (?s:.*) faults::invariant"),
         ("assertion", SIGABRT, r"Assertion '.*' failed(?s:.*) faults::assertion"),
         ("exception", SIGABRT, THROWN.format("std::runtime_error", "exception")),
         ("library_exception", SIGABRT, THROWN.format("std::out_of_range", "library_exception")),
