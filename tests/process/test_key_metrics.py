@@ -33,6 +33,13 @@ def roles(dc):
     return [(dc.servers[each["Node"]], each["ID"]) for each in sorted(peers(dc.client).values(), key=lambda each: not each["Leader"])]
 
 
+def wait_until_identity_is_saved(leader, follower):
+    """The Raft actor syncs that file itself, and updates no gauge meanwhile."""
+    eventually(lambda: re.search(r"(?ms)^has_other_voters 1$.*^id [0-9a-f]+$", (follower.data_dir / "cluster-id").read_text()))
+    assert leader.put("/v1/kv/saved", "v").status == 200
+    eventually(lambda: follower.get("/v1/kv/saved?stale").status == 200)
+
+
 def write(node, count):
     for n in range(count):
         assert node.put(f"/v1/kv/{n}", "v").status == 200
@@ -47,6 +54,7 @@ def test_a_follower_with_a_slow_disk_stands_out_and_a_removed_one_disappears(age
     def replication(name, peer):
         return value(leader, f"raft_replication_{name}", peer_id=peer)
 
+    wait_until_identity_is_saved(leader, slow)
     with faults(f"hang call=sync {slow.data_dir}"):
         write(leader, 50)
         eventually(lambda: value(slow, "raft_storage_wait") > 1000)
