@@ -71,7 +71,8 @@ class job:
     def start(self, *words, under=()):
         with open(self.directory / "output", "w") as output:
             self.process = subprocess.Popen(
-                [*under, BINARY, *words],
+                # The test run itself may ignore signals, as under nohup.
+                ["env", "--default-signal", *under, BINARY, *words],
                 env=self.environment,
                 cwd=self.directory,
                 stdin=subprocess.DEVNULL,
