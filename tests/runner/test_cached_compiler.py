@@ -1,6 +1,7 @@
 """Objects are shared between locales and with -Werror builds, which still fail on a warning."""
 
 import os
+import shutil
 import subprocess
 
 import pytest
@@ -32,3 +33,17 @@ def test_a_warning_fails_with_werror_whether_or_not_it_is_cached(compile_source)
     results = [compile_source(source, *flags) for flags in (["-Werror"], [], ["-Werror"])]
     assert [(status, is_hit) for status, is_hit, _ in results] == [(1, False), (0, False), (1, True)]
     assert all("unused-variable" in diagnostics for _, _, diagnostics in results)
+
+
+@pytest.mark.parametrize("first", ["plain", "with space"])
+def test_a_second_checkout_depends_on_its_own_headers(tmp_path, first):
+    for checkout in (tmp_path / first, tmp_path / "second"):
+        shutil.copytree(ROOT / "deploy/cmake", checkout / "deploy/cmake")
+        (checkout / "a.hpp").write_text("int a;")
+        (checkout / "a.cpp").write_text('#include "a.hpp"')
+        for name in ("a.hpp", "a.cpp"):
+            os.utime(checkout / name, (0, 0))
+        command = [checkout / "deploy/cmake/cached_compiler", "c++", "-MD", "-MF", "a.d", "-c", checkout / "a.cpp", "-o", "a.o"]
+        subprocess.run(command, cwd=checkout, env={**os.environ, "CCACHE_DIR": str(tmp_path / "cache")}, check=True)
+    [header] = [word for word in (checkout / "a.d").read_text().split() if word.endswith("a.hpp")]
+    assert (checkout / header).resolve() == (checkout / "a.hpp").resolve()
