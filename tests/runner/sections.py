@@ -103,7 +103,7 @@ def seeded_jobs(seed):
         Job(section="seeds", detail="raft", arguments=simulate, needs=("build test_programs",)),
         Pytest(**long, detail="process", arguments=process_files(SEEDED), workers=CORES),
         Pytest(**long, detail="day", arguments=[TESTS / "faults/test_day.py"], as_root=True),
-        Pytest(**long, detail="chaos", arguments=[TESTS / "faults/test_chaos.py"], as_root=True, workers=2 * CORES),
+        Pytest(**long, detail="chaos", arguments=[TESTS / "faults/test_chaos.py"], as_root=True, workers=CORES),
     ]
 
 
