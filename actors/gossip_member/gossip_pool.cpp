@@ -238,6 +238,10 @@ void gossip_pool::tell_serf(const swim::member_event& event, swim::time_point no
     case swim::event_kind::left:
       serf_.on_member_gone(directory_.name(event.about), now);
       break;
+    case swim::event_kind::held:
+      warn("member " + directory_.name(event.about) +
+           " is flapping, and is held as failed until it is stable");
+      break;
     case swim::event_kind::suspected:
     case swim::event_kind::trusted:
     case swim::event_kind::forgotten:

@@ -25,6 +25,7 @@ constexpr double means = 4;
 constexpr double forgotten = 1.0 / 32;
 
 constexpr std::int64_t first_hold_intervals = 60;
+constexpr std::int64_t probation_intervals = 1200;
 constexpr std::uint32_t doublings_max = 3;  // of holds, and halvings of what it takes
 // A leap of an incarnation number is no flapping.
 constexpr std::uint32_t refutations_at_once_max = 3;
@@ -53,13 +54,20 @@ void flap_damping::count(counts& seen, said what, std::uint32_t refutations, tim
     seen.refutations += refutations;
 }
 
+// Leaves deaths out: after some, one false accusation would otherwise fail a healthy member.
+double flap_damping::refutation_share(counts of_it, time_point now) const {
+  of_it.returns = 0;
+  return badness(of_it, now);
+}
+
 double flap_damping::badness(counts of_it, time_point now) const {
   decay(of_it, now);
   auto of_all = of_all_;
   decay(of_all, now);
   const double members = std::max(1U, members_);
-  return of_it.refutations / std::max(refutations_limit, means * of_all.refutations / members) +
-         of_it.returns / std::max(returns_limit, means * of_all.returns / members);
+  return std::max(
+      of_it.refutations / std::max(refutations_limit, means * of_all.refutations / members),
+      of_it.returns / std::max(returns_limit, means * of_all.returns / members));
 }
 
 nanoseconds flap_damping::hold_of(const flaps& about) const {
@@ -72,11 +80,12 @@ bool flap_damping::is_held_out(const flaps& about, time_point now) const {
     return false;
   if (about.held_until)
     return now < *about.held_until;
-  return badness(about.seen, now) >= needed_after(about.holds - 1) / 2;
+  return refutation_share(about.seen, now) >= needed_after(about.holds - 1) / 2;
 }
 
 bool flap_damping::remembers(const flaps& about, time_point now) const {
   return is_held_out(about, now) || badness(about.seen, now) >= forgotten ||
+         now < about.probation_until ||
          (about.held_until && now < *about.held_until + hold_of(about));
 }
 
@@ -105,26 +114,26 @@ bool flap_damping::takes(const word& spoken, std::uint32_t members, time_point n
   auto& known = flapping_.at_or_made(spoken.about);
   if (known.is_damped && !is_held_out(known, now)) {
     // The hold is over: that it comes back only now is not held against it.
-    known.is_damped = false;
-    known.held_until.reset();
+    release(known, now);
     known.counted = spoken.incarnation;
-    --damped_;
     return true;
   }
   if (spoken.incarnation > known.counted) {
+    expire_holds(known, now);
     known.counted = spoken.incarnation;
     const auto counted = std::min(spoken.refutations, refutations_at_once_max);
     count(known.seen, spoken.what, counted, now);
     count(of_all_, spoken.what, counted, now);
-    if (hold(known, needed_after(known.holds), now) && returns)
+    const auto share = returns ? badness(known.seen, now) : refutation_share(known.seen, now);
+    if (hold(known, share >= needed_after(known.holds)) && returns)
       known.held_until = now + hold_of(known);
   }
   return !is_held_out(known, now);
 }
 
-bool flap_damping::hold(flaps& about, double needed, time_point now) {
+bool flap_damping::hold(flaps& about, bool is_over_limit) {
   const bool is_network = (damped_ + 1) * 3 > members_;
-  if (about.is_damped || is_network || badness(about.seen, now) < needed)
+  if (about.is_damped || is_network || !is_over_limit)
     return false;
   about.is_damped = true;
   ++about.holds;
@@ -132,14 +141,30 @@ bool flap_damping::hold(flaps& about, double needed, time_point now) {
   return true;
 }
 
+// The next hold has a lower limit, which the refutations behind this one would still exceed.
+void flap_damping::release(flaps& about, time_point now) {
+  about.is_damped = false;
+  about.held_until.reset();
+  about.seen.refutations = 0;
+  about.probation_until = now + probe_interval_ * probation_intervals;
+  --damped_;
+}
+
+// forget_old() keeps the entries of a small pool for ever.
+void flap_damping::expire_holds(flaps& about, time_point now) const {
+  if (about.holds > 0 && !about.is_damped && !remembers(about, now))
+    about.holds = 0;
+}
+
 void flap_damping::on_dead(member_number about, std::uint32_t members, time_point now) {
   auto* known = flapping_.find(about);
   if (known == nullptr)
     return;
   members_ = members;
+  expire_holds(*known, now);
   // Others have begun to hold it out when they had counted a little more: half is enough, so that
   // all do.
-  (void)hold(*known, needed_after(known->holds) / 2, now);
+  (void)hold(*known, badness(known->seen, now) >= needed_after(known->holds) / 2);
   if (known->is_damped && !known->held_until)
     known->held_until = now + hold_of(*known);
 }

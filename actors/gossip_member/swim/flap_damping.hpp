@@ -68,17 +68,21 @@ class flap_damping {
     std::uint32_t holds = 0;  // so far
     bool is_damped = false;
     std::optional<time_point> held_until{};  // since it was declared dead
+    time_point probation_until{};            // keeps `holds` after a release
   };
 
   void decay(counts& seen, time_point now) const;
   void count(counts& seen, said what, std::uint32_t refutations, time_point now) const;
   // 1: at the limit.
+  double refutation_share(counts of_it, time_point now) const;
   double badness(counts of_it, time_point now) const;
   nanoseconds hold_of(const flaps& about) const;
   bool is_damped(member_number about, time_point now) const;
   bool is_held_out(const flaps& about, time_point now) const;
   bool remembers(const flaps& about, time_point now) const;
-  bool hold(flaps& about, double needed, time_point now);
+  bool hold(flaps& about, bool is_over_limit);
+  void release(flaps& about, time_point now);
+  void expire_holds(flaps& about, time_point now) const;
   void forget_old(time_point now);
 
   flap_damping_settings settings_;

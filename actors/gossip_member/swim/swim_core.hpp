@@ -71,6 +71,7 @@ enum class event_kind : std::uint8_t {
   failed,     // dead
   left,
   forgotten,  // out of the table: its number may be given out again after this output
+  held,       // dead, and held out for flapping; for logging only
 };
 
 struct member_event {
@@ -313,6 +314,7 @@ class swim_core {
   time_point name_is_free(const member_record& known) const;
   void on_alive_about_self(const update& message, time_point now);
   void take_alive(const update& message, const member_record& known, time_point now);
+  bool is_isolated() const;
   bool is_held_out(const update& message, const member_record& known, time_point now);
   void start_suspicion(const update& message, identity_number identity, time_point now);
   void refute(const update& accusation, time_point now);
@@ -394,6 +396,7 @@ class swim_core {
   std::vector<member_number> drawn_;
   std::vector<member_number> accused_;  // by this member's own probes
   flap_damping damping_;
+  time_point last_isolated_death_ = time_point::min();  // returns from earlier deaths do not count
   name_claims claims_;
   growth_pace growth_;
   join_storm storm_;

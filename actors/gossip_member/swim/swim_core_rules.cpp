@@ -81,16 +81,27 @@ void swim_core::on_alive_about_self(const update& message, time_point now) {
   refute(message, now);
 }
 
+// Most of its own probes fail, so the deaths and returns that it sees say nothing about the others.
+bool swim_core::is_isolated() const {
+  return 2 * health_.score() > settings_.lifeguard.health_score_max;
+}
+
 // Whether it flaps too much for its word to be taken.
 bool swim_core::is_held_out(const update& message, const member_record& known, time_point now) {
   const bool only_changed = known.is_alive() && known.identity() != message.identity;
   if (known.state() == member_state::left || only_changed)
+    return false;
+  const bool was_held = damping_.is_held_out(message.about, now);
+  const bool is_excused = known.is_gone() && known.changed_at() <= last_isolated_death_;
+  if (!was_held && (is_excused || is_isolated()))
     return false;
   const auto what = known.state() == member_state::dead ? flap_damping::said::returned
                                                         : flap_damping::said::refuted;
   const auto refutations = message.incarnation.value - known.incarnation().value;
   const bool takes = damping_.takes({message.about, message.incarnation, what, refutations},
                                     table_.counts().known(), now);
+  if (!takes && !was_held && known.is_gone())
+    note(event_kind::held, message.about, known.identity(), known.identity());
   return !takes && !known.is_alive();
 }
 
@@ -271,11 +282,16 @@ void swim_core::on_dead(const update& message, time_point now) {
   suspicions_.cancel(message.about);
   tell(message, now);
   ++counters_.deaths;
-  damping_.on_dead(message.about, table_.counts().known(), now);
+  if (is_isolated())
+    last_isolated_death_ = now;
+  else
+    damping_.on_dead(message.about, table_.counts().known(), now);
   table_.put(message.about, {is_leave ? member_state::left : member_state::dead,
                              message.incarnation, known.identity(), now});
   note(is_leave ? event_kind::left : event_kind::failed, message.about, known.identity(),
        known.identity());
+  if (!is_leave && damping_.is_held_out(message.about, now))
+    note(event_kind::held, message.about, known.identity(), known.identity());
 }
 
 // A real failure is suspected everywhere long before anyone declares it. A report without such a

@@ -299,6 +299,21 @@ TEST(one_way_link, is_gone_around_by_indirect_pings) {
   EXPECT_EQ(events, 0U);
 }
 
+// Cuts the members from `first` to before `end` off from the others, and heals that after `length`.
+void partition(gossip_world& world, std::uint32_t first, std::uint32_t end, nanoseconds length) {
+  const auto change_links = [&](auto change) {
+    for (auto inside = first; inside < end; ++inside)
+      for (std::uint32_t outside = 0; outside < world.size(); ++outside)
+        if (outside < first || outside >= end) {
+          (world.network().*change)({inside}, {outside});
+          (world.network().*change)({outside}, {inside});
+        }
+  };
+  change_links(&network_model::cut);
+  world.run_for(length);
+  change_links(&network_model::mend);
+}
+
 // Of 40 partitions of 3 to 42 s, how many made the majority declare one of its own members failed.
 int harmful_partitions(std::uint32_t members, std::uint32_t minority,
                        const swim_settings& settings) {
@@ -310,14 +325,9 @@ int harmful_partitions(std::uint32_t members, std::uint32_t minority,
       is_harmful |= what.event.kind == event_kind::failed && what.observer.value >= minority &&
                     what.event.about.value >= minority;
     });
-    for (const auto change : {&network_model::cut, &network_model::mend}) {
-      world.run_for(std::chrono::seconds{3 + seed});
-      for (std::uint32_t inside = 0; inside < minority; ++inside)
-        for (std::uint32_t outside = minority; outside < members; ++outside) {
-          (world.network().*change)({inside}, {outside});
-          (world.network().*change)({outside}, {inside});
-        }
-    }
+    const std::chrono::seconds length{3 + seed};
+    world.run_for(length);
+    partition(world, 0, minority, length);
     world.run_for(60s);
     harmful += is_harmful;
   }
@@ -331,6 +341,39 @@ TEST(healed_partition, fails_no_member_of_the_majority) {
     EXPECT_EQ(harmful_partitions(members, minority, swim_settings::lan()), 0) << members;
     EXPECT_GT(harmful_partitions(members, minority, trusting), 2) << members;
   }
+}
+
+TEST(healed_partition, fails_no_member_that_has_recovered_from_flapping) {
+  constexpr std::uint32_t flapper = 5;
+  int held = 0;
+  int harmful = 0;
+  int divided = 0;
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+    gossip_world world{pool_of(6, swim_settings::lan(), seed)};
+    for (int flap = 0; flap < 4; ++flap) {
+      world.run_for(8s);
+      partition(world, flapper, flapper + 1, 12s);
+    }
+    world.run_for(10s);
+    held += world.belief({1}, {flapper}) == member_state::dead;
+    world.run_for(150s);
+    ASSERT_EQ(wrong_beliefs(world), 0U) << seed;
+
+    bool is_harmful = false;
+    world.observe([&](const observation& what) {
+      is_harmful |= what.event.kind == event_kind::failed && what.observer.value != 0 &&
+                    what.event.about.value != 0;
+    });
+    partition(world, 0, 1, std::chrono::seconds{15 + seed});
+    world.run_for(10s);
+    world.join({0}, {1});  // serf's reconnect, for when both sides have forgotten each other
+    world.run_for(20s);
+    harmful += is_harmful;
+    divided += wrong_beliefs(world) > 0;
+  }
+  EXPECT_GE(held, 30);
+  EXPECT_EQ(harmful, 0);
+  EXPECT_EQ(divided, 0) << "the member that was cut off must not begin a hold of its own";
 }
 
 TEST(slow_member, is_kept_by_lifeguard_and_lost_by_plain_swim_more_often) {

@@ -88,6 +88,43 @@ TEST(flap_damping, holds_out_for_longer_each_time_and_forgets_in_the_end) {
   EXPECT_FALSE(damping.remembers(flapper, now + 1h));
 }
 
+// Flaps until it is held out, dies and returns after the hold; gives the length of the hold.
+nanoseconds serve_hold(flap_damping& damping, said what, time_point& now) {
+  const auto next = [&] {
+    return incarnation_number{damping.heard_incarnation(flapper).value + 1};
+  };
+  while (damping.takes({flapper, next(), what, 1}, 100, now))
+    now += 1s;
+  damping.on_dead(flapper, 100, now);
+  const auto began = now;
+  while (damping.is_held_out(flapper, now))
+    now += 1s;
+  EXPECT_TRUE(damping.takes({flapper, next(), said::returned, 1}, 100, now));
+  return now - began;
+}
+
+TEST(flap_damping, needs_new_refutations_for_another_hold) {
+  for (const auto what : {said::refuted, said::returned}) {
+    time_point now = time_point{} + 1h;
+    flap_damping damping{all_counts, 1s};
+    serve_hold(damping, what, now);
+    EXPECT_NEAR(refutations_believed(damping, 1s, 100, now), 9, 1);
+  }
+}
+
+TEST(flap_damping, doubles_a_hold_only_after_a_recent_one) {
+  time_point now = time_point{} + 1h;
+  flap_damping damping{all_counts, 1s};
+  EXPECT_EQ(serve_hold(damping, said::refuted, now), 60s);
+  now += 19min;
+  EXPECT_EQ(serve_hold(damping, said::refuted, now), 120s);
+  now += 21min;
+  EXPECT_EQ(serve_hold(damping, said::refuted, now), 60s);
+  now += 21min;
+  damping.on_dead(flapper, 100, now);
+  EXPECT_EQ(refutations_believed(damping, 1s, 15, now), 15);
+}
+
 TEST(flap_damping, holds_on_to_who_does_not_answer_probes) {
   using by = flap_damping::probe_of;
   time_point now = time_point{} + 1h;
@@ -134,12 +171,29 @@ TEST(flap_damping, counts_what_its_settings_say) {
   EXPECT_EQ(damping.size(), 0U);
 }
 
+// Passes time in which all but one answer their pings; gives all updates that were sent.
+std::vector<update> pass_with_answers(one_core& pool, nanoseconds time, std::string_view silent) {
+  std::vector<update> told;
+  const auto end = pool.now + time;
+  while (pool.core.next_deadline() <= end) {
+    pool.now = std::max(pool.now, pool.core.next_deadline());
+    pool.core.tick(pool.now);
+    pool.take_output();
+    told.insert(told.end(), pool.out.updates.begin(), pool.out.updates.end());
+    for (const auto& [where, message] : pool.sent<ping>())
+      if (pool.name(message.target) != silent)
+        (void)pool.core.on_ack(message.sequence, pool.now);
+  }
+  pool.now = end;
+  return told;
+}
+
 // Accuses it of the incarnation it has and lets it refute, `times`.
 void let_refute(one_core& pool, std::string_view who, int times) {
   for (int i = 0; i < times; ++i) {
     const auto incarnation = pool.incarnation(who);
     pool.hear_suspect(who, incarnation, "b");
-    pool.pass(2s);
+    pass_with_answers(pool, 2s, "nobody");
     pool.hear_alive(who, incarnation + 1);
   }
 }
@@ -167,23 +221,6 @@ TEST(swim_core, lets_a_suspicion_of_who_refutes_all_the_time_run_out) {
   EXPECT_EQ(pool.state("a"), member_state::alive);
 }
 
-// Passes time in which all but one answer their pings; gives all updates that were sent.
-std::vector<update> pass_with_answers(one_core& pool, nanoseconds time, std::string_view silent) {
-  std::vector<update> told;
-  const auto end = pool.now + time;
-  while (pool.core.next_deadline() <= end) {
-    pool.now = std::max(pool.now, pool.core.next_deadline());
-    pool.core.tick(pool.now);
-    pool.take_output();
-    told.insert(told.end(), pool.out.updates.begin(), pool.out.updates.end());
-    for (const auto& [where, message] : pool.sent<ping>())
-      if (pool.name(message.target) != silent)
-        (void)pool.core.on_ack(message.sequence, pool.now);
-  }
-  pool.now = end;
-  return told;
-}
-
 // Refutes until it is held out, and dies.
 void let_flap(one_core& pool, std::string_view who) {
   for (int i = 0; i < 25; ++i) {
@@ -194,6 +231,20 @@ void let_flap(one_core& pool, std::string_view who) {
   }
   pool.hear_dead(who, pool.incarnation(who), "b");
   ASSERT_EQ(pool.state(who), member_state::dead);
+}
+
+TEST(held_out, is_reported_once) {
+  one_core pool;
+  pool.meet({"a", "b", "c", "d"});
+  for (std::uint32_t time = 1; time <= 3; ++time) {
+    pool.hear_dead("a", time, "b");
+    EXPECT_THAT(pool.events(), testing::ElementsAre("failed a"));
+    pool.hear_alive("a", time + 1);
+  }
+  pool.hear_dead("a", 4, "b");
+  EXPECT_THAT(pool.events(), testing::ElementsAre("failed a", "held a"));
+  pool.hear_alive("a", 5);
+  EXPECT_THAT(pool.events(), testing::IsEmpty());
 }
 
 TEST(held_out, comes_back_once_it_has_answered_probes_for_a_while_and_not_before) {
@@ -244,6 +295,18 @@ TEST(held_out, accuses_nobody_but_is_answered) {
   EXPECT_EQ(pool.incarnation("self"), before + 1) << "others may believe it";
   pool.hear_dead("a", pool.incarnation("a") + 1, "a");
   EXPECT_EQ(pool.state("a"), member_state::dead);
+}
+
+TEST(swim_core, holds_nobody_out_while_its_own_probes_fail) {
+  one_core pool;
+  pool.meet({"a", "b", "c", "d"});
+  pool.pass(10s);
+  ASSERT_GT(pool.core.health_score(), 3);
+  for (std::uint32_t time = 1; time <= 10; ++time) {
+    pool.hear_dead("a", time, "b");
+    pool.hear_alive("a", time + 1);
+    EXPECT_EQ(pool.state("a"), member_state::alive) << time;
+  }
 }
 
 TEST(swim_core, takes_new_tags_of_who_is_alive_for_no_flapping) {

@@ -108,7 +108,7 @@ class one_core {
   // As "joined b", in order.
   std::vector<std::string> events() const {
     static constexpr const char* names[] = {"joined", "updated", "suspected", "trusted",
-                                            "failed", "left",    "forgotten"};
+                                            "failed", "left",    "forgotten", "held"};
     std::vector<std::string> all;
     for (const auto& each : out.events)
       all.push_back(std::string{names[static_cast<std::size_t>(each.kind)]} + " " +
