@@ -18,6 +18,8 @@ from support.sidecar_hosts import hosts_of
 BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or pathlib.Path(__file__).resolve().parents[2] / "build")
 END = "==> end of the crash report\n"
 THROWN = r"Uncaught exception: {}\n(?s:.*)thrown at:\n(?s:.*) faults::{}\n"
+# sudo sets a hard limit of 0, which root in a container cannot raise.
+CORE_MAX = 4096 if resource.getrlimit(resource.RLIMIT_CORE)[1] else 0
 
 pytestmark = pytest.mark.no_sanitizer("the sanitizer reports the crash")
 
@@ -145,11 +147,11 @@ def test_the_proxy_reports_on_standard_error(agents):
         core_limit = resource.prlimit(proxy.pid, resource.RLIMIT_CORE)[0]
         proxy.send_signal(SIGSEGV)
         report = proxy.communicate(timeout=30)[1]
-    assert "proxy terminated by signal SIGSEGV" in report and "run_connect_proxy" in report and core_limit == 1
+    assert "proxy terminated by signal SIGSEGV" in report and "run_connect_proxy" in report and core_limit == min(1, CORE_MAX)
 
 
 def test_core_dumps_are_opt_in(agents):
-    server = agents(environment={"TROUPE_CORE_DUMPS": "true"}, under=["prlimit", "--core=0:4096"])
-    assert resource.prlimit(server.process.pid, resource.RLIMIT_CORE) == (4096, 4096)
+    server = agents(environment={"TROUPE_CORE_DUMPS": "true"}, under=["prlimit", f"--core=0:{CORE_MAX}"])
+    assert resource.prlimit(server.process.pid, resource.RLIMIT_CORE) == (CORE_MAX, CORE_MAX)
     refused = agents(environment={"TROUPE_CORE_DUMPS": "maybe"}, wait=False)
     assert refused.process.wait(30) == 1 and "TROUPE_CORE_DUMPS must be true or false, not maybe" in refused.log_text()

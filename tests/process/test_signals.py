@@ -2,6 +2,7 @@
 import concurrent.futures
 import datetime
 import re
+import resource
 import signal
 import socket
 
@@ -34,8 +35,8 @@ def test_what_ends_an_agent_is_named(agents, end, named):
 
 def test_no_picture_of_its_memory_is_left(agents):
     """There would be keys in it. 1 is what the kernel takes for none at all."""
-    limits = open(f"/proc/{agents().process.pid}/limits").read()
-    assert re.search(r"Max core file size +1 ", limits), limits
+    soft, hard = resource.prlimit(agents().process.pid, resource.RLIMIT_CORE)
+    assert soft == (1 if hard else 0)
 
 
 def test_a_request_to_leave_is_named(agents):
