@@ -150,6 +150,15 @@ def test_the_proxy_reports_on_standard_error(agents):
     assert "proxy terminated by signal SIGSEGV" in report and "run_connect_proxy" in report and core_limit == min(1, CORE_MAX)
 
 
+def test_no_core_is_dumped_where_the_limit_does_not_prevent_it(agents):
+    """As with a piped dump under a hard limit of 0. The pipe is a setting of the whole machine, so the test raises the limit."""
+    server = agents()
+    resource.prlimit(server.process.pid, resource.RLIMIT_CORE, (CORE_MAX, CORE_MAX))
+    server.process.send_signal(SIGSEGV)
+    assert os.waitid(os.P_PID, server.process.pid, os.WEXITED | os.WNOWAIT).si_code == os.CLD_KILLED
+    assert server.stop() == -SIGSEGV
+
+
 def test_core_dumps_are_opt_in(agents):
     server = agents(environment={"TROUPE_CORE_DUMPS": "true"}, under=["prlimit", f"--core=0:{CORE_MAX}"])
     assert resource.prlimit(server.process.pid, resource.RLIMIT_CORE) == (CORE_MAX, CORE_MAX)

@@ -12,6 +12,7 @@
 #include <typeinfo>
 
 #include <cxxabi.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -37,6 +38,7 @@ constexpr int alternate_stack_flag = SA_ONSTACK;
 constinit std::string_view process_kind;
 constinit fixed_text<64> own_build_id;
 int last_kept_descriptor = STDERR_FILENO;
+std::atomic<bool> wants_core_dump = false;
 std::atomic<pid_t> reporting_thread = 0;
 constinit thread_local stack last_throw;
 constinit thread_local const char* uncaught_type = nullptr;
@@ -52,6 +54,9 @@ void kill_after_timeout() {
 }
 
 [[noreturn]] void end_by_signal(int number) {
+  // Under a hard limit of 0, as with sudo, the kernel would still pipe a dump to its handler.
+  if (!wants_core_dump)
+    ::prctl(PR_SET_DUMPABLE, 0UL);
   std::signal(number, SIG_DFL);
   sigset_t only;
   sigemptyset(&only);
@@ -129,6 +134,7 @@ messages::result<void> set_core_limit() {
   if (!is_wanted && !value.empty() && value != "false" && value != "0")
     return messages::failure{messages::errc::bad_request,
                              "TROUPE_CORE_DUMPS must be true or false, not " + value};
+  wants_core_dump = is_wanted;
   if (rlimit core{}; ::getrlimit(RLIMIT_CORE, &core) == 0) {
     core.rlim_cur = is_wanted ? core.rlim_max : std::min<rlim_t>(1, core.rlim_max);
     ::setrlimit(RLIMIT_CORE, &core);
