@@ -20,6 +20,7 @@ END = "==> end of the crash report\n"
 THROWN = r"Uncaught exception: {}\n(?s:.*)thrown at:\n(?s:.*) faults::{}\n"
 # sudo sets a hard limit of 0, which root in a container cannot raise.
 CORE_MAX = 4096 if resource.getrlimit(resource.RLIMIT_CORE)[1] else 0
+needs_core_limit = pytest.mark.skipif(CORE_MAX == 0, reason="the hard core limit is 0")
 
 pytestmark = pytest.mark.no_sanitizer("the sanitizer reports the crash")
 
@@ -150,6 +151,7 @@ def test_the_proxy_reports_on_standard_error(agents):
     assert "proxy terminated by signal SIGSEGV" in report and "run_connect_proxy" in report and core_limit == min(1, CORE_MAX)
 
 
+@needs_core_limit
 def test_no_core_is_dumped_where_the_limit_does_not_prevent_it(agents):
     """As with a piped dump under a hard limit of 0. The pipe is a setting of the whole machine, so the test raises the limit."""
     server = agents()
@@ -159,8 +161,12 @@ def test_no_core_is_dumped_where_the_limit_does_not_prevent_it(agents):
     assert server.stop() == -SIGSEGV
 
 
+@needs_core_limit
 def test_core_dumps_are_opt_in(agents):
-    server = agents(environment={"TROUPE_CORE_DUMPS": "true"}, under=["prlimit", f"--core=0:{CORE_MAX}"])
-    assert resource.prlimit(server.process.pid, resource.RLIMIT_CORE) == (CORE_MAX, CORE_MAX)
+    server = agents(environment={"TROUPE_CORE_DUMPS": "true"}, under=["prlimit", "--core=0:4096"])
+    assert resource.prlimit(server.process.pid, resource.RLIMIT_CORE) == (4096, 4096)
+
+
+def test_an_invalid_core_dump_setting_is_refused(agents):
     refused = agents(environment={"TROUPE_CORE_DUMPS": "maybe"}, wait=False)
     assert refused.process.wait(30) == 1 and "TROUPE_CORE_DUMPS must be true or false, not maybe" in refused.log_text()
