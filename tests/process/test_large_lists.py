@@ -4,6 +4,8 @@ import gzip
 import http.client
 import threading
 
+from support.sanitizers import LONG_DEADLINE, TIMEOUT_FACTOR
+
 KEYS = 100_000
 KEYS_A_WRITE = 64
 CLIENTS = 8  # spread over the agent's threads
@@ -41,12 +43,12 @@ class small_reader(threading.Thread):
 
 
 def test_small_reads_go_on_while_a_long_list_is_made(agents):
-    server = agents()
+    server = agents(config=LONG_DEADLINE)
     server.put("/v1/kv/small", "1")
     fill(server)
     over = threading.Event()
     readers = [small_reader(server, over) for _ in range(CLIENTS)]
-    large = http.client.HTTPConnection("127.0.0.1", server.port, timeout=60)
+    large = http.client.HTTPConnection("127.0.0.1", server.port, timeout=60 * TIMEOUT_FACTOR)
     large.request("GET", "/v1/kv/many/?recurse", headers={"Accept-Encoding": "gzip"})
     for each in readers:
         each.start()

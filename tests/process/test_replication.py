@@ -9,6 +9,7 @@ from support import runbook
 from support.access import ROOT, ask, made, run
 from support.agent import wait_for
 from support.replication import METRICS, gauge, keys, rebuild, replicators, wait_for_state
+from support.sanitizers import LONG_DEADLINE
 from support.sites import site, wan_address
 
 KEYS_ONLY = "22222222-2222-3333-4444-555555555555"
@@ -86,15 +87,14 @@ def acl_list(agent, kind):
 
 @pytest.mark.safety
 def test_acl_changes_cost_only_their_difference_and_a_lost_token_removes_nothing(agents):
-    primary = site(agents, "dc1").server(config={"primary_datacenter": "dc1", "acl": acls(initial_management=ROOT)})
+    primary = site(agents, "dc1").server(config={"primary_datacenter": "dc1", "acl": acls(initial_management=ROOT), **LONG_DEADLINE})
     wait_for(lambda: ask(primary, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
     untouched, deleted = made(primary, "token"), made(primary, "token")
     for number in range(12):  # together they exceed a log entry
         made(primary, "policy", Name=f"large-{number}", Rules="#" + "x" * 400_000)
     put_resolver(primary, "web", ROOT)
-    secondary = secondary_of(agents, primary, acl={**acls(replication=ROOT), "enable_token_replication": True})
+    secondary = secondary_of(agents, primary, acl={**acls(replication=ROOT), "enable_token_replication": True}, **LONG_DEADLINE)
     wait_for_state(secondary, "ok")
-    # Resolving the token in the primary can time out while that is busy with the large policies.
     assert len(acl_list(secondary, "policies")) == len(acl_list(primary, "policies"))
     assert gauge(secondary, "leader_replication_acl_tokens_index") == replicators(secondary)["acl"]["ReplicatedIndex"] > 0
 

@@ -18,6 +18,7 @@ from support.agent import agent as start_agent
 from support.agent import wait_for
 from support.limits import counting, observed_agent, reached
 from support.ports import ready_sockets
+from support.sanitizers import LONG_DEADLINE
 
 MIB = 1 << 20
 LIMITS = [
@@ -38,7 +39,7 @@ LIMITS = [
 
 @pytest.fixture(scope="module")
 def server():
-    running = start_agent()
+    running = start_agent(config=LONG_DEADLINE)
     yield running
     running.close()
 

@@ -96,7 +96,7 @@ class agent:
     def log_text(self):
         return (self.home / "log").read_text(errors="replace")
 
-    def request(self, method, path, body=None, headers=None, timeout=30):
+    def request(self, method, path, body=None, headers=None, timeout=30 * TIMEOUT_FACTOR):
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
         try:
             if isinstance(body, (dict, list)):
