@@ -22,6 +22,7 @@
 #include "actors/session/session_validation.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/command.pb.h"
+#include "messages/error_reason.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "storage/change_set.hpp"
@@ -137,13 +138,34 @@ class session_keeper_state {
         .then(
             [this, id, promise, since = now()](const m::ReadIndexReply&) mutable {
               renewals_->add(now() - since);
-              if (auto found = renewed(id))
-                promise.deliver(*std::move(found));
-              else
+              auto found = renewed(id);
+              if (!found)
                 promise.deliver(to_caf(found.error()));
+              else if (found->sessions().empty())
+                confirm_absence(id, promise);
+              else
+                promise.deliver(*std::move(found));
             },
             [promise](const caf::error& why) mutable { promise.deliver(why); });
     return promise;
+  }
+
+  // A follower may already show a session that this server has yet to apply, as after a restore.
+  // The router could not authorize the caller for it, so the sender must retry.
+  void confirm_absence(const std::string& id, caf::typed_response_promise<m::Sessions> promise) {
+    self_->request(needs_.raft_peer, needs_.hold_timeout + answer_margin, m::ReadIndexQuery{})
+        .then(
+            [this, id, promise](const m::ReadIndexReply&) mutable {
+              const auto found = renewed(id);
+              if (!found)
+                promise.deliver(to_caf(found.error()));
+              else if (found->sessions().empty())
+                promise.deliver(m::Sessions{});
+              else
+                promise.deliver(to_caf(
+                    {m::errc::no_leader, "No cluster leader", m::error_reason::state_behind}));
+            },
+            [promise](const caf::error& why) mutable { promise.deliver(why); });
   }
 
   m::result<m::Sessions> renewed(const std::string& id) {
