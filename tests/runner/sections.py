@@ -1,5 +1,6 @@
 """The jobs of every section, in order of priority. prerequisites.py has their needs and explains the locks."""
 
+import itertools
 import os
 
 from runner.jobs import AGENT_AND_PYTHON, Ctest, GoTest, Job, Pytest
@@ -93,14 +94,20 @@ def ci_jobs(slots, tidy_all):
     ]
 
 
+def simulation_jobs(seed):
+    """One for each core, since a simulation has one thread."""
+    bounds = [seed * SIMULATED_CLUSTERS + SIMULATED_CLUSTERS * core // CORES for core in range(CORES + 1)]
+    for first, end in itertools.pairwise(bounds):
+        simulate = [BUILD / "tests/simulation/simulate", "raft", f"--seeds={first}..{end - 1}"]
+        yield Job(section="seeds", detail=f"raft from {first}", arguments=simulate, needs=("build test_programs",))
+
+
 def seeded_jobs(seed):
-    first = seed * SIMULATED_CLUSTERS
-    simulate = [BUILD / "tests/simulation/simulate", "raft", f"--seeds={first}..{first + SIMULATED_CLUSTERS - 1}"]
     environment = LONG_RUNS | {f"{name}_SEED": str(seed) for name in ("PROPERTY", "DAMAGE", "INPUT", "DAY")}
     environment["CHAOS_SEED"] = str(seed * 1000)
     long = {"section": "seeds", "environment": environment, "needs": PROGRAMS, "timeout": 3600, "alone": True, "may_retry": False}
     return [
-        Job(section="seeds", detail="raft", arguments=simulate, needs=("build test_programs",)),
+        *simulation_jobs(seed),
         Pytest(**long, detail="process", arguments=process_files(SEEDED), workers=CORES),
         Pytest(**long, detail="day", arguments=[TESTS / "faults/test_day.py"], as_root=True),
         Pytest(**long, detail="chaos", arguments=[TESTS / "faults/test_chaos.py"], as_root=True, workers=CORES),

@@ -8,6 +8,7 @@ import sys
 
 import pytest
 
+from runner import sections
 from runner.jobs import Ctest, GoTest, Job, Pytest
 from runner.main import chosen_jobs, parse_options
 from runner.paths import TESTS
@@ -262,3 +263,11 @@ def test_b(): assert False
     assert any(line.startswith("1 passed, 1 skipped") for line in lines)
     assert status == bool(report)
     assert not report or report in "\n".join(lines)
+
+
+@pytest.mark.parametrize("cores", [1, 2, 7])
+def test_the_simulation_jobs_run_each_seed_once(monkeypatch, cores):
+    monkeypatch.setattr(sections, "CORES", cores)
+    ranges = [job.arguments[-1].removeprefix("--seeds=").split("..") for job in sections.simulation_jobs(2)]
+    assert len(ranges) == cores
+    assert [seed for first, last in ranges for seed in range(int(first), int(last) + 1)] == list(range(10000, 15000))
