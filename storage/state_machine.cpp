@@ -298,6 +298,7 @@ result<void> state_machine::read_meta() {
   index_lead_ = meta_number(*txn, meta_rows::index_lead);
   configuration_index_ = {meta_number(*txn, meta_rows::configuration_index)};
   cluster_id_ = meta_number(*txn, meta_rows::cluster_id);
+  is_adopted_ = txn->contains<index_table>(index_names::restored);
   configuration_.Clear();
   const auto raw = txn->get_raw<meta_table>(meta_rows::configuration);
   if (raw && !decode_value(*raw, configuration_))
@@ -339,6 +340,7 @@ result<applied_batch> state_machine::apply(entry_list entries, log_index awaited
   const log_position reached{{entries.back().index()}, {entries.back().term()}};
   write_applied(*txn, reached);
   const auto cluster = cluster_id_ != 0 ? cluster_id_ : meta_number(*txn, meta_rows::cluster_id);
+  const bool is_adopted = is_adopted_ || txn->contains<index_table>(index_names::restored);
   if (auto marked = advance_mark(reached); !marked)
     return marked.error();
   report_policy(*txn);
@@ -348,6 +350,7 @@ result<applied_batch> state_machine::apply(entry_list entries, log_index awaited
   }
   applied_ = reached;
   cluster_id_ = cluster;
+  is_adopted_ = is_adopted;
   index_lead_ = batch.index_lead();
   if (configuration != nullptr) {
     configuration_.ParseFromString(configuration->data());
@@ -382,7 +385,7 @@ result<void> state_machine::advance_mark(log_position reached) {
   return {};
 }
 
-result<void> state_machine::observe_policy(std::function<void(policy_indexes)> observer) {
+result<void> state_machine::observe_policy(std::function<void(std::uint64_t)> observer) {
   policy_observer_ = std::move(observer);
   const auto txn = read_transaction::open(*env_);
   if (!txn)
@@ -398,11 +401,10 @@ void state_machine::report_policy(const transaction& txn) const {
   static const std::string names[] = {index_names::acl_policies, index_names::acl_roles,
                                       index_names::acl_tokens, index_names::node_trust,
                                       index_names::config_entries};
-  const auto restored = txn.get<index_table>(index_names::restored).value_or(0);
-  auto last_change = restored;
+  auto last_change = txn.get<index_table>(index_names::restored).value_or(0);
   for (const auto& name : names)
     last_change = std::max(last_change, txn.get<index_table>(name).value_or(0));
-  policy_observer_({last_change, restored});
+  policy_observer_(last_change);
 }
 
 // -- snapshots -----------------------------------------------------------------------

@@ -47,12 +47,6 @@ struct applied_batch {
   change_set changes;
 };
 
-// On the scale of shown_index(); 0: there was none.
-struct policy_indexes {
-  std::uint64_t last_change = 0;  // the last write that may have revoked access
-  std::uint64_t restored = 0;
-};
-
 class state_machine {
  public:
   // `log` is this server's, open. Fails with errc::corrupt if log and state cannot belong together:
@@ -75,8 +69,9 @@ class state_machine {
   messages::result<void> replay(const log_view& log, messages::log_index last);
   // Whether the state holds all that this server has ever served; recorded with the next batches.
   void set_complete(bool is_so) { is_complete_ = is_so; }
-  // Calls `observer` now, and before each batch or snapshot becomes visible.
-  messages::result<void> observe_policy(std::function<void(policy_indexes)> observer);
+  // Calls `observer` now, and before each batch or snapshot becomes visible, with the shown index
+  // of the last write that may have revoked access; 0: there was none.
+  messages::result<void> observe_policy(std::function<void(std::uint64_t)> observer);
 
   // Whether the next batches tell each version of instances and of the list of services.
   void follow_catalog(bool wanted) { is_catalog_followed_ = wanted; }
@@ -88,6 +83,8 @@ class state_machine {
   const replay_plan& planned_replay() const { return replay_; }
   // 0: none was committed yet.
   std::uint64_t cluster_id() const { return cluster_id_; }
+  // An operator has restored or adopted this cluster.
+  bool is_adopted() const { return is_adopted_; }
   const opening_report& report() const { return report_; }
   // The newest configuration entry applied, and its index (0: none).
   messages::RaftConfiguration configuration() const { return configuration_; }
@@ -133,8 +130,9 @@ class state_machine {
   std::optional<owned_descriptor> open_marker_;
   replay_plan replay_;
   bool is_complete_ = false;
-  std::function<void(policy_indexes)> policy_observer_;
+  std::function<void(std::uint64_t)> policy_observer_;
   std::uint64_t cluster_id_ = 0;
+  bool is_adopted_ = false;
   opening_report report_;
   bool is_catalog_followed_ = false;
   bool sound_ = false;  // open, and no write has failed: a clean close may say so

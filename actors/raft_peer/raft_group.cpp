@@ -79,11 +79,9 @@ messages::result<void> publish_opened_state(const raft_group_needs& needs, time_
   shared.set_current_at(current_at);
   shared.set_complete(applied.value > 0 && applied >= needs.options.replay_target.index &&
                       !needs.storage.log->hard_state().refilling());
-  return machine.observe_policy([&shared](storage::policy_indexes indexes) {
-    shared.set_policy_index(indexes.last_change);
-    if (indexes.restored != 0)
-      shared.set_adopted(true);
-  });
+  if (machine.is_adopted())
+    shared.set_adopted(true);
+  return machine.observe_policy([&shared](std::uint64_t index) { shared.set_policy_index(index); });
 }
 
 }  // namespace

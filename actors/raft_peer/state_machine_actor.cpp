@@ -135,8 +135,7 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
   m::Applied applied;
   applied.set_index(needs_.machine->applied().index.value);
   needs_.shared->applied(applied.index());  // before anybody can ask for what was written
-  tell_of_access(batch->changes);           // likewise
-  needs_.shared->set_shown_index(needs_.machine->shown_index());
+  expose_to_readers(batch->changes);        // likewise
   // A lock delay must reach the session keeper before the writer's next request can.
   const bool delays_locks = !batch->changes.lock_delays.empty();
   if (delays_locks)
@@ -204,8 +203,7 @@ m::SnapshotInstalled state_machine_state::restore(const storage::snapshot_file& 
     fatal("failed to install a snapshot: " + storage::remedy_while_running(changes.error()));
   snapshot_index_ = adopted.position.index.value;
   needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
-  tell_of_access(*changes);
-  needs_.shared->set_shown_index(needs_.machine->shown_index());
+  expose_to_readers(*changes);
   publish(*changes);
   state_replaced_ = false;  // it is of a snapshot
   m::SnapshotInstalled installed;
@@ -216,9 +214,14 @@ m::SnapshotInstalled state_machine_state::restore(const storage::snapshot_file& 
   return installed;
 }
 
-void state_machine_state::tell_of_access(const storage::change_set& changes) const {
+// After the commit, and in this order: the index and the adoption admit requests that must see
+// neither the earlier state nor its cached permissions.
+void state_machine_state::expose_to_readers(const storage::change_set& changes) const {
   if (needs_.access_changed && changes.touches(storage::topics::acl))
     needs_.access_changed();
+  needs_.shared->set_shown_index(needs_.machine->shown_index());
+  if (needs_.machine->is_adopted())
+    needs_.shared->set_adopted(true);
 }
 
 void state_machine_state::log_timeline(const storage::change_set& changes) {

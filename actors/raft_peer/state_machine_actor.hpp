@@ -68,7 +68,7 @@ struct state_machine_state {
 
   void answer_writers(std::vector<m::CommandResult>& results);
   void publish(const storage::change_set& changes);
-  void tell_of_access(const storage::change_set& changes) const;
+  void expose_to_readers(const storage::change_set& changes) const;
   void log_timeline(const storage::change_set& changes);
   void on_state_check(const m::StateCheck& check);
   void snapshot_if_due();

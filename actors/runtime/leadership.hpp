@@ -45,6 +45,7 @@ class leadership {
   void set_complete(bool is_so) { is_complete_.store(is_so); }
   // Before the write becomes visible.
   void set_policy_index(std::uint64_t index) { policy_index_.store(index); }
+  // After the restored state has become visible.
   void set_adopted(bool is_so) { is_adopted_.store(is_so); }
   // What the other servers are about to be told is committed, so that they may show it.
   void announces(std::uint64_t index) { announced_.store(index); }

@@ -110,12 +110,13 @@ bool lags_behind_leader(const leadership& server) {
 }
 
 void describe_state(const leadership& server, messages::ServerState& out) {
+  // First: with an index from before the restore, an agent would accept a still empty server.
+  out.set_adopted(server.is_adopted());
   out.set_incomplete(!server.is_complete());
   out.set_cluster_id(server.cluster_id());
   out.set_generation(server.generation());
   const auto relayed = process_seen_state().relayed_index();
   out.set_policy_index(relayed > server.shown_index() ? relayed : server.policy_index());
-  out.set_adopted(server.is_adopted());
   out.set_lag_ms(std::max<std::int64_t>(server.last_contact().count(), 0));
 }
 

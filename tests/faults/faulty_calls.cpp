@@ -2,7 +2,7 @@
 //
 // The file that FAULTY_CALLS names holds "fail", "throw" or "hang", and then words. A call is
 // chosen if its description has all of them: "thread=io call=parse troupe.messages.Node.node DATA".
-// A hang lasts until the file is removed.
+// A hang creates FILE.hung, and lasts until FILE is removed.
 #include <array>
 #include <cerrno>
 #include <cstdlib>
@@ -20,6 +20,8 @@
 namespace {
 
 thread_local MDB_txn* write_txn = nullptr;
+thread_local MDB_txn* outer_write_txn = nullptr;
+thread_local std::string stored_keys;  // of outer_write_txn; they describe its commit
 
 // True: the call is to fail with EIO.
 bool on_call(std::string_view call, const void* data, std::size_t size, const char* field = "") {
@@ -42,6 +44,8 @@ bool on_call(std::string_view call, const void* data, std::size_t size, const ch
   }
   if (action == "throw")
     throw std::out_of_range("the exception's text");
+  if (action == "hang")
+    std::ofstream(std::string(path) + ".hung").close();
   while (action == "hang" && ::access(path, F_OK) == 0)
     ::usleep(20'000);
   return action == "fail";
@@ -159,7 +163,17 @@ int mdb_txn_begin(MDB_env* env, MDB_txn* parent, unsigned flags, MDB_txn** txn) 
   const int code = real<mdb_txn_begin>()(env, parent, flags, txn);
   if (code == 0 && !reads)
     write_txn = *txn;
+  if (code == 0 && !reads && parent == nullptr) {
+    outer_write_txn = *txn;
+    stored_keys.clear();
+  }
   return code;
+}
+
+int mdb_txn_commit(MDB_txn* txn) {
+  if (txn == outer_write_txn)
+    on_call("commit", stored_keys.data(), stored_keys.size());
+  return real<mdb_txn_commit>()(txn);
 }
 
 int mdb_cursor_get(MDB_cursor* cursor, MDB_val* key, MDB_val* value, MDB_cursor_op step) {
@@ -175,6 +189,7 @@ int mdb_get(MDB_txn* txn, MDB_dbi table, MDB_val* key, MDB_val* value) {
 }
 
 int mdb_put(MDB_txn* txn, MDB_dbi table, MDB_val* key, MDB_val* value, unsigned flags) {
+  stored_keys.append(static_cast<const char*>(key->mv_data), key->mv_size);
   return on_call("store", key->mv_data, key->mv_size)
              ? EIO
              : real<mdb_put>()(txn, table, key, value, flags);

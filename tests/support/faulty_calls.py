@@ -17,6 +17,7 @@ class FaultyCalls:
 
     @contextlib.contextmanager
     def __call__(self, rule):
+        self.file.with_suffix(".hung").unlink(missing_ok=True)
         draft = self.file.with_suffix(".new")
         draft.write_text(rule)
         draft.rename(self.file)
@@ -24,6 +25,9 @@ class FaultyCalls:
             yield
         finally:
             self.file.unlink()
+
+    def has_hung(self):
+        return self.file.with_suffix(".hung").exists()
 
 
 def series(text, name):

@@ -192,6 +192,18 @@ TEST_F(restore, that_is_given_up_leaves_nothing) {
   EXPECT_EQ(state.value("a"), "1");
 }
 
+TEST_F(restore, adopts_the_cluster_after_its_last_commit_and_across_a_restart) {
+  state.run(put("a", "saved"));
+  save(state);
+  ASSERT_TRUE(state.machine().observe_policy(
+      [&](std::uint64_t) { EXPECT_FALSE(state.machine().is_adopted()); }));
+  run_all(state, steps(file, "r"));
+  EXPECT_TRUE(state.machine().is_adopted());
+  state.close();
+  ASSERT_TRUE(state.open());
+  EXPECT_TRUE(state.machine().is_adopted());
+}
+
 // One that was down gets the leader's own snapshot, perhaps in the middle.
 TEST_F(restore, goes_on_where_a_snapshot_of_a_server_came_in_between) {
   state.run(put("a", "saved"));
@@ -213,6 +225,7 @@ TEST_F(restore, goes_on_where_a_snapshot_of_a_server_came_in_between) {
     ASSERT_TRUE(adopted) << adopted.error().detail;
     ASSERT_TRUE(other.log().reset_to(adopted->position));
     ASSERT_TRUE(other.machine().restore(*adopted));
+    EXPECT_EQ(other.machine().is_adopted(), copied_before == all.size());
     for (auto* each : {&one, &other})
       run_all(*each, {all.begin() + static_cast<std::ptrdiff_t>(copied_before), all.end()});
     for (auto* each : {&one, &other}) {

@@ -67,9 +67,7 @@ TEST(policy_index, is_reported_before_the_write_is_visible_and_again_after_a_res
   const temporary_directory folder;
   replica store(folder.path());
   std::vector<std::pair<std::uint64_t, std::uint64_t>> reported;  // with the applied index
-  const auto note = [&](policy_indexes now) {
-    reported.emplace_back(now.last_change, store.index());
-  };
+  const auto note = [&](std::uint64_t index) { reported.emplace_back(index, store.index()); };
   ASSERT_TRUE(store.machine().observe_policy(note));
   m::Command revocation;
   revocation.mutable_node_trust()->set_revoke("n1");
