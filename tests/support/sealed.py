@@ -5,6 +5,7 @@ import glob
 import itertools
 import os
 import re
+import ssl
 import subprocess
 
 from support.agent import BINARY, wait_for
@@ -123,6 +124,10 @@ class sealed_datacenter:
         [root] = [each["RootCert"] for each in self.roots() if each["Active"]]
         for each in (self.first, *followers):
             wait_for(lambda each=each: root in (each.data_dir / "credentials" / "agent.pem").read_text(), 60, what="a new certificate")
+        # The server loads the file only after it has synced the folder.
+        https = "127.0.0.1", int(self.first.command[-1].removeprefix("-https-port="))
+        stored = self.first.data_dir / "credentials" / "agent.pem"
+        wait_for(lambda: ssl.get_server_certificate(https, timeout=10) in stored.read_text(), 60, what="the new certificate in use")
 
     def roots(self, at=None):
         answer = self.get(at or self.first, "/v1/connect/ca/roots")
