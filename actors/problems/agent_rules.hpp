@@ -11,7 +11,7 @@
 
 namespace troupe::actors::problems {
 
-// A slow disk and shedding, from the changes between readings of the agent's metrics.
+// A slow disk, shedding and a second cluster, from the changes in the agent's metrics.
 class load_rules {
  public:
   static constexpr auto hold = 10s;  // bridges the gaps between bursts
@@ -20,7 +20,9 @@ class load_rules {
 
  private:
   double shed_ = 0;
+  double conflicts_ = 0;
   metric_sums writes_;
+  steady_time conflict_until_ = steady_time::min();
   steady_time sheds_until_ = steady_time::min();
   steady_time slow_until_ = steady_time::min();
 };

@@ -60,6 +60,8 @@ constexpr kind kinds[] = {
     {"agent_version", catalog, "It does not report its own problems", "Upgrade the agent."},
     {"slow_disk", agent, "Writes are slow whenever the quorum needs this server",
      "Check the disk of its data directory. See runbook/alerts.md#elections-and-slow-commits."},
+    {"cluster_conflict", agent, "Client agents may read from and write to either cluster",
+     "Stop the servers of one of them. See runbook/quorum-loss.md#two-clusters."},
     {"shedding", agent, "Clients get 429 or 503",
      "Find the heaviest callers. See runbook/alerts.md#overload."},
     {"certificate", agent, "TLS connections fail after it expires",

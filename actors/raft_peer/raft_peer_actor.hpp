@@ -18,6 +18,7 @@
 
 #include "actors/raft_peer/apply_lag.hpp"
 #include "actors/raft_peer/awaited_results.hpp"
+#include "actors/raft_peer/cluster_guard.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/raft_core.hpp"
 #include "actors/raft_peer/raft_metrics.hpp"
@@ -143,6 +144,8 @@ struct raft_peer_state {
 
   // -- raft_peer_actor_cluster.cpp: the cluster's identity, and what this server lacks --
   bool is_admitted(const m::RaftMessage& message);
+  void on_recovered_leader(const m::RaftMessage& message);
+  void report_conflict(const m::RaftMessage& message);
   void reject(const m::RaftMessage& message, const std::string& why);
   void refetch_or_reject(const m::RaftMessage& message, const std::string& why);
   void send(m::RaftMessage&& message);
@@ -225,6 +228,8 @@ struct raft_peer_state {
   std::optional<storage::cluster_identity> saved_identity_;
   std::map<std::string, time_point> rejections_logged_;  // by sender
   counter_metric* rejected_messages_ = nullptr;
+  counter_metric* conflicts_ = nullptr;
+  recovery_claim recovery_claim_;
 
   std::vector<caf::actor> subscribers_;
   apply_lag lag_;  // behind the current leader

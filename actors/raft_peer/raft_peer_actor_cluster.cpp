@@ -28,7 +28,8 @@ bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
       identity = {.id = message.cluster_id(),
                   .generation = message.generation(),
                   .recovery_index = 0,
-                  .has_other_voters = true};
+                  .has_other_voters = true,
+                  .rejected_generation = 0};
       save_identity();
       break;
     case admission::other_cluster:
@@ -41,19 +42,51 @@ bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
       reject(message, "it has missed a quorum recovery, and must refetch its data first");
       return false;
     case admission::missed_recovery:
-      reject(message,
-             "its cluster was recovered without this server. If peers.json lists this server, "
-             "recover it with the same file");
+      if (core_->status().leader)
+        report_conflict(message);
+      else
+        reject(message,
+               "its cluster was recovered without this server. If the quorum is lost and "
+               "peers.json lists this server, recover it with the same file");
       return false;
-    case admission::refetch:
-      refetch_or_reject(message,
-                        "the cluster was recovered from a quorum loss without this server");
+    case admission::recovered_leader:
+      on_recovered_leader(message);
+      return false;
+    case admission::conflict:
+      report_conflict(message);
       return false;
   }
   if (!core_->contradicts_committed(message))
     return true;
   refetch_or_reject(message, "the leader's log contradicts entries that this server has applied");
   return false;
+}
+
+void raft_peer_state::on_recovered_leader(const m::RaftMessage& message) {
+  const auto quorum_at = core_->status().role == role_name::leader ? core_->confirmed_at()
+                                                                   : core_->last_leader_contact();
+  switch (recovery_claim_.observe(now(), quorum_at, needs_->options.election_timeout_max)) {
+    case recovery_claim::verdict::undecided:
+      return rejected_messages_->add();
+    case recovery_claim::verdict::quorum_is_live:
+      // Durably: a later outage or restart must not hand this server to the copy.
+      needs_->identity.rejected_generation = message.generation();
+      save_identity();
+      return report_conflict(message);
+    case recovery_claim::verdict::quorum_is_lost:
+      return refetch_or_reject(message,
+                               "the cluster was recovered from a quorum loss without this server");
+  }
+}
+
+void raft_peer_state::report_conflict(const m::RaftMessage& message) {
+  conflicts_->add();
+  const bool is_recovered = message.generation() > needs_->identity.generation;
+  reject(message,
+         std::string(is_recovered ? "it was recovered, but this server's cluster has had a quorum"
+                                  : "this cluster was recovered, but that server's has a quorum") +
+             ". Both keep their data; to choose one, follow runbook/quorum-loss.md#two-clusters in "
+             "the manual");
 }
 
 void raft_peer_state::reject(const m::RaftMessage& message, const std::string& why) {

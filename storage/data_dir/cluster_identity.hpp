@@ -17,6 +17,8 @@ struct cluster_identity {
   std::uint32_t generation = 0;
   std::uint64_t recovery_index = 0;  // of the log entry that the last recovery here appended
   bool has_other_voters = false;     // so its data can be fetched again
+  // The highest generation whose leader was seen while this server's own cluster had a quorum.
+  std::uint32_t rejected_generation = 0;
 
   bool operator==(const cluster_identity&) const = default;
 };

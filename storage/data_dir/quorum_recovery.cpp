@@ -59,6 +59,9 @@ result<void> recover_quorum(const data_directory& directory, server_storage& ser
   const bool is_repeated = identity.recovery_index >= last && identity.recovery_index <= last + 1 &&
                            identity.recovery_index > server.machine->applied().index.value;
   if (!is_repeated) {
+    // Outranks a rejected copy. Several survivors must agree, and not all may have seen it.
+    if (servers.servers_size() == 1)
+      identity.generation = std::max(identity.generation, identity.rejected_generation);
     ++identity.generation;
     identity.recovery_index = last + 1;
   }

@@ -29,6 +29,7 @@ def node_id(server):
     return (server.data_dir / "node-id").read_text()
 
 
+@pytest.mark.long
 def test_one_crashed_survivor_is_inspected_exported_and_recovered(agents, tmp_path):
     three = three_servers(agents)
     behind, survivor, ahead = three.servers.values()
@@ -71,10 +72,9 @@ def test_one_crashed_survivor_is_inspected_exported_and_recovered(agents, tmp_pa
     assert read_keys(survivor) == keys and cluster_id(survivor) == identity
     keys |= write_keys(three.client, ["after"])
 
-    # They hold a committed write that the recovered cluster lacks, and are a majority of the old one.
+    # They hold a committed write that the recovered cluster lacks.
     for server in (ahead, behind):
         server.start(wait=False)
-    for server in (ahead, behind):
         reason = server.data_dir / "damaged/1/reason.txt"
         assert "recovered from a quorum loss" in wait_for(reason.read_text, seconds=40, what="the old data to be set aside")
         wait_for_keys(server, keys)
