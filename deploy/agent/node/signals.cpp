@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/signalfd.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "actors/runtime/outside.hpp"
@@ -47,7 +48,15 @@ sigset_t watched() {
     sigaddset(&all, each.signal);
   for (int each = SIGRTMIN; each <= SIGRTMAX; ++each)
     sigaddset(&all, each);
+  sigaddset(&all, SIGCHLD);
   return all;
+}
+
+// The kernel gives PID 1's main thread every orphan of the container, and any main thread the
+// children from before an exec. __WNOTHREAD leaves other threads the exit status of their children.
+void reap_orphans() {
+  while (::waitpid(-1, nullptr, WNOHANG | __WNOTHREAD) > 0) {
+  }
 }
 
 // The only kind of output that a signal handler may make.
@@ -118,6 +127,7 @@ std::optional<request_to_agent> signals::next_within(std::chrono::milliseconds t
 
 // Nothing: what came asks nothing, or nothing came.
 std::optional<request_to_agent> signals::take(int timeout_ms) {
+  reap_orphans();
   std::array<pollfd, 2> either{{{asked_[0], POLLIN, 0}, {caught_, POLLIN, 0}}};
   if (::poll(either.data(), either.size(), timeout_ms) <= 0)
     return std::nullopt;
@@ -127,7 +137,7 @@ std::optional<request_to_agent> signals::take(int timeout_ms) {
   signalfd_siginfo info{};
   if ((either[1].revents & POLLIN) == 0 || ::read(caught_, &info, sizeof info) != sizeof info)
     return std::nullopt;
-  return meaning_of(static_cast<int>(info.ssi_signo));
+  return info.ssi_signo == SIGCHLD ? std::nullopt : meaning_of(static_cast<int>(info.ssi_signo));
 }
 
 void signals::force_the_end_if_asked_again() {

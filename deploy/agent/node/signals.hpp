@@ -31,7 +31,7 @@ class signals {
 
   // From the agent itself, on any thread.
   void ask(request_to_agent what);
-  // Waits for one; nothing if none came in time.
+  // Waits for one; nothing if none came in time. On the main thread, whose children it reaps.
   request_to_agent next();
   std::optional<request_to_agent> next_within(std::chrono::milliseconds time);
 
