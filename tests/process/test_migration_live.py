@@ -1,10 +1,12 @@
 """Moves a live Consul datacenter to troupe and back, by deploy/docs/migration.md. $CONSUL names Consul's binary."""
 
 import collections
+import contextlib
 import http.client
 import itertools
 import json
 import os
+import re
 import shutil
 import subprocess
 import threading
@@ -14,6 +16,7 @@ import uuid
 import pytest
 from test_consul_snapshots import openssl
 
+from support import runbook
 from support.access import DENY, ROOT, ask, run
 from support.agent import BINARY, agent, wait_for
 from support.dns import SERVFAIL, parse, query, udp_client
@@ -100,6 +103,27 @@ def tls_of(folder):
     return {"tls": {"internal_rpc": rpc | own}}, {"tls": {"internal_rpc": rpc}}
 
 
+def stop_and_save(servers, token, after_step=lambda leader: None):
+    """Steps 1 to 4 of the guide's cut-over, with its commands. Returns the snapshot."""
+    eventually(lambda: servers[0].cli(CONSUL, token, "operator", "raft", "list-peers").count(" true ") == 3, "three voters")
+    (name,) = re.findall(r"^(\S+) .* leader ", servers[0].cli(CONSUL, token, "operator", "raft", "list-peers"), re.M)
+    leader, first, second = sorted(servers, key=lambda each: each.name != name)
+    environment = {"CONSUL_HTTP_ADDR": f"{HOST}:{leader.port}", "CONSUL_HTTP_TOKEN": token}
+    confirm, save, *_ = runbook.blocks("../migration.md", "Cut over")
+
+    first.kill()
+    before = runbook.run(confirm, {"consul ": f"{CONSUL} "}, environment)
+    assert "state = Leader" in before
+    after_step(leader)
+    second.kill()
+    after_step(leader)
+    after = runbook.run(save, {"consul ": f"{CONSUL} "}, environment, leader.home)
+    assert re.search(r"last_log_term = \d+\n", before)[0] in after
+    after_step(leader)
+    leader.kill()
+    return leader.home / "consul.snap"
+
+
 class Traffic(threading.Thread):
     """Counts the statuses of requests on new connections, by phase."""
 
@@ -173,10 +197,7 @@ class Datacenter:
             eventually(lambda host=host: is_whole(host), f"five healthy nodes at {host.name}")
 
     def switch_servers(self):
-        snapshot = self.folder / "consul.snap"
-        self.first.cli(CONSUL, self.root, "snapshot", "save", snapshot)
-        for each in self.servers:
-            each.kill()
+        snapshot = stop_and_save(self.servers, self.root)
         for each in self.servers:
             each.run_from(snapshot)
         self.wait_until_whole(self.root)
@@ -407,9 +428,9 @@ class Site:
 
     def write(self):
         key = f"probe/{uuid.uuid4()}"
-        began, outcome = time.monotonic(), self.http("PUT", f"kv/{key}", "x")
+        outcome = self.http("PUT", f"kv/{key}", "x")
         if outcome == "ok":
-            self.written.append((key, began, time.monotonic()))
+            self.written.append(key)
         return outcome
 
     def probes(self, other):
@@ -424,12 +445,8 @@ class Site:
         return {f"{self.name} {name}": Probe(attempt) for name, attempt in attempts.items()}
 
     def move(self, steps):
-        first, snapshot = self.servers[0], self.servers[0].home / "consul.snap"
-        saved = time.monotonic()
-        first.cli(CONSUL, ROOT, "snapshot", "save", snapshot)
-        for each in self.servers:
-            each.kill()
-        stopped = steps[f"{self.name} stopped"] = time.monotonic()
+        first, snapshot = self.servers[0], stop_and_save(self.servers, ROOT)
+        steps[f"{self.name} stopped"] = time.monotonic()
         for each in self.servers:
             each.run_from(snapshot)
         eventually(lambda: ask(first, "GET", "/v1/kv/where", ROOT).status == 200, "the data")
@@ -442,8 +459,34 @@ class Site:
         self.client.run(BINARY)
         steps[f"{self.name} client started"] = time.monotonic()
         eventually(lambda: self.write() == "ok", "a write through the client")
-        kept = {key for key, began, ended in self.written if ended < saved or began > stopped}
-        assert kept <= set(api(first, "GET", "kv/probe/?keys&consistent"))
+        assert set(self.written) <= set(api(first, "GET", "kv/probe/?keys&consistent"))
+
+
+def test_the_cut_over_keeps_every_acknowledged_write_and_lock(hosts):
+    dc = Site(hosts, "dc1", {"initial_management": ROOT})
+    dc.start(dc)
+    eventually(lambda: api(dc.client, "GET", f"health/node/{dc.client.name}"), "the client's node")
+    session = api(dc.client, "PUT", "session/create", {"TTL": "300s"})["ID"]
+    writers, held = [Probe(dc.write) for _ in range(4)], []
+
+    def acquire(leader):
+        key = f"locks/{uuid.uuid4()}"
+        with contextlib.suppress(TimeoutError):
+            if leader.put(f"/v1/kv/{key}?acquire={session}", "x", headers={"X-Consul-Token": ROOT}, timeout=5).text == "true":
+                held.append(key)
+
+    try:
+        snapshot = stop_and_save(dc.servers, ROOT, acquire)
+    finally:
+        for each in writers:
+            each.done.set()
+            each.join()
+    for each in dc.servers:
+        each.run_from(snapshot)
+    dc.wait_for_voters(dc.servers[0])
+    found = {each["Key"]: each.get("Session") for each in api(dc.servers[0], "GET", "kv/?recurse&consistent")}
+    assert set(dc.written) <= set(found)
+    assert {found.get(key) for key in held} == {session}
 
 
 def replication_findings(host):
