@@ -47,7 +47,7 @@ def test_only_finalizing_changes_the_level(agents, upgraded):
         "Finalize:      ready",
         "",
         "Node  Type    Status  Version",
-        "n1    server  alive   0.12.0",
+        "n1    server  alive   0.13.0",
     ]
 
     for _ in range(2):
@@ -90,6 +90,6 @@ def test_clients_are_listed_with_node_read(agents):
     server = agents(config=DENY)
     client = agents("-node=c1", joining(server), server=False, config=DENY)
     wait_for(lambda: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="the management token")
-    assert ask(client, "GET", STATUS, ROOT).json()["Agents"][1] == {"Node": "c1", "Type": "client", "Status": "alive", "Version": "0.12.0"}
+    assert ask(client, "GET", STATUS, ROOT).json()["Agents"][1] == {"Node": "c1", "Type": "client", "Status": "alive", "Version": "0.13.0"}
     done = run(client, "operator upgrade status", token=token_for(server, 'operator = "read"')["SecretID"])
     assert "n1" in done.stdout and "c1" not in done.stdout and "lacks node:read" in done.stderr

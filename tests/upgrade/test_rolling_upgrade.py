@@ -223,7 +223,7 @@ def test_new_features_wait_for_finalizing_and_that_for_the_last_server(agents, c
     *early, last = upgrade_order(cluster, "last")
     cluster.upgrade(early[0])
     versions = {agent["Node"]: agent["Version"] for agent in read(cluster.nodes[early[0]], STATUS)["Agents"]}
-    assert versions == {early[0]: "0.12.0", early[1]: "0.11.0", last: "0.11.0", "c1": None}
+    assert versions == {early[0]: "0.13.0", early[1]: "0.11.0", last: "0.11.0", "c1": None}
     for name in ["c1", early[1]]:
         cluster.upgrade(name)
         check_level_8_is_refused(cluster.client, snapshot)
