@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "actors/runtime/crash/crash_report.hpp"
+#include "actors/runtime/crash/saved_reports.hpp"
 #include "actors/runtime/crash/standard_error.hpp"
 #include "actors/runtime/crash/symbols.hpp"
 #include "actors/runtime/fatal.hpp"
@@ -149,6 +150,8 @@ messages::result<void> report_crashes(std::string_view process) {
     own_build_id.add("{}", build_id());
     last_kept_descriptor = std::max(last_kept_descriptor, keep_program_open());
     intercept_stderr();
+    if (const char* directory = std::getenv("TROUPE_CRASH_DIR"))
+      copy_reports_to(directory);
     for (const int each : fault_signals)
       handle_fatal_signal(each);
     for (const int each : {SIGABRT, SIGQUIT, SIGXCPU})

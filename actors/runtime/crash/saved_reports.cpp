@@ -25,6 +25,7 @@ namespace {
 constexpr std::size_t reports_kept = 5;
 
 constinit fixed_text<PATH_MAX> reports_directory;
+constinit fixed_text<PATH_MAX> copies_directory;
 
 // Newest first.
 messages::result<std::vector<std::filesystem::path>> report_files() {
@@ -43,6 +44,21 @@ messages::result<std::vector<std::filesystem::path>> report_files() {
   return files;
 }
 
+void save_in(const fixed_text<PATH_MAX>& directory, std::string_view text) {
+  if (directory.view().empty())
+    return;
+  fixed_text<PATH_MAX> path;
+  path.add("{}/{}-{}.new", directory.view(), std::time(nullptr), ::getpid());
+  ::mkdir(directory.c_str(), S_IRWXU);
+  const storage::owned_descriptor file(
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
+  if (file.value() >= 0 && storage::write_all(file.value(), text))
+    return;
+  fixed_text<PATH_MAX> failure;
+  failure.add("==> cannot save the report as {}: {}\n", path.view(), ::strerrordesc_np(errno));
+  write_standard_error(failure.view());
+}
+
 }  // namespace
 
 void save_reports_in(const std::filesystem::path& data_dir) {
@@ -54,19 +70,14 @@ void save_reports_in(const std::filesystem::path& data_dir) {
     std::filesystem::remove((*files)[i], ignored);
 }
 
+void copy_reports_to(const std::filesystem::path& directory) {
+  std::error_code ignored;
+  copies_directory.add("{}", std::filesystem::absolute(directory, ignored).string());
+}
+
 void save_report(std::string_view text) {
-  if (reports_directory.view().empty())
-    return;
-  fixed_text<PATH_MAX> path;
-  path.add("{}/{}-{}.new", reports_directory.view(), std::time(nullptr), ::getpid());
-  ::mkdir(reports_directory.c_str(), S_IRWXU);
-  const storage::owned_descriptor file(
-      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
-  if (file.value() >= 0 && storage::write_all(file.value(), text))
-    return;
-  fixed_text<PATH_MAX> failure;
-  failure.add("==> cannot save the report as {}: {}\n", path.view(), ::strerrordesc_np(errno));
-  write_standard_error(failure.view());
+  save_in(reports_directory, text);
+  save_in(copies_directory, text);
 }
 
 void log_new_reports() {

@@ -14,6 +14,8 @@ inline constexpr std::size_t report_capacity = std::size_t{256} << 10;
 
 // From now on a crash is saved there. Deletes all but the five newest reports.
 void save_reports_in(const std::filesystem::path& data_dir);
+// And also there, where nothing is deleted. At most once.
+void copy_reports_to(const std::filesystem::path& directory);
 // Async-signal-safe.
 void save_report(std::string_view text);
 
