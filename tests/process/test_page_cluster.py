@@ -101,9 +101,10 @@ def test_actions_go_to_the_selected_datacenter(agents, open_tab):
         wait_for(lambda server=each: server.get("/v1/status/problems").json()["Counts"] == {"critical": 1}, seconds=30, what="one problem")
 
     tab = open_tab(local, "#/keys")
-    # The selector reads the other datacenters at load and on focus only, so it keeps a transient problem.
-    reopen = "(list => (list.dispatchEvent(new Event('focus')), list.options[1]?.text))(document.querySelector('header select'))"
-    wait_for(lambda: tab.run(reopen) == "dc2: 1 critical", seconds=30, every=0.5, what="dc2's problem in the selector")
+    for verb, summary in (("pass", "dc2: no problems"), ("fail", "dc2: 1 critical")):
+        remote[0].put(f"/v1/agent/check/{verb}/service:web")
+        is_shown = f"document.querySelector('header select').options[1]?.text === '{summary}'"
+        wait_for(lambda is_shown=is_shown: tab.run(is_shown), seconds=40, every=0.1, what=f"{summary} in the selector")
     tab.fill("Datacenter", "dc2: 1 critical")
     tab.shows("Leader dc2-s")
     tab.click("Delete all keys")

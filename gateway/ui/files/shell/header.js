@@ -94,6 +94,7 @@ export function follow_datacenter(changes) {
 }
 
 select.addEventListener("focus", describe_datacenters);
+setInterval(() => document.hidden || select.options.length < 2 || describe_datacenters(), 10000);
 select.addEventListener("change", () => {
   const dc = select.value === local_datacenter ? "" : select.value;
   select.value = datacenter(); // until the view has really changed: it may have unsaved text
