@@ -120,9 +120,12 @@ def test_a_member_may_have_a_name_that_is_no_text(pool, servers):
                               stdout=subprocess.DEVNULL)
     try:
         wait_for(lambda: ours.serf_health("caf%EF%BF%BD") == "passing", what="the client in the catalog")
+        # Members are stored every 500 ms, as in Serf. Without the line, only Serf's push/pull every 30 s would find the agent.
+        snapshot = ours.agent.data_dir / "serf" / "local.snapshot"
+        wait_for(lambda: b"alive: caf" in snapshot.read_bytes(), what="the snapshot to name the client")
         ours.agent.kill()
         ours.agent.start()
-        wait_for(lambda: ours.statuses() == {"n1": 1, "caf\ufffd": 1}, 30, what="the client to be found back")
+        wait_for(lambda: ours.statuses() == {"n1": 1, "caf\ufffd": 1}, 10, what="the client to be found back")
     finally:
         client.kill()
         client.wait()

@@ -1,11 +1,9 @@
 """Admission without overload: bursts, requests that wait for a leader, and writes whose client is gone."""
 
-import concurrent.futures
 import contextlib
 import http.client
 import os
 import re
-import time
 
 import pytest
 
@@ -33,19 +31,16 @@ def connect():
         yield lambda agent: stack.enter_context(contextlib.closing(http.client.HTTPConnection("127.0.0.1", agent.port, timeout=90)))
 
 
+@pytest.mark.alone  # all must be written in the 5 s for which a request waits
 def test_a_burst_of_large_values_waits(agents, connect):
     here = site(agents, "dc1")
     for agent in (here.server(config=CONFIG), here.client(config=CONFIG)):
         writes = [connect(agent) for _ in range(64)]
         for each in writes:
             each.request("PUT", "/v1/kv/large", b"v" * 499_999, {"Content-Length": "500000"})
-        began = time.monotonic()
         for each in writes:
             each.send(b"v")
-        with concurrent.futures.ThreadPoolExecutor(len(writes)) as pool:
-            responses = list(pool.map(lambda each: (each.getresponse().status, time.monotonic()), writes))
-        # A busy machine may not write them all in the 5 s for which a request waits.
-        assert {status for status, at in responses if status != 503 or at - began < 5} == {200}
+        assert {each.getresponse().status for each in writes} == {200}
 
 
 def test_requests_that_wait_for_a_leader_delay_no_others_and_are_not_shed(agents, connect):

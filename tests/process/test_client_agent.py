@@ -8,6 +8,7 @@ import pytest
 
 from support.agent import wait_for
 from support.ports import free_port
+from support.recovery import metric
 
 
 class request(threading.Thread):
@@ -49,13 +50,18 @@ def test_a_waiting_query_outlives_its_server_however_that_ends(server, client):
         assert each.answer.json()[0]["Value"] == "Mg==", each.path
 
 
-def test_a_resent_query_that_times_out_returns_all_rows(server, client):
+def test_a_resent_query_that_times_out_returns_all_rows(agents):
+    server = agents(config={"telemetry": {"prometheus_retention_time": "10m", "disable_hostname": True}})
+    client = agents("-node=n2", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False)
     server.put("/v1/kv/k", "1")
     server.put("/v1/catalog/register", {"Node": "other", "Address": "127.0.0.9", "Service": {"Service": "web"}})
     paths = ("kv/k?raw", "kv/?recurse", "health/service/web?passing", "catalog/service/web?stale")
     before = {path: client.get(f"/v1/{path}") for path in paths}
-    waiting = {path: request(client, "GET", f"/v1/{path}&index={before[path].headers['x-consul-index']}&wait=3s") for path in paths}
+    others = metric(server, "rpc.queries_blocking")
+    waiting = {path: request(client, "GET", f"/v1/{path}&index={before[path].headers['x-consul-index']}&wait=8s") for path in paths}
+    wait_for(lambda: metric(server, "rpc.queries_blocking") >= others + len(paths), what="the queries to block")
     server.kill()
+    assert [each.answer for each in waiting.values()] == [None] * len(paths)
     server.start()
     for path, each in waiting.items():
         each.join(30)

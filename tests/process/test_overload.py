@@ -84,10 +84,13 @@ def test_the_heaviest_caller_is_named_by_node_and_accessor_and_never_by_its_secr
 
 @pytest.mark.alone
 def test_five_times_the_capacity_costs_no_election_and_no_session(tmp_path):
-    done = subprocess.run([BUILD / "bench/overload/overload", BINARY, "12"], cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert "elections 0, expired sessions 0" in done.stdout
-    assert re.search(r"^session renewals +[1-9]\d* served, 0 shed", done.stdout, re.M), done.stdout
-    offered, served, shed = map(int, re.search(r"^writes of 16 KiB +\d+ +(\d+) +(\d+) +(\d+)", done.stdout, re.M).groups())
-    # On a slow machine the excess may still be waiting when the run ends.
-    assert shed > 0 or offered > 2 * served, f"there was no overload:\n{done.stdout}"
+    # On a slow machine the excess may still be waiting when a short run ends. Every run must keep the guarantees.
+    for seconds in ("12", "24", "48"):
+        command = [BUILD / "bench/overload/overload", BINARY, seconds]
+        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+        assert done.returncode == 0, done.stdout + done.stderr
+        assert "elections 0, expired sessions 0" in done.stdout
+        assert re.search(r"^session renewals +[1-9]\d* served, 0 shed", done.stdout, re.M), done.stdout
+        if int(re.search(r"^writes of 16 KiB +\d+ +\d+ +\d+ +(\d+)", done.stdout, re.M)[1]) > 0:
+            return
+    pytest.fail(f"nothing was shed:\n{done.stdout}")

@@ -1,5 +1,6 @@
 // A server's router must return to a server that failed a request earlier.
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "messages/catalog/catalog.pb.h"
+#include "messages/limits.hpp"
 #include "tests/support/played_actor.hpp"
 #include "tests/support/virtual_system.hpp"
 
@@ -29,7 +31,7 @@ using messages::failure;
 struct remote_server {
   bool is_current = false;
   std::optional<failure> refusal;
-  int reads = 0;
+  std::vector<std::chrono::steady_clock::time_point> reads;
   caf::typed_response_promise<m::KvEntries> held;
   router_actor router;
 };
@@ -37,7 +39,8 @@ struct remote_server {
 router_actor::behavior_type behavior_of(router_actor::pointer self, remote_server* server) {
   return tests::played<router_actor>(
       [self, server](const m::KvGet& get) -> caf::result<m::KvEntries> {
-        if (++server->reads > 20)
+        server->reads.push_back(std::chrono::steady_clock::now());
+        if (server->reads.size() > 20)
           return to_caf({errc::bad_request, "retried endlessly"});
         if (server->refusal)
           return to_caf(*server->refusal);
@@ -97,15 +100,18 @@ class returning_server : public testing::Test {
     run();
   }
   // The router's backoff and probe timers run in real time.
-  std::optional<std::string> outcome_after_recovery() {
-    EXPECT_GT(near_.reads, 0);
-    near_.refusal.reset();
-    near_.is_current = true;
+  void run_until(const std::function<bool()>& is_done) {
     const auto until = std::chrono::steady_clock::now() + 10s;
-    while (!outcome_ && std::chrono::steady_clock::now() < until) {
+    while (!outcome_ && !is_done() && std::chrono::steady_clock::now() < until) {
       home_.context().run_one_for(10ms);
       run();
     }
+  }
+  std::optional<std::string> outcome_after_recovery() {
+    EXPECT_FALSE(near_.reads.empty());
+    near_.refusal.reset();
+    near_.is_current = true;
+    run_until([] { return false; });
     return outcome_;
   }
 
@@ -133,6 +139,11 @@ TEST_F(returning_server, takes_over_a_query_that_a_leaderless_one_refuses) {
 TEST_F(returning_server, is_retried_with_backoff_while_it_serves_only_probes) {
   near_.is_current = true;
   watch("dc1");
+  const auto& reads = near_.reads;
+  run_until([&] { return reads.size() >= 5; });
+  ASSERT_GE(reads.size(), 5U);
+  for (std::size_t n = 1; n < reads.size(); ++n)
+    EXPECT_GE(reads[n] - reads[n - 1], messages::limits::forward_retry_pause) << n;
   EXPECT_EQ(outcome_after_recovery(), "served");
 }
 
