@@ -15,7 +15,7 @@ enum class admission : std::uint8_t {
   adopt,  // accept, after taking the sender's ID and generation
   other_cluster,
   sender_missed_recovery,
-  missed_recovery,  // this server did; it waits for the recovered cluster to have a leader
+  missed_recovery,   // this server did; it waits for the recovered cluster to have a leader
   recovered_leader,  // this server did, and the sender leads: recovery_claim decides
   conflict,          // both sides of a recovery have had a quorum since; the operator chooses
 };

@@ -145,6 +145,7 @@ struct raft_peer_state {
   // -- raft_peer_actor_cluster.cpp: the cluster's identity, and what this server lacks --
   bool is_admitted(const m::RaftMessage& message);
   void on_recovered_leader(const m::RaftMessage& message);
+  void reject_generation(std::uint32_t generation);
   void report_conflict(const m::RaftMessage& message);
   void reject(const m::RaftMessage& message, const std::string& why);
   void refetch_or_reject(const m::RaftMessage& message, const std::string& why);
@@ -226,7 +227,7 @@ struct raft_peer_state {
   std::optional<installation> to_install_;  // once nothing is written or applied any more
 
   std::optional<storage::cluster_identity> saved_identity_;
-  std::map<std::string, time_point> rejections_logged_;  // by sender
+  std::map<std::string, time_point> rejections_logged_;  // by sender and cause
   counter_metric* rejected_messages_ = nullptr;
   counter_metric* conflicts_ = nullptr;
   recovery_claim recovery_claim_;

@@ -23,13 +23,15 @@ bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
     return true;  // the core counts and ignores it
   switch (admit(identity, core_->status().last.index.value > 0, message)) {
     case admission::accept:
+      // A recovered leader may contact only one server at a time.
+      reject_generation(message.rejected_generation());
       break;
     case admission::adopt:
       identity = {.id = message.cluster_id(),
                   .generation = message.generation(),
                   .recovery_index = 0,
                   .has_other_voters = true,
-                  .rejected_generation = 0};
+                  .rejected_generation = message.rejected_generation()};
       save_identity();
       break;
     case admission::other_cluster:
@@ -69,14 +71,20 @@ void raft_peer_state::on_recovered_leader(const m::RaftMessage& message) {
     case recovery_claim::verdict::undecided:
       return rejected_messages_->add();
     case recovery_claim::verdict::quorum_is_live:
-      // Durably: a later outage or restart must not hand this server to the copy.
-      needs_->identity.rejected_generation = message.generation();
-      save_identity();
+      reject_generation(message.generation());
       return report_conflict(message);
     case recovery_claim::verdict::quorum_is_lost:
       return refetch_or_reject(message,
                                "the cluster was recovered from a quorum loss without this server");
   }
+}
+
+// Durably: a later outage or restart must not hand this server to the copy.
+void raft_peer_state::reject_generation(std::uint32_t generation) {
+  if (generation <= needs_->identity.rejected_generation)
+    return;
+  needs_->identity.rejected_generation = generation;
+  save_identity();
 }
 
 void raft_peer_state::report_conflict(const m::RaftMessage& message) {
@@ -97,7 +105,7 @@ void raft_peer_state::reject(const m::RaftMessage& message, const std::string& w
   std::erase_if(rejections_logged_,
                 [&](const auto& one) { return at - one.second >= log_interval; });
   if (rejections_logged_.size() < senders_max &&
-      rejections_logged_.try_emplace(message.from(), at).second)
+      rejections_logged_.try_emplace(message.from() + why, at).second)
     log::error("raft: rejected server {}: {}", m::go_quote(message.from()), why);
 }
 
@@ -112,6 +120,7 @@ void raft_peer_state::refetch_or_reject(const m::RaftMessage& message, const std
 void raft_peer_state::send(m::RaftMessage&& message) {
   message.set_cluster_id(needs_->identity.id);
   message.set_generation(needs_->identity.generation);
+  message.set_rejected_generation(needs_->identity.rejected_generation);
   needs_->send_to_server(std::move(message));
 }
 

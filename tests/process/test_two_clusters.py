@@ -8,6 +8,7 @@ import pytest
 
 from process.test_quorum_loss import follow, node_id
 from support.agent import wait_for
+from support.datacenter import FAST_GOSSIP
 from support.ports import free_port
 from support.problems import all_clear, list_when, problem
 from support.recovery import metric, read_keys, three_servers, wait_for_keys, wait_until_healthy, write_keys
@@ -17,9 +18,10 @@ pytestmark = [pytest.mark.safety, pytest.mark.long]
 METRICS = {"prometheus_retention_time": "10m", "disable_hostname": True}
 
 
-def wait_for_conflict(server):
-    wait_for(lambda: metric(server, "raft.cluster.conflicts") or (server.data_dir / "damaged").exists(), 60, 0.1, "a verdict")
-    assert not (server.data_dir / "damaged").exists()
+def wait_for_rejection(server):
+    damaged = server.data_dir / "damaged"
+    wait_for(lambda: "rejected_generation 1" in (server.data_dir / "cluster-id").read_text() or damaged.exists(), 60, 0.1, "a verdict")
+    assert not damaged.exists()
 
 
 def discard(servers, tmp_path):
@@ -42,18 +44,22 @@ def test_a_recovered_copy_takes_no_data_even_in_a_later_outage(agents, tmp_path)
     identity, port = str(uuid.uuid4()), free_port()
     (data / "node-id").write_text(identity)
     (data / "raft/peers.json").write_text(json.dumps([{"id": identity, "address": f"127.0.0.9:{three.ports['server']}"}]))
-    config = {"ports": three.ports | {"http": port}, "autopilot": three.autopilot}
+    config = {"ports": three.ports | {"http": port}, "autopilot": three.autopilot, "gossip_lan": FAST_GOSSIP}
     copy = agents("-node=drill", "-bind=127.0.0.9", "-server", config=config, port=port, data_dir=data, server=False)
     for server in servers:
-        wait_for_conflict(server)
-        assert read_keys(server) == keys
+        wait_for_rejection(server)
+        wait_for_keys(server, keys)
     assert problem(source, "cluster_conflict")["Severity"] == "critical"
 
+    # The copy contacts one server at a time. Another one restarts without a quorum.
+    survivor, *others = sorted(servers, key=lambda server: metric(server, "raft.cluster.conflicts"))
     for server in servers:
         server.kill()
-    for server in servers:  # the first has no quorum
+    survivor.start(wait=False)
+    wait_for(lambda: metric(survivor, "raft.cluster.conflicts"), 60, 0.1, "the copy's contact")
+    assert survivor.put("/v1/kv/data/relayed", "x").status == 500 and read_keys(copy) == {}
+    for server in others:
         server.start(wait=False)
-        wait_for_conflict(server)
     copy.kill()
     keys |= write_keys(three.client, ["after"])
     for server in servers:
@@ -87,10 +93,11 @@ def test_the_operator_chooses_between_a_recovered_server_and_a_returning_majorit
 
     for server in majority:
         server.start(wait=False)
+    for server in majority:
+        wait_for_rejection(server)
     for server in three.servers.values():
-        wait_for_conflict(server)
-        assert read_keys(server) == keys["recovered" if server is recovered else "majority"]
-        assert "quorum-loss.md#two-clusters" in server.log_text()
+        wait_for_keys(server, keys["recovered" if server is recovered else "majority"])
+        problem(server, "cluster_conflict")
 
     discard([recovered] if kept == "majority" else majority, tmp_path)
     for server in three.servers.values():

@@ -24,7 +24,7 @@ void search_for_relays(router_state& router) {
               // Up to 0.11.0 an outdated server responds too.
               const std::chrono::milliseconds silence(status.last_contact_ms());
               if (status.cluster_id() == own->cluster_id() &&
-                  status.generation() >= own->generation() && !status.leader_id().empty() &&
+                  status.generation() == own->generation() && !status.leader_id().empty() &&
                   silence < m::limits::outdated_after)
                 process_seen_state().set_relay(id);
             },
