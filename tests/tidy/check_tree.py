@@ -25,6 +25,7 @@ BANNED = [
     (r"steady_clock::now|system_clock::now", ("actors/runtime/", "actors/telemetry/", "bench/", "tests/", "gateway/cli/", "actors/raft_peer/raft_peer"),
      "time enters through actors/runtime"),
     (r"random_device|\brand\(", ("actors/runtime/", "bench/", "tests/"), "randomness enters through actors/runtime"),
+    (r"caf::after\(", ("tests/",), "in a blocking actor it waits by the wall clock, which may step back"),
     (r"sleep_for|sleep_until", (), "nothing sleeps: wait for a condition"),
     (r"for \(.* : (\*.*\b(all|load|lock)\(\)\)|.*\b(all|load|lock)\(\)->)", (),
      "a range-for does not keep a temporary shared_ptr alive: give it a name"),

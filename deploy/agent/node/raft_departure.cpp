@@ -4,6 +4,7 @@
 
 #include <caf/scoped_actor.hpp>
 #include <fmt/format.h>
+#include <poll.h>
 
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
@@ -28,13 +29,13 @@ std::size_t voters_besides(const RaftStatus& status, const std::string& id) {
 bool poll_until(caf::actor_system& system, std::chrono::nanoseconds timeout,
                 const std::function<bool()>& condition) {
   using std::chrono::milliseconds;
-  caf::scoped_actor waiting{system};
   const auto deadline = system.clock().now() + timeout;
   for (milliseconds pause{1}; !condition();
        pause = std::min(pause + milliseconds{1}, milliseconds{50})) {
     if (system.clock().now() >= deadline)
       return false;
-    waiting->receive([](const RaftStatus&) {}, caf::after(pause) >> [] {});
+    // Not caf::after, which waits by the wall clock: a step back would hang the shutdown.
+    ::poll(nullptr, 0, static_cast<int>(pause.count()));
   }
   return true;
 }
