@@ -153,3 +153,26 @@ def test_a_snapshot_of_0_11_0_is_restored(server_on):
     server = server_on("state_format_3")
     assert server.put("/v1/snapshot", (RELEASES / "release_0_11_0.snap").read_bytes()).status == 200
     expect_the_state_of_0_11_0(server)
+
+
+def expect_the_state_of_0_12_0(server):
+    """release_0_11_0, finalized by 0.12.0: the session check is in its Raft snapshot, and a quorum recovery and the key follow in its log."""
+    expect_the_state_of_0_11_0(server)
+    assert server.get("/v1/health/node/ext").json()[0]["Definition"]["SessionName"] == "x"
+    assert server.get("/v1/kv/by?raw").text == "0.12.0"
+
+
+def test_the_data_of_0_12_0_opens(server_on):
+    server = server_on("release_0_12_0")
+    expect_the_state_of_0_12_0(server)
+    server.kill()
+    server.start()
+    expect_the_state_of_0_12_0(server)
+    assert server.get("/v1/operator/upgrade/status").json()["FeatureLevel"] == 8
+
+
+def test_a_snapshot_of_0_12_0_is_restored(server_on):
+    server = server_on("state_format_3")
+    assert server.put("/v1/operator/upgrade/finalize").status == 200  # for its session check
+    assert server.put("/v1/snapshot", (RELEASES / "release_0_12_0.snap").read_bytes()).status == 200
+    expect_the_state_of_0_12_0(server)

@@ -1,4 +1,8 @@
-"""The agent of an earlier release, built from git history into the user's cache folder:  old_release.py VERSION"""
+"""An earlier release, from git history.
+
+old_release.py VERSION          builds its agent into the user's cache folder
+old_release.py VERSION FOLDER   replaces FOLDER with its source tree
+"""
 
 import os
 import pathlib
@@ -7,8 +11,9 @@ import subprocess
 import sys
 import tempfile
 
-# The releases from which a rolling upgrade is supported.
-RELEASES = {"0.10.0": "58a4dca", "0.11.0": "6209b4e"}
+# The releases from which a rolling upgrade is supported, the newest last.
+RELEASES = {"0.10.0": "58a4dca", "0.11.0": "6209b4e", "0.12.0": "b33a5991"}
+BEFORE_LEVEL_8 = ["0.10.0", "0.11.0"]
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
@@ -22,6 +27,13 @@ def archive(release):
     return done.stdout
 
 
+def extract(release, folder):
+    files = archive(release)
+    shutil.rmtree(folder, ignore_errors=True)
+    os.makedirs(folder)
+    subprocess.run(["tar", "-x", "-C", folder], input=files, check=True)
+
+
 def old_agent(release):
     """OLD_TROUPE replaces the build of the release that it reports."""
     given = os.environ.get("OLD_TROUPE")
@@ -32,7 +44,7 @@ def old_agent(release):
     if not binary.exists():
         binary.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=binary.parent) as folder:
-            subprocess.run(["tar", "-x", "-C", folder], input=archive(release), check=True)
+            extract(release, folder)
             # Without the test packages, 0.11.0 fails to configure on a host that has GoogleTest but not GoogleMock.
             command = [f"{folder}/deploy/build", "--with", "test", "troupe"]
             subprocess.run(command, env={**os.environ, "BUILD_DIR": f"{folder}/build"}, check=True)
@@ -41,4 +53,7 @@ def old_agent(release):
 
 
 if __name__ == "__main__":
-    print(old_agent(sys.argv[1]))
+    if len(sys.argv) > 2:
+        extract(*sys.argv[1:])
+    else:
+        print(old_agent(sys.argv[1]))

@@ -18,7 +18,7 @@ from support.sidecar_hosts import hosts_of
 from support.sites import site, wan_address
 from support.upgrades import STATUS, refusal
 from upgrade.cluster import SECONDS, eventually, read, write
-from upgrade.old_release import RELEASES, old_agent
+from upgrade.old_release import BEFORE_LEVEL_8, old_agent
 
 pytestmark = pytest.mark.safety
 
@@ -56,7 +56,7 @@ def check_replicates(primary, secondary, *entries):
         eventually(lambda each=each: read(secondary, f"/v1/config/{each['Kind']}/{each['Name']}"), "the replica")
 
 
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", BEFORE_LEVEL_8)
 def test_entries_that_an_older_secondary_cannot_replicate_wait_for_its_upgrade(agents, release):
     primary = wait_for_ca(site(agents, "dc1").server(config=DENY))
     acl = {"enabled": True, "default_policy": "deny", "enable_token_replication": True, "tokens": {"replication": ROOT}}
@@ -132,3 +132,18 @@ def test_hosted_sidecars_go_forward_back_and_forward_again(agents, mesh, release
     switch(client, BINARY, how)
     intentions(server, "back", {"front": "allow"})
     served_by(port, back)
+
+
+@pytest.mark.parametrize("release", ["0.12.0"])
+def test_hosted_sidecars_pass_between_releases_that_both_have_a_sidecar_host(agents, mesh, release):  # noqa: F811
+    old = str(old_agent(release))
+    server = wait_for_ca(agents(config=DENY, binary=old))
+    back, port = pair(mesh, server)
+    for binary in (BINARY, old, BINARY):
+        before = hosts_of(server.data_dir)
+        switch(server, binary)
+        wait_for(lambda before=before: hosts_of(server.data_dir) - before, SECONDS, what="a sidecar host of that release")
+        served_by(port, back)
+        intentions(server, "back", {"front": "deny"})
+        refused(port, back)
+        intentions(server, "back", {"front": "allow"})

@@ -16,7 +16,7 @@ from support.sites import site
 from support.upgrades import FINALIZE, STATUS, check_level_8_is_refused, check_level_8_works, level_8_snapshot, level_and_rollback, refusal
 from upgrade.cluster import SECONDS, Cluster, eventually, read, write
 from upgrade.load import Load
-from upgrade.old_release import RELEASES, old_agent
+from upgrade.old_release import BEFORE_LEVEL_8, RELEASES, old_agent
 
 pytestmark = pytest.mark.safety
 
@@ -91,7 +91,7 @@ def test_nothing_is_lost_under_load(cluster, leader):
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
-@pytest.mark.parametrize("release", ["0.11.0"])
+@pytest.mark.parametrize("release", ["0.11.0", "0.12.0"])
 def test_nothing_is_lost_forward_back_and_forward_again(agents, release, how):
     cluster = Cluster(agents, str(old_agent(release)), **FREQUENT_SNAPSHOTS)
     with under_load(cluster) as load:
@@ -101,7 +101,7 @@ def test_nothing_is_lost_forward_back_and_forward_again(agents, release, how):
                 load.wait_for_progress()
             check_state_hashes(cluster)
             assert all(any(node.data_dir.glob("snapshots/*.snapshot")) for node in cluster.servers.values())
-        assert level_and_rollback(cluster.client) == (7, "possible")
+        assert level_and_rollback(cluster.client) == ((7, "possible") if release in BEFORE_LEVEL_8 else (8, "impossible"))
         write(cluster.client, FINALIZE)
 
 
@@ -155,7 +155,7 @@ def check_needs_a_newer_version(server):
 
 
 @pytest.mark.parametrize("source", ["log", "snapshot"])
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", BEFORE_LEVEL_8)
 def test_an_old_server_that_joins_a_finalized_cluster_stops_without_a_vote(agents, release, source):
     dc = site(agents, "dc1")
     server = dc.server(config=FREQUENT_SNAPSHOTS)
@@ -171,7 +171,7 @@ def test_an_old_server_that_joins_a_finalized_cluster_stops_without_a_vote(agent
 
 
 @pytest.mark.parametrize("old_id", "0f")
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", BEFORE_LEVEL_8)
 def test_a_cluster_that_bootstraps_with_an_old_server_is_not_finalized(agents, release, old_id):
     """The server with the lower ID bootstraps."""
     dc = site(agents, "dc1")
@@ -307,14 +307,15 @@ def test_a_secondary_creates_peerings_under_an_older_primary(agents, release):
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_the_problem_list_follows_the_upgrade(cluster):
+def test_the_problem_list_follows_the_upgrade(cluster, release):
     first, *others = upgrade_order(cluster, "last")
     cluster.upgrade(first)
     problem(cluster.servers[first], "upgrade", Subject="versions")
     for name in others:
         cluster.upgrade(name)
-    problem(cluster.servers[first], "agent_version", Node="c1")
-    problem(cluster.servers[first], "upgrade", Title="The upgrade is not finalized")
+    if release in BEFORE_LEVEL_8:
+        problem(cluster.servers[first], "agent_version", Node="c1")
+        problem(cluster.servers[first], "upgrade", Title="The upgrade is not finalized")
     cluster.upgrade("c1")
     write(cluster.client, FINALIZE)
     all_clear(cluster.client)
