@@ -66,7 +66,14 @@ child::~child() {
   if (process_ == 0)
     return;
   kill(-process_, SIGKILL);
-  waitpid(process_, nullptr, 0);
+  int status = 0;
+  waitpid(process_, &status, 0);
+  if (status == 0 || (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL))
+    return;
+  // What was measured without it is no result.
+  std::fprintf(stderr, "process %d ended early, with wait status %#x\n", process_, status);
+  std::fflush(stdout);
+  std::_Exit(1);
 }
 
 // By its clock: /proc counts in steps of 10 ms.

@@ -20,7 +20,7 @@ class child {
   child(const child&) = delete;
   child& operator=(const child&) = delete;
   child& operator=(child&&) = delete;
-  ~child();  // kill -9
+  ~child();  // kill -9; ends this program if the child has failed
 
   double cpu_seconds() const;  // user and system, so far
   double resident_megabytes() const;

@@ -1,6 +1,7 @@
 """Every route and DNS, with every token, at a server and a client, responds as Consul does or as differences.txt says."""
 
 import collections
+import os
 
 import pytest
 
@@ -50,7 +51,15 @@ def test_no_difference_is_stale():
 
 
 def test_responses_are_as_expected():
-    observed = observe(BINARY, CASES)
-    rows = {name: table.mismatches(EXPECTED.get(name, {}), row) for name, row in observed.items()}
+    compare(observe(BINARY, CASES), EXPECTED)
+
+
+@pytest.mark.consul
+def test_consul_responds_as_recorded():
+    compare(observe(os.environ["CONSUL"], [case for case in CASES if case.in_consul]), table.merge(RECORDED))
+
+
+def compare(observed, expected):
+    rows = {name: table.mismatches(expected.get(name, {}), row) for name, row in observed.items()}
     if wrong := {name: row for name, row in rows.items() if row}:
         pytest.fail(f"{len(wrong)} of {len(rows)} requests differ:\n\n{table.format_table(wrong)}", pytrace=False)

@@ -16,6 +16,7 @@ from support.agent import BINARY, wait_for  # noqa: E402
 from support.certificates import authority  # noqa: E402
 from support.http2_client import ApiClient  # noqa: E402
 from support.ports import free_port  # noqa: E402
+from support.process_owner import end_processes  # noqa: E402
 
 MUST_MATCH = pathlib.Path(__file__).with_name("must_match.txt")
 
@@ -46,8 +47,7 @@ def run(protocol="http/1.1"):
             return replay(send, ready=lambda: wait_for(
                 lambda: '"web"' in http_get(port, "/v1/catalog/services")[1], what="the service in the catalog"))
         finally:
-            process.kill()
-            process.wait()
+            end_processes(process)
 
 
 @pytest.mark.parametrize("protocol", ["http/1.1", "h2"])

@@ -11,8 +11,8 @@ import subprocess
 import sys
 
 from support.access import ROOT
-from support.agent import BINARY, answer, pause, wait_for
-from support.sanitizers import end_process
+from support.agent import BINARY, QUICK_STOP, STOP_SIGNAL, answer, pause, wait_for
+from support.process_owner import end_processes
 
 from faults import namespaces
 from faults.privileges import require_tun
@@ -68,7 +68,7 @@ class node:
         self.shift_clock(clock_ahead)
         (home / "agent.json").write_text(json.dumps(
             {"node_name": name, "data_dir": str(self.disk / "data"), "bind_addr": address, "log_level": "debug",
-             "ports": {"dns": -1, "grpc": -1, "grpc_tls": -1}, **settings}))
+             "ports": {"dns": -1, "grpc": -1, "grpc_tls": -1}, **QUICK_STOP, **settings}))
         self.process = None
         self.is_running = False
 
@@ -86,6 +86,7 @@ class node:
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL, start_new_session=True,
                 env={**os.environ, **preloading(SLOW_DISK, SHIFTED_CLOCK), "SLOW_DISK": str(self.delay),
                      "CLOCK_AHEAD": str(self.clock)})
+        self.process.stop_signal = STOP_SIGNAL
         self.is_running = True
 
     def kill(self):
@@ -178,8 +179,7 @@ class node:
 
     def close(self):
         self.is_running = False
-        if self.process:
-            end_process(self.process)
+        end_processes(self.process)
         namespaces.unmount(self.disk)
         self.network.close()
 
@@ -313,6 +313,9 @@ class datacenter:
                  what="the same data on every server")
 
     def close(self):
+        for each in self.nodes:
+            each.slow_disk(0)
+        end_processes(*(each.process for each in self.nodes))
         for each in self.nodes:
             each.close()
         self.switch.close()

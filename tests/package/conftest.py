@@ -16,6 +16,7 @@ BUILD = pathlib.Path(os.environ.get("BUILD_DIR") or ROOT / "build")
 @pytest.fixture(scope="session")
 def package(tmp_path_factory):
     """As deploy/package makes it, of the build under test. tests/roots/test_first_run.py covers the optimized one."""
+    os.environ.setdefault("DPKG_DEB_COMPRESSOR_LEVEL", "1")  # the default takes most of a minute
     made = subprocess.run([ROOT / "deploy" / "package", "--quick", tmp_path_factory.mktemp("package")], check=True, stdout=subprocess.PIPE, text=True)
     return pathlib.Path(made.stdout.splitlines()[-1])
 

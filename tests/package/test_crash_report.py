@@ -34,6 +34,7 @@ def from_tarball(package, to):
     return to / "bin/troupe", to / "lib/troupe.elf", to
 
 
+@pytest.mark.crashes
 @pytest.mark.parametrize("unpack", [from_package, from_tarball])
 def test_the_report_names_the_faulting_function(package, tmp_path, unpack):
     command, program, folder = unpack(package, tmp_path)

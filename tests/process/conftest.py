@@ -9,6 +9,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from support.agent import agent as start_agent  # noqa: E402
 from support.failures import has_failed, pytest_runtest_makereport  # noqa: E402, F401
 from support.ports import free_port  # noqa: E402
+from support.process_owner import end_processes  # noqa: E402
 
 LOG_LINES = 40
 
@@ -28,6 +29,8 @@ def agents(request):
     for each in started:
         if has_failed(request.node) and each.home.exists():  # a test may have closed it
             print(f"-- {each.command}", *each.log_text().splitlines()[-LOG_LINES:], sep="\n")
+    end_processes(*(each.process for each in started))
+    for each in started:
         each.close()
 
 

@@ -44,11 +44,11 @@ def test_without_a_limit_the_state_may_reach_64_gib(agents):
     assert state_map_bytes(agents()) == 64 * GIB
 
 
+@pytest.mark.crashes  # the allocator aborts
 @pytest.mark.parametrize("kibibytes", [300_000, 500_000, 700_000])
 def test_an_agent_that_runs_out_of_address_space_says_so(agents, kibibytes):
     server = agents(under=limited(kibibytes), wait=False)
     assert server.process.wait(60) != 0
     assert "the address space limit" in server.log_text()
-    # The fixture rejects any exception in an actor. Only the one that ended the agent is expected.
-    fatal = r": unexpected exception (?=.*\n.*exiting on a fatal error.*the address space limit)"
-    (server.home / "log").write_text(re.sub(fatal, ": expected exception ", server.log_text()))
+    # Only the exception that ended the agent is expected.
+    assert not re.search(r": unexpected exception (?!.*\n.*exiting on a fatal error.*the address space limit)", server.log_text())

@@ -22,7 +22,7 @@ THROWN = r"Uncaught exception: {}\n(?s:.*)thrown at:\n(?s:.*) faults::{}\n"
 CORE_MAX = 4096 if resource.getrlimit(resource.RLIMIT_CORE)[1] else 0
 needs_core_limit = pytest.mark.skipif(CORE_MAX == 0, reason="the hard core limit is 0")
 
-pytestmark = pytest.mark.no_sanitizer("the sanitizer reports the crash")
+pytestmark = [pytest.mark.crashes, pytest.mark.no_sanitizer("the sanitizer reports the crash")]
 
 
 def crash(directory, fault, thread="main", stderr=subprocess.PIPE, under=()):

@@ -8,6 +8,7 @@ import json
 import os
 import threading
 
+import pytest
 from test_api_gateway import PARENTS, rule, start_gateway
 from test_envoy_gateways import outside, rules
 from test_mesh_gateways import identity_token
@@ -19,10 +20,11 @@ from support.keep_alive import Issuer, KeepAlive
 from support.mesh_traffic import HOST, api, echoes, entry, intentions, opened
 from support.ports import free_port
 from support.random_mesh_entries import CHANGING, RandomEntries
+from support.sizes import size
 from support.xds_client import streams_of
 
 SEED = int(os.environ.get("PROPERTY_SEED", "1"))
-STEPS = int(os.environ.get("PROPERTY_STEPS", "80"))
+STEPS = int(os.environ.get("PROPERTY_STEPS", size(30, 80)))
 
 
 def apply(agent, kind, name, fields):
@@ -78,6 +80,7 @@ def has_converged(agent, envoys):
     return sum(each["InSync"] for each in streams) == len(envoys.admin_ports)
 
 
+@pytest.mark.scaled
 def test_random_changes_harm_no_other_route(agents, envoys, tmp_path):
     agent, envoys.drain_seconds = xds_agent(agents, config=DENY), 3600
     issuer = Issuer(agent, tmp_path, "p")

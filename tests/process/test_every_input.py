@@ -13,8 +13,9 @@ from inputs.found import begin_anew, everything
 from inputs.seeds import seeds
 from support.ports import free_port
 from support.sanitizers import IS_SANITIZED
+from support.sizes import size
 
-ROUNDS = 2
+ROUNDS = size(1, 2)
 QUESTIONS = 200
 MEGABYTES_MAX = 300
 KEY = "AAAAAAAAAAAAAAAAAAAAAA=="  # of the gossip: there is none to speak to
@@ -118,6 +119,7 @@ class life:
 
 @pytest.mark.safety
 @pytest.mark.long
+@pytest.mark.scaled
 def test_no_input_ends_a_server(agents, closed_port):
     for seed in seeds():
         ports = {"http": free_port(), "dns": free_port(), "server": free_port(), "serf_lan": free_port(), "serf_wan": free_port(),

@@ -219,6 +219,7 @@ def test_a_proxy_connection_leaves_no_bytes_to_the_next(node, tmp_path):
         assert back.proxy.metric("inbound_active") == 1
 
 
+@pytest.mark.crashes
 @pytest.mark.parametrize("call", ["serialize", "store"])
 def test_the_write_path_stays_fatal(agents, tmp_path, call):
     faults = FaultyCalls(tmp_path)

@@ -16,8 +16,9 @@ import pytest
 from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import BINARY, wait_for
 from support.kubernetes import kubernetes  # noqa: F401
+from support.process_owner import end_processes
 from support.runbook import PAGES
-from support.sanitizers import SANITIZER_OPTIONS, end_process
+from support.sanitizers import SANITIZER_OPTIONS
 
 BLOCKS = dict(re.findall(r"^```(\w+)\n(.*?)^```", (PAGES.parent / "kubernetes-sync.md").read_text(), re.M | re.S))
 NODE, RBAC = "kubernetes-sync", "/apis/rbac.authorization.k8s.io/v1"
@@ -68,7 +69,7 @@ class replica:
         assert self.process.wait(30) == 0
 
     def close(self):
-        end_process(self.process)
+        end_processes(self.process)
         print(self.log.read_text()[-4000:])
 
 

@@ -25,7 +25,7 @@ from support.mesh_traffic import HOST, Application, api, wait_for_ca
 from support.ports import free_port
 
 CONSUL = os.environ.get("CONSUL")
-pytestmark = pytest.mark.skipif(not CONSUL, reason="set CONSUL to a Consul binary")
+pytestmark = [pytest.mark.consul, pytest.mark.safety]
 MIXED = "Consul and troupe agents cannot share a datacenter or federate"
 
 

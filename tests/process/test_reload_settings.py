@@ -6,7 +6,7 @@ import socket
 import subprocess
 
 from support import dns
-from support.agent import BINARY, wait_for
+from support.agent import BINARY, QUICK_STOP, wait_for
 from support.ports import free_port
 
 
@@ -44,7 +44,7 @@ def test_node_meta_and_bootstrap_entries(agents):
     # A new member makes the leader reconcile its own node, too.
     client = agents("-node=n2", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False)
     wait_for(lambda: server.get("/v1/health/node/n2").json())
-    reload(client, node_meta={"rack": "c"})
+    reload(client, node_meta={"rack": "c"}, **QUICK_STOP)
     wait_for(lambda: meta("n2") == {"rack": "c"})
     assert meta("n1") == {"rack": "b"}
 

@@ -25,7 +25,7 @@ def test_a_question_is_not_an_order(agents):
 
 @pytest.mark.parametrize("end, named", [
     (signal.SIGTERM, "signal=terminated"), (signal.SIGINT, "signal=interrupt"),
-    (signal.SIGQUIT, "==> agent terminated by signal SIGQUIT")])
+    pytest.param(signal.SIGQUIT, "==> agent terminated by signal SIGQUIT", marks=pytest.mark.crashes)])
 def test_what_ends_an_agent_is_named(agents, end, named):
     server = agents()
     server.process.send_signal(end)

@@ -5,6 +5,7 @@ import math
 
 import pytest
 
+from support.sizes import size
 from support.topology import register
 from support.ui import UI_FLAG
 
@@ -15,7 +16,7 @@ MESHES = {
     "deep": "edge:web,mobile,admin web:cart,search,users,cache mobile:cart,users,push admin:reports,db cart:orders,cache search:index "
     "users:db,audit orders:pay,queue,mail,cart reports:db,blobs batch:queue,reports,ads",
 }
-STEP = 2
+STEP = size(4, 2)  # pixels between the points of a line
 GEOMETRY = f"""({{
     boxes: [...document.querySelectorAll('.canvas .node > rect')].map(e => (b => [b.x, b.y, b.width, b.height])(e.getBBox())),
     edges: [...document.querySelectorAll('.canvas .edge')].map(edge => {{
@@ -35,6 +36,7 @@ def longest_overlap(points, others):
 
 
 @pytest.mark.parametrize("mesh", MESHES)
+@pytest.mark.scaled
 def test_edges_and_badges_are_distinct_and_fill_the_canvas(agents, open_tab, mesh):
     agent = agents(UI_FLAG)
     calls = {caller: upstreams.split(",") for caller, upstreams in (each.split(":") for each in MESHES[mesh].split())}

@@ -6,14 +6,16 @@ import os
 import re
 import subprocess
 import sys
+import tomllib
 import xml.etree.ElementTree
 
-from runner.paths import BUILD, PYTHON, ROOT
+from runner.paths import BUILD, PYTHON, ROOT, TESTS
 from runner.processes import become_idle
+from support.crash_reports import reporting_to
 from support.isolation import isolated
 
-# More failures than this are no accident.
-RETRIED_TESTS_MAX = 3
+RETRY_RULES = tomllib.loads((TESTS / "runner/retried_tests.toml").read_text())["retry"]
+RETRIED_TESTS = {test: rule["cause"] for rule in RETRY_RULES for test in rule["tests"]}
 AGENT_AND_PYTHON = ("build troupe", "prepare python")
 
 
@@ -29,6 +31,7 @@ class Result:
     blocked_by: str = ""  # the failed job that kept this one from running
     retry: "Job | None" = None  # decides instead of this result
     flaky: list = dataclasses.field(default_factory=list)  # tests that passed only on a retry
+    test_cpu: dict = dataclasses.field(default_factory=dict)  # seconds by test, children included
 
 
 @dataclasses.dataclass(kw_only=True)
@@ -45,6 +48,7 @@ class Job:
     environment: dict = dataclasses.field(default_factory=dict)
     isolate: bool = True
     as_root: bool = False
+    is_retry: bool = False
 
     @property
     def name(self):
@@ -56,12 +60,18 @@ class Job:
     def read(self, result, status, scratch):
         """Completes the result from the output and from files in `scratch`."""
 
+    def retry_if_listed(self, result, failed, **changes):
+        if not self.is_retry and failed and all(test.removeprefix(f"{TESTS}/") in RETRIED_TESTS for test in failed):
+            detail = f"{self.detail}, retry" if self.detail else "retry"
+            result.retry = dataclasses.replace(self, detail=detail, alone=True, is_retry=True, **changes)
+
     def start(self, scratch):
+        scratch.chmod(0o711)  # an agent may switch to another user
         command = [*(isolated(self.as_root) if self.isolate else []), *self.command(scratch)]
         # A file, not a pipe: a process that a test left behind would keep a pipe open.
         with open(scratch / "output", "wb") as output:
             streams = {} if self.live else {"stdout": output, "stderr": output}
-            environment = {**os.environ, **self.environment}
+            environment = {**os.environ, **reporting_to(scratch / "crashes"), **self.environment}
             setup = become_idle if self.idle else None
             return subprocess.Popen(command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, preexec_fn=setup, **streams)
 
@@ -75,14 +85,12 @@ class Pytest(Job):
     timeout: int = 180
     needs: tuple = AGENT_AND_PYTHON
     python: str = str(PYTHON / "bin/python")
-    may_retry: bool = True
-    is_retry: bool = False
 
     def command(self, scratch):
         command = [self.python, "-m", "pytest", "-q", "-rfE", "-p", "no:cacheprovider", f"--timeout={self.timeout}"]
         if self.workers > 1:
             # One test at a time, so that no long file holds up the end.
-            command += [f"-n{self.workers}", "--maxschedchunk=1", "--durations=10"]
+            command += [f"-n{self.workers}", "--maxschedchunk=1"]
             command += ["--isolate-workers"] if self.isolate and isolated(self.as_root) else []
         return [*command, f"--results={scratch / 'results.json'}", *self.options, *self.arguments]
 
@@ -92,14 +100,12 @@ class Pytest(Job):
             return
         found = json.loads((scratch / "results.json").read_text())
         result.passed_tests, result.failed_tests, result.skips = found["passed"], len(found["failed"]), found["skips"]
+        result.test_cpu = found.get("cpu", {})
         if self.is_retry:
             result.passed = result.passed and not result.skips
             result.flaky = self.arguments if result.passed else []
-        elif found["never_retry"]:
-            result.output += "".join(f"never retried: {test}\n" for test in found["never_retry"])
-        elif self.may_retry and status == 1 and 0 < len(found["failed"]) <= RETRIED_TESTS_MAX:
-            detail = f"{self.detail}, retry" if self.detail else "retry"
-            result.retry = dataclasses.replace(self, arguments=found["failed"], detail=detail, workers=0, alone=True, is_retry=True)
+        elif status == 1 and not found["never_retry"]:
+            self.retry_if_listed(result, found["failed"], arguments=found["failed"], workers=0)
 
 
 @dataclasses.dataclass(kw_only=True)
@@ -122,8 +128,13 @@ class Ctest(Job):
             if not skips and outcome in ("notrun", "disabled"):
                 skips = [(case.get("name"), output.strip() or outcome)]
             result.skips += skips
+            result.test_cpu |= printed_cpu_times(output)
             result.passed_tests += output.count("[       OK ]") or int(outcome == "run" and not skips)
             result.failed_tests += outcome == "fail"
+
+
+def printed_cpu_times(output):
+    return {test: float(seconds) for test, seconds in re.findall(r"^\[      CPU \] (\S+) (\S+) s$", output, re.M)}
 
 
 def gtest_skips(output):
@@ -147,7 +158,18 @@ class GoTest(Job):
             result.passed_tests, result.failed_tests = map(int, totals.groups())
         else:
             result.passed_tests, result.failed_tests = result.output.count("--- PASS: "), result.output.count("--- FAIL: ")
-        result.flaky = re.findall(r"^passed when tried again: (.*)", result.output, re.M)
+
+
+class OfficialTests(GoTest):
+    """clients/official/run.py, which exits with 1 only if tests failed and no agent did."""
+
+    def read(self, result, status, scratch):
+        super().read(result, status, scratch)
+        if self.is_retry and result.passed:
+            result.flaky = self.arguments[self.arguments.index("--tests") + 1 :]
+        elif status == 1:
+            failed = re.findall(r"^failed: (\S+)$", result.output, re.M)
+            self.retry_if_listed(result, failed, arguments=[*self.arguments, "--jobs=1", "--tests", *failed])
 
 
 def say(text):

@@ -10,6 +10,8 @@ import argparse
 import os
 import pathlib
 import resource
+import shutil
+import subprocess
 import tempfile
 
 from runner import sections
@@ -64,7 +66,11 @@ def set_environment(options):
     # An agent with a bucket and no keys would ask this machine's metadata service.
     os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
     # The Go clients take longer to optimize than to run.
-    os.environ.setdefault("GOFLAGS", "'-gcflags=all=-l -dwarf=false' -ldflags=-w -buildvcs=false")
+    os.environ.setdefault("GOFLAGS", "'-gcflags=all=-N -l -dwarf=false' -ldflags=-w -buildvcs=false")
+    # So do Maven and the Spring application.
+    os.environ.setdefault("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
+    # Or every pytest worker would compile all that it imports.
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 
 
 def expanded(names):
@@ -85,6 +91,15 @@ def chosen_jobs(options):
     return [job for job in jobs if job.section in names]
 
 
+def real_consul():
+    """troupe's package installs a `consul` too."""
+    if program := shutil.which(os.environ.get("CONSUL", "")):
+        version = subprocess.run([program, "version"], capture_output=True, text=True, check=False).stdout
+        if version.startswith("Consul v") and "troupe" not in version:
+            return os.path.abspath(program)
+    return None
+
+
 def raise_open_file_limit():
     """Tests open thousands of connections, and Debian's default is 1,024. Capped, since some programs loop over the whole range."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -102,6 +117,9 @@ def run(jobs, slots, strict):
         summary.print_times()
         say("interrupted")
         return 130
+    finally:
+        if costs := summary.test_costs():
+            (BUILD / "test_cpu.txt").write_text("\n".join(costs) + "\n")
     if not isolated():
         say("no network namespaces here: the tests shared this machine's network")
     return summary.finish()
@@ -112,5 +130,7 @@ def main():
     set_environment(options)
     if not (jobs := chosen_jobs(options)):
         parser.error("no section is left to run")
+    if any(job.section == "consul" for job in jobs):
+        os.environ["CONSUL"] = real_consul() or parser.error("the part `consul` needs CONSUL to name a Consul binary: see tests/README.md")
     BUILD.mkdir(parents=True, exist_ok=True)
     return run(with_prerequisites(jobs, options.no_build), options.slots, options.strict)

@@ -11,3 +11,8 @@ AGENT = "deploy/agent/troupe"  # in a build folder
 PYTHON = BUILD / "python"
 DEPLOY_BUILD = ROOT / "deploy/build"
 CORES = int(subprocess.check_output([ROOT / "deploy/jobs", "--cores"]))
+
+
+def marked_files(marker):
+    """The test files that use this pytest marker. The runner's own only quote it."""
+    return sorted(file for file in TESTS.rglob("test_*.py") if file.parent.name != "runner" and f"mark.{marker}" in file.read_text())

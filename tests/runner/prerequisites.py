@@ -8,6 +8,7 @@ import dataclasses
 
 from runner.jobs import Job
 from runner.paths import DEPLOY_BUILD, TESTS
+from runner.previous import TREE
 from runner.sanitize import SANITIZERS, build_folder
 from upgrade.old_release import RELEASES
 
@@ -54,6 +55,7 @@ def preparations():
     return [
         step("install plugged packages", [TESTS / "plugged/install"], locks=("apt",)),
         step("install buildah", [DEPLOY_BUILD, "--with", "buildah", "--install-only"], locks=("apt",)),
+        step("prepare previous", ["python3", TESTS / "upgrade/old_release.py", list(RELEASES)[-1], TREE], needs=()),
         prepare("python"),
         prepare("js"),
         prepare("kubernetes", locks=("micromamba",)),

@@ -19,7 +19,6 @@ def sanitizer_options(reports):
     # 2: the agent cannot replace these signal handlers, so a crash or a failed assertion leaves a report too.
     log = f"log_path={reports}/report:handle_segv=2:handle_abort=2"
     return {
-        "SANITIZER_REPORTS": str(reports),
         # The fault tests preload libraries, none of which replaces the allocator.
         "ASAN_OPTIONS": f"{log}:verify_asan_link_order=0",
         # Linked with ASan, GCC's UBSan writes its details to stderr, and only the summary to the file.
@@ -37,9 +36,7 @@ class SanitizedPytest(Pytest):
         if not self.is_retry:
             shutil.rmtree(self.reports, ignore_errors=True)
         (scratch / "reports").mkdir()
-        # An agent may switch to another user.
-        scratch.chmod(0o711)
-        (scratch / "reports").chmod(0o1777)
+        (scratch / "reports").chmod(0o1777)  # an agent may switch to another user
         self.environment = {**self.environment, **sanitizer_options(scratch / "reports")}
         return super().start(scratch)
 
@@ -57,7 +54,7 @@ def sanitize_jobs(kinds, files, slots):
     needs = ("prepare python", "prepare seaweedfs", "prepare kubernetes", "build test_programs")
     suites = {"process": {"arguments": files or [TESTS / "process"], "workers": slots // 4}}
     if not files:
-        suites["process"]["options"] = ("-m", "not alone")
+        suites["process"]["options"] = ("-m", "not alone and not consul")
         suites["alone"] = {"arguments": [TESTS / "process"], "options": ("-m", "alone")}
         suites["chaos"] = {"arguments": [TESTS / "faults/test_chaos.py"], "as_root": True}
     return [

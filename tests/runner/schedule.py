@@ -7,6 +7,7 @@ import time
 import traceback
 
 from runner.jobs import Result, say
+from support.crash_reports import take_reports
 
 
 class Schedule:
@@ -60,6 +61,8 @@ class Schedule:
             job.read(result, process.returncode, scratch)
         except Exception:
             result.passed, result.retry, result.output = False, None, output + traceback.format_exc()
+        if reports := take_reports(scratch / "crashes"):
+            result.passed, result.retry, result.flaky, result.output = False, None, [], "\n".join([result.output, *reports])
         self.finish(job, result)
 
     def finish(self, job, result):

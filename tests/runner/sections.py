@@ -3,8 +3,9 @@
 import itertools
 import os
 
-from runner.jobs import AGENT_AND_PYTHON, Ctest, GoTest, Job, Pytest
-from runner.paths import BUILD, CORES, PYTHON, TESTS
+from runner.jobs import AGENT_AND_PYTHON, Ctest, GoTest, Job, OfficialTests, Pytest
+from runner.paths import BUILD, CORES, PYTHON, TESTS, marked_files
+from runner.previous import previous_jobs
 from runner.sanitize import SANITIZERS, sanitize_jobs
 from upgrade.old_release import RELEASES
 
@@ -12,7 +13,19 @@ DEFAULT = "unit process faults gossip conformance acl python go official plugged
 CI = "lint tidy sanitized package roots".split()
 UPGRADES = [f"upgrade-{release}" for release in RELEASES]
 ROOTS = ["debian12", "debian13"]
-RELEASE = [*UPGRADES, "seeds", "soak", "sanitize-address", "sanitize-thread", *ROOTS, "dockerfile"]
+RELEASE = [
+    *UPGRADES,
+    "previous",
+    "consul",
+    "full-size",
+    "full-tidy",
+    "seeds",
+    "soak",
+    "sanitize-address",
+    "sanitize-thread",
+    *ROOTS,
+    "dockerfile",
+]
 
 # These run once more, in datacenters that `troupe secure` has made.
 SECURED = "client_agent joining operator health_checks sessions"
@@ -25,6 +38,9 @@ LONG_RUNS = {"PROPERTY_STEPS": "800", "INPUT_SECONDS": "300", "DAY_SECONDS": "30
 SIMULATED_CLUSTERS = 5000
 
 PROGRAMS = (*AGENT_AND_PYTHON, "build test_programs")
+LINTERS = "install lint packages"
+# The lock puts these after the builds, which tests are waiting for.
+AFTER_BUILDS = {"needs": ("build troupe", LINTERS), "locks": ("compiler",), "slots": 0, "isolate": False}
 
 
 def process_files(names):
@@ -50,7 +66,7 @@ def default_jobs(slots):
     faults = {"section": "faults", "arguments": [TESTS / "faults"], "as_root": True, "needs": (*PROGRAMS, "prepare kubernetes")}
     process = {"section": "process", "arguments": [TESTS / "process"]}
     servers = ("prepare seaweedfs", "prepare kubernetes")
-    not_alone, late = ("-m", "not alone"), process_files(USE_PROGRAMS)
+    not_alone, late = ("-m", "not alone and not consul"), process_files(USE_PROGRAMS)
     early = (*not_alone, *(f"--ignore={file}" for file in late))
     official = ["python3", TESTS / "clients/official/run.py", os.environ["TROUPE"], f"--jobs={quarter}"]
     go = ["go", "test", "-C", TESTS / "clients/go", "-v", "-count=1", "./..."]
@@ -58,12 +74,12 @@ def default_jobs(slots):
     return [
         Pytest(**process, options=early, workers=half, slots=half, timeout=300, needs=(*AGENT_AND_PYTHON, *servers)),
         unit(min(CORES, quarter)),
-        GoTest(section="official", arguments=official, slots=quarter, needs=("build troupe", "prepare official")),
-        Pytest(section="acl", arguments=[TESTS / "acl_matrix"], timeout=600),
+        OfficialTests(section="official", arguments=official, slots=quarter, needs=("build troupe", "prepare official")),
+        Pytest(section="acl", arguments=[TESTS / "acl_matrix"], options=not_alone, timeout=600),
         Pytest(section="plugged", arguments=[TESTS / "plugged"], timeout=900, **plugged),
         Pytest(section="process", detail="SEALED=1", arguments=process_files(SECURED), environment={"SEALED": "1"}),
         Pytest(section="process", detail="programs", arguments=late, options=not_alone, timeout=300, needs=PROGRAMS, locks=("load",)),
-        Pytest(section="runner", arguments=[TESTS / "runner"], needs=("prepare python",)),
+        Pytest(section="runner", arguments=[TESTS / "runner"]),
         conformance(),
         GoTest(section="go", arguments=go, needs=("build troupe", "prepare go")),
         Pytest(section="gossip", arguments=[TESTS / "gossip"], needs=PROGRAMS),
@@ -76,18 +92,15 @@ def default_jobs(slots):
 
 
 def ci_jobs(slots, tidy_all):
-    linters = "install lint packages"
-    # The lock puts these after the builds, which tests are waiting for.
-    after_builds = {"needs": ("build troupe", linters), "locks": ("compiler",), "slots": 0, "isolate": False}
     # mmdebstrap needs the network; these tests create their own namespaces.
     online = {"isolate": False, "timeout": 1200}
     package_needs = (*AGENT_AND_PYTHON, "build all", "prepare kubernetes")
     cores = min(CORES, max(1, slots // 4))
     return [
-        Job(section="lint", arguments=[TESTS / "runner/lint"], needs=(linters, "prepare python", "prepare js"), isolate=False),
-        Job(section="lint", detail="unity", arguments=["python3", TESTS / "tidy/check_unity.py", BUILD], **after_builds),
-        Job(section="lint", detail="rebuilds", arguments=["python3", TESTS / "tidy/check_rebuilds.py", BUILD], **after_builds),
-        Job(section="tidy", arguments=[TESTS / "tidy/clang_tidy", BUILD, "--all" if tidy_all else "--new"], idle=True, **after_builds),
+        Job(section="lint", arguments=[TESTS / "runner/lint"], needs=(LINTERS, "prepare python", "prepare js"), isolate=False),
+        Job(section="lint", detail="unity", arguments=["python3", TESTS / "tidy/check_unity.py", BUILD], **AFTER_BUILDS),
+        Job(section="lint", detail="rebuilds", arguments=["python3", TESTS / "tidy/check_rebuilds.py", BUILD], **AFTER_BUILDS),
+        Job(section="tidy", arguments=[TESTS / "tidy/clang_tidy", BUILD, *(["--all"] if tidy_all else [])], idle=True, **AFTER_BUILDS),
         Pytest(section="roots", arguments=[TESTS / "roots/test_configure.py"], needs=("prepare python",), **online),
         Pytest(section="package", arguments=[TESTS / "package"], needs=package_needs, locks=("apt",), **online),
         Ctest(section="sanitized", arguments=["-L", "sanitized"], slots=cores, needs=("build sanitized_tests",), locks=("load",)),
@@ -105,7 +118,7 @@ def simulation_jobs(seed):
 def seeded_jobs(seed):
     environment = LONG_RUNS | {f"{name}_SEED": str(seed) for name in ("PROPERTY", "DAMAGE", "INPUT", "DAY")}
     environment["CHAOS_SEED"] = str(seed * 1000)
-    long = {"section": "seeds", "environment": environment, "needs": PROGRAMS, "timeout": 3600, "alone": True, "may_retry": False}
+    long = {"section": "seeds", "environment": environment, "needs": PROGRAMS, "timeout": 3600, "alone": True}
     return [
         *simulation_jobs(seed),
         Pytest(**long, detail="process", arguments=process_files(SEEDED), workers=CORES),
@@ -114,14 +127,28 @@ def seeded_jobs(seed):
     ]
 
 
+def full_size_jobs():
+    """What CI runs at a small size (support/sizes.py, support/sizes.hpp)."""
+    full = {"section": "full-size", "environment": {"FULL_SIZE": "1"}, "alone": True}
+    scaled = {"arguments": marked_files("scaled"), "options": ("-m", "scaled"), "needs": (*PROGRAMS, "prepare kubernetes")}
+    return [
+        Ctest(**full, detail="unit", arguments=[], slots=CORES, needs=("build unit_tests", "build sanitized_tests")),
+        Pytest(**full, **scaled, detail="processes", timeout=900, as_root=True),
+    ]
+
+
 def release_jobs(slots, seed):
     def part(section, path, keyword, **more):
         options = ("-s", "-k", keyword)
-        return Pytest(section=section, arguments=[TESTS / path], options=options, alone=True, live=True, may_retry=False, **more)
+        return Pytest(section=section, arguments=[TESTS / path], options=options, alone=True, live=True, **more)
 
     image_tools = (*AGENT_AND_PYTHON, "prepare kubernetes", "install buildah")
     return [
         *(part(f"upgrade-{old}", "upgrade", old, timeout=600, needs=(*AGENT_AND_PYTHON, f"build {old}")) for old in RELEASES),
+        *previous_jobs(slots),
+        Pytest(section="consul", arguments=marked_files("consul"), options=("-m", "consul"), timeout=600, alone=True),
+        *full_size_jobs(),
+        Job(section="full-tidy", arguments=[TESTS / "tidy/clang_tidy", BUILD, "--new"], idle=True, **AFTER_BUILDS),
         *seeded_jobs(seed),
         part("soak", "soak", ""),
         *sanitize_jobs(SANITIZERS, [], slots),

@@ -1,5 +1,6 @@
 """Prints each job's result, and at the end the times, the skips and the verdict."""
 
+import collections
 import fnmatch
 import os
 import shutil
@@ -10,6 +11,7 @@ from runner.jobs import say
 from runner.paths import TESTS
 
 ALLOWED_SKIPS = TESTS / "runner/allowed_skips.toml"
+COSTLIEST_TESTS = 25
 
 
 def is_allowed(job, test, reason, rules):
@@ -52,6 +54,14 @@ class Summary:
         for *times, name, outcome in rows:
             say(f"{name:36}{''.join(minutes(each).rjust(8) for each in times)}  {outcome}".rstrip())
 
+    def test_costs(self):
+        """A line for each test function, with all its parameters; the costliest first."""
+        costs = collections.Counter()
+        for _, job, result in self.rows:
+            for test, seconds in result.test_cpu.items():
+                costs[f"{job.name}: {test.partition('[')[0]}"] += seconds
+        return [f"{seconds:7.1f}  {test}" for test, seconds in costs.most_common() if seconds > 0]
+
     def print_skips(self):
         """Returns how many are not allowed."""
         by_reason, refused = {}, 0
@@ -66,6 +76,8 @@ class Summary:
 
     def finish(self):
         """Prints the last lines and returns the exit status."""
+        if costs := self.test_costs():
+            say("\n".join(["\nCPU seconds of the costliest tests, children included", *costs[:COSTLIEST_TESTS]]))
         self.print_times()
         refused = self.print_skips()
         results = [result for *_, result in self.rows]

@@ -8,13 +8,12 @@ import sys
 
 import pytest
 
-from runner import sections
-from runner.jobs import Ctest, GoTest, Job, Pytest
-from runner.main import chosen_jobs, parse_options
+from runner import previous, sections
+from runner.jobs import RETRIED_TESTS, Ctest, GoTest, Job, OfficialTests
+from runner.main import chosen_jobs, parse_options, real_consul
 from runner.paths import TESTS
 from runner.prerequisites import with_prerequisites
 from runner.sanitize import SANITIZERS, SanitizedPytest
-from runner.schedule import Schedule
 from runner.summary import Summary
 from support.isolation import isolated
 
@@ -26,32 +25,6 @@ def test_{name}():
         runs.write("x")
     assert not is_first
 """
-
-
-@pytest.fixture
-def suite(tmp_path):
-    """suite(source) is a job that runs it as a test file."""
-    (tmp_path / "pytest.ini").write_text((TESTS / "pytest.ini").read_text())
-
-    def make(source, kind=Pytest, environment=None, **more):
-        (tmp_path / "test_it.py").write_text("import os, pytest, subprocess\n" + source)
-        environment = {"PYTHONPATH": str(TESTS), **(environment or {})}
-        return kind(section="it", arguments=[tmp_path / "test_it.py"], python=sys.executable, needs=(), environment=environment, **more)
-
-    return make
-
-
-@pytest.fixture
-def run(capsys, tmp_path):
-    """run(jobs...) returns the exit status and the lines of output."""
-
-    def run(*jobs, slots=4, allowed=None):
-        summary = Summary(strict=allowed is not None)
-        summary.rules = allowed
-        Schedule(jobs, slots, summary, tmp_path).run()
-        return summary.finish(), capsys.readouterr().out.splitlines()
-
-    return run
 
 
 def shell(name, script="true", **more):
@@ -68,25 +41,62 @@ def runs(folder, name):
 
 
 @pytest.mark.parametrize("workers", [0, 2])
-def test_an_ordinary_failure_is_retried_and_named(suite, run, tmp_path, workers):
+def test_a_listed_failure_is_retried_and_named(suite, run, listed, tmp_path, workers):
     status, lines = run(suite(FAILS_ONCE.format(marker="", name="a"), workers=workers))
     assert (status, runs(tmp_path, "a")) == (0, 2)
     assert lines[-2:] == [f"{tmp_path}/test_it.py::test_a", "1 passed, 0 failed, 0 skipped"]
 
 
 @pytest.mark.parametrize("marker, workers", [("@pytest.mark.safety", 0), ("pytestmark = pytest.mark.safety", 2)])
-def test_a_safety_failure_is_never_retried(suite, run, tmp_path, marker, workers):
+def test_a_safety_failure_is_never_retried(suite, run, listed, tmp_path, marker, workers):
     status, lines = run(suite(FAILS_ONCE.format(marker="", name="a") + FAILS_ONCE.format(marker=marker, name="b"), workers=workers))
     assert (status, runs(tmp_path, "b"), lines[-1]) == (1, 1, "0 passed, 2 failed, 0 skipped")
 
 
-def test_many_failures_are_not_retried(suite, run, tmp_path):
-    status, _ = run(suite("".join(FAILS_ONCE.format(marker="", name=name) for name in "abcd")))
-    assert (status, runs(tmp_path, "a")) == (1, 1)
+@pytest.mark.parametrize("names", ["c", "abcd"])
+def test_an_unlisted_failure_is_not_retried(suite, run, listed, tmp_path, names):
+    status, _ = run(suite("".join(FAILS_ONCE.format(marker="", name=name) for name in names)))
+    assert (status, {runs(tmp_path, name) for name in names}) == (1, {1})
+
+
+@pytest.mark.parametrize("test, code, status", [("LockOneShot", 1, 0), ("LockOneShot", 3, 1), ("ACLBootstrap", 1, 1)])
+def test_the_official_client_follows_the_same_list(run, test, code, status):
+    script = f'[ "$2" = api.TestAPI_{test} ] || {{ echo "failed: api.TestAPI_{test}"; exit {code}; }}'
+    assert run(OfficialTests(section="official", arguments=["sh", "-c", script]))[0] == status
+
+
+def test_the_retry_list_is_short_and_names_real_tests():
+    official = (TESTS / "clients/official/must_pass.txt").read_text().split()
+    assert len(RETRIED_TESTS) <= 15
+    for test, cause in RETRIED_TESTS.items():
+        file, _, name = test.partition("[")[0].partition("::")
+        assert cause and "ACL" not in test
+        assert test in official or f"def {name}(" in (TESTS / file).read_text()
+
+
+@pytest.mark.parametrize("known, more, status", [("ab", "", 0), ("a", "", 1), ("ab", "syntax error", 1)])
+def test_only_listed_tests_of_the_last_release_may_fail(suite, run, tmp_path, known, more, status):
+    known = {f"{tmp_path}/test_it.py::test_{name}": "corrected" for name in known}
+    assert run(suite(f"def test_a(): assert 0\ndef test_b(): assert 0\n{more}", previous.PreviousTests, known=known))[0] == status
+
+
+def test_no_test_of_the_part_consul_may_be_skipped(suite, run):
+    job = suite("@pytest.mark.consul\ndef test_a(): pass", environment={"CONSUL": ""})
+    job.section = "consul"
+    status, lines = run(job, allowed=Summary().rules)
+    assert status == 1 and "  NOT ALLOWED consul: test_it.py::test_a" in lines
+
+
+@pytest.mark.parametrize("version, is_real", [("Consul v1.14.11", True), ("Consul v1.22.7 Revision troupe-0.12.0", False), ("", False)])
+def test_troupe_does_not_pass_for_consul(monkeypatch, tmp_path, version, is_real):
+    (tmp_path / "consul").write_text(f"#!/bin/sh\necho {version}")
+    (tmp_path / "consul").chmod(0o755)
+    monkeypatch.setenv("CONSUL", str(tmp_path / "consul"))
+    assert bool(real_consul()) == is_real
 
 
 @pytest.mark.parametrize("source", ["def test_a(): assert False", "def test_a(): os._exit(1)", "syntax error", ""])
-def test_a_lasting_failure_a_crash_and_an_empty_suite_fail(suite, run, source):
+def test_a_lasting_failure_a_crash_and_an_empty_suite_fail(suite, run, listed, source):
     assert run(suite(source))[0] == 1
 
 
@@ -142,7 +152,7 @@ def test_a_small_job_does_not_overtake_a_large_one(run):
     assert events(run(shell("a"), shell("b", slots=4), shell("c"))[1]) == "+a -a +b -b +c -c"
 
 
-def test_a_retry_waits_for_all_other_jobs(suite, run):
+def test_a_retry_waits_for_all_other_jobs(suite, run, listed):
     _, lines = run(suite(FAILS_ONCE.format(marker="", name="a"), slots=4), shell("b"))
     assert events(lines) == "+it -it +b -b +it -it"
 
@@ -159,6 +169,21 @@ def test_a_failed_build_fails_only_its_dependents(run, program):
 def test_the_table_has_the_cpu_time_of_a_jobs_children(run):
     _, lines = run(shell("busy", "python3 -c 'import time\nwhile time.process_time() < 0.6: pass'"))
     assert [line.split()[3:] for line in lines if line.startswith("busy")] == [["0:01", "passed"]]
+
+
+def test_a_test_is_charged_for_its_children_also_while_they_run(suite, run):
+    source = """
+BUSY = ["python3", "-c", "import sys, time\\nwhile time.process_time() < 0.6: pass\\nprint(flush=True)\\nsys.stdin.read()"]
+@pytest.fixture(scope="module")
+def server():
+    with subprocess.Popen(BUSY, stdin=-1, stdout=-1) as process:
+        yield process.stdout.readline()
+def test_running(server): pass
+def test_ended(server): subprocess.run(BUSY, input=b"")
+def test_cheap(server): pass
+"""
+    costs = {line.split("::")[1]: float(line.split()[0]) for line in run(suite(source))[1] if " it: " in line}
+    assert min(costs["test_running"], costs["test_ended"]) >= 0.5 > costs.get("test_cheap", 0)
 
 
 def test_jobs_may_open_more_files_than_debians_default():
@@ -196,12 +221,13 @@ raise SystemExit(main.run([jobs.Job(section="a", arguments=command, live=True)],
         ("", "troupe test_programs unit_tests", False),
         ("--quick", "troupe unit_tests", False),
         ("--only acl", "troupe", False),
-        ("--only runner", "", False),
-        ("--only upgrade --skip upgrade-0.10.0", "0.11.0 troupe", False),
+        ("--only runner", "troupe", False),
+        ("--only upgrade --skip upgrade-0.10.0", "0.11.0 0.12.0 troupe", False),
         ("--sanitize thread", "test_programs sanitize-thread instrumented CAF", False),
         ("--ci", "troupe test_programs unit_tests sanitized_tests all", True),
         ("--ci --no-build", "", True),
-        ("--release", "0.10.0 0.11.0 troupe test_programs sanitize-address sanitize-thread instrumented CAF", True),
+        ("--release previous consul full-size", "troupe test_programs unit_tests sanitized_tests", True),
+        ("--release --skip full-size", "0.10.0 0.11.0 0.12.0 troupe test_programs sanitize-address sanitize-thread instrumented CAF", True),
         ("--release debian13", "", True),
     ],
 )
@@ -239,7 +265,7 @@ def test_it(n, worker_id):
         ("address", "overflow", "signed-integer-overflow"),
         ("address", "leak", "detected memory leaks"),
         ("address", "abort", "ABRT"),
-        ("address", "hang", "no exit within"),
+        ("address", "hang", "did not exit within"),
         ("thread", "none", None),
         ("thread", "race", "data race"),
     ],
@@ -248,13 +274,13 @@ def test_a_sanitizer_report_fails_the_run_though_the_test_passed(suite, run, tmp
     program = tmp_path / "defects"
     subprocess.run(["gcc", f"-fsanitize={SANITIZERS[kind]}", pathlib.Path(__file__).with_name("defects.c"), "-o", program], check=True)
     source = f"""
-from support import sanitizers
+from support import process_owner
 def test_a():
     process = subprocess.Popen(["setarch", "-R", "{program}", "{defect}"], stdout=subprocess.PIPE)
     process.stdout.readline()
     if {defect == "hang"}:
-        sanitizers.EXIT_SECONDS = 0.1
-    sanitizers.end_process(process)
+        process_owner.EXIT_SECONDS = 0.1
+    process_owner.end_processes(process)
     assert process.returncode == 0 or {bool(report)}
 @pytest.mark.no_sanitizer("measures memory")
 def test_b(): assert False

@@ -14,6 +14,7 @@
 #include "tests/paths.hpp"
 #include "tests/simulation/linearizability.hpp"
 #include "tests/simulation/raft_cluster.hpp"
+#include "tests/support/sizes.hpp"
 
 namespace troupe::simulation {
 
@@ -121,7 +122,7 @@ TEST(simulation, clusters_under_faults_keep_their_promises_and_recover) {
   std::uint64_t given_up = 0;
   std::uint64_t refilled = 0;
   std::uint64_t repaired = 0;
-  constexpr std::uint64_t seeds = 250;
+  const std::uint64_t seeds = tests::size(80, 250);
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const auto report = raft_cluster(seed).run();
     EXPECT_FALSE(report.violation) << *report.violation << "\nsimulate raft --seed=" << seed;

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from support.agent import BINARY, agent, wait_for
-from support.sanitizers import end_process
+from support.process_owner import end_processes
 
 FUTURE = "troupe-dc1-20400101T000000Z-1.snap"
 OLD = "troupe-dc1-20190101T000000Z-1.snap"
@@ -72,5 +72,5 @@ def snapshot_agents(source, tmp_path_factory):
 
     yield start
     for each in started:
-        end_process(each.process)
+        end_processes(each.process)
         print(each.log_text())

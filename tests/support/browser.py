@@ -18,7 +18,9 @@ class browser:
         # The browser speaks over its descriptors 3 and 4, whatever they are called here.
         self.process = subprocess.Popen(
             ["bash", "-c", f'exec 3<&{commands} 4>&{answers}; exec "$@"', BROWSER, BROWSER, "--no-sandbox",
-             "--disable-gpu", "--disable-dev-shm-usage", f"--user-data-dir={self.home}", "--remote-debugging-pipe"],
+             "--disable-gpu", "--disable-dev-shm-usage", f"--user-data-dir={self.home}", "--remote-debugging-pipe",
+             # No page lives long enough to repay the optimizing compilers, and none uses WebGL.
+             "--js-flags=--no-opt --no-maglev --single-threaded", "--disable-software-rasterizer"],
             pass_fds=(commands, answers), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         os.close(commands)
         os.close(answers)

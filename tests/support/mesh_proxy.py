@@ -12,7 +12,8 @@ import urllib.request
 
 from support.agent import BINARY, wait_for
 from support.ports import free_port
-from support.sanitizers import TIMEOUT_FACTOR, end_process
+from support.process_owner import end_processes
+from support.sanitizers import TIMEOUT_FACTOR
 from support.usage import anonymous_bytes
 
 HOST = "127.0.0.1"
@@ -204,5 +205,4 @@ class mesh:
 
     def close(self):
         self.resources.close()
-        for each in self.proxies:
-            end_process(each.process)
+        end_processes(*(each.process for each in self.proxies))

@@ -13,7 +13,7 @@ import threading
 from support.access import ROOT, ask
 from support.agent import BINARY, wait_for
 from support.ports import free_port
-from support.sanitizers import end_process
+from support.process_owner import end_processes
 
 HOST = "127.0.0.1"
 
@@ -203,8 +203,7 @@ class Mesh:
         return path
 
     def close(self):
-        for process in self.processes:
-            end_process(process)
+        end_processes(*self.processes)
         for application in self.applications:
             application.shutdown()
             application.server_close()

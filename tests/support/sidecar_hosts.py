@@ -3,7 +3,7 @@
 import pathlib
 import signal
 
-from support.sanitizers import exits_on
+from support.process_owner import exits_on
 
 
 def is_host(pid, data_dir):

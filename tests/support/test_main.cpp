@@ -6,6 +6,8 @@
 #include <string_view>
 
 #include <gtest/gtest.h>
+#include <sys/times.h>
+#include <unistd.h>
 
 namespace {
 
@@ -23,6 +25,24 @@ std::string tests_in_folder(std::string_view folder) {
   return filter;
 }
 
+// For the table of the costliest tests that tests/run prints.
+class cpu_time_printer : public testing::EmptyTestEventListener {
+  static double cpu_seconds() {
+    tms used{};
+    times(&used);
+    return static_cast<double>(used.tms_utime + used.tms_stime + used.tms_cutime +
+                               used.tms_cstime) /
+           static_cast<double>(sysconf(_SC_CLK_TCK));
+  }
+  void OnTestStart(const testing::TestInfo& /*test*/) override { before_ = cpu_seconds(); }
+  void OnTestEnd(const testing::TestInfo& test) override {
+    if (const auto used = cpu_seconds() - before_; used >= 0.1)
+      std::printf("[      CPU ] %s.%s %.2f s\n", test.test_suite_name(), test.name(), used);
+  }
+
+  double before_ = 0;
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -36,5 +56,6 @@ int main(int argc, char** argv) {
       return 1;
     }
   }
+  testing::UnitTest::GetInstance()->listeners().Append(new cpu_time_printer);
   return RUN_ALL_TESTS();
 }

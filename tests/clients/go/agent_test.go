@@ -5,9 +5,9 @@ import (
 	"math/rand"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
+	"syscall"
 	"testing"
 	"time"
 
@@ -18,7 +18,7 @@ import (
 type agent struct {
 	home    string
 	port    int
-	command *exec.Cmd
+	process *process
 }
 
 func startAgent(t *testing.T) *agent {
@@ -32,19 +32,13 @@ func startAgent(t *testing.T) *agent {
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(a.home, "agent.json"), settings, 0o600))
 	a.start(t)
-	t.Cleanup(func() { a.command.Process.Kill(); a.command.Wait() })
 	return a
 }
 
 func (a *agent) start(t *testing.T) {
 	t.Helper()
-	binary := os.Getenv("TROUPE")
-	if binary == "" {
-		t.Fatal("TROUPE must name the program")
-	}
-	a.command = exec.Command(binary, "agent", "-server", "-bootstrap-expect=1", "-bind=127.0.0.1", "-node=n1",
+	a.process = startProcess(t, "agent", "-server", "-bootstrap-expect=1", "-bind=127.0.0.1", "-node=n1",
 		"-data-dir", filepath.Join(a.home, "data"), "-config-file", filepath.Join(a.home, "agent.json"))
-	must(t, a.command.Start())
 	client := a.client(t)
 	eventually(t, "a leader", func() bool {
 		leader, err := client.Status().Leader()
@@ -54,8 +48,7 @@ func (a *agent) start(t *testing.T) {
 
 func (a *agent) kill(t *testing.T) {
 	t.Helper()
-	must(t, a.command.Process.Kill())
-	a.command.Wait()
+	a.process.stop(t, syscall.SIGKILL)
 }
 
 func (a *agent) client(t *testing.T) *api.Client {

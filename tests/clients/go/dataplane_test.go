@@ -14,7 +14,6 @@ import (
 	"fmt"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -43,7 +42,7 @@ type grpcServer struct {
 	http    *api.Client
 	gossip  string
 	ports   map[string]int
-	command *exec.Cmd
+	process *process
 }
 
 func startGRPCServer(t *testing.T, name string, settings object) *grpcServer {
@@ -62,10 +61,8 @@ func startGRPCServer(t *testing.T, name string, settings object) *grpcServer {
 	must(t, os.WriteFile(filepath.Join(home, "agent.json"), text, 0o600))
 	address := func(key string) string { return fmt.Sprint("127.0.0.1:", ports[key]) }
 	s := &grpcServer{gossip: address("serf_lan"), ports: ports}
-	s.command = exec.Command(os.Getenv("TROUPE"), "agent", "-server", "-bind=127.0.0.1", "-node="+name,
+	s.process = startProcess(t, "agent", "-server", "-bind=127.0.0.1", "-node="+name,
 		"-data-dir", filepath.Join(home, "data"), "-config-file", filepath.Join(home, "agent.json"))
-	must(t, s.command.Start())
-	t.Cleanup(func() { s.command.Process.Kill(); s.command.Wait() })
 	s.http, err = api.NewClient(&api.Config{Address: address("http"), Token: rootToken})
 	must(t, err)
 	// One request for each wait: under a rate limit, the first of two would take every token.

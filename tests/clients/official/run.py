@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Runs the tests that come with Consul's official Go client against a troupe binary.
 
-    run.py BINARY              the tests of must_pass.txt; exit 1 if one fails
+    run.py BINARY              the tests of must_pass.txt; exit 1 if one fails, and 3 if an agent did
+    run.py BINARY --tests ...  these of them
     run.py BINARY --all        all of the client's tests; says how many pass
     run.py BINARY --only RE    tests whose name matches, with their output if they fail
     run.py --compile           only downloads and compiles; the others then need no network
@@ -22,15 +23,17 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parents[1]))
+
+from support.crash_reports import ALARMS  # noqa: E402
+
 PACKAGES = {
     "api": "github.com/hashicorp/consul/api",
     "watch": "github.com/hashicorp/consul/api/watch",
 }
 TEST_SECONDS_MAX = 90
-# An agent that starts on a busy machine may miss one of the client's fixed times: tried again, alone.
-TRIES = 3
-# A failure of access control is never retried.
-NEVER_RETRIED = re.compile("ACL")
+# The client's tests print each agent's log, but ignore how it ends.
+AGENT_FAULT = re.compile(f"{ALARMS.pattern}|agent: exiting on a fatal error")
 
 
 def go(*args):
@@ -48,7 +51,7 @@ def compiled():
         if not program.exists():
             print(f"compiling the tests of {package}", flush=True)
             fresh = folder / f"{name}.fresh"
-            go("test", "-c", "-o", str(fresh), package)
+            go("test", "-c", "-vet=off", "-o", str(fresh), package)
             fresh.rename(program)
     return folder
 
@@ -112,7 +115,7 @@ class runner:
             pass
         text = output.decode(errors="replace")
         passed = child.returncode == 0 and re.search(rf"^--- PASS: {name} ", text, re.M) is not None
-        return passed, text
+        return passed and not AGENT_FAULT.search(text), text
 
     def run_all(self, tests, jobs):
         failed = {}
@@ -122,13 +125,6 @@ class runner:
                     failed[test] = output
                 if "--- SKIP: " in output:
                     print(output)
-        if len(failed) <= 25:
-            for _ in range(TRIES - 1):
-                for test in [test for test in failed if not NEVER_RETRIED.search(test)]:
-                    passed, output = self.run(test)
-                    if passed:
-                        print(f"passed when tried again: {test}")
-                        del failed[test]
         return failed
 
 
@@ -138,6 +134,7 @@ def main():
     parser.add_argument("--compile", action="store_true")
     parser.add_argument("--all", action="store_true")
     parser.add_argument("--only")
+    parser.add_argument("--tests", nargs="+")
     parser.add_argument("--jobs", type=int, default=2)
     options = parser.parse_args()
     if not shutil.which("go"):
@@ -148,7 +145,7 @@ def main():
     if options.compile:
         return 0
     must_pass = [line for line in (HERE / "must_pass.txt").read_text().split("\n") if line and line[0] != "#"]
-    tests = all_tests(programs) if options.all or options.only else must_pass
+    tests = all_tests(programs) if options.all or options.only else options.tests or must_pass
     if options.only:
         tests = [test for test in tests if re.search(options.only, test)]
     with tempfile.TemporaryDirectory(prefix="official") as scratch:
@@ -158,6 +155,8 @@ def main():
         if options.only or not options.all:
             print("    " + "\n    ".join(output.strip().split("\n")[-30:]))
     print(f"official Go client: {len(tests) - len(failed)} passed, {len(failed)} failed")
+    if any(map(AGENT_FAULT.search, failed.values())):
+        return 3
     broken = [test for test in failed if test in must_pass]
     return 1 if broken or (options.only and failed) else 0
 

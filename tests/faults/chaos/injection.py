@@ -147,6 +147,7 @@ def fill_disk(run, node, fault):
     time.sleep(fault.seconds)
     assert node.process.poll() in (None, 1), f"{node.label} crashed on a full disk with status {node.process.poll()}"
     node.is_running = False  # it exits as soon as it needs space
+    node.process.expect_exit()
     with killed(run, [node]):
         node.free_disk()
         namespaces.mount_memory(node.disk, usage.total >> 20, namespaces.MS_REMOUNT)

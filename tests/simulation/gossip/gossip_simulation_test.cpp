@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "bench/gossip_scale/gossip_world.hpp"
+#include "tests/support/sizes.hpp"
 
 namespace troupe::gossip_scale {
 namespace {
@@ -79,7 +80,7 @@ double predicted_median(double suspicion_multiplier, std::uint32_t members) {
 }
 
 TEST(crash, is_noticed_as_the_formula_predicts) {
-  for (const std::uint32_t members : {32U, 128U, 512U}) {
+  for (const std::uint32_t members : {32U, 128U, tests::size(200U, 512U)}) {
     const double found = median_of_first(members, swim_settings::lan(), 100);
     EXPECT_NEAR(found, predicted_median(4, members), 0.5) << members << " members";
   }
@@ -114,14 +115,15 @@ TEST(crash, of_a_third_at_once_leaves_the_others_with_the_truth) {
 // -- quiet ---------------------------------------------------------------------------
 
 TEST(quiet_pool, suspects_nobody_in_ten_hours) {
-  gossip_world world{pool_of(128, swim_settings::lan(), 1)};
+  const auto members = tests::size(32U, 128U);
+  gossip_world world{pool_of(members, swim_settings::lan(), 1)};
   std::size_t events = 0;
   world.observe([&](const observation&) { ++events; });
   world.run_until(10h);
   EXPECT_EQ(events, 0U);
   EXPECT_EQ(wrong_beliefs(world), 0U);
   // One ping and one ack a member-second, at any size (SWIM 5).
-  EXPECT_NEAR(static_cast<double>(world.total().packets_sent) / 128 / 36'000, 2.0, 0.01);
+  EXPECT_NEAR(static_cast<double>(world.total().packets_sent) / members / 36'000, 2.0, 0.01);
 }
 
 TEST(quiet_pool, costs_a_member_the_same_at_every_size) {
