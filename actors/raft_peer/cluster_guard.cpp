@@ -27,10 +27,14 @@ admission admit(const storage::cluster_identity& own, bool has_log,
   return admission::accept;
 }
 
+// Long enough for a restarted server to reconnect, and for several elections.
+nanoseconds quorum_loss_timeout(nanoseconds election_timeout) {
+  return std::max<nanoseconds>(std::chrono::seconds{10}, 10 * election_timeout);
+}
+
 recovery_claim::verdict recovery_claim::observe(time_point now, time_point quorum_at,
                                                 nanoseconds election_timeout) {
-  // Long enough for a restarted server to reconnect, and for several elections.
-  const auto wait = std::max<nanoseconds>(std::chrono::seconds{10}, 10 * election_timeout);
+  const auto wait = quorum_loss_timeout(election_timeout);
   // Time in which this server was paused or cut off from everyone proves nothing.
   if (std::exchange(last_seen_, now) < now - wait / 2)
     first_seen_ = now;

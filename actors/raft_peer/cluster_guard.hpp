@@ -23,6 +23,9 @@ enum class admission : std::uint8_t {
 admission admit(const storage::cluster_identity& own, bool has_log,
                 const messages::RaftMessage& message);
 
+// Without a sign of its quorum for this long, a server takes it for lost.
+nanoseconds quorum_loss_timeout(nanoseconds election_timeout);
+
 // A recovered leader claims that this server's cluster has lost its quorum. A recovered copy of a
 // healthy cluster claims the same, so the server watches its own cluster before it gives up data.
 class recovery_claim {

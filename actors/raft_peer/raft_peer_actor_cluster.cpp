@@ -17,12 +17,39 @@
 
 namespace troupe::actors::raft {
 
+namespace {
+
+time_point quorum_seen_at(const raft_core& core) {
+  return core.status().role == role_name::leader ? core.confirmed_at() : core.last_leader_contact();
+}
+
+bool is_from_unknown_leader(const raft_core& core, const m::RaftMessage& message) {
+  if (!message.has_append_entries() && !message.has_install_snapshot())
+    return false;
+  const auto status = core.status();
+  return status.last.index.value > 0 && status.leader != m::server_id{message.from()} &&
+         std::ranges::none_of(core.configuration().servers(), [&](const m::RaftServer& one) {
+           return one.id() == message.from() && !one.non_voter();
+         });
+}
+
+}  // namespace
+
 bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
   auto& identity = needs_->identity;
   if (message.to() != needs_->options.self.value)
     return true;  // the core counts and ignores it
   switch (admit(identity, core_->status().last.index.value > 0, message)) {
     case admission::accept:
+      // Two recoveries of the same data have the same generation. A server that has only missed
+      // this leader's promotion accepts it after the timeout.
+      if (identity.generation > 0 && is_from_unknown_leader(*core_, message) &&
+          quorum_seen_at(*core_) >
+              now() - quorum_loss_timeout(needs_->options.election_timeout_max)) {
+        if (core_->status().leader)
+          report_conflict(message);
+        return false;
+      }
       // A recovered leader may contact only one server at a time.
       reject_generation(message.rejected_generation());
       break;
@@ -65,9 +92,8 @@ bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
 }
 
 void raft_peer_state::on_recovered_leader(const m::RaftMessage& message) {
-  const auto quorum_at = core_->status().role == role_name::leader ? core_->confirmed_at()
-                                                                   : core_->last_leader_contact();
-  switch (recovery_claim_.observe(now(), quorum_at, needs_->options.election_timeout_max)) {
+  switch (recovery_claim_.observe(now(), quorum_seen_at(*core_),
+                                  needs_->options.election_timeout_max)) {
     case recovery_claim::verdict::undecided:
       return rejected_messages_->add();
     case recovery_claim::verdict::quorum_is_live:
@@ -89,12 +115,9 @@ void raft_peer_state::reject_generation(std::uint32_t generation) {
 
 void raft_peer_state::report_conflict(const m::RaftMessage& message) {
   conflicts_->add();
-  const bool is_recovered = message.generation() > needs_->identity.generation;
   reject(message,
-         std::string(is_recovered ? "it was recovered, but this server's cluster has had a quorum"
-                                  : "this cluster was recovered, but that server's has a quorum") +
-             ". Both keep their data; to choose one, follow runbook/quorum-loss.md#two-clusters in "
-             "the manual");
+         "a quorum recovery has split its cluster from this one, which has had a quorum since. To "
+         "choose one, follow runbook/quorum-loss.md#two-clusters in the manual");
 }
 
 void raft_peer_state::reject(const m::RaftMessage& message, const std::string& why) {

@@ -24,6 +24,20 @@ def wait_for_rejection(server):
     assert not damaged.exists()
 
 
+def stop_and_copy(server, tmp_path):
+    wait_for(lambda: (server.data_dir / "serf/local.snapshot").read_text().count("alive: s") >= 3, what="the stored members")
+    server.stop()
+    return shutil.copytree(server.data_dir, tmp_path / "copy")
+
+
+def recover_copy(agents, three, data):
+    identity, port = str(uuid.uuid4()), free_port()
+    (data / "node-id").write_text(identity)
+    (data / "raft/peers.json").write_text(json.dumps([{"id": identity, "address": f"127.0.0.9:{three.ports['server']}"}]))
+    config = {"ports": three.ports | {"http": port}, "autopilot": three.autopilot, "gossip_lan": FAST_GOSSIP}
+    return agents("-node=drill", "-bind=127.0.0.9", "-server", config=config, port=port, data_dir=data, server=False)
+
+
 def discard(servers, tmp_path):
     for server in servers:
         server.stop()
@@ -35,17 +49,11 @@ def discard(servers, tmp_path):
 def test_a_recovered_copy_takes_no_data_even_in_a_later_outage(agents, tmp_path):
     three = three_servers(agents, telemetry=METRICS)
     servers, source = three.servers.values(), three.servers[three.follower()]
-    wait_for(lambda: (source.data_dir / "serf/local.snapshot").read_text().count("alive: s") >= 3, what="the stored members")
-    source.stop()
-    data = shutil.copytree(source.data_dir, tmp_path / "copy")
+    data = stop_and_copy(source, tmp_path)
     source.start()
     keys = write_keys(three.client, range(100))
 
-    identity, port = str(uuid.uuid4()), free_port()
-    (data / "node-id").write_text(identity)
-    (data / "raft/peers.json").write_text(json.dumps([{"id": identity, "address": f"127.0.0.9:{three.ports['server']}"}]))
-    config = {"ports": three.ports | {"http": port}, "autopilot": three.autopilot, "gossip_lan": FAST_GOSSIP}
-    copy = agents("-node=drill", "-bind=127.0.0.9", "-server", config=config, port=port, data_dir=data, server=False)
+    copy = recover_copy(agents, three, data)
     for server in servers:
         wait_for_rejection(server)
         wait_for_keys(server, keys)
@@ -75,6 +83,26 @@ def test_a_recovered_copy_takes_no_data_even_in_a_later_outage(agents, tmp_path)
     returning = next(server for server in servers if server is not source)
     returning.start(wait=False)
     wait_for_keys(returning, keys)
+
+
+def test_a_copy_from_before_a_real_recovery_takes_no_data_though_its_generation_is_equal(agents, tmp_path):
+    three = three_servers(agents)
+    survivor, *lost = servers = three.servers.values()
+    data = stop_and_copy(survivor, tmp_path)
+    discard(lost, tmp_path)
+    follow("quorum-loss.md", "Recover one server", survivor, tmp_path)
+    survivor.start()
+    wait_until_healthy(survivor)
+    keys = write_keys(survivor, range(20))
+
+    copy = recover_copy(agents, three, data)
+    copy.kill()
+    copy.start()  # in a higher term
+    problem(survivor, "cluster_conflict")
+    keys |= write_keys(survivor, ["after"])
+    for server in servers:
+        wait_for_keys(server, keys)
+        assert not (server.data_dir / "damaged").exists()
 
 
 @pytest.mark.parametrize("kept", ["majority", "recovered"])
