@@ -39,8 +39,10 @@ constexpr auto reason_names = std::to_array<std::string_view>({
     "upgrade_not_finalized",
     "servers_not_upgraded",
     "sync_failed",
+    "disk_full",
+    "node_conflict",
 });
-static_assert(reason_names[static_cast<std::size_t>(error_reason::sync_failed)] ==
+static_assert(reason_names[static_cast<std::size_t>(error_reason::node_conflict)] ==
               reason_names.back());
 
 }  // namespace

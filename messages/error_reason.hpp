@@ -13,13 +13,13 @@ namespace troupe::messages {
 
 enum class error_reason : std::uint8_t {
   none = 0,
-  state_incomplete = 1,   // the server is replaying or refetching
-  state_outdated = 2,     // the server has lost its leader, or lags behind it
-  state_behind = 3,       // the server lacks a write that the requester has seen
-  other_cluster = 4,      // the servers form a new cluster, which nobody has restored or adopted
-  permission_denied = 5,  // the token lacks a permission
-  token_not_found = 6,    // the request's token does not exist, or has expired
-  acl_unavailable = 7,    // denied by acl.down_policy: no server could resolve the token
+  state_incomplete = 1,           // the server is replaying or refetching
+  state_outdated = 2,             // the server has lost its leader, or lags behind it
+  state_behind = 3,               // the server lacks a write that the requester has seen
+  other_cluster = 4,              // the server belongs to another cluster than the agent follows
+  permission_denied = 5,          // the token lacks a permission
+  token_not_found = 6,            // the request's token does not exist, or has expired
+  acl_unavailable = 7,            // denied by acl.down_policy: no server could resolve the token
   requested_token_not_found = 8,  // the token to read, not the request's own
   auth_method_not_found = 9,
   no_binding_rule = 10,  // a login matched no binding rule
@@ -43,6 +43,8 @@ enum class error_reason : std::uint8_t {
   upgrade_not_finalized = 28,
   servers_not_upgraded = 29,  // or their version is unknown
   sync_failed = 30,           // an fsync failed, and not for lack of space
+  disk_full = 31,
+  node_conflict = 32,  // a live member has this agent's node name or ID
 };
 
 inline constexpr std::string_view error_reason_header = "X-Troupe-Error-Reason";

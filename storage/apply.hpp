@@ -69,6 +69,9 @@ class apply_context {
 
   // Rows of index_table; written once a batch, by finish().
   void bump(const std::string& index_name) { indexes_[index_name] = log_index_; }
+  // No agent that has seen this entry accepts a state without it.
+  void may_reduce_access() { access_reduced_at_ = log_index_; }
+  std::uint64_t access_reduced_at() const { return access_reduced_at_; }
   void drop_index(const std::string& index_name) { indexes_[index_name] = std::nullopt; }
   // Takes over what a part of the batch bumped and counted, which had a context of its own.
   void absorb(const apply_context& part) {
@@ -99,6 +102,7 @@ class apply_context {
   followed_catalog followed_;
   std::uint64_t log_index_ = 0;
   std::uint64_t index_lead_ = 0;
+  std::uint64_t access_reduced_at_ = 0;
   bool is_awaited_ = false;
   std::int64_t written_at_ms_ = 0;
   std::uint32_t timeline_numbers_ = 0;  // of the entry at hand

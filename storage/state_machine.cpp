@@ -15,8 +15,10 @@
 #include "storage/assembly/tables.hpp"
 #include "storage/catalog/catalog_counts.hpp"
 #include "storage/catalog/entity_indexes.hpp"
+#include "storage/cluster/history_rows.hpp"
 #include "storage/data_dir/checked_file.hpp"
 #include "storage/data_dir/damaged_files.hpp"
+#include "storage/data_dir/disk_reserve.hpp"
 #include "storage/log_command.hpp"
 #include "storage/meta.hpp"
 #include "storage/state_migration.hpp"
@@ -267,7 +269,7 @@ result<void> state_machine::load(const snapshot_file& snapshot) {
     return loaded.error();
   migrate(*txn);  // before any reader sees it
   note_untracked_writes(*txn);
-  report_policy(*txn);
+  report_policy(read_policy_index(*txn));
   if (auto committed = txn->commit(); !committed)
     return committed.error();
   return read_meta();
@@ -298,7 +300,8 @@ result<void> state_machine::read_meta() {
   index_lead_ = meta_number(*txn, meta_rows::index_lead);
   configuration_index_ = {meta_number(*txn, meta_rows::configuration_index)};
   cluster_id_ = meta_number(*txn, meta_rows::cluster_id);
-  is_adopted_ = txn->contains<index_table>(index_names::restored);
+  facts_ = read_history_facts(*txn);
+  policy_index_ = read_policy_index(*txn);
   configuration_.Clear();
   const auto raw = txn->get_raw<meta_table>(meta_rows::configuration);
   if (raw && !decode_value(*raw, configuration_))
@@ -331,6 +334,8 @@ result<applied_batch> state_machine::apply(entry_list entries, log_index awaited
     if (!applied)
       return std::move(applied).error();
     batch.end_entry();
+    record_entry(batch, entry,
+                 entry.term() != (i > 0 ? entries[i - 1].term() : applied_.term.value));
     applied->set_index(entry.index());
     out.results.push_back(std::move(*applied));
     if (entry.kind() == LogEntry::CONFIGURATION)
@@ -340,17 +345,20 @@ result<applied_batch> state_machine::apply(entry_list entries, log_index awaited
   const log_position reached{{entries.back().index()}, {entries.back().term()}};
   write_applied(*txn, reached);
   const auto cluster = cluster_id_ != 0 ? cluster_id_ : meta_number(*txn, meta_rows::cluster_id);
-  const bool is_adopted = is_adopted_ || txn->contains<index_table>(index_names::restored);
+  const auto facts = read_history_facts(*txn);
+  const auto policy_index = std::max(policy_index_, batch.access_reduced_at());
+  write_policy_index(*txn, policy_index);
   if (auto marked = advance_mark(reached); !marked)
     return marked.error();
-  report_policy(*txn);
+  report_policy(policy_index);
   if (auto committed = txn->commit(); !committed) {
     sound_ = false;
     return committed.error();
   }
   applied_ = reached;
   cluster_id_ = cluster;
-  is_adopted_ = is_adopted;
+  facts_ = facts;
+  policy_index_ = policy_index;
   index_lead_ = batch.index_lead();
   if (configuration != nullptr) {
     configuration_.ParseFromString(configuration->data());
@@ -385,26 +393,14 @@ result<void> state_machine::advance_mark(log_position reached) {
   return {};
 }
 
-result<void> state_machine::observe_policy(std::function<void(std::uint64_t)> observer) {
+void state_machine::observe_policy(std::function<void(std::uint64_t)> observer) {
   policy_observer_ = std::move(observer);
-  const auto txn = read_transaction::open(*env_);
-  if (!txn)
-    return txn.error();
-  report_policy(*txn);
-  return txn->failed() ? result<void>(*txn->failed()) : result<void>();
+  report_policy(policy_index_);
 }
 
-// Auth methods and binding rules affect only later logins. Intentions are config entries.
-void state_machine::report_policy(const transaction& txn) const {
-  if (!policy_observer_)
-    return;
-  static const std::string names[] = {index_names::acl_policies, index_names::acl_roles,
-                                      index_names::acl_tokens, index_names::node_trust,
-                                      index_names::config_entries};
-  auto last_change = txn.get<index_table>(index_names::restored).value_or(0);
-  for (const auto& name : names)
-    last_change = std::max(last_change, txn.get<index_table>(name).value_or(0));
-  policy_observer_(last_change);
+void state_machine::report_policy(std::uint64_t index) const {
+  if (policy_observer_)
+    policy_observer_(index);
 }
 
 // -- snapshots -----------------------------------------------------------------------
@@ -417,7 +413,7 @@ result<change_set> state_machine::restore(const snapshot_file& snapshot) {
   const auto kept = snapshots_.promote(snapshot);
   if (!kept)
     return kept.error();
-  if (auto loaded = load(*kept); !loaded) {
+  if (auto loaded = process_disk_reserve().retry_while_full([&] { return load(*kept); }); !loaded) {
     sound_ = false;
     return loaded.error();
   }

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "messages/cluster/history.hpp"
 #include "messages/limits.hpp"
 #include "messages/proposal.pb.h"
 #include "storage/change_set.hpp"
@@ -61,6 +62,7 @@ class state_machine {
 
   // Entries are committed and follow on applied(). A failure leaves the state as it was; the server
   // cannot go on: errc::corrupt for an entry that this version does not understand, errc::io.
+  // Only after error_reason::disk_full may it be repeated.
   // What a transaction read is in its result only from the entry `awaited_from` on: elsewhere it
   // would cost memory that nobody asked for.
   messages::result<applied_batch> apply(entry_list entries, messages::log_index awaited_from = {});
@@ -71,7 +73,7 @@ class state_machine {
   void set_complete(bool is_so) { is_complete_ = is_so; }
   // Calls `observer` now, and before each batch or snapshot becomes visible, with the shown index
   // of the last write that may have revoked access; 0: there was none.
-  messages::result<void> observe_policy(std::function<void(std::uint64_t)> observer);
+  void observe_policy(std::function<void(std::uint64_t)> observer);
 
   // Whether the next batches tell each version of instances and of the list of services.
   void follow_catalog(bool wanted) { is_catalog_followed_ = wanted; }
@@ -83,8 +85,7 @@ class state_machine {
   const replay_plan& planned_replay() const { return replay_; }
   // 0: none was committed yet.
   std::uint64_t cluster_id() const { return cluster_id_; }
-  // An operator has restored or adopted this cluster.
-  bool is_adopted() const { return is_adopted_; }
+  const messages::history_facts& facts() const { return facts_; }
   const opening_report& report() const { return report_; }
   // The newest configuration entry applied, and its index (0: none).
   messages::RaftConfiguration configuration() const { return configuration_; }
@@ -117,7 +118,7 @@ class state_machine {
   messages::result<void> bring_up_to_date();
   messages::result<void> mark_in_use(const log_view& log);
   messages::result<void> advance_mark(log_position reached);
-  void report_policy(const transaction& txn) const;
+  void report_policy(std::uint64_t index) const;
 
   std::filesystem::path marker_;
   snapshot_store snapshots_;
@@ -132,7 +133,8 @@ class state_machine {
   bool is_complete_ = false;
   std::function<void(std::uint64_t)> policy_observer_;
   std::uint64_t cluster_id_ = 0;
-  bool is_adopted_ = false;
+  messages::history_facts facts_;
+  std::uint64_t policy_index_ = 0;
   opening_report report_;
   bool is_catalog_followed_ = false;
   bool sound_ = false;  // open, and no write has failed: a clean close may say so

@@ -5,6 +5,7 @@
 #include "actors/acl/agent_caller.hpp"
 #include "actors/runtime/digest.hpp"
 #include "actors/runtime/elapsed_clock.hpp"
+#include "actors/runtime/seen_state.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/error_reason.hpp"
 #include "storage/acl/node_trust.hpp"
@@ -63,6 +64,25 @@ bool state_access::can_decide(const messages::RequestContext& asked) const {
          options_.awaits_first_cluster();
 }
 
+bool state_access::is_behind_relay() const {
+  return options_.server != nullptr && relayed_index_.load() > options_.server->shown_index();
+}
+
+// Only for tokens that work here, which bounds relayed_.
+bool state_access::needs_relay(const messages::RequestContext& asked) {
+  return options_.server != nullptr && !rules_.noted && lags_behind_leader(*options_.server) &&
+         !known_without_policies(rules_, asked) && find(asked);
+}
+
+void state_access::on_relayed(const std::string& secret, const messages::AclRights& rights) {
+  auto who = rights.known() ? known_caller(rules_, rights) : nullptr;
+  const std::lock_guard lock(relayed_mutex_);
+  if (!is_behind_relay())
+    relayed_.clear();
+  relayed_[secret] = std::move(who);
+  relayed_index_ = process_seen_state().relayed_index();
+}
+
 bool state_access::has_expired(const caller& who) const {
   return who.expires_at_ns != 0 && who.expires_at_ns <= rules_.unix_now_ns();
 }
@@ -71,6 +91,14 @@ messages::result<caller_ptr> state_access::find_token(const std::string& present
   static const std::string anonymous(messages::acl::anonymous_secret);
   const auto& secret = presented.empty() ? anonymous : presented;
   auto who = tokens_.find(secret);
+  if (is_behind_relay()) {
+    const std::lock_guard lock(relayed_mutex_);
+    if (const auto found = relayed_.find(presented); found != relayed_.end()) {
+      if (!found->second)
+        return refused_or_noted(rules_, unknown_token(true));
+      who = found->second;
+    }
+  }
   (who ? metrics_.known : metrics_.unknown).add();
   if (!who) {
     const auto since = elapsed_clock::now();

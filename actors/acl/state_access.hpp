@@ -1,9 +1,12 @@
 // Access control on a server: looks tokens up in its own copy of the state.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 
@@ -11,6 +14,7 @@
 #include "actors/acl/agent_caller.hpp"
 #include "actors/acl/local_rules.hpp"
 #include "actors/runtime/caller_cache.hpp"
+#include "actors/runtime/leadership.hpp"
 #include "actors/runtime/primary_tokens.hpp"
 #include "storage/lmdb/environment.hpp"
 
@@ -26,6 +30,7 @@ struct server_acl_options {
   // A new server that knows no cluster yet applies the default policy to requests without a token,
   // so that it can be told to join one.
   std::function<bool()> awaits_first_cluster = [] { return false; };
+  const leadership* server = nullptr;
 };
 
 class state_access final : public access_control {
@@ -47,6 +52,11 @@ class state_access final : public access_control {
   // Changes with every ACL write.
   std::uint64_t generation() const { return tokens_.generation(); }
 
+  // Whether a current server should check this token, because the own state lags.
+  bool needs_relay(const messages::RequestContext& asked);
+  // That server's response, which holds until the own state has caught up with it.
+  void on_relayed(const std::string& secret, const messages::AclRights& rights);
+
   // Called by the state machine after an ACL write, and when the state becomes complete.
   void changed();
 
@@ -56,6 +66,7 @@ class state_access final : public access_control {
   messages::result<caller_ptr> look_up(const std::string& secret);
   void add_primary_token(const std::string& secret, messages::AclRights& rights) const;
   bool can_decide(const messages::RequestContext& asked) const;
+  bool is_behind_relay() const;
   bool allows_tokenless_agents() const;
   bool has_expired(const caller& who) const;
 
@@ -67,6 +78,9 @@ class state_access final : public access_control {
   std::shared_ptr<noted_refusals> tolerated_ = std::make_shared<noted_refusals>();
   refusal_sink note_tolerated_ = note_tolerated(tolerated_, rules_.unix_now_ns);
   access_metrics metrics_{process_metrics()};
+  std::mutex relayed_mutex_;
+  std::map<std::string, caller_ptr> relayed_;  // by secret; null: deleted
+  std::atomic<std::uint64_t> relayed_index_{0};
   subscription primary_changes_;
 };
 

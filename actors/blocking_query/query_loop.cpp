@@ -155,6 +155,7 @@ std::optional<watch_id> query_loop::watch(std::unique_ptr<pending_query> waiting
     return std::nullopt;
   }
   waiting->forget_answer();
+  highest_index_ = std::max(highest_index_, waiting->options().min_index());
   if (!lag_check_at_)
     lag_check_at_ = host_.now() + lag_check_interval;
   waiting_.emplace(id->value, std::move(waiting));
@@ -260,7 +261,7 @@ void query_loop::end_outdated_queries() {
   const auto until_outdated = limits::outdated_after - leads_.last_contact();
   lag_check_at_ = now + std::max(lag_check_interval, until_outdated);
   if (!is_outdated(leads_))
-    return;
+    return end_future_queries();
   const auto why = outdated_failure();
   std::vector<read_id> at_gate;
   for (const auto& [id, one] : at_gate_) {
@@ -289,6 +290,26 @@ void query_loop::end_outdated_queries() {
     }
   }
   wake(stale, UINT64_MAX);
+}
+
+// An index beyond a current server's comes from a lost state. The interval of the lag check paces a
+// client that keeps sending it.
+void query_loop::end_future_queries() {
+  const auto reached = leads_.shown_index();
+  if (reached == 0 || std::exchange(highest_index_, 0) <= reached)
+    return;
+  std::vector<watch_id> ahead;
+  for (const auto& [id, one] : waiting_) {
+    if (one->options().min_index() <= reached)
+      continue;
+    if (one->is_beside) {
+      highest_index_ = std::max(highest_index_, one->options().min_index());
+    } else {
+      one->deadline = host_.now();
+      ahead.push_back({id});
+    }
+  }
+  wake(ahead, UINT64_MAX);
 }
 
 void query_loop::close() {

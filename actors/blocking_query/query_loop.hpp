@@ -159,6 +159,7 @@ class query_loop {
   void check_callers();
   void refuse_late();
   void end_outdated_queries();
+  void end_future_queries();
   void arm_timer();
   void start_round();
   void refuse(const std::vector<read_id>& reads, const messages::failure& why);
@@ -190,6 +191,7 @@ class query_loop {
   deadline_timer timer_;
   std::optional<time_point> armed_for_;
   std::optional<time_point> lag_check_at_;  // while queries wait
+  std::uint64_t highest_index_ = 0;         // that a query waits for, since end_future_queries()
   std::optional<storage::read_transaction> txn_;
   // Of the leadership, just before the transaction began.
   bool shows_all_ = false;

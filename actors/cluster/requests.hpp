@@ -4,6 +4,7 @@
 #include "actors/rpc/request_rule.hpp"
 #include "messages/agent/agent.pb.h"
 #include "messages/cluster/autopilot.pb.h"
+#include "messages/cluster/monitor.pb.h"
 #include "messages/cluster/restore.pb.h"
 
 namespace troupe::actors {
@@ -52,6 +53,18 @@ struct rule<m::FinalizeUpgrade> : answered<m::RaftServersChanged, answerer::log>
   static bool route(m::FinalizeUpgrade& request, router::router_state& router);
 };
 
+// Each cluster checks the token against its own ACLs.
+template <>
+struct rule<m::DiscardCluster>
+    : answered<m::ClusterDiscarded, answerer::router, repeat::only_if_not_sent>,
+      needs<resource::operator_, access::write> {
+  static constexpr rate_class rate = rate_class::exempt;
+  static bool is_for_the_leader(const m::DiscardCluster& request) {
+    return !request.has_successor();
+  }
+  static bool route(m::DiscardCluster& request, router::router_state& router);
+};
+
 // All of the state, with its secrets.
 template <>
 struct rule<m::ReadArchive> : answered<m::ArchivePiece, answerer::archives>,
@@ -61,9 +74,10 @@ struct rule<m::ReadArchive> : answered<m::ArchivePiece, answerer::archives>,
   static bool is_rate_limited(const m::ReadArchive& request) { return request.archive().empty(); }
 };
 
-using cluster_requests = request_list<m::RaftStatusQuery, m::AutopilotConfigurationQuery,
-                                      m::AutopilotStateQuery, m::RaftServersQuery, m::OperateRaft,
-                                      m::ReadArchive, m::UpgradeStatusQuery, m::FinalizeUpgrade>;
+using cluster_requests =
+    request_list<m::RaftStatusQuery, m::AutopilotConfigurationQuery, m::AutopilotStateQuery,
+                 m::RaftServersQuery, m::OperateRaft, m::ReadArchive, m::UpgradeStatusQuery,
+                 m::FinalizeUpgrade, m::DiscardCluster>;
 
 // ACL filters: see blocking_query/visible.hpp.
 // A caller that may ask for these may see all of them.

@@ -8,6 +8,7 @@
 
 #include "actors/gossip_member/gossip_member_messages.hpp"
 #include "actors/gossip_member/serf/snapshot_file.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits/gossip.hpp"
@@ -104,6 +105,8 @@ void gossip_member::on_exit() {
 // -- asked ---------------------------------------------------------------------------------
 
 caf::result<m::Done> gossip_member::on_leave() {
+  if (pool_->is_name_taken())  // its holder would be taken to have left
+    return m::Done();
   auto promise = make_response_promise<m::Done>();
   if (auto leaving = pool_->serf().leave(now()); !leaving && leaves_.empty()) {
     promise.deliver(m::Done());  // done already
@@ -411,6 +414,14 @@ void gossip_member::flush_snapshot() {
 }
 
 void gossip_member::log_warnings() {
+  if (const auto& conflict = output_.conflict; conflict && parts_->settings.network == "lan") {
+    constexpr std::chrono::seconds beyond_retry_interval{40};
+    const auto address = conflict->newcomer.text();
+    raise_condition(
+        {"node_conflict", address,
+         "The agent at " + address + " has the node ID of the one at " + conflict->holder.text()},
+        beyond_retry_interval);
+  }
   for (const auto& text : output_.warnings)
     log_once_in_a_while(text);
   for (const auto& text : output_.serf.warnings)

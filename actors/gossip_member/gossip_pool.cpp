@@ -80,6 +80,7 @@ void pool_output::clear() {
   serf = {};
   warnings.clear();
   report.reset();
+  conflict.reset();
   measured = {};
 }
 

@@ -71,6 +71,11 @@ struct pool_output {
     swim::time_point deadline;
     bool is_push_pull = false;
   };
+  // A refused join: two live members have the same node ID.
+  struct id_conflict {
+    endpoint newcomer;
+    endpoint holder;
+  };
   struct measurements {
     std::optional<std::chrono::nanoseconds> probe_time;
     std::optional<std::chrono::nanoseconds> coordinate_move;
@@ -85,6 +90,7 @@ struct pool_output {
   serf::serf_output serf;  // what is for the application and for the disk; the rest is done
   std::vector<std::string> warnings;                 // for the log; bounded
   std::optional<exclusion::observer_report> report;  // for the leader
+  std::optional<id_conflict> conflict;
   measurements measured;
 
   std::string_view bytes_of(const datagram& one) const {
@@ -154,6 +160,8 @@ class gossip_pool {
   // -- what it knows ------------------------------------------------------------
 
   const std::string& name() const { return settings_.serf.node_name; }
+  // The last member that this one asked knows a live member of its name at another address.
+  bool is_name_taken() const { return is_name_taken_; }
   const pool_settings& settings() const { return settings_; }
   const swim::swim_core& swim() const { return swim_; }
   const std::optional<exclusion::observer_core>& observer() const { return observer_; }
@@ -163,6 +171,7 @@ class gossip_pool {
   struct push_pull_exchange {
     bool is_join = false;
     bool ignore_old_events = false;
+    bool is_inbound = false;
   };
   struct stream_ping_exchange {
     swim::sequence_number sequence;
@@ -195,6 +204,12 @@ class gossip_pool {
   std::string framed(wire::stream_side side, std::string_view message);
   std::optional<exchange_number> ask(const endpoint& to, const exchange_kind& kind,
                                      std::string_view message, swim::time_point deadline);
+
+  // -- gossip_pool_identity.cpp ---------------------------------------------------
+
+  std::optional<pool_output::id_conflict> find_id_conflict(
+      const std::vector<swim::remote_record>& records, bool is_joining) const;
+  void note_name_holder(const std::vector<swim::remote_record>& records);
 
   // -- gossip_pool_observer.cpp ---------------------------------------------------
 
@@ -237,6 +252,7 @@ class gossip_pool {
   swim::swim_output swim_output_;
   pool_output output_;
   pool_counters counters_;
+  bool is_name_taken_ = false;
 };
 
 }  // namespace troupe::actors::gossip

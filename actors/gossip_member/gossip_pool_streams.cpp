@@ -106,7 +106,9 @@ gossip_pool::reply gossip_pool::answer_push_pull(std::string_view body, swim::ti
     ++counters_.refused_requests;
     return {};
   }
-  if (const auto learned = take_push_pull(body, {.is_join = header->is_join()}, now); !learned) {
+  if (const auto learned =
+          take_push_pull(body, {.is_join = header->is_join(), .is_inbound = true}, now);
+      !learned) {
     ++counters_.refused_requests;
     warn(learned.error().detail);
   } else if (swim_.holds_answer(*learned, now)) {
@@ -184,11 +186,19 @@ result<std::uint32_t> gossip_pool::take_push_pull(std::string_view body, push_pu
   if (!reader || reader->failed())
     return failure{errc::bad_request, "failed to decode push/pull state"};
   if (kind.is_join) {
-    if (auto why = filter_.refuse(candidates)) {
+    auto why = filter_.refuse(candidates);
+    if (const auto conflict = find_id_conflict(records, !kind.is_inbound)) {
+      output_.conflict = conflict;
+      why = why.value_or(fmt::format("The member at {} has conflicting node ID with the one at {}",
+                                     conflict->newcomer.text(), conflict->holder.text()));
+    }
+    if (why) {
       ++counters_.refused_members;
       return failure{errc::forbidden, std::move(*why)};
     }
   }
+  if (!kind.is_inbound)
+    note_name_holder(records);
   auto learned = swim_.merge(records, now);
   if (!learned)
     return learned;

@@ -97,9 +97,6 @@ problem_set load_rules::judge(const metrics_reading& totals, const std::string& 
   for (const auto& each : totals.counters) {
     if (each.name.path == "admission.shed" && std::exchange(shed_, each.sums.sum) < each.sums.sum)
       sheds_until_ = now + hold;
-    if (each.name.path == "raft.cluster.conflicts" &&
-        std::exchange(conflicts_, each.sums.sum) < each.sums.sum)
-      conflict_until_ = now + hold;
   }
   const auto before = std::exchange(writes_, {});
   for (const auto& each : totals.samples) {
@@ -128,10 +125,19 @@ problem_set load_rules::judge(const metrics_reading& totals, const std::string& 
   if (now < sheds_until_)
     found.push_back(
         make_problem({"shedding", warning, "The agent on " + node + " sheds requests", {}, node}));
-  if (now < conflict_until_)
-    found.push_back(make_problem({"cluster_conflict", critical,
-                                  "Server " + node + " is contacted by a second cluster",
-                                  "A quorum recovery has split it from this one", node}));
+  return found;
+}
+
+problem_set condition_problems(const std::vector<condition>& raised, const std::string& node) {
+  problem_set found;
+  for (const auto& each : raised)
+    found.push_back(make_problem({.kind = each.kind,
+                                  .severity = each.is_critical ? critical : warning,
+                                  .title = each.title,
+                                  .detail = each.detail,
+                                  .node = node,
+                                  .subject = each.subject,
+                                  .arguments = {each.subject}}));
   return found;
 }
 

@@ -5,13 +5,14 @@
 #include <string>
 
 #include "actors/problems/kinds.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/mesh/proxy_config.pb.h"
 #include "messages/mesh/xds_status.pb.h"
 
 namespace troupe::actors::problems {
 
-// A slow disk, shedding and a second cluster, from the changes in the agent's metrics.
+// A slow disk and shedding, from the changes in the agent's metrics.
 class load_rules {
  public:
   static constexpr auto hold = 10s;  // bridges the gaps between bursts
@@ -20,12 +21,12 @@ class load_rules {
 
  private:
   double shed_ = 0;
-  double conflicts_ = 0;
   metric_sums writes_;
-  steady_time conflict_until_ = steady_time::min();
   steady_time sheds_until_ = steady_time::min();
   steady_time slow_until_ = steady_time::min();
 };
+
+problem_set condition_problems(const std::vector<condition>& raised, const std::string& node);
 
 // Times are since 1970.
 struct validity {

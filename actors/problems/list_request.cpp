@@ -51,6 +51,8 @@ class list_request : public std::enable_shared_from_this<list_request> {
       return;
     }
     merge_list(found ? *found : without_servers(datacenter, found.error()), list_);
+    if (found && datacenter == needs_.datacenter)
+      add_unreported();
     if (found && is_first && wants_all()) {
       for (const auto& other : found->datacenters()) {
         if (other != datacenter)
@@ -59,6 +61,29 @@ class list_request : public std::enable_shared_from_this<list_request> {
     }
     if (--missing_ == 0)
       response_.deliver(std::move(list_));
+  }
+
+  may_read caller_access() const {
+    const auto who =
+        needs_.access ? needs_.access->find(query_.context()) : m::result<caller_ptr>(nullptr);
+    return who ? read_access_of(*who) : may_read([](auto, auto) { return false; });
+  }
+
+  // The leader may not have this agent's report, or there may be no leader.
+  void add_unreported() {
+    const auto may = caller_access();
+    const auto raised = current_conditions();
+    auto found = own_.problems;
+    std::erase_if(found, [&](const m::Problem& each) {
+      return std::ranges::count(raised, each.kind(), &condition::kind) == 0 ||
+             !is_visible(each, may) ||
+             std::ranges::count(list_.problems(), each.kind(), &m::Problem::kind) > 0;
+    });
+    if (found.empty() || list_.sources().empty())
+      return;
+    auto own = make_list(root_causes(std::move(found)), list_.sources(0));
+    own.clear_sources();
+    merge_list(own, list_);
   }
 
   m::ProblemList without_servers(const std::string& datacenter, const m::failure& why) const {
@@ -76,9 +101,7 @@ class list_request : public std::enable_shared_from_this<list_request> {
       return make_list({std::move(notice)}, source);
     }
 
-    const auto who =
-        needs_.access ? needs_.access->find(query_.context()) : m::result<caller_ptr>(nullptr);
-    const auto may = who ? read_access_of(*who) : may_read([](auto, auto) { return false; });
+    const auto may = caller_access();
     if (may(resource::node, needs_.node))
       source.set_node(needs_.node);
     auto found = own_.problems;

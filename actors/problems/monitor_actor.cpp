@@ -100,6 +100,7 @@ class monitor_state {
 
   void poll_own() {
     const auto& node = needs_.node;
+    own_.set("conditions", condition_problems(current_conditions(), node), now());
     if (auto& due = due_["load"]; now().steady >= due) {
       due = now().steady + poll_interval;
       own_.set("load", load_.judge(process_metrics().totals(), node, now().steady), now());

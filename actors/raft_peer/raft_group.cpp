@@ -68,7 +68,7 @@ messages::result<void> recover_state(raft_group_needs& needs) {
 }
 
 // Listeners may open before the raft_peer first runs.
-messages::result<void> publish_opened_state(const raft_group_needs& needs, time_point current_at) {
+void publish_opened_state(const raft_group_needs& needs, time_point current_at) {
   auto& machine = *needs.storage.machine;
   auto& shared = *needs.shared;
   const auto applied = machine.applied().index;
@@ -79,9 +79,8 @@ messages::result<void> publish_opened_state(const raft_group_needs& needs, time_
   shared.set_current_at(current_at);
   shared.set_complete(applied.value > 0 && applied >= needs.options.replay_target.index &&
                       !needs.storage.log->hard_state().refilling());
-  if (machine.is_adopted())
-    shared.set_adopted(true);
-  return machine.observe_policy([&shared](std::uint64_t index) { shared.set_policy_index(index); });
+  shared.set_facts(machine.facts());
+  machine.observe_policy([&shared](std::uint64_t index) { shared.set_policy_index(index); });
 }
 
 }  // namespace
@@ -103,8 +102,7 @@ messages::result<raft_group> spawn_raft_group(caf::actor_system& system, raft_gr
   if (auto recovered = recover_state(needs); !recovered)
     return recovered.error();
   const auto current_at = elapsed_clock::now() - age_at_start(needs.storage);
-  if (auto published = publish_opened_state(needs, current_at); !published)
-    return published.error();
+  publish_opened_state(needs, current_at);
   raft_group group;
   auto& threads = *needs.threads;
   group.log_writer = spawn_on<log_writer_actor, log_writer_state>(

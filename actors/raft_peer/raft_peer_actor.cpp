@@ -101,9 +101,6 @@ raft_servers_actor::behavior_type raft_peer_state::start(raft_peer_needs&& needs
   rejected_messages_ =
       &needs_->metrics->counter({"raft.cluster.rejected"},
                                 "Raft messages from another cluster, or across a quorum recovery.");
-  conflicts_ = &needs_->metrics->counter(
-      {"raft.cluster.conflicts"},
-      "Raft messages from a second live cluster, which a quorum recovery has split from this one.");
   self_->link_to(needs_->log_writer);
   self_->link_to(needs_->state_machine);
   self_->link_to(needs_->snapshot_mover);

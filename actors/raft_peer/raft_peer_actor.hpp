@@ -18,7 +18,6 @@
 
 #include "actors/raft_peer/apply_lag.hpp"
 #include "actors/raft_peer/awaited_results.hpp"
-#include "actors/raft_peer/cluster_guard.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/raft_peer/raft_core.hpp"
 #include "actors/raft_peer/raft_metrics.hpp"
@@ -144,11 +143,7 @@ struct raft_peer_state {
 
   // -- raft_peer_actor_cluster.cpp: the cluster's identity, and what this server lacks --
   bool is_admitted(const m::RaftMessage& message);
-  void on_recovered_leader(const m::RaftMessage& message);
-  void reject_generation(std::uint32_t generation);
-  void report_conflict(const m::RaftMessage& message);
   void reject(const m::RaftMessage& message, const std::string& why);
-  void refetch_or_reject(const m::RaftMessage& message, const std::string& why);
   void send(m::RaftMessage&& message);
   void update_identity();
   void save_identity();
@@ -229,8 +224,6 @@ struct raft_peer_state {
   std::optional<storage::cluster_identity> saved_identity_;
   std::map<std::string, time_point> rejections_logged_;  // by sender and cause
   counter_metric* rejected_messages_ = nullptr;
-  counter_metric* conflicts_ = nullptr;
-  recovery_claim recovery_claim_;
 
   std::vector<caf::actor> subscribers_;
   apply_lag lag_;  // behind the current leader

@@ -7,117 +7,48 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/raft_peer/cluster_guard.hpp"
 #include "actors/raft_peer/raft_peer_actor.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/seen_state.hpp"
 #include "actors/telemetry/log.hpp"
-#include "messages/cluster/cluster_id.hpp"
+#include "messages/cluster/link.pb.h"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/version.hpp"
+#include "storage/data_dir/disk_reserve.hpp"
 
 namespace troupe::actors::raft {
-
-namespace {
-
-time_point quorum_seen_at(const raft_core& core) {
-  return core.status().role == role_name::leader ? core.confirmed_at() : core.last_leader_contact();
-}
-
-bool is_from_unknown_leader(const raft_core& core, const m::RaftMessage& message) {
-  if (!message.has_append_entries() && !message.has_install_snapshot())
-    return false;
-  const auto status = core.status();
-  return status.last.index.value > 0 && status.leader != m::server_id{message.from()} &&
-         std::ranges::none_of(core.configuration().servers(), [&](const m::RaftServer& one) {
-           return one.id() == message.from() && !one.non_voter();
-         });
-}
-
-}  // namespace
 
 bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
   auto& identity = needs_->identity;
   if (message.to() != needs_->options.self.value)
     return true;  // the core counts and ignores it
-  switch (admit(identity, core_->status().last.index.value > 0, message)) {
-    case admission::accept:
-      // Two recoveries of the same data have the same generation. A server that has only missed
-      // this leader's promotion accepts it after the timeout.
-      if (identity.generation > 0 && is_from_unknown_leader(*core_, message) &&
-          quorum_seen_at(*core_) >
-              now() - quorum_loss_timeout(needs_->options.election_timeout_max)) {
-        if (core_->status().leader)
-          report_conflict(message);
-        return false;
-      }
-      // A recovered leader may contact only one server at a time.
-      reject_generation(message.rejected_generation());
+  const m::history_id own{identity.id, identity.generation};
+  const m::history_id theirs{message.cluster_id(), message.generation()};
+  switch (history::admit_raft(own, core_->status().last.index.value > 0, theirs,
+                              message.has_append_entries() || message.has_install_snapshot())) {
+    case history::raft_admission::accept:
       break;
-    case admission::adopt:
+    case history::raft_admission::join:
       identity = {.id = message.cluster_id(),
                   .generation = message.generation(),
                   .recovery_index = 0,
-                  .has_other_voters = true,
-                  .rejected_generation = message.rejected_generation()};
+                  .has_other_voters = true};
       save_identity();
       break;
-    case admission::other_cluster:
-      reject(message, "it belongs to cluster " + m::cluster_id_text(message.cluster_id()) +
-                          ", and this server to " + m::cluster_id_text(identity.id) +
-                          ". Stop the server that was bootstrapped by mistake, delete its data "
-                          "directory, and start it without bootstrap or bootstrap_expect = 1");
-      return false;
-    case admission::sender_missed_recovery:
-      reject(message, "it has missed a quorum recovery, and must refetch its data first");
-      return false;
-    case admission::missed_recovery:
-      if (core_->status().leader)
-        report_conflict(message);
-      else
-        reject(message,
-               "its cluster was recovered without this server. If the quorum is lost and "
-               "peers.json lists this server, recover it with the same file");
-      return false;
-    case admission::recovered_leader:
-      on_recovered_leader(message);
-      return false;
-    case admission::conflict:
-      report_conflict(message);
+    case history::raft_admission::reject:
+      reject(message, "it belongs to cluster " + m::history_text(theirs) + ", and this server to " +
+                          m::history_text(own) + "; run `troupe status`");
       return false;
   }
   if (!core_->contradicts_committed(message))
     return true;
-  refetch_or_reject(message, "the leader's log contradicts entries that this server has applied");
+  const std::string why = "the leader's log contradicts entries that this server has applied";
+  // The only voter has the only copy, whatever another server claims.
+  if (identity.has_other_voters && needs_->checks->refetch)
+    needs_->checks->refetch(why);
+  else
+    reject(message, why);
   return false;
-}
-
-void raft_peer_state::on_recovered_leader(const m::RaftMessage& message) {
-  switch (recovery_claim_.observe(now(), quorum_seen_at(*core_),
-                                  needs_->options.election_timeout_max)) {
-    case recovery_claim::verdict::undecided:
-      return rejected_messages_->add();
-    case recovery_claim::verdict::quorum_is_live:
-      reject_generation(message.generation());
-      return report_conflict(message);
-    case recovery_claim::verdict::quorum_is_lost:
-      return refetch_or_reject(message,
-                               "the cluster was recovered from a quorum loss without this server");
-  }
-}
-
-// Durably: a later outage or restart must not hand this server to the copy.
-void raft_peer_state::reject_generation(std::uint32_t generation) {
-  if (generation <= needs_->identity.rejected_generation)
-    return;
-  needs_->identity.rejected_generation = generation;
-  save_identity();
-}
-
-void raft_peer_state::report_conflict(const m::RaftMessage& message) {
-  conflicts_->add();
-  reject(message,
-         "a quorum recovery has split its cluster from this one, which has had a quorum since. To "
-         "choose one, follow runbook/quorum-loss.md#two-clusters in the manual");
 }
 
 void raft_peer_state::reject(const m::RaftMessage& message, const std::string& why) {
@@ -132,18 +63,9 @@ void raft_peer_state::reject(const m::RaftMessage& message, const std::string& w
     log::error("raft: rejected server {}: {}", m::go_quote(message.from()), why);
 }
 
-// The only voter has the only copy, whatever another server claims.
-void raft_peer_state::refetch_or_reject(const m::RaftMessage& message, const std::string& why) {
-  if (needs_->identity.has_other_voters && needs_->checks->refetch)
-    needs_->checks->refetch(why);
-  else
-    reject(message, why);
-}
-
 void raft_peer_state::send(m::RaftMessage&& message) {
   message.set_cluster_id(needs_->identity.id);
   message.set_generation(needs_->identity.generation);
-  message.set_rejected_generation(needs_->identity.rejected_generation);
   needs_->send_to_server(std::move(message));
 }
 
@@ -180,6 +102,8 @@ void raft_peer_state::describe_cluster(m::RaftStatus& status) const {
   status.set_cluster_id(needs_->identity.id);
   status.set_generation(needs_->identity.generation);
   status.set_cluster_id_committed(needs_->checks->committed_cluster_id != 0);
+  status.set_low_on_space(storage::process_disk_reserve().is_low());
+  describe_state(*needs_->shared, *status.mutable_state());
   if (const auto hash = needs_->checks->hash.load())
     *status.mutable_state_hash() = *hash;
 }

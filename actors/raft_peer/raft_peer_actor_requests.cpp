@@ -7,6 +7,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/raft_peer/low_space.hpp"
 #include "actors/raft_peer/raft_peer_actor.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/patience.hpp"
@@ -14,6 +15,7 @@
 #include "messages/failure_text.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits/raft.hpp"
+#include "storage/data_dir/disk_reserve.hpp"
 #include "storage/log_command.hpp"
 
 namespace troupe::actors::raft {
@@ -70,6 +72,9 @@ caf::result<m::CommandResult> raft_peer_state::on_propose(const m::Propose& requ
     messages::limit_reached<"raft_proposal_bytes_max">();
     return to_caf(overloaded());
   }
+  if ((storage::process_disk_reserve().is_low() || needs_->shared->quorum_lacks_space()) &&
+      needs_->shared->leads() && !core_->is_handing_over() && !may_use_reserve(request))
+    return to_caf(low_space_failure());
   auto data = storage::to_log(request.command());
   if (!data)
     return to_caf(data.error());

@@ -15,6 +15,7 @@
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
 #include "storage/acl/tables.hpp"
+#include "storage/data_dir/disk_reserve.hpp"
 #include "storage/data_dir/remedy.hpp"
 #include "storage/log_command.hpp"
 
@@ -124,7 +125,9 @@ caf::result<m::Applied> state_machine_state::on_apply(m::ApplyEntries& request) 
   needs_.machine->follow_catalog(needs_.catalog_followers != nullptr &&
                                  needs_.catalog_followers->any());
   needs_.machine->set_complete(needs_.shared->is_complete());
-  auto batch = needs_.machine->apply(entries_, {is_awaited ? request.awaited_from() : UINT64_MAX});
+  auto batch = storage::process_disk_reserve().retry_while_full([&] {
+    return needs_.machine->apply(entries_, {is_awaited ? request.awaited_from() : UINT64_MAX});
+  });
   if (!batch)
     fatal("failed to apply the Raft log: " + storage::remedy_while_running(batch.error()));
   needs_.checks->committed_cluster_id = needs_.machine->cluster_id();
@@ -220,8 +223,7 @@ void state_machine_state::expose_to_readers(const storage::change_set& changes) 
   if (needs_.access_changed && changes.touches(storage::topics::acl))
     needs_.access_changed();
   needs_.shared->set_shown_index(needs_.machine->shown_index());
-  if (needs_.machine->is_adopted())
-    needs_.shared->set_adopted(true);
+  needs_.shared->set_facts(needs_.machine->facts());
 }
 
 void state_machine_state::log_timeline(const storage::change_set& changes) {

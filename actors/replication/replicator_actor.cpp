@@ -155,7 +155,7 @@ void replicator::begin_round() {
   comparing_since_.reset();
   if (compares) {
     reset();
-    restored_.reset();
+    source_state_.reset();
     pending_removals_ = 0;
     pending_removal_names_.clear();
     comparing_since_ = now();
@@ -170,11 +170,12 @@ void replicator::block_after(m::ReadOptions& options, std::uint64_t index) {
 }
 
 bool replicator::is_same_history(const m::QueryMeta& meta) {
-  if (meta.cluster_id() != source_id_ || meta.restored() != restored_.value_or(meta.restored())) {
+  const std::pair state(meta.generation(), meta.restored());
+  if (meta.cluster_id() != source_id_ || state != source_state_.value_or(state)) {
     restart_round();
     return false;
   }
-  restored_ = meta.restored();
+  source_state_ = state;
   if (!std::exchange(has_response_, true))
     lag_.on_response(now());
   return true;

@@ -168,7 +168,8 @@ class replicator {
   bool has_response_ = false;            // from the source, in this round
   std::optional<time_point> comparing_since_;
   time_point comparison_due_;
-  std::optional<std::uint64_t> restored_;  // the source's, since reset()
+  // The source's generation and last restore, since reset().
+  std::optional<std::pair<std::uint64_t, std::uint64_t>> source_state_;
 
   std::deque<m::Command> writes_;
   std::size_t writes_in_flight_ = 0;

@@ -6,11 +6,13 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 
 #include "actors/runtime/elapsed_clock.hpp"
 #include "actors/runtime/latest.hpp"
+#include "messages/cluster/history.hpp"
 
 namespace troupe::actors {
 
@@ -45,14 +47,20 @@ class leadership {
   void set_complete(bool is_so) { is_complete_.store(is_so); }
   // Before the write becomes visible.
   void set_policy_index(std::uint64_t index) { policy_index_.store(index); }
-  // After the restored state has become visible.
-  void set_adopted(bool is_so) { is_adopted_.store(is_so); }
+  // After the write has become visible.
+  void set_facts(const messages::history_facts& facts) {
+    const std::lock_guard lock(facts_mutex_);
+    facts_ = facts;
+  }
   // What the other servers are about to be told is committed, so that they may show it.
   void announces(std::uint64_t index) { announced_.store(index); }
 
   // -- written by the node ---------------------------------------------------
 
   void set_stopping() { is_stopping_.store(true); }
+  void set_disposable(bool is_so) { is_disposable_.store(is_so); }
+  void set_has_rival(bool is_so) { has_rival_.store(is_so); }
+  void set_quorum_lacks_space(bool is_so) { quorum_lacks_space_.store(is_so); }
 
   // -- read by anybody -------------------------------------------------------
 
@@ -81,14 +89,24 @@ class leadership {
   bool is_behind() const { return is_behind_.load(std::memory_order_relaxed); }
   // 0: the cluster has none yet.
   std::uint64_t cluster_id() const { return cluster_id_.load(); }
-  // Counts quorum recoveries.
+  messages::history_id history() const { return {cluster_id(), generation()}; }
   std::uint64_t generation() const { return generation_.load(); }
   // False while the server replays or refetches: its state may lack what it has served before.
   bool is_complete() const { return is_complete_.load(); }
   // Of the last applied write that may have revoked access, on the scale of shown_index().
   std::uint64_t policy_index() const { return policy_index_.load(); }
-  // An operator has restored or adopted this cluster, so it replaces the one that agents knew.
-  bool is_adopted() const { return is_adopted_.load(); }
+  messages::history_facts facts() const {
+    const std::lock_guard lock(facts_mutex_);
+    return facts_;
+  }
+  // True only at a confirmed leader.
+  bool never_committed(std::uint64_t log_index) const {
+    return lease_is_valid() && log_index > announced_.load() && log_index > applied_.load();
+  }
+  bool is_disposable() const { return is_disposable_.load(); }
+  // A server of another history is in the pool.
+  bool has_rival() const { return has_rival_.load(); }
+  bool quorum_lacks_space() const { return quorum_lacks_space_.load(); }
 
   // The lag of the state. It grows by itself, so also while the raft_peer is blocked.
   std::chrono::milliseconds last_contact(clock::time_point now = clock::now()) const {
@@ -116,7 +134,11 @@ class leadership {
   std::atomic<std::uint64_t> generation_{0};
   std::atomic<std::uint64_t> policy_index_{0};
   std::atomic<bool> is_complete_{true};
-  std::atomic<bool> is_adopted_{false};
+  mutable std::mutex facts_mutex_;
+  messages::history_facts facts_;
+  std::atomic<bool> is_disposable_{false};
+  std::atomic<bool> has_rival_{false};
+  std::atomic<bool> quorum_lacks_space_{false};
   std::atomic<bool> is_stopping_{false};
 };
 

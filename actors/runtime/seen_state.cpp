@@ -4,63 +4,101 @@
 #include <utility>
 
 #include "actors/runtime/leadership.hpp"
-#include "actors/telemetry/log.hpp"
-#include "messages/cluster/cluster_id.hpp"
+#include "actors/runtime/outside.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/error_reason.hpp"
 #include "messages/limits/freshness.hpp"
 
 namespace troupe::actors {
 
-void seen_state::reset(const std::string& datacenter, const leadership* own_server) {
+void seen_state::reset(const std::string& datacenter, const leadership* own_server,
+                       std::chrono::milliseconds election_wait) {
   const std::lock_guard lock(mutex_);
   datacenter_ = datacenter;
-  entries_.clear();
-  relayed_index_ = 0;
+  cores_.clear();
+  election_wait_ = election_wait;
+  has_heard_ = false;
+  unix_offset_ = std::chrono::nanoseconds(unix_now_ns()) - clock::now().time_since_epoch();
+  shown_index_ = relayed_index_ = 0;
   own_server_ = own_server;
   current_at_ = clock::now();
   current_until_ = datacenter.empty() ? clock::time_point::max() : current_at_.load();
 }
 
-void seen_state::restore(const state_position& position) {
+void seen_state::restore(const std::string& datacenter, history::memory stored) {
   const std::lock_guard lock(mutex_);
-  entries_[datacenter_].position = position;
+  stored.live_at = std::min(stored.live_at, instant_of(clock::now()));
+  core_of(datacenter) = history::history_core(std::move(stored), election_wait_);
+}
+
+void seen_state::forget(const std::string& datacenter) {
+  const std::lock_guard lock(mutex_);
+  if (datacenter == datacenter_ && own_server_ != nullptr)
+    relayed_index_ = 0;
+  else
+    core_of(datacenter).forget();
+}
+
+history::history_core& seen_state::core_of(const std::string& datacenter) {
+  return cores_.try_emplace(datacenter, history::memory(), election_wait_).first->second;
 }
 
 void seen_state::note(const std::string& datacenter, const messages::ServerState& state,
                       std::chrono::nanoseconds next_within, clock::time_point now) {
+  const auto report = report_of(state);
   const std::lock_guard lock(mutex_);
-  if (state.incomplete())
-    return;
   const bool is_own = datacenter == datacenter_;
   if (const auto* own = is_own ? own_server_.load() : nullptr) {
-    if (state.cluster_id() == own->cluster_id() && state.generation() == own->generation())
+    if (report.is_complete && report.of == own->history())
       relayed_index_ = std::max(relayed_index(), state.policy_index());
     return;
   }
-  auto& known = entries_[datacenter];
-  const bool was_heard = known.is_pinned;
-  const state_position shown{state.cluster_id(), state.generation(), state.policy_index()};
-  if (shown.cluster_id != 0) {
-    const bool is_other = shown.cluster_id != known.position.cluster_id;
-    if (is_other && known.is_pinned && !state.adopted()) {
-      if (std::exchange(known.reported_cluster, shown.cluster_id) != shown.cluster_id)
-        log::warn(
-            "rpc: the servers of datacenter {} form a new cluster ({}, was {}), which counts as an "
-            "outage; restore a snapshot, or run `troupe operator cluster adopt` on one of them",
-            datacenter, messages::cluster_id_text(shown.cluster_id),
-            messages::cluster_id_text(known.position.cluster_id));
-      return;
-    }
-    if (is_other || is_older(known.position, shown))
-      known.position = shown;
-    known.is_pinned = true;
-  }
-  const auto current_at = now - std::chrono::milliseconds(state.lag_ms());
-  if (is_own && (!was_heard || current_at > current_at_.load())) {
+  auto& core = core_of(datacenter);
+  core.observe(report, instant_of(now));
+  // Servers up to 0.11.0 send no state.
+  const bool is_followed =
+      report.of == core.known().followed || (report.of.cluster == 0 && report.claim == 0);
+  if (!is_own || !report.is_complete || !is_followed)
+    return;
+  if (report.log.index == 0 || report.log == core.known().log)
+    shown_index_ = state.shown_index();
+  const auto current_at = now - report.lag;
+  if (!std::exchange(has_heard_, true) || current_at > current_at_.load()) {
     current_at_ = current_at;
     current_until_ = current_at + messages::limits::outdated_after + next_within;
   }
+}
+
+void seen_state::describe(const std::string& datacenter, messages::history_id theirs,
+                          messages::SeenState& out) {
+  const std::lock_guard lock(mutex_);
+  if (const auto* own = datacenter == datacenter_ ? own_server_.load() : nullptr) {
+    set_position(out, {own->cluster_id(), own->generation(), 0});
+    out.set_epoch(0);
+    return;
+  }
+  const auto& core = core_of(datacenter);
+  const auto& known = core.known();
+  set_position(out, {known.followed.cluster, known.followed.generation, known.policy_index});
+  out.set_pinned(known.followed.cluster != 0);
+  out.set_epoch(core.epoch());
+  out.set_log_index(known.log.index);
+  out.set_access(static_cast<std::uint32_t>(core.access_to(theirs)));
+}
+
+std::map<std::string, history::history_core> seen_state::cores() const {
+  const std::lock_guard lock(mutex_);
+  return cores_;
+}
+
+history::instant seen_state::instant_of(clock::time_point time) const {
+  return std::chrono::floor<history::instant>(time.time_since_epoch() + unix_offset_.load());
+}
+
+std::uint32_t seen_state::epoch(const std::string& datacenter) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = cores_.find(datacenter.empty() ? datacenter_ : datacenter);
+  return found == cores_.end() ? 0 : found->second.epoch();
 }
 
 void seen_state::set_relay(const std::string& id) {
@@ -74,11 +112,11 @@ std::string seen_state::relay() const {
   return clock::now() < relay_until_ ? relay_ : std::string();
 }
 
-seen_state::record seen_state::of(const std::string& datacenter) const {
-  const std::lock_guard lock(mutex_);
-  const auto found = entries_.find(datacenter);
-  return found == entries_.end() ? record{}
-                                 : record{found->second.position, found->second.is_pinned};
+std::uint64_t seen_state::current_index() const {
+  if (age().count() > 0)
+    return 0;
+  const auto* server = own_server_.load();
+  return server != nullptr ? server->shown_index() : shown_index_.load();
 }
 
 std::chrono::milliseconds seen_state::age(clock::time_point now) const {
@@ -96,6 +134,24 @@ seen_state& process_seen_state() {
   return one;
 }
 
+history::report report_of(const messages::ServerState& state) {
+  using std::chrono::milliseconds;
+  const auto stake = static_cast<history::stake>(state.stake());
+  return {.of = {state.cluster_id(), state.generation()},
+          // 0.12.0 says only whether there ever was an adoption.
+          .claim = std::max<std::uint64_t>(state.claim(), state.adopted() ? 1 : 0),
+          .claim_age = milliseconds(state.claim_age_ms()),
+          .is_adopted = state.adopted(),
+          .at_stake = stake <= history::stake::disposable ? stake : history::stake::data,
+          .lag = milliseconds(state.lag_ms()),
+          .is_complete = !state.incomplete(),
+          .policy_index = state.policy_index(),
+          .log = {state.log_index(), state.term_start(), state.term_stamp()},
+          .refuted_epoch =
+              state.has_refuted_epoch() ? std::optional(state.refuted_epoch()) : std::nullopt,
+          .has_rival = state.has_rival()};
+}
+
 state_position applied_position(const leadership& server) {
   return {server.cluster_id(), server.generation(), server.shown_index()};
 }
@@ -111,7 +167,19 @@ bool lags_behind_leader(const leadership& server) {
 
 void describe_state(const leadership& server, messages::ServerState& out) {
   // First: with an index from before the restore, an agent would accept a still empty server.
-  out.set_adopted(server.is_adopted());
+  const auto facts = server.facts();
+  const auto now_ms = static_cast<std::uint64_t>(unix_now_ns() / 1'000'000);
+  const auto stake = facts.has_data ? history::stake::data : history::stake::registrations;
+  out.set_adopted(facts.is_adopted);
+  out.set_claim(facts.claim);
+  out.set_claim_age_ms(now_ms - std::min(now_ms, facts.claim));
+  out.set_stake(
+      static_cast<std::uint32_t>(server.is_disposable() ? history::stake::disposable : stake));
+  out.set_log_index(facts.log.index);
+  out.set_term_start(facts.log.term_start);
+  out.set_term_stamp(facts.log.term_stamp);
+  out.set_has_rival(server.has_rival());
+  out.set_shown_index(server.shown_index());
   out.set_incomplete(!server.is_complete());
   out.set_cluster_id(server.cluster_id());
   out.set_generation(server.generation());

@@ -3,7 +3,8 @@
 # watches, limits and the log level. Most other settings require a restart.
 
 # A single-server cluster. For three servers, set bootstrap_expect = 3 on each, set bind_addr to an
-# address that the others can reach, and list all of them in retry_join.
+# address that the others can reach, and list all of them in retry_join. A server that has already run
+# alone stays its own cluster: empty data_dir first, on all but one.
 server           = true
 bootstrap_expect = 1
 bind_addr        = "127.0.0.1"

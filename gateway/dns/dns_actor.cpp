@@ -26,8 +26,9 @@ namespace {
 
 constexpr auto tick_interval = 1s;
 
+// Changes when the cluster is replaced, recovered or rolled back. Never 0.
 std::uint64_t known_cluster(const dns_settings& settings) {
-  return actors::process_seen_state().of(settings.datacenter).position.cluster_id;
+  return actors::process_seen_state().epoch(settings.datacenter) + 1;
 }
 
 actors::metric_name metric(const char* path, const dns_settings& settings) {

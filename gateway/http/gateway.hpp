@@ -57,6 +57,7 @@ struct gateway_needs {
   caf::actor xds{};                                              // responds to XdsStatusQuery
   std::shared_ptr<const actors::published_services> services{};  // null: the registry is asked
   caf::actor problems{};                                         // responds to LocalProblemsQuery
+  caf::actor cluster_monitor{};
 };
 
 class gateway : public actors::io_actor<actors::gateway_actor>, public http_gateway {
@@ -169,7 +170,7 @@ class gateway : public actors::io_actor<actors::gateway_actor>, public http_gate
 
   gateway_options options_;
   gateway_needs needs_;
-  std::array<caf::actor, 11> targets_;    // by target
+  std::array<caf::actor, 12> targets_;    // by target
   std::array<std::string, 2> api_lines_;  // headers of every /v1 answer, by default_allow()
   std::string common_lines_;              // headers of every answer
   std::uint64_t lane_;

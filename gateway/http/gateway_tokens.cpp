@@ -2,12 +2,24 @@
 #include <utility>
 
 #include "actors/acl/requests.hpp"
+#include "actors/acl/state_access.hpp"
 #include "actors/runtime/admission/heaviest_callers.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/read_options.hpp"
 #include "messages/limits.hpp"
 
 namespace troupe::gateway {
+
+namespace {
+
+// The server's access control, if it needs a current server's check of this token; otherwise null.
+actors::tokens::state_access* lagging_access(const actors::access_rules& rules,
+                                             const messages::RequestContext& asked) {
+  auto* own = dynamic_cast<actors::tokens::state_access*>(rules.get());
+  return own != nullptr && own->needs_relay(asked) ? own : nullptr;
+}
+
+}  // namespace
 
 bool gateway::default_allow() const {
   if (needs_.access && needs_.access->wants_to_be_told())
@@ -17,8 +29,9 @@ bool gateway::default_allow() const {
 
 bool gateway::knows(const messages::RequestContext& asked) const {
   const auto& rules = needs_.access;
-  return !rules || (!rules->needs_resolution(asked.token()) &&
-                    (rules->wants_to_be_told() || rules->find(asked)));
+  return !rules ||
+         (!rules->needs_resolution(asked.token()) && lagging_access(rules, asked) == nullptr &&
+          (rules->wants_to_be_told() || rules->find(asked)));
 }
 
 void gateway::when_known(const messages::RequestContext& asked, const std::function<void()>& then) {
@@ -31,8 +44,20 @@ void gateway::when_known(const messages::RequestContext& asked, const std::funct
   const bool is_client = needs_.access->wants_to_be_told();
   if (is_client)
     query.mutable_options()->mutable_cache()->set_must_revalidate(true);
-  request(actor_for(is_client ? target::cache : target::router), caf::infinite, std::move(query))
-      .then([then](const messages::AclRights&) { then(); }, [then](const caf::error&) { then(); });
+  auto* lagging = lagging_access(needs_.access, asked);
+  if (lagging != nullptr)
+    query.mutable_options()->set_consistency(messages::STALE);
+  // A lagging server's metrics are needed most when no other server responds.
+  const auto timeout =
+      lagging != nullptr ? caf::duration(std::chrono::seconds{2}) : caf::duration(caf::infinite);
+  request(actor_for(is_client ? target::cache : target::router), timeout, std::move(query))
+      .then(
+          [then, lagging, secret = asked.token()](const messages::AclRights& rights) {
+            if (lagging != nullptr)
+              lagging->on_relayed(secret, rights);
+            then();
+          },
+          [then](const caf::error&) { then(); });
 }
 
 // A client stops following tokens that nobody looks up, and a secondary datacenter's server only

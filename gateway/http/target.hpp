@@ -16,13 +16,14 @@ enum class target : std::uint8_t {
   cache,
   proxies,
   xds,
-  problems
+  problems,
+  cluster_monitor
 };
 
 // Whether it may be told that whoever waits is gone: those have blocking queries.
 constexpr bool lets_wait(target whom) {
   return whom != target::self && whom != target::node && whom != target::pools &&
-         whom != target::xds && whom != target::problems;
+         whom != target::xds && whom != target::problems && whom != target::cluster_monitor;
 }
 
 }  // namespace troupe::gateway

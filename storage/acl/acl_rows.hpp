@@ -13,7 +13,9 @@
 
 namespace troupe::storage {
 
-inline void touch_acl(apply_context& batch, const std::string& index) {
+inline void touch_acl(apply_context& batch, const std::string& index, bool may_reduce = true) {
+  if (may_reduce)
+    batch.may_reduce_access();
   batch.bump(index);
   batch.touch(topics::acl);
 }

@@ -74,7 +74,7 @@ CommandResult put_token(apply_context& batch, const std::optional<AclToken>& bef
   txn.put<acl_token_table>(acl_token_table::key(row.accessor_id()), row);
   txn.put<acl_token_by_secret_table>(acl_token_by_secret_table::key(row.secret_id()),
                                      row.accessor_id());
-  touch_acl(batch, index_names::acl_tokens);
+  touch_acl(batch, index_names::acl_tokens, before.has_value());
   auto outcome = done();
   *outcome.mutable_acl()->mutable_token() = *find_acl_token(txn, row.accessor_id());
   return outcome;
@@ -119,10 +119,14 @@ CommandResult change_token(apply_context& batch, AclToken row, bool rename) {
   return put_token(batch, before, std::move(row));
 }
 
+bool has_expired(const apply_context& batch, const AclToken& row) {
+  return row.expiration_time() != 0 && row.expiration_time() / 1'000'000 < batch.written_at_ms();
+}
+
 void erase_token(apply_context& batch, const AclToken& row) {
   batch.txn().erase<acl_token_table>(acl_token_table::key(row.accessor_id()));
   batch.txn().erase<acl_token_by_secret_table>(acl_token_by_secret_table::key(row.secret_id()));
-  touch_acl(batch, index_names::acl_tokens);
+  touch_acl(batch, index_names::acl_tokens, !has_expired(batch, row));
 }
 
 CommandResult delete_token(apply_context& batch, const std::string& accessor) {
@@ -178,7 +182,7 @@ CommandResult put_policy(apply_context& batch, const std::optional<AclPolicy>& b
     txn.erase<acl_policy_by_name_table>(acl_policy_by_name_table::key(before->name()));
   txn.put<acl_policy_table>(acl_policy_table::key(row.id()), row);
   txn.put<acl_policy_by_name_table>(acl_policy_by_name_table::key(row.name()), row.id());
-  touch_acl(batch, index_names::acl_policies);
+  touch_acl(batch, index_names::acl_policies, before.has_value());
   auto outcome = done();
   *outcome.mutable_acl()->mutable_policy() = std::move(row);
   return outcome;
@@ -233,7 +237,7 @@ CommandResult set_role(apply_context& batch, messages::AclRoleSet command) {
     txn.erase<acl_role_by_name_table>(acl_role_by_name_table::key(before->name()));
   txn.put<acl_role_table>(acl_role_table::key(row.id()), row);
   txn.put<acl_role_by_name_table>(acl_role_by_name_table::key(row.name()), row.id());
-  touch_acl(batch, index_names::acl_roles);
+  touch_acl(batch, index_names::acl_roles, before.has_value());
   auto outcome = done();
   *outcome.mutable_acl()->mutable_role() = *find_acl_role(txn, row.id());
   return outcome;
@@ -256,8 +260,7 @@ CommandResult log_out(apply_context& batch, const std::string& secret) {
   if (!row)
     return missing();
   // The response must not depend on whether the leader has swept expired tokens yet.
-  const bool is_expired =
-      row->expiration_time() != 0 && row->expiration_time() / 1'000'000 < batch.written_at_ms();
+  const bool is_expired = has_expired(batch, *row);
   if (row->auth_method().empty())
     return is_expired ? missing() : refused("Permission denied: token wasn't created via login");
   erase_token(batch, *row);
@@ -280,7 +283,7 @@ CommandResult set_auth_method(apply_context& batch, messages::AclAuthMethodSet c
                    "\" already exists");
   stamp_unhashed(batch, before, row);
   batch.txn().put<acl_auth_method_table>(acl_auth_method_table::key(row.name()), row);
-  touch_acl(batch, index_names::acl_auth_methods);
+  touch_acl(batch, index_names::acl_auth_methods, false);
   auto outcome = done();
   *outcome.mutable_acl()->mutable_auth_method() = std::move(row);
   return outcome;
@@ -304,8 +307,8 @@ CommandResult delete_auth_method(apply_context& batch, const std::string& name) 
   }
   for (const auto& row : tokens)
     erase_token(batch, row);
-  touch_acl(batch, index_names::acl_auth_methods);
-  touch_acl(batch, index_names::acl_binding_rules);
+  touch_acl(batch, index_names::acl_auth_methods, false);
+  touch_acl(batch, index_names::acl_binding_rules, false);
   return done();
 }
 
@@ -319,7 +322,7 @@ CommandResult set_binding_rule(apply_context& batch, messages::AclBindingRuleSet
     return refused("cannot find auth method with name \"" + row.auth_method() + "\"");
   stamp_unhashed(batch, before, row);
   batch.txn().put<acl_binding_rule_table>(key, row);
-  touch_acl(batch, index_names::acl_binding_rules);
+  touch_acl(batch, index_names::acl_binding_rules, false);
   auto outcome = done();
   *outcome.mutable_acl()->mutable_binding_rule() = std::move(row);
   return outcome;
@@ -328,7 +331,7 @@ CommandResult set_binding_rule(apply_context& batch, messages::AclBindingRuleSet
 CommandResult delete_binding_rule(apply_context& batch, const std::string& id) {
   if (!batch.txn().erase<acl_binding_rule_table>(acl_binding_rule_table::key(id)))
     return missing();
-  touch_acl(batch, index_names::acl_binding_rules);
+  touch_acl(batch, index_names::acl_binding_rules, false);
   return done();
 }
 

@@ -12,6 +12,7 @@
 #include "storage/archive/table_rows.hpp"
 #include "storage/assembly/tables.hpp"
 #include "storage/catalog/entity_indexes.hpp"
+#include "storage/cluster/history_rows.hpp"
 #include "storage/consul_snapshot/convert.hpp"
 #include "storage/kv/kv_rows.hpp"
 #include "storage/meta.hpp"
@@ -145,6 +146,7 @@ CommandResult finish_restore(apply_context& batch, const messages::RestoreFinish
   keep_roots(batch, roots, last.now_ns());
   retain_node_restrictions(batch.txn(), trust);
   batch.replace_everything();
+  record_claim(batch);
   migrate(batch.txn());
   if (!is_catalog_counted(batch.txn()))  // an older version has saved it
     count_catalog(batch.txn());
@@ -201,6 +203,7 @@ CommandResult apply_restore(apply_context& batch, const messages::RestoreState& 
 CommandResult command_traits<messages::ClusterAdopt>::apply(apply_context& batch,
                                                             messages::ClusterAdopt& /*command*/) {
   batch.bump(index_names::restored);
+  record_claim(batch);
   return done();
 }
 

@@ -19,6 +19,9 @@ namespace config_entries = messages::config_entries;
 
 // The index stays that of the whole table, as in Consul.
 void touch_config_entries(apply_context& batch, std::string_view kind, std::string_view name) {
+  // These only choose among destinations, each of which enforces its own intentions.
+  if (kind != "service-resolver" && kind != "service-splitter")
+    batch.may_reduce_access();
   batch.bump(index_names::config_entries);
   batch.touch(topics::config_entries);
   batch.touch(topics::config_entries_of(kind));

@@ -15,19 +15,15 @@ std::optional<cluster_identity> parse_cluster_identity(const std::string& text) 
       .id = number_field(*fields, "id", 16),
       .generation = static_cast<std::uint32_t>(number_field(*fields, "generation")),
       .recovery_index = number_field(*fields, "recovery_index"),
-      .has_other_voters = number_field(*fields, "has_other_voters") != 0,
-      .rejected_generation =
-          static_cast<std::uint32_t>(number_field(*fields, "rejected_generation"))};
+      .has_other_voters = number_field(*fields, "has_other_voters") != 0};
 }
 
 messages::result<void> write_cluster_identity(const std::filesystem::path& file,
                                               const cluster_identity& identity) {
-  return write_checked_file(
-      file, {{"id", messages::cluster_id_text(identity.id)},
-             {"generation", std::to_string(identity.generation)},
-             {"recovery_index", std::to_string(identity.recovery_index)},
-             {"has_other_voters", identity.has_other_voters ? "1" : "0"},
-             {"rejected_generation", std::to_string(identity.rejected_generation)}});
+  return write_checked_file(file, {{"id", messages::cluster_id_text(identity.id)},
+                                   {"generation", std::to_string(identity.generation)},
+                                   {"recovery_index", std::to_string(identity.recovery_index)},
+                                   {"has_other_voters", identity.has_other_voters ? "1" : "0"}});
 }
 
 }  // namespace troupe::storage

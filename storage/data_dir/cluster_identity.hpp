@@ -13,12 +13,10 @@ namespace troupe::storage {
 
 struct cluster_identity {
   std::uint64_t id = 0;  // random; 0: none yet
-  // Counts quorum recoveries. Servers that missed one may hold entries that the cluster has lost.
+  // Changes with each quorum recovery: see messages/cluster/history.hpp.
   std::uint32_t generation = 0;
   std::uint64_t recovery_index = 0;  // of the log entry that the last recovery here appended
   bool has_other_voters = false;     // so its data can be fetched again
-  // The highest generation whose leader was seen while this server's own cluster had a quorum.
-  std::uint32_t rejected_generation = 0;
 
   bool operator==(const cluster_identity&) const = default;
 };

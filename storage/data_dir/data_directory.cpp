@@ -73,8 +73,9 @@ result<void> sync_descriptor(int descriptor, const std::filesystem::path& path) 
     return {};
   const int error = errno;
   auto why = file_failure(error, "syncing", path);
-  if (error != ENOSPC && error != EDQUOT)
-    why.reason = messages::error_reason::sync_failed;
+  // Never disk_full, which invites a retry.
+  why.reason = error != ENOSPC && error != EDQUOT ? messages::error_reason::sync_failed
+                                                  : messages::error_reason::none;
   return why;
 }
 

@@ -4,7 +4,10 @@
 #include <cstddef>
 #include <vector>
 
+#include <zlib.h>
+
 #include "messages/cluster/feature_level.hpp"
+#include "messages/cluster/history.hpp"
 
 namespace troupe::storage {
 
@@ -27,6 +30,16 @@ void copy_node_names(const RaftConfiguration& former, RaftConfiguration& servers
         server.set_node(known.node());
     }
   }
+}
+
+// Several survivors must agree on it, and have only their list in common.
+std::uint64_t recovery_nonce(const RaftConfiguration& servers, std::int64_t unix_now_ms) {
+  auto sum = static_cast<std::uint64_t>(servers.servers_size() == 1 ? unix_now_ms : 0);
+  for (const auto& server : servers.servers()) {
+    const auto text = server.id() + server.address();
+    sum += ::crc32_z(0, reinterpret_cast<const Bytef*>(text.data()), text.size());
+  }
+  return sum;
 }
 
 }  // namespace
@@ -58,13 +71,11 @@ result<void> recover_quorum(const data_directory& directory, server_storage& ser
   // The identity is written first, so its entry is the last one or still missing.
   const bool is_repeated = identity.recovery_index >= last && identity.recovery_index <= last + 1 &&
                            identity.recovery_index > server.machine->applied().index.value;
-  if (!is_repeated) {
-    // Outranks a rejected copy. Several survivors must agree, and not all may have seen it.
-    if (servers.servers_size() == 1)
-      identity.generation = std::max(identity.generation, identity.rejected_generation);
-    ++identity.generation;
+  identity.generation =
+      messages::make_generation(messages::recoveries(identity.generation) + (is_repeated ? 0 : 1),
+                                recovery_nonce(servers, unix_now_ms));
+  if (!is_repeated)
     identity.recovery_index = last + 1;
-  }
   identity.has_other_voters = std::ranges::count_if(servers.servers(), [](const auto& one) {
                                 return !one.non_voter();
                               }) > 1;

@@ -19,6 +19,8 @@ using messages::result;
 namespace {
 
 constexpr std::uint64_t import_term = 1;
+// Clients may hold indexes of writes after the snapshot, in watches and as fencing tokens.
+constexpr std::uint64_t lost_writes_allowance = 100'000'000;
 
 std::filesystem::path import_marker(const data_directory& directory) {
   return directory.path() / "import-requested";
@@ -66,6 +68,8 @@ result<void> restore_unlogged(state_machine& machine, archive_reader& file,
     if (!next)
       return next.error();
     step = *std::move(next);
+    if (step.has_finish())
+      step.mutable_finish()->set_index(step.finish().index() + lost_writes_allowance);
   }
 }
 

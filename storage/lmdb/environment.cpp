@@ -81,7 +81,7 @@ failure lmdb_failure(int code, std::string_view doing, const std::filesystem::pa
       return {errc::io, text("the storage is full: the LMDB map has reached its maximum size")};
     case ENOSPC:
     case EDQUOT:
-      return {errc::io, text("no space left on the disk")};
+      return {errc::io, text("no space left on the disk"), messages::error_reason::disk_full};
     case EACCES:
     case EPERM:
     case EROFS:

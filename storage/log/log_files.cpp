@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "storage/data_dir/data_directory.hpp"
+#include "storage/data_dir/disk_reserve.hpp"
 
 namespace troupe::storage {
 
@@ -54,8 +55,12 @@ class disk_file final : public log_file {
           ::pwrite(descriptor_.value(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
       if (written < 0 && errno == EINTR)
         continue;
-      if (written <= 0)
-        return file_failure(written < 0 ? errno : ENOSPC, "writing", path_);
+      if (written <= 0) {
+        const int error = written < 0 ? errno : ENOSPC;
+        if ((error == ENOSPC || error == EDQUOT) && process_disk_reserve().make_room())
+          continue;
+        return file_failure(error, "writing", path_);
+      }
       bytes.remove_prefix(static_cast<std::size_t>(written));
       offset += static_cast<std::uint64_t>(written);
     }
@@ -93,7 +98,7 @@ class disk_files final : public log_files {
   }
 
   result<std::shared_ptr<log_file>> create(const std::string& name) override {
-    return open(name, O_CREAT | O_TRUNC);
+    return process_disk_reserve().retry_while_full([&] { return open(name, O_CREAT | O_TRUNC); });
   }
   result<std::shared_ptr<log_file>> open(const std::string& name) override { return open(name, 0); }
 

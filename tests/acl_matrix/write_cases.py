@@ -201,6 +201,8 @@ OPERATOR = [
     *(Case(f"{method} /v1/operator/keyring", {"Key": GOSSIP_KEY}) for method in ("POST", "PUT")),
     Case("DELETE /v1/operator/keyring", {"Key": "B" + GOSSIP_KEY[1:]}),
     Case("PUT /v1/operator/cluster/adopt", in_consul=False),
+    Case("PUT /v1/operator/cluster/discard?cluster=abc", in_consul=False),
+    Case("PUT /v1/agent/cluster/forget", in_consul=False),
     Case("PUT /v1/operator/upgrade/finalize", in_consul=False),
     Case("PUT /v1/operator/replication/source/dc2?cluster-id=none", in_consul=False),
     Case("PUT /v1/operator/join-token", in_consul=False),

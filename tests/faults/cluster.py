@@ -72,6 +72,11 @@ class node:
         self.process = None
         self.is_running = False
 
+    def configure(self, **settings):
+        """For its next start."""
+        file = self.home / "agent.json"
+        file.write_text(json.dumps(json.loads(file.read_text()) | settings))
+
     # -- the process
 
     def start(self):

@@ -6,7 +6,7 @@ import pytest
 
 from faults.chaos import checks, injection, problems
 from faults.chaos.history import Event, History
-from faults.chaos.schedule import KINDS, Fault, episodes
+from faults.chaos.schedule import KINDS, OPERATIONS, Fault, episodes
 
 
 def event(kind, start, value, node="a", via="", subject="x", takes=0.1):
@@ -126,14 +126,14 @@ def test_unknown_outcomes_are_no_evidence(check):
 
 def test_a_seed_determines_the_schedule():
     assert episodes(1, 180) == episodes(1, 180) != episodes(2, 180)
-    assert episodes(1, 60) == episodes(1, 180)[:4]
+    assert episodes(1, 60) == episodes(1, 180)[:5]
 
 
 def test_three_minutes_have_every_kind_of_fault_and_no_conflict():
     assert all(callable(getattr(injection, kind)) for kind in KINDS)
     for seed in range(30):
         schedule = episodes(seed, 180)
-        assert {fault.kind for episode in schedule for fault in episode} == {*KINDS, "rolling_restart"}
+        assert {fault.kind for episode in schedule for fault in episode} - {*OPERATIONS} == {*KINDS, "rolling_restart"}
         assert not any(one.processes() & other.processes() for episode in schedule for one, other in itertools.combinations(episode, 2))
 
 
@@ -142,3 +142,8 @@ def test_every_other_server_must_name_a_single_fault():
     right, also_right = (event("problems", 8, {("slow_disk", "s1")}, node) for node in ("dc1/s2", "dc1/s3"))
     assert not violates(problems.faults_are_listed, fault, right, also_right)
     assert violates(problems.faults_are_listed, fault, right, event("problems", 8, {("server_unreachable", "s1")}, "dc1/s3"))
+
+
+def test_eight_consecutive_seeds_have_every_operation():
+    drawn = {(fault.kind, fault.variant) for seed in range(8) for episode in episodes(seed, 120) for fault in episode}
+    assert drawn >= {(kind, variant) for kind, variants in OPERATIONS.items() for variant in variants}

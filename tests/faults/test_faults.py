@@ -1,13 +1,13 @@
 """What clients of a datacenter see while parts of it fail: every history is linearizable, nothing that was
 acknowledged is lost, and afterwards all is as before."""
 import contextlib
-import re
 import time
 
 import pytest
 
 from support.agent import wait_for
 
+from faults.chaos.api import Api
 from faults.workload import KEYS, client, workload
 
 pytestmark = pytest.mark.safety
@@ -201,22 +201,43 @@ def test_a_leader_slower_than_its_followers_answers_nothing_stale(start_datacent
 
 
 @pytest.mark.parametrize("role", ["leader", "follower"])
-def test_a_server_with_a_full_disk_ends_and_the_others_go_on(start_datacenter, role):
+def test_a_server_with_a_full_disk_hands_over_and_catches_up_later(start_datacenter, role):
     datacenter = start_datacenter(disk_megabytes=48)
     with under_load(datacenter) as load:
         victim = datacenter.leader() if role == "leader" else datacenter.followers()[0]
         other = next(server for server in datacenter.servers if server is not victim)
         victim.fill_disk()
-        for n in range(20):  # needs room in the log
-            with contextlib.suppress(OSError):
-                other.put(f"/v1/kv/big/{n}", "x" * 100_000)
-        assert victim.expect_end(20) == 1
-        (line,) = [line for line in victim.log_text().splitlines() if line.startswith("==> ") and "disk" in line]
-        assert re.search("full|space", line)
+        for n in range(60):  # more than its reserve
+            wait_for(lambda n=n: other.put(f"/v1/kv/big/{n}", "x" * 100_000).status == 200, seconds=20, what="a write")
+        wait_for(lambda: f"The disk of server {victim.name} is full" in other.get("/v1/status/problems").text, seconds=20, what="the problem")
+        assert datacenter.leader(other) is not victim and not victim.died()
+        victim.free_disk()
         load.wait_until_written()
         load.go_on(2)
-        victim.free_disk()
-        victim.start()
+
+
+@pytest.mark.safety
+def test_servers_with_full_disks_refuse_writes_and_serve_the_rest(start_datacenter):
+    datacenter = start_datacenter(disk_megabytes=48)
+    client = datacenter.nodes[-1]
+    api = Api(client, 10)
+    session = client.put("/v1/session/create", {"TTL": "60s"}).json()["ID"]
+    assert client.put("/v1/kv/kept", 1).status == client.put("/v1/kv/deleted", 1).status == 200
+    for server in datacenter.servers:
+        server.fill_disk()
+    wait_for(lambda: client.put("/v1/kv/big", "x" * 100_000).headers.get("x-troupe-error-reason") == "disk_full", what="the refusal")
+    assert api.request("DELETE", "/v1/kv/deleted").status == 200
+    for server in datacenter.servers:
+        server.kill()
+        server.start()
+    datacenter.wait_until_whole()
+    assert client.put("/v1/kv/new", 1).status == 500 and client.put(f"/v1/session/renew/{session}", None).status == 200
+    assert client.get("/v1/kv/kept").status == 200 and client.get("/v1/kv/deleted").status == 404
+    assert client.put(f"/v1/agent/service/maintenance/on-{client.name}?enable=true", None).status == 200
+    wait_for(lambda: client.get(f"/v1/health/service/on-{client.name}?passing").json() == [], what="the health update")
+    for server in datacenter.servers:
+        server.free_disk()
+    wait_for(lambda: client.put("/v1/kv/new", 1).status == 200, what="a write")
 
 
 def test_a_server_that_lost_its_disk_joins_as_a_new_one(start_datacenter):

@@ -140,8 +140,10 @@ def test_a_server_that_hears_no_leader_reads_from_another_and_does_not_go_back(s
 
     wait_for(lambda: scene.authorized() is False and status() == 403, REVOKED_WITHIN_S, what="the revocations")
     assert server.get("/v1/kv/key?stale&raw").text == "2"
+    assert ask(server, "GET", "/v1/agent/self", scene.token["SecretID"]).status == 403
     block(server, *scene.quorum)
     assert [status() for _ in range(2)] == [500, 500]
+    assert [ask(server, "GET", "/v1/agent/self", token).status for token in (scene.token["SecretID"], ROOT)] == [403, 200]
     assert not scene.authorized()
 
 

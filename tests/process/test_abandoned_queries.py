@@ -13,6 +13,7 @@ import struct
 import pytest
 
 from support.agent import wait_for
+from support.recovery import current_index
 from support.sites import site
 
 CONFIG = {"limits": {"http_max_conns_per_client": 2000}, "telemetry": {"prometheus_retention_time": "60s", "disable_hostname": True}}
@@ -21,7 +22,7 @@ BURST = 600
 # The agents' own actors make blocking queries too.
 OWN_QUERIES_MAX = 20
 STATE_BYTES = 20_000_000
-WATCH = "/v1/kv/{}?index=999999"
+WATCH = "/v1/kv/{}?index={}"
 
 
 def holds_no_abandoned_query(server):
@@ -81,8 +82,9 @@ def is_closed_by_the_agent(connection):
 @pytest.mark.parametrize("path", [WATCH, "/v1/agent/monitor?loglevel=error"], ids=["blocking query", "stream"])
 def test_the_agent_closes_connections_that_were_abandoned_in_its_queue(agents, send_get, path):
     server = agents(config=CONFIG)
+    index = current_index(server)
     with paused(server):
-        abandoned = [half_close(send_get(server, path.format(number))) for number in range(BURST)]
+        abandoned = [half_close(send_get(server, path.format(number, index))) for number in range(BURST)]
     assert all(map(is_closed_by_the_agent, abandoned))
     wait_for(lambda: holds_no_abandoned_query(server), what="the end of the queries")
 
@@ -92,8 +94,9 @@ def test_a_cancellation_reaches_a_query_that_waits_at_the_server(agents, send_ge
     server, client = here.server(config=CONFIG), here.client(config=CONFIG)
     wait_for(lambda: client.put("/v1/kv/a", "1").status == 200, what="the client to reach the server")
     kept = send_get(client, "/v1/kv/a?raw&index=" + client.get("/v1/kv/a").headers["x-consul-index"])
+    index = current_index(server)
     with paused(server):
-        abandoned = [send_get(client, WATCH.format(number)) for number in range(BURST)]
+        abandoned = [send_get(client, WATCH.format(number, index)) for number in range(BURST)]
         for connection in abandoned:
             half_close(connection)
         assert all(map(is_closed_by_the_agent, abandoned))
@@ -124,13 +127,14 @@ def test_an_abandoned_snapshot_is_discarded(agents, send_get, when):
     server, client = here.server(), here.client()
     fill(server)
     wait_for(lambda: client.get("/v1/kv/0").status == 200, what="the client to reach the server")
+    reserve = temporary_files(server)
     for agent in server, client:
         connection = send_get(agent, "/v1/snapshot")
-        wait_for(lambda: temporary_files(server), every=0.001, what="the save to begin")
+        wait_for(lambda: temporary_files(server) != reserve, every=0.001, what="the save to begin")
         if when != "before the response":
             connection.recv(1)
         if when == "after a stall":
             assert agent.get("/v1/snapshot").status == 200
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         connection.close()
-        wait_for(lambda: not temporary_files(server), seconds=30, what="the snapshot to be discarded")
+        wait_for(lambda: temporary_files(server) == reserve, seconds=30, what="the snapshot to be discarded")

@@ -126,7 +126,8 @@ def test_policy_only_replication_resolves_tokens_at_the_primary(agents):
     assert len(client.get("/v1/query/q/execute").json()["Nodes"]) == 1
 
     with ThreadPoolExecutor() as pool:
-        blocked = pool.submit(ask, client, "GET", "/v1/kv/a?index=999999&wait=20s", token["SecretID"])
+        index = ask(client, "GET", "/v1/kv/a", token["SecretID"]).headers["x-consul-index"]
+        blocked = pool.submit(ask, client, "GET", f"/v1/kv/a?index={index}&wait=20s", token["SecretID"])
         assert ask(here, "DELETE", f"/v1/acl/token/{token['AccessorID']}", ROOT).text == "true"
         assert blocked.result(10).status == 403
     wait_for(lambda: ask(client, "GET", "/v1/agent/self", token["SecretID"]).status == 403, what="revocation at the client")

@@ -73,8 +73,9 @@ def test_a_query_waits_across_and_nothing_is_left_when_its_asker_goes(two):
             there.put("/v1/kv/k", "2")
         waiting.join(0.1)
     assert answers[0].text == "2"
+    index = answers[0].headers["x-consul-index"]
     with socket.create_connection(("127.0.0.1", here.port)) as asking:
-        asking.sendall(f"GET /v1/kv/k?dc=dc2&index={1 << 40}&wait=600s HTTP/1.1\r\nHost: x\r\n\r\n".encode())
+        asking.sendall(f"GET /v1/kv/k?dc=dc2&index={index}&wait=600s HTTP/1.1\r\nHost: x\r\n\r\n".encode())
         asking.settimeout(0.2)
         with pytest.raises(TimeoutError):
             asking.recv(1)

@@ -20,9 +20,12 @@ from support.ports import free_port
 
 ROOT = "0f1e2d3c-0000-4000-8000-000000000001"
 LEADER = "/v1/status/leader"
-BLOCKING = "/v1/kv/absent?index=999999999"
 BATCH = 30  # more blocking queries than a server has of its own
 LARGE = random.Random(1).randbytes(500_000)
+
+
+def blocking(node):
+    return "/v1/kv/absent?index=" + node.get("/v1/kv/absent").headers["x-consul-index"]
 
 
 def settings(ca, **more):
@@ -125,7 +128,7 @@ def test_a_reset_or_disconnect_cancels_the_query_and_is_audited(node, ca, client
 
     source = f"127.0.0.1:{client.socket.getsockname()[1]}"
     assert client.call("GET", "/v1/kv/absent").status == 404
-    streams = [client.start("GET", BLOCKING) for _ in range(2 * BATCH)]
+    streams = [client.start("GET", blocking(node)) for _ in range(2 * BATCH)]
     wait_for_blocking_queries(node, 2 * BATCH)
     for stream in streams[::2]:
         client.cancel(stream)
@@ -166,7 +169,7 @@ def test_limits(node, ca, client):
             client.start("PUT", "/v1/kv/unfinished", flags=h2.END_HEADERS)
         assert client.call("GET", LEADER).status == 200
         for _ in range(2):
-            client.start("GET", BLOCKING)
+            client.start("GET", blocking(node))
         assert client.goaway_code() == h2.PROTOCOL_ERROR
         with ApiClient(node.ports["https"], ca.file) as other:
             other.send(frame(h2.CONTINUATION, 0, other.start("GET", LEADER, flags=0)) * 8)
@@ -206,7 +209,7 @@ def test_timeouts_spare_blocking_queries(agents, ca):
         waiting, idle, headers, body, unread = (
             stack.enter_context(ApiClient(node.ports["https"], ca.file, window)) for window in (999, 0, 0, 0, 0)
         )
-        waiting.start("GET", BLOCKING + "&wait=3s")
+        waiting.start("GET", blocking(node) + "&wait=3s")
         refused = waiting.start("PUT", "/v1/kv/a", {"content-length": "999999"}, h2.END_HEADERS)
         assert waiting.response(refused).status == 413
         headers.start("GET", LEADER, flags=0)
@@ -231,7 +234,7 @@ def test_reload_and_shutdown_keep_open_responses(agents, ca, tmp_path):
         assert node.put("/v1/agent/reload").status == 200
         with ApiClient(node.ports["https"], renewed.file) as later:
             for _ in range(BATCH):
-                later.start("GET", BLOCKING)
+                later.start("GET", blocking(node))
             wait_for_blocking_queries(node, BATCH)
             node.process.terminate()
             assert client.goaway_code() == 0

@@ -335,6 +335,23 @@ def test_mixed_agents_name_the_cause(hosts, tmp_path, tls):
         client.kill()
 
 
+def test_a_rehearsal_with_the_production_configuration_leaves_consul_alone(hosts, tmp_path):
+    consul = hosts("s1", {"server": True, "bootstrap": True})
+    consul.run(CONSUL)
+    eventually(lambda: consul.put("/v1/kv/a", "1").status == 200 and consul.get("/v1/catalog/nodes").json(), "a write")
+    consul.cli(CONSUL, "", "snapshot", "save", tmp_path / "consul.snap")
+    spare = hosts("spare", {"server": True, "bootstrap_expect": 1, "retry_join": [f"{HOST}:{consul.ports['serf_lan']}"]})
+    spare.run(BINARY, f"-drill={tmp_path / 'consul.snap'}", f"-http-port={spare.ports['http']}", "-dns-port=-1")
+    eventually(lambda: spare.get("/v1/kv/a?raw").text == "1", "the copy")
+    spare.cli(BINARY, "", "migrate", "verify", f"-consul-http-addr={HOST}:{consul.port}")
+    spare.stop()
+    assert len(consul.get("/v1/agent/members").json()) == 1
+
+    spare.run(BINARY, f"-bootstrap-snapshot={tmp_path / 'consul.snap'}")
+    assert spare.process.wait(40) == 1 and "-drill" in spare.log_text()
+    eventually(lambda: len(consul.get("/v1/operator/raft/configuration").json()["Servers"]) == 1, "Consul's own servers")
+
+
 def test_check_and_verify_read_a_running_consul(hosts, agents, tmp_path):
     consul = hosts("s1", DENY | {"server": True, "bootstrap": True, "peering": {"enabled": True}, "connect": {"enabled": True}})
     consul.ports["grpc_tls"] = free_port()

@@ -75,6 +75,7 @@ WITHOUT_SUCCESS = {
     "PUT /v1/agent/leave",
     "POST /v1/operator/raft/transfer-leader",
     "DELETE /v1/operator/raft/peer",
+    "PUT /v1/operator/cluster/discard",
     "PUT /v1/operator/join-token",
     "PUT /v1/operator/join-token/revoke",
     "PUT /v1/operator/replication/source/{datacenter}",

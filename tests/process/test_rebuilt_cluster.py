@@ -77,6 +77,19 @@ def test_a_rebuilt_primary_counts_as_down_for_tokens_until_replication_resumes(a
     assert reading(secondary, new).status == 200 and "ACL not found" in reading(secondary, old).text
 
 
+def test_an_unadopted_primarys_management_token_has_no_power_in_a_secondary(agents):
+    primary, secondary = federation(agents)
+    rebuild_primary(primary, secondary)
+    manager = made(primary, "token", Policies=[{"Name": "global-management"}])
+    for _ in ("running", "restarted"):
+        assert reading(secondary, manager).status == ask(secondary, "GET", "/v1/snapshot", manager["SecretID"]).status == 403
+        secondary.kill()
+        secondary.start()
+        wait_for_state(secondary, "stopped")
+    assert run(primary, "operator cluster adopt").returncode == 0
+    wait_for(lambda: reading(secondary, manager).status == 200, 30, what="the adopted primary's token")
+
+
 @pytest.mark.parametrize(("policy", "text"), [("deny", "down_policy"), ("allow", "LockIndex")])
 def test_the_other_down_policies_apply_to_a_rebuilt_primary(agents, policy, text):
     primary, secondary = federation(agents, down_policy=policy, token_ttl="1s")

@@ -1,27 +1,28 @@
-"""A quorum recovery beside a live quorum: both clusters keep their data until the operator chooses."""
+"""A second cluster beside a live one: both keep their data, servers and agents until the operator chooses."""
 
 import json
 import shutil
+import subprocess
 import uuid
 
 import pytest
 
 from process.test_quorum_loss import follow, node_id
-from support.agent import wait_for
-from support.datacenter import FAST_GOSSIP
+from support.access import DENY, ROOT, ask, made, run, token_for
+from support.agent import BINARY, wait_for
+from support.datacenter import FAST_GOSSIP, peers
 from support.ports import free_port
 from support.problems import all_clear, list_when, problem
-from support.recovery import metric, read_keys, three_servers, wait_for_keys, wait_until_healthy, write_keys
+from support.recovery import cluster_id, read_keys, three_servers, wait_for_keys, wait_for_seen, wait_until_healthy, write_keys
 
 pytestmark = [pytest.mark.safety, pytest.mark.long]
 
-METRICS = {"prometheus_retention_time": "10m", "disable_hostname": True}
+SHORT_HOLD = {"rpc_hold_timeout": "1s"}
 
 
-def wait_for_rejection(server):
-    damaged = server.data_dir / "damaged"
-    wait_for(lambda: "rejected_generation 1" in (server.data_dir / "cluster-id").read_text() or damaged.exists(), 60, 0.1, "a verdict")
-    assert not damaged.exists()
+def wait_for_rejection(agent, count=1):
+    wait_for_seen(agent, f"rejected {count} ")
+    assert not (agent.data_dir / "damaged").exists()
 
 
 def stop_and_copy(server, tmp_path):
@@ -30,49 +31,54 @@ def stop_and_copy(server, tmp_path):
     return shutil.copytree(server.data_dir, tmp_path / "copy")
 
 
-def recover_copy(agents, three, data):
-    identity, port = str(uuid.uuid4()), free_port()
+def recover_copy(agents, three, data, name="copy", keeps_id=False):
+    identity, port = (data / "node-id").read_text() if keeps_id else str(uuid.uuid4()), free_port()
     (data / "node-id").write_text(identity)
     (data / "raft/peers.json").write_text(json.dumps([{"id": identity, "address": f"127.0.0.9:{three.ports['server']}"}]))
     config = {"ports": three.ports | {"http": port}, "autopilot": three.autopilot, "gossip_lan": FAST_GOSSIP}
-    return agents("-node=drill", "-bind=127.0.0.9", "-server", config=config, port=port, data_dir=data, server=False)
+    return agents(f"-node={name}", "-bind=127.0.0.9", "-server", config=config, port=port, data_dir=data, server=False)
 
 
-def discard(servers, tmp_path):
-    for server in servers:
-        server.stop()
-    for server in servers:
-        follow("quorum-loss.md", "Two clusters", server, tmp_path)
-        server.start(wait=False)
+def discard_other(server):
+    """With the command that the status names."""
+    *words, cluster = problem(server, "cluster_conflict")["NextStep"].split("`")[1].split()
+    done = run(server, " ".join(words[1:]), cluster)
+    assert done.returncode == 0, done.stderr
 
 
-def test_a_recovered_copy_takes_no_data_even_in_a_later_outage(agents, tmp_path):
-    three = three_servers(agents, telemetry=METRICS)
+def join(agent, other, token=None):
+    assert ask(agent, "PUT", f"/v1/agent/join/127.0.0.1:{other.ports['serf_lan']}", token).status == 200
+
+
+def test_a_recovered_copy_takes_nothing_even_in_a_later_outage(agents, tmp_path):
+    three = three_servers(agents)
     servers, source = three.servers.values(), three.servers[three.follower()]
     data = stop_and_copy(source, tmp_path)
     source.start()
     keys = write_keys(three.client, range(100))
 
     copy = recover_copy(agents, three, data)
-    for server in servers:
-        wait_for_rejection(server)
-        wait_for_keys(server, keys)
-    assert problem(source, "cluster_conflict")["Severity"] == "critical"
+    for agent in (*servers, three.client):
+        wait_for_rejection(agent)
+        assert read_keys(agent) == keys
+    assert problem(source, "cluster_conflict")["Severity"] == problem(copy, "cluster_conflict")["Severity"] == "critical"
+    assert peers(source).keys() == three.servers.keys() and len(peers(copy)) == 1
+    wait_for(lambda: len(source.get("/v1/catalog/service/consul").json()) == 3, what="only the own servers in discovery")
 
-    # The copy contacts one server at a time. Another one restarts without a quorum.
-    survivor, *others = sorted(servers, key=lambda server: metric(server, "raft.cluster.conflicts"))
-    for server in servers:
-        server.kill()
+    survivor, *others = servers
+    for agent in (*servers, three.client):
+        agent.kill()
     survivor.start(wait=False)
-    wait_for(lambda: metric(survivor, "raft.cluster.conflicts"), 60, 0.1, "the copy's contact")
+    three.client.start(wait=False)
+    problem(three.client, "cluster_refused")
     assert survivor.put("/v1/kv/data/relayed", "x").status == 500 and read_keys(copy) == {}
+    assert read_keys(three.client, "stale") == keys
     for server in others:
         server.start(wait=False)
     copy.kill()
     keys |= write_keys(three.client, ["after"])
     for server in servers:
         wait_for_keys(server, keys)
-    wait_for(lambda: read_keys(three.client, "stale") == keys, 30, what="the client's return")
     list_when(source, lambda found: "cluster_conflict" not in [each["Kind"] for each in found["Problems"]])
 
     # A real recovery still takes the others along.
@@ -83,13 +89,34 @@ def test_a_recovered_copy_takes_no_data_even_in_a_later_outage(agents, tmp_path)
     returning = next(server for server in servers if server is not source)
     returning.start(wait=False)
     wait_for_keys(returning, keys)
+    assert read_keys(three.client) == keys
 
 
-def test_a_copy_from_before_a_real_recovery_takes_no_data_though_its_generation_is_equal(agents, tmp_path):
+@pytest.mark.parametrize("name", ["s1", "copy"])
+def test_a_recovered_copy_with_the_id_of_a_voter_does_not_displace_it(agents, tmp_path, name):
+    three = three_servers(agents)
+    source = three.servers["s1"]
+    data = stop_and_copy(source, tmp_path)
+    source.start()
+    wait_until_healthy(source)
+    keys = write_keys(three.client, ["before"])
+    copy = recover_copy(agents, three, data, name, keeps_id=True)
+    assert "127.0.0.9" in problem(copy, "node_conflict")["Title"] and "127.0.0.9" in problem(source, "node_conflict")["Title"]
+    three.servers["s2"].kill()
+    keys |= write_keys(three.client, ["after"])
+    wait_for_keys(source, keys)
+    assert peers(source)["s1"]["Address"].startswith("127.0.0.1:") and read_keys(copy) == {}
+
+
+def test_a_copy_from_before_a_real_recovery_takes_no_data(agents, tmp_path):
     three = three_servers(agents)
     survivor, *lost = servers = three.servers.values()
     data = stop_and_copy(survivor, tmp_path)
-    discard(lost, tmp_path)
+    for server in lost:
+        server.stop()
+    for server in lost:
+        follow("quorum-loss.md", "Reuse a server of another cluster", server, tmp_path)
+        server.start(wait=False)
     follow("quorum-loss.md", "Recover one server", survivor, tmp_path)
     survivor.start()
     wait_until_healthy(survivor)
@@ -102,12 +129,12 @@ def test_a_copy_from_before_a_real_recovery_takes_no_data_though_its_generation_
     keys |= write_keys(survivor, ["after"])
     for server in servers:
         wait_for_keys(server, keys)
-        assert not (server.data_dir / "damaged").exists()
+        wait_for_rejection(server)
 
 
 @pytest.mark.parametrize("kept", ["majority", "recovered"])
 def test_the_operator_chooses_between_a_recovered_server_and_a_returning_majority(agents, tmp_path, kept):
-    three = three_servers(agents, telemetry=METRICS)
+    three = three_servers(agents)
     recovered, *majority = three.servers.values()
     common = write_keys(three.client, ["common"])
     wait_for_keys(recovered, common)
@@ -121,27 +148,108 @@ def test_the_operator_chooses_between_a_recovered_server_and_a_returning_majorit
 
     for server in majority:
         server.start(wait=False)
-    for server in majority:
-        wait_for_rejection(server)
     for server in three.servers.values():
+        wait_for_rejection(server)
         wait_for_keys(server, keys["recovered" if server is recovered else "majority"])
-        problem(server, "cluster_conflict")
+        problem(server, "cluster_conflict", Severity="critical")
+    assert read_keys(three.client) == keys["recovered"]
 
-    discard([recovered] if kept == "majority" else majority, tmp_path)
+    discard_other(majority[0] if kept == "majority" else recovered)
     for server in three.servers.values():
         wait_for_keys(server, keys[kept])
+        assert (server.data_dir / "damaged").exists() == ((server is recovered) == (kept == "majority"))
     wait_until_healthy(recovered)
     wait_for(lambda: read_keys(three.client, "stale") == keys[kept], 30, what="the client to follow")
     all_clear(three.client)
 
 
-def test_a_peers_json_on_one_follower_does_not_advise_recovering_the_leader(agents):
-    three = three_servers(agents, telemetry=METRICS)
+def test_a_peers_json_on_one_follower_is_undone_by_the_named_command(agents):
+    three = three_servers(agents)
     follower = three.servers[three.follower()]
     follower.stop()
     leader = three.servers[wait_for(three.leader)]
-    peers = [{"id": node_id(server), "address": f"127.0.0.{name[1]}:{three.ports['server']}"} for name, server in three.servers.items()]
-    (follower.data_dir / "raft/peers.json").write_text(json.dumps(peers))
+    listed = [{"id": node_id(server), "address": f"127.0.0.{name[1]}:{three.ports['server']}"} for name, server in three.servers.items()]
+    (follower.data_dir / "raft/peers.json").write_text(json.dumps(listed))
     follower.start(wait=False)
-    wait_for(lambda: "quorum-loss.md#two-clusters" in leader.log_text(), 60, what="the advice")
-    assert "peers.json" not in leader.log_text() and write_keys(leader, ["after"])
+    discard_other(leader)
+    wait_for_keys(follower, write_keys(leader, ["after"]))
+    assert "peers.json" not in leader.log_text()
+
+
+@pytest.mark.parametrize("has_keys", [True, False])
+def test_a_wrong_join_never_moves_a_client_to_a_restored_cluster(agents, has_keys):
+    production, staging = agents("-node=production"), agents("-node=staging")
+    client = agents(
+        "-node=client", f"-retry-join=127.0.0.1:{production.ports['serf_lan']}", server=False, config={"performance": SHORT_HOLD}
+    )
+    keys = write_keys(client, ["production"] if has_keys else [])
+    write_keys(staging, ["staging"])
+    assert staging.put("/v1/snapshot", staging.get("/v1/snapshot").body).status == 200
+    assert client.put("/v1/agent/service/register", {"Name": "web"}).status == 200
+    join(client, staging)
+    join(production, staging)
+    title = problem(production, "cluster_conflict", Severity="critical")["Title"]
+    assert cluster_id(production) in title and cluster_id(staging) in title
+    wait_for_rejection(client)
+    assert read_keys(client) == keys and len(peers(production)) == len(peers(staging)) == 1
+
+    production.kill()
+    client.kill()
+    client.start(wait=False)
+    problem(client, "cluster_refused")
+    assert "operator cluster adopt" in client.get("/v1/kv/data/staging?stale").text
+    assert staging.get("/v1/catalog/service/web").json() == []
+    production.start()
+    wait_for(lambda: read_keys(client) == keys, 30, what="its own cluster")
+
+
+def test_a_client_returns_to_a_replaced_cluster_only_after_a_new_adoption(agents, tmp_path):
+    old = agents("-node=old")
+    client = agents("-node=client", f"-retry-join=127.0.0.1:{old.ports['serf_lan']}", server=False, config={"performance": SHORT_HOLD})
+    old_keys = write_keys(client, ["old"])
+    (tmp_path / "saved").write_bytes(old.get("/v1/snapshot").body)
+    assert client.put("/v1/snapshot", (tmp_path / "saved").read_bytes()).status == 200
+    old.kill()
+    new = agents("-node=new", f"-bootstrap-snapshot={tmp_path / 'saved'}")
+    join(new, client)
+    write_keys(client, ["new"])
+    new.kill()
+    old.start()
+    join(old, client)
+    problem(client, "cluster_refused")
+    assert read_keys(client, "stale") is None
+    assert run(old, "operator cluster adopt").returncode == 0
+    wait_for(lambda: read_keys(client) == old_keys, 30, what="the adopted cluster")
+
+
+def test_discarding_needs_operator_write_in_both_clusters(agents):
+    kept, other = servers = [agents(f"-node={name}", config=DENY) for name in ("kept", "other")]
+    for server in servers:
+        wait_for(lambda server=server: ask(server, "GET", "/v1/acl/token/self", ROOT).status == 200, what="ACLs")
+    join(kept, other, ROOT)
+    cluster, own = (problem(server, "cluster_conflict")["Subject"] for server in servers)
+    operator = token_for(kept, 'operator = "write"')["SecretID"]
+    made(other, "token", SecretID=operator)
+    for target, token, text in [
+        (cluster, token_for(kept, 'operator = "read"')["SecretID"], "403"),
+        (cluster, operator, "nothing was discarded: server other: Permission denied"),
+        (own, ROOT, "own cluster"),
+        ("abc", ROOT, "no server of cluster"),
+    ]:
+        refused = run(kept, "operator cluster discard", target, token=token)
+        assert refused.returncode == 1 and text in refused.stderr
+    assert not (other.data_dir / "damaged").exists()
+    discard_other(kept)
+    wait_for(lambda: len(kept.get("/v1/status/peers").json()) == 2, 40, what="one cluster")
+
+
+def test_secure_join_refuses_a_server_that_has_run_alone(agents, tmp_path):
+    def secure(*words):
+        return subprocess.run([BINARY, "secure", *words], capture_output=True, text=True, check=False)
+
+    alone = agents()
+    write_keys(alone, ["a"])
+    token = secure(f"-config-dir={tmp_path / 'first'}", "-bind=127.0.0.1").stdout.split()[-1]
+    words = "join", "-server", f"-config-dir={tmp_path / 'second'}", "-bind=127.0.0.1"
+    assert "single-server cluster" in secure(*words, f"-data-dir={alone.data_dir}", token).stderr
+    assert secure(*words, f"-data-dir={tmp_path / 'empty'}", token).returncode == 0

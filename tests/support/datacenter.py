@@ -28,6 +28,7 @@ class datacenter:
         names = ["s1", "s2", "s3"]
         self.servers = {name: self.add(n + 1, name, "-server", "-bootstrap-expect=3", wait=False) for n, name in enumerate(names)}
         self.client = self.add(4, "c1")
+        wait_for(lambda: self.client.get("/v1/operator/raft/configuration").status == 200, seconds=20, what="the default token")
         wait_for(lambda: voters(self.client) == names, seconds=20, what="a vote for all three")
 
     def add(self, n, name, *flags, wait=True):

@@ -82,3 +82,14 @@ def restored(agents, snapshot):
     done = command(fresh, "snapshot", "restore", str(snapshot))
     assert done.returncode == 0, done.stderr
     return read_keys(fresh)
+
+
+def wait_for_seen(agent, text):
+    """Until the agent has stored this about its cluster."""
+    file = agent.data_dir / "seen-state"
+    wait_for(lambda: file.exists() and text in file.read_text(), 60, 0.1, f"{text!r} in {file}")
+
+
+def current_index(server):
+    """A query with it blocks until its result changes. One with a higher index returns within seconds."""
+    return int(server.get("/v1/agent/self").json()["Stats"]["raft"]["applied_index"])

@@ -10,6 +10,7 @@
 #include "actors/runtime/freshness.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/error_reason.hpp"
 
 namespace troupe::actors {
 
@@ -26,6 +27,10 @@ constexpr std::chrono::seconds change_answer_max{3};
 
 bool reached_no_leader(errc code) {
   return code == errc::no_leader || code == errc::not_sent;
+}
+
+state_position origin_of(const m::QueryMeta& meta) {
+  return {meta.cluster_id(), meta.generation(), meta.restored()};
 }
 
 void mark_all_unsynced(local_state& state) {
@@ -149,7 +154,7 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
                 !services.node().id().empty() && services.node().id() != settings_.node.id();
             note_seen(checks);
             watched_index_ = checks.meta().index();
-            restored_ = checks.meta().restored();
+            origin_ = origin_of(checks.meta());
             answer_waiters();  // tags may have been taken over
             if (!std::exchange(has_read_catalog_, true) || !core_->reaches_catalog())
               central_->retry_all();
@@ -194,11 +199,13 @@ void local_registry_state::watch_catalog() {
       .then(
           [this](const m::HealthChecks& checks) {
             watched_index_ = checks.meta().index();
-            // Of a state that was restored the services may be others, too.
-            const bool is_another = checks.meta().restored() != restored_;
+            // A restored or replaced state may have other services, too.
+            const bool is_another = origin_of(checks.meta()) != origin_;
             const bool is_news = is_another || orders_.has_new(checks) ||
                                  !shows_checks(*state_, checks, seen_checks_);
             note_seen(checks);
+            if (is_another)
+              core_->compare_before_sending();
             core_->on_watched(is_news, needs_.cluster_nodes(), now());
             turn();
           },
@@ -300,7 +307,8 @@ void local_registry_state::on_not_proposed(const caf::error& why, const step_gro
   for (const auto step : group)
     items += items_of(sending_.steps[step]);
   log::warn("agent: failed to sync an update to the catalog: {}{}", text_of(why), items);
-  if (reached_no_leader(failed.code))
+  // A node that has moved is taken for a clone until its former address has failed.
+  if (reached_no_leader(failed.code) || failed.reason == m::error_reason::node_conflict)
     core_->on_no_leader();
   // What is refused for itself would only be refused again, and hold up other changes; the next
   // comparison finds the item.

@@ -29,6 +29,7 @@
 #include "actors/agent/registry/orders.hpp"
 #include "actors/agent/registry/port_owners.hpp"
 #include "actors/agent/registry/registry_store.hpp"
+#include "actors/runtime/freshness.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "messages/limits.hpp"
 #include "messages/proposal.pb.h"
@@ -305,7 +306,7 @@ class local_registry_state {
   std::vector<change_waiter> change_waiters_;  // rounds ascend
   std::uint64_t watched_index_ = 0;
   std::string watched_digest_;  // of the checks at that index; empty after a write
-  std::uint64_t restored_ = 0;  // as the state that was read last says of itself
+  state_position origin_;       // the history and last restore of the state that was read last
   sending sending_;
   std::uint64_t rounds_ = 0;  // of commands, begun so far
   bool sending_now_ = false;

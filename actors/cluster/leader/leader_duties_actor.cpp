@@ -236,9 +236,20 @@ class leader_duties_state {
         [this](const m::Members& answer) {
           round_ = {.members = {answer.members().begin(), answer.members().end()}};
           round_.names = node_names(round_.members);
-          add_forgotten();
+          for (auto& member : round_.members) {
+            if (is_foreign(member))  // or discovery would list it as a server
+              member.set_status(m::Member::LEFT);
+          }
+          if (settings_.keeps_saved_health)
+            next_members();
+          else
+            add_forgotten();
         },
         [this](const caf::error& why) { failed(members_, "failed to list gossip members", why); });
+  }
+
+  bool is_foreign(const m::Member& member) const {
+    return settings_.is_foreign && settings_.is_foreign(member.name());
   }
 
   // Whoever has a serfHealth was a member, also if the pool does not know it any more.
@@ -322,7 +333,8 @@ class leader_duties_state {
 
   void bring_in_line(const m::Member& member, const member_rows& rows) {
     // Who left may have come back since the pool was asked.
-    const bool is_back = member.status() == m::Member::LEFT && heard_->is_present(member.name());
+    const bool is_back = member.status() == m::Member::LEFT && heard_->is_present(member.name()) &&
+                         !is_foreign(member);
     if (is_back || round_.names.has_another(member, rows))
       return member_ended();
     auto steps = reconcile_steps(member, rows, settings_.self);

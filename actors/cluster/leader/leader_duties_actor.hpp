@@ -45,6 +45,9 @@ struct leader_duties_settings {
   // Who left and writes again is back, though the pool has not told yet: no second removal so soon.
   std::chrono::nanoseconds removal_pause = std::chrono::seconds{5};
   hearing_options hearing;
+  bool keeps_saved_health = false;  // in a drill, no other node is in the pool
+  // Whether this member is a server of another cluster.
+  std::function<bool(const std::string& node)> is_foreign;
   std::chrono::nanoseconds tombstone_interval = m::limits::tombstone_granularity;
   // A duty that failed is tried again after this, twice as much each time up to the maximum.
   std::chrono::nanoseconds retry_min = std::chrono::milliseconds{50};

@@ -55,7 +55,8 @@ std::optional<server_change> next_change(const RaftConfiguration& now, const ser
       return server_change{server, true};
   }
   for (const auto& [id, member] : members.by_id()) {
-    const auto wanted = member.is_alive ? wanted_entry(now, member) : std::nullopt;
+    const auto wanted =
+        member.is_alive && !postponed.contains(id) ? wanted_entry(now, member) : std::nullopt;
     if (wanted)
       return server_change{*wanted, false};
   }

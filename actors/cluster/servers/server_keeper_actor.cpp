@@ -11,10 +11,12 @@
 #include "actors/cluster/servers/first_servers.hpp"
 #include "actors/cluster/servers/server_changes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/history/history_core.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/limits/freshness.hpp"
 #include "messages/limits/gossip.hpp"
 #include "messages/limits/raft.hpp"
 #include "messages/network/host_port.hpp"
@@ -31,6 +33,9 @@ constexpr auto promise_timeout = m::limits::raft_bootstrap_promise / 5;
 // An agent that remembers a rebuilt server's predecessor can bring the old ID back into gossip. The
 // server has this long to refute it, before it loses its place in the Raft configuration.
 constexpr auto new_id_wait = std::chrono::seconds(1);
+
+constexpr auto candidate_timeout = std::chrono::seconds(3);
+constexpr auto unfit_retry_interval = std::chrono::milliseconds(1000);
 
 class server_keeper_state {
  public:
@@ -93,7 +98,7 @@ class server_keeper_state {
     const bool has_begun = raft.last_log_index() > 0 || !raft.leader_id().empty();
     interval_ = has_begun ? std::chrono::nanoseconds(interval_later) : interval_at_first;
     if (leads_ && raft.is_leader())
-      return change_servers(raft.configuration());
+      return change_servers(raft);
     if (!has_begun)
       return begin_a_datacenter();
     looked();
@@ -230,25 +235,69 @@ class server_keeper_state {
 
   // -- who came and who left ---------------------------------------------------------
 
-  void change_servers(const m::RaftConfiguration& servers) {
-    auto change = next_change(servers, members_, needs_.self, refused_);
+  void change_servers(const m::RaftStatus& own) {
+    auto postponed = refused_;
+    postponed.insert(unfit_.begin(), unfit_.end());
+    const auto change = next_change(own.configuration(), members_, needs_.self, postponed);
     if (!change) {
       look_again_ = look_again_ || !refused_.empty();
       refused_.clear();
+      if (!std::exchange(unfit_, {}).empty())
+        interval_ = self_->clock().now() < members_changed_at_ + new_id_wait ? interval_at_first
+                                                                             : unfit_retry_interval;
       return looked();
     }
     if (const auto now = self_->clock().now(); now < no_change_until_) {
       interval_ = no_change_until_ - now;
       return looked();
     }
-    const auto done = [this, change = *change](const m::RaftServersChanged&) {
+    if (change->removes || change->server.id() == needs_.self)
+      return apply(*change);
+    add_if_fit(*change, {own.cluster_id(), own.generation()});
+  }
+
+  void add_if_fit(const server_change& change, m::history_id own) {
+    const auto skip = [this, id = change.server.id()] {
+      unfit_.insert(id);
+      look_again_ = true;
+      looked();
+    };
+    const auto peer = needs_.find_server(change.server.id());
+    if (!peer)
+      return skip();
+    self_->request(*peer, candidate_timeout, as_this_node<m::RaftStatusQuery>())
+        .then(
+            [this, change, own, skip](const m::RaftStatus& theirs) {
+              const bool has_other_leader =
+                  !theirs.leader_id().empty() && theirs.leader_id() != needs_.self &&
+                  std::chrono::milliseconds(theirs.last_contact_ms()) <= m::limits::outdated_after;
+              if (history::may_add(own, {.of = {theirs.cluster_id(), theirs.generation()},
+                                         .has_log = theirs.last_log_index() > 0,
+                                         .has_other_leader = has_other_leader,
+                                         .decides = theirs.has_state()}))
+                apply(change);
+              else
+                skip();
+            },
+            [this, skip, node = change.server.node()](const caf::error& why) {
+              const auto now = self_->clock().now();
+              if (now >= next_warning_ && now >= members_changed_at_ + new_id_wait) {
+                next_warning_ = now + 2 * interval_later;
+                log::warn("raft: failed to add server {}, will retry: {}", node, text_of(why));
+              }
+              skip();
+            });
+  }
+
+  void apply(const server_change& change) {
+    const auto done = [this, change](const m::RaftServersChanged&) {
       log::info("raft: {} server {} ({})", change.removes ? "removed" : "added",
                 change.server.node(), change.server.address());
       members_.forget(change.server.id());
       look_again_ = true;
       looked();
     };
-    const auto failed = [this, change = *change](const caf::error& why) {
+    const auto failed = [this, change](const caf::error& why) {
       log::warn("raft: failed to {} server {}, will retry: {}", change.removes ? "remove" : "add",
                 change.server.node(), text_of(why));
       if (change.removes && from_caf(why).code == m::errc::conflict)
@@ -256,13 +305,13 @@ class server_keeper_state {
       interval_ = std::chrono::seconds(1);
       looked();
     };
-    if (change->removes) {
+    if (change.removes) {
       m::RemoveRaftServer request;
-      request.set_id(change->server.id());
+      request.set_id(change.server.id());
       self_->request(needs_.raft_peer, caf::infinite, std::move(request)).then(done, failed);
     } else {
       m::AddRaftServer request;
-      *request.mutable_server() = change->server;
+      *request.mutable_server() = change.server;
       self_->request(needs_.raft_peer, caf::infinite, std::move(request)).then(done, failed);
     }
   }
@@ -273,6 +322,8 @@ class server_keeper_state {
   caf::actor_clock::time_point members_changed_at_;
   // Removals that would lose the quorum. The other changes go first: they may restore it.
   std::set<std::string> refused_;
+  std::set<std::string> unfit_;  // unreachable, or of another cluster
+  caf::actor_clock::time_point next_warning_;
   bool leads_ = false;
   bool looking_ = false;
   bool look_again_ = false;

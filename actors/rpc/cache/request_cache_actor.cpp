@@ -291,6 +291,10 @@ void request_cache_state::answer(Request& query, promise_for<Request> promise) {
   typed_waiting_request<Request> waiting(*this, query, promise);
   if (const auto* found = std::get_if<cached_answer>(&admitted); found != nullptr)
     return waiting.deliver_to(std::move(who), *found);
+  const auto& datacenter = query.context().datacenter();
+  if (wanted.min_index > process_seen_state().current_index() &&
+      (datacenter.empty() || datacenter == needs_.datacenter))
+    ahead_.emplace_back(std::get<waiter_id>(admitted), now() + m::limits::outdated_after);
   waiting_.emplace(std::get<waiter_id>(admitted).value,
                    std::make_unique<typed_waiting_request<Request>>(std::move(waiting)));
   carry_out(core_.take_output());
@@ -335,8 +339,14 @@ void request_cache_state::on_tick() {
     const bool is_current = process_seen_state().age().count() == 0;
     if (!std::exchange(was_current_, is_current) && is_current)
       core_.retry_failed(now());
-    if (needs_.every_second)
-      needs_.every_second();
+    const auto reached = process_seen_state().current_index();
+    std::erase_if(ahead_, [&](const auto& each) {
+      const auto& [id, due] = each;
+      const bool is_due = reached != 0 && due <= now();
+      if (is_due && core_.is_waiting(id))
+        core_.end_if_beyond(id, reached, now());
+      return is_due || !core_.is_waiting(id);
+    });
   }
   core_.tick(now());
   shown_.sweep(now());

@@ -48,8 +48,7 @@ struct request_cache_needs {
   std::string datacenter;  // this node's
   std::uint64_t random_seed = 0;
   request_cache_options options;
-  access_rules access = {};                 // null: everybody may see everything
-  std::function<void()> every_second = {};  // on a client agent
+  access_rules access = {};  // null: everybody may see everything
 };
 
 class request_cache_state : public io_actor<whole_request_cache> {
@@ -99,6 +98,8 @@ class request_cache_state : public io_actor<whole_request_cache> {
   std::unique_ptr<tokens::token_resolver> resolver_;  // on a client agent
   time_point next_sweep_;                             // of the resolver, and for expired tokens
   bool was_current_ = true;                           // this node, at the last sweep
+  // Waiters whose index the datacenter had not reached, and when to look again.
+  std::vector<std::pair<waiter_id, time_point>> ahead_;
   std::atomic<bool> access_changed_{false};
   access_control::subscription access_changes_;
 };

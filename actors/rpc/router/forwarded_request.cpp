@@ -7,6 +7,7 @@
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/router/server_fault.hpp"
 #include "actors/runtime/cancelled.hpp"
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
@@ -41,7 +42,10 @@ bool is_unanswered(errc why) {
   }
 }
 
-// Equal where indexes are comparable: cluster IDs are random, and generations small.
+// Where the agent's epoch stands in the generation of a response.
+constexpr unsigned epoch_shift = 32;
+
+// Equal where indexes are comparable, since cluster IDs are random.
 std::uint64_t history_in(const m::QueryMeta& meta) {
   return meta.cluster_id() + meta.generation();
 }
@@ -70,6 +74,38 @@ forwarded_request::forwarded_request(router_state& router, caf::strong_actor_ptr
       list_(router.lists().prepare(request_.type(), request_.message())) {
   if (const auto* options = request_.options(); options != nullptr && options->min_index() > 0)
     history_ = router.history_of(datacenter_);
+  if (search_ == nullptr)
+    return;
+  epoch_ = process_seen_state().epoch(datacenter_);
+  auto& context = request_.context();
+  if (const auto generation = context.seen().generation(); generation >> epoch_shift != epoch_)
+    context.clear_seen();
+  else if (epoch_ != 0)
+    context.mutable_seen()->set_generation(static_cast<std::uint32_t>(generation));
+}
+
+// True: the indexes in the request belonged to a lost state, and were dropped.
+bool forwarded_request::follow_epoch() {
+  if (search_ == nullptr)
+    return false;
+  const auto epoch = process_seen_state().epoch(datacenter_);
+  if (std::exchange(epoch_, epoch) == epoch)
+    return false;
+  request_.context().clear_seen();
+  refusal_.reset();
+  drop_index();
+  return true;
+}
+
+void forwarded_request::drop_index() {
+  history_ = 0;
+  probes_ = was_probed_ = false;
+  auto* options = request_.options();
+  if (options == nullptr)
+    return;
+  options->clear_min_index();
+  if (options->has_follow())
+    options->mutable_follow()->clear_reached();
 }
 
 void forwarded_request::send() {
@@ -77,6 +113,7 @@ void forwarded_request::send() {
     return;
   const auto now = router_.now();
   schedule_.on_sent(now);
+  follow_epoch();
   auto next = router_.next_hop(request_, tried_);
   if (!next)
     return on_nobody(next.error());
@@ -145,6 +182,14 @@ void forwarded_request::take_answer(caf::message content) {
     return resume();
   }
   if (!content.match_elements<caf::error>()) {
+    if (request_.meta_of(content) != nullptr) {
+      if (follow_epoch() && request_.may_be_repeated())
+        return send();
+      if (epoch_ != 0 && request_.meta_of(content)->cluster_id() != 0) {
+        auto& own = request_.mutable_meta_of(content);
+        own.set_generation(own.generation() | std::uint64_t{epoch_} << epoch_shift);
+      }
+    }
     const auto* meta = request_.meta_of(content);
     if (meta != nullptr)
       router_.note_history(datacenter_, history_in(*meta));
@@ -183,16 +228,13 @@ bool forwarded_request::must_resend(const m::QueryMeta& response) {
   const bool was_probe = std::exchange(probes_, false);
   if (history_ == 0)
     return false;
-  auto& options = *request_.options();
+  const auto& options = *request_.options();
   if (history_in(response) == history_) {
     was_probed_ = was_probed_ || was_probe;
     fetches_rows_ = !was_probe && response.rows_omitted();
     return response.rows_omitted() || (was_probe && response.index() <= options.min_index());
   }
-  history_ = 0;
-  options.clear_min_index();
-  if (options.has_follow())
-    options.mutable_follow()->clear_reached();
+  drop_index();
   return true;
 }
 
@@ -264,6 +306,8 @@ void forwarded_request::on_refused(const std::string& by, messages::failure why)
     asked_.reset();
     return search_->hold(shared_from_this());
   }
+  if (why.reason == m::error_reason::other_cluster || why.reason == m::error_reason::state_behind)
+    refusal_ = why;
   if (is_unanswered(why.code))
     router_.metrics().failed.add();
   if (why.code == errc::not_leader && router_.servers().learned_leader(why.detail))
@@ -299,7 +343,11 @@ void forwarded_request::try_later(const messages::failure& why) {
       schedule_.on_failed(now, waited ? retry_schedule::since::sent : retry_schedule::since::now);
   if (!pause || now + *pause >= until_) {
     messages::limit_reached<"rpc_hold_timeout">();
-    return end(why);
+    if (refusal_ && refusal_->reason == m::error_reason::state_behind)
+      raise_condition(
+          {"state_behind", {}, "The remaining servers lack a write that this agent has seen"},
+          std::chrono::seconds{15});
+    return end(refusal_ && why.code == errc::not_sent ? *refusal_ : why);
   }
   router_.post_after(router_.drawn(*pause), [self = shared_from_this()] { self->send(); });
 }

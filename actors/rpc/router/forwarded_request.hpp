@@ -44,6 +44,10 @@ class travelling_request {
     return m::holds(response, *type_->is.response) ? type_->meta(m::protobuf_in(response))
                                                    : nullptr;
   }
+  // Of a response that has one.
+  m::QueryMeta& mutable_meta_of(caf::message& response) const {
+    return const_cast<m::QueryMeta&>(*type_->meta(m::mutable_protobuf_in(response)));
+  }
   bool is_for_the_leader() const { return is_for_the_leader_; }
   bool may_be_repeated() const { return type_->is.again == repeat::allowed; }
   std::chrono::milliseconds patience() const { return patience_; }
@@ -80,6 +84,8 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   void on_list(caf::message response);
   void require_current_server();
   void cancel_at_server();
+  bool follow_epoch();
+  void drop_index();
   bool must_resend(const m::QueryMeta& response);
   bool may_be_repeated(messages::errc why) const;
   void on_nobody(const messages::failure& why);
@@ -98,6 +104,8 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   // did.
   std::vector<std::string> tried_;
   messages::failure last_;
+  std::optional<messages::failure> refusal_;  // says more than that another server is down
+  std::uint32_t epoch_ = 0;                   // see actors/runtime/history
   std::string datacenter_;
   // Of a blocking query: the history that its index belongs to; 0: unknown. After a failure it is
   // first sent without waiting, as a probe, since the servers may have been replaced.

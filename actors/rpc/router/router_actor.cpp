@@ -341,7 +341,6 @@ void router_state::forward(const request_type& type, caf::message content) {
 void router_state::forward(travelling_request request) {
   metrics_.sent.add();
   request.context().clear_question();
-  request.context().clear_knows_other_cluster();
   if (needs_.agent_token && request.context().this_node() && !request.context().token_only())
     request.context().set_agent_token(needs_.agent_token());
   const auto ticket = request.context().ticket();

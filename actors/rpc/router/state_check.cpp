@@ -1,9 +1,7 @@
 #include "actors/rpc/router/state_check.hpp"
 
 #include "actors/runtime/seen_state.hpp"
-#include "messages/command.pb.h"
 #include "messages/error_reason.hpp"
-#include "messages/proposal.pb.h"
 
 namespace troupe::actors::router {
 
@@ -12,21 +10,6 @@ namespace {
 bool reads_state(const request_type& type) {
   return type.is.by == answerer::kv_shard || type.is.by == answerer::catalog ||
          type.is.by == answerer::state_reader;
-}
-
-// What an operator needs to inspect and restore it, and the agents' catalog sync, so that the
-// catalog is not empty when the cluster is adopted.
-bool may_reach_new_cluster(const request_type& type, request_type::message& request) {
-  const auto& context = type.context(request);
-  if (context.any_cluster())
-    return true;
-  if (request.GetDescriptor() == m::Propose::descriptor())
-    return context.has_other_node() || static_cast<m::Propose&>(request).command().has_restore();
-  if (type.is.by == answerer::catalog && context.has_other_node()) {
-    const auto* options = type.mutable_options(request);
-    return options != nullptr && !options->cache().use();
-  }
-  return !reads_state(type) && type.is.by != answerer::session_keeper;
 }
 
 m::result<state_verdict> check_read(const leadership& server, const request_type& type,
@@ -47,7 +30,11 @@ m::result<state_verdict> check_read(const leadership& server, const request_type
   if (is_stale && is_too_old && context.has_seen() && !server.leader_known() && !lags) {
     if (!is_complete)
       return m::failure{m::errc::no_leader, "No cluster leader", m::error_reason::state_incomplete};
-    return m::failure{m::errc::no_leader, "No cluster leader", m::error_reason::state_behind};
+    return m::failure{m::errc::no_leader,
+                      "No cluster leader: the remaining servers lack a write that this agent has "
+                      "seen, which may have revoked access; restore the quorum, or accept their "
+                      "state with `troupe operator cluster forget`",
+                      m::error_reason::state_behind};
   }
   // This server's own actors wait instead: they follow its state.
   const bool may_forward = options != nullptr && !context.this_node() && !context.to_leader();
@@ -71,12 +58,6 @@ m::result<state_verdict> check_state(const leadership& server, const request_typ
                                   ? !server.leads() && !context.to_leader()
                                   : reads_state(type) && type.is.again == repeat::allowed);
   }
-  if (context.knows_other_cluster() && !may_reach_new_cluster(type, request))
-    return m::failure{m::errc::no_leader,
-                      "No cluster leader: the servers form a new cluster; restore a snapshot, or "
-                      "run `troupe operator cluster adopt` on one of them",
-                      m::error_reason::other_cluster};
-  context.clear_knows_other_cluster();
   return reads_state(type) ? check_read(server, type, request) : state_verdict::serve;
 }
 

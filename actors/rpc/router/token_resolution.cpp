@@ -7,6 +7,7 @@
 #include "actors/acl/requests.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/seen_state.hpp"
 #include "messages/acl/built_in.hpp"
 #include "messages/limits/acl.hpp"
 
@@ -21,7 +22,6 @@ bool has_global_token(const m::AclTokens& response) {
   return response.tokens_size() == 1 && !response.tokens(0).local();
 }
 
-// A rebuilt primary's is accepted: an operator may have no other with which to resume replication.
 bool is_management_token(const m::AclTokens& response) {
   return std::ranges::count(response.policies(), m::acl::management_policy_id, &m::AclPolicy::id) >
          0;
@@ -66,10 +66,21 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
     const auto followed = options_.followed_cluster ? options_.followed_cluster() : 0;
     if (!followed)
       return false;
-    const bool is_rebuilt = *followed != 0 && *followed != meta.cluster_id();
+    const bool is_rebuilt = history::is_rebuilt_source(*followed, meta.cluster_id());
     options_.tokens->set_primary_rebuilt(is_rebuilt);
     options_.tokens->set_primary_reachable(!is_rebuilt);
     return !is_rebuilt || meta.cluster_id() == confirmed_by_;
+  }
+
+  // An operator may have no other token with which to resume replication. But anybody can bootstrap
+  // the ACLs of an empty primary, so it must be adopted, or the secret be configured here.
+  bool is_operators(const m::AclTokens& response) const {
+    const auto is_adopted = [&](const history::history_core& core) {
+      return core.has_adopted(response.meta().cluster_id());
+    };
+    return is_management_token(response) &&
+           (process_seen_state().with_core(query_.context().datacenter(), is_adopted) ||
+            (options_.is_configured && options_.is_configured(query_.context().token())));
   }
 
   // An error does not say which cluster it is from. This query needs no token.
@@ -97,7 +108,7 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
   }
 
   void on_response(m::AclTokens& response) {
-    if (!check_cluster(response.meta()) && !is_management_token(response))
+    if (!check_cluster(response.meta()) && !is_operators(response))
       return on_outage();
     if (!has_global_token(response))
       return give_up();

@@ -12,6 +12,7 @@
 #include "actors/rpc/request_type.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
+#include "actors/rpc/transport/peer_standing.hpp"
 #include "actors/rpc/transport/request_class.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
@@ -57,26 +58,6 @@ void make_cancelable(const message_kind& kind, caf::message& content, std::uint6
     return;
   if (const auto* type = find_request_type(std::string_view(kind.name)))
     type->mutable_context(m::mutable_protobuf_in(content)).set_ticket(ticket);
-}
-
-// Tells the router if the sender knows more of this datacenter than this server does.
-void pass_on_seen(const m::SeenState& seen, const link_porter_needs& here, const message_kind& kind,
-                  caf::message& content) {
-  const auto own = applied_position(*here.options.server);
-  const auto theirs = position_of(seen);
-  const bool is_other =
-      seen.pinned() && theirs.cluster_id != own.cluster_id && !here.options.server->is_adopted();
-  if (!is_other && !is_older(own, theirs) && here.options.server->is_complete())
-    return;
-  const auto* type = find_request_type(std::string_view(kind.name));
-  if (type == nullptr)
-    return;
-  auto& context = type->mutable_context(m::mutable_protobuf_in(content));
-  if (!context.datacenter().empty() && context.datacenter() != here.datacenter)
-    return;
-  context.set_knows_other_cluster(is_other);
-  if (!is_older(theirs, position_of(context.seen())))
-    set_position(*context.mutable_seen(), theirs);
 }
 
 // Compressed rows have cost what their plain form would.
@@ -162,6 +143,8 @@ void link_porter::open(inbound_number number, std::unique_ptr<net::byte_stream> 
   made.origin = "node:" + peer.node() +
                 (peer.datacenter() == needs_.datacenter ? "" : "." + peer.datacenter());
   made.peer.is_remote = peer.datacenter() != needs_.datacenter;
+  if (!made.peer.is_remote && !peer.enrolls())
+    made.claim = {peer.node(), peer.node_id(), peer.gossip_address()};
   made.peer.proven_names = stream->peer().names;
   made.peer.only_enrolls = peer.enrolls();
   made.may_reach_raft = peer.server() && !peer.enrolls() && peer.datacenter() == needs_.datacenter;
@@ -238,6 +221,9 @@ void link_porter::on_frame(inbound_number number, const m::LinkFrame& frame) {
   if (is_revoked(from))  // pings pass here too, so blocking queries end as well
     return end(number);
   from.heard = now();
+  check_identity(from);
+  if (frame.seen().has_epoch() && needs_.options.server != nullptr)
+    check_epoch(number, frame.seen());
   for (const auto& request : frame.requests()) {
     if (from.under_way.size() >= messages::limits::link_served_requests_max) {
       messages::limit_reached<"link_served_requests_max">();
@@ -252,6 +238,48 @@ void link_porter::on_frame(inbound_number number, const m::LinkFrame& frame) {
     from.parcel.set_pinged_at_ns(frame.pinged_at_ns());
     dispatch(from);  // not a turn later, which is long under load
   }
+}
+
+void link_porter::check_identity(connection& from) const {
+  if (!needs_.options.nodes || from.claim.address.empty())
+    return;
+  const auto before = std::exchange(from.holder, needs_.options.nodes->holder(from.claim));
+  if (!before.empty() || !from.holder.empty())
+    report_node_conflict(from.claim.name, from.claim.address, from.holder);
+}
+
+void link_porter::check_epoch(inbound_number number, const m::SeenState& seen) {
+  auto& from = connections_.at(number);
+  const auto& server = *needs_.options.server;
+  if (server.never_committed(seen.log_index()) &&
+      server.history() == m::history_id{seen.cluster_id(), seen.generation()})
+    from.parcel.mutable_state()->set_refuted_epoch(seen.epoch());
+  if (std::exchange(from.epoch, seen.epoch()) == seen.epoch())
+    return;
+  // Its blocking queries wait for indexes of a lost state. Its router sends them again.
+  for (const auto id : std::vector(from.under_way.begin(), from.under_way.end())) {
+    const auto found = under_way_.find(id);
+    if (found == under_way_.end() || found->second.query == 0 || !found->second.is_read)
+      continue;
+    const auto query = found->second.query;
+    from.unadmitted.erase(query);
+    refuse_unadmitted(id, connection_lost());
+    admission_->abandon(id, id);
+    cancel(query);
+  }
+}
+
+m::result<void> link_porter::check_standing(const connection& from, const m::LinkRequest& request,
+                                            const m::SeenState& seen, caf::message& content) const {
+  if (request.for_raft_peer())
+    return from.holder.empty() ? m::result<void>() : node_conflict_failure(from.holder);
+  const auto* type = find_request_type(std::string_view(request.kind()));
+  if (type == nullptr || needs_.options.server == nullptr)
+    return {};
+  auto& message = m::mutable_protobuf_in(content);
+  if (!from.holder.empty() && is_node_write(*type, message))
+    return node_conflict_failure(from.holder);
+  return check_history(*needs_.options.server, needs_.datacenter, seen, *type, message);
 }
 
 // One large frame can take longer than either side tolerates silence.
@@ -303,6 +331,8 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request,
                                           : caf::actor_cast<caf::strong_actor_ptr>(needs_.router);
   if (!to)
     return refuse(number, request.ticket(), not_ready());
+  if (const auto standing = check_standing(from, request, seen, content); !standing)
+    return refuse(number, request.ticket(), standing.error());
   if (kind->one_way) {
     confirm(number, request);
     if (content.match_elements<m::CancelQuery>())
@@ -317,8 +347,6 @@ void link_porter::unpack(inbound_number number, const m::LinkRequest& request,
   from.under_way.insert(id.request_id().integer_value());
   if (request.for_raft_peer())
     return to->enqueue(ctrl(), id, std::move(content), context());
-  if (needs_.options.server != nullptr)
-    pass_on_seen(seen, needs_, *kind, content);
   auto arriving = classify(*kind, content, needs_.datacenter);
   arriving.origin = from.origin;
   arriving.bytes = request.content().size();
@@ -490,6 +518,7 @@ void link_porter::dispatch(connection& to) {
     if (relays)
       state.set_policy_index(std::max(state.policy_index(), own->shown_index()));
   }
+  to.parcel.set_identity_holder(to.holder);
   if (to.parcel.answers_size() > 0 || to.parcel.pong())
     to.channel->send(to.parcel);
   // A cleared message keeps its room, which is welcome but for large ones.

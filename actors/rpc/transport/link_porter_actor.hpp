@@ -83,6 +83,9 @@ class link_porter : public io_actor<untyped_actor> {
     std::unique_ptr<frame_channel> channel{};
     link_peer peer{};
     std::string origin{};  // names it as a caller
+    node_claim claim{};
+    std::string holder{};  // of its name or ID, if it is a clone
+    std::uint32_t epoch = 0;
     bool may_reach_raft = false;
     bool only_carries_raft = false;
     std::optional<time_point> drained_at{};
@@ -114,6 +117,10 @@ class link_porter : public io_actor<untyped_actor> {
   void open(inbound_number number, std::unique_ptr<net::byte_stream> stream,
             const m::LinkGreeting& peer);
   void on_frame(inbound_number number, const m::LinkFrame& frame);
+  void check_identity(connection& from) const;
+  void check_epoch(inbound_number number, const m::SeenState& seen);
+  m::result<void> check_standing(const connection& from, const m::LinkRequest& request,
+                                 const m::SeenState& seen, caf::message& content) const;
   void on_progress(inbound_number number);
   void unpack(inbound_number number, const m::LinkRequest& request, const m::SeenState& seen);
   void on_admission(std::uint64_t id, bool may_run);

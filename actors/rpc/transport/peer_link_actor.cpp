@@ -12,6 +12,7 @@
 #include "actors/rpc/transport/consul_peers.hpp"
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
+#include "actors/rpc/transport/peer_standing.hpp"
 #include "actors/rpc/transport/request_class.hpp"
 #include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/cancelled.hpp"
@@ -258,11 +259,9 @@ void peer_link::dispatch_later() {
 }
 
 void peer_link::dispatch() {
-  if (needs_.options.seen != nullptr && parcel_.requests_size() > 0) {
-    const auto known = needs_.options.seen->of(needs_.server.datacenter());
-    set_position(*parcel_.mutable_seen(), known.position);
-    parcel_.mutable_seen()->set_pinned(known.is_pinned);
-  }
+  if (needs_.options.seen != nullptr)
+    needs_.options.seen->describe(needs_.server.datacenter(), server_history_,
+                                  *parcel_.mutable_seen());
   if (channel_ && (parcel_.requests_size() > 0 || parcel_.ping()))
     channel_->send(parcel_);
   // A cleared message keeps its room, which is welcome but for large ones.
@@ -274,7 +273,8 @@ void peer_link::dispatch() {
 
 // -- from the other node ------------------------------------------------------------------
 
-void peer_link::note_state(const m::ServerState& state) const {
+void peer_link::note_state(const m::ServerState& state) {
+  server_history_ = {state.cluster_id(), state.generation()};
   if (needs_.options.seen != nullptr)
     needs_.options.seen->note(needs_.server.datacenter(), state,
                               core_.options().quiet_ping_interval);
@@ -282,6 +282,9 @@ void peer_link::note_state(const m::ServerState& state) const {
 
 void peer_link::on_frame(const m::LinkFrame& frame) {
   note_state(frame.state());  // before anybody sees a response
+  if (const auto& holder = frame.identity_holder();
+      std::exchange(is_taken_for_clone_, !holder.empty()) || !holder.empty())
+    report_node_conflict(needs_.own.node(), needs_.own.gossip_address(), holder);
   if (const time_point pinged{nanoseconds{frame.pinged_at_ns()}};
       pinged > time_point{} && pinged <= now())
     core_.on_round_trip(now() - pinged);

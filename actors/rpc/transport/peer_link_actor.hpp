@@ -25,7 +25,9 @@
 #include "actors/rpc/transport/stalled_connection.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/node_certificate.hpp"
+#include "actors/runtime/node_directory.hpp"
 #include "actors/runtime/seen_state.hpp"
+#include "messages/cluster/history.hpp"
 #include "messages/cluster/link.pb.h"
 #include "messages/limits.hpp"
 #include "messages/limits/rpc.hpp"
@@ -70,6 +72,7 @@ struct link_options {
   // Both outlive the links. `server` is null on a client agent.
   seen_state* seen = nullptr;
   const leadership* server = nullptr;
+  std::shared_ptr<const node_directory> nodes = nullptr;  // of a server
 };
 
 struct peer_link_needs {
@@ -136,7 +139,7 @@ class peer_link : public io_actor<untyped_actor> {
   void on_frame(const m::LinkFrame& frame);
   void on_answer(const m::LinkAnswer& answer);
   static void respond(held_request& held, const m::LinkAnswer& answer);
-  void note_state(const m::ServerState& state) const;
+  void note_state(const m::ServerState& state);
   bool on_confirmed(std::uint64_t ticket);
   std::optional<held_request> finish(request_ticket ticket);
 
@@ -175,6 +178,8 @@ class peer_link : public io_actor<untyped_actor> {
   counters counted_;
   time_point timer_due_ = time_point::max();
   nanoseconds path_allowance_{0};  // added to the deadline of each request
+  m::history_id server_history_;   // as it last reported
+  bool is_taken_for_clone_ = false;
   bool closed_ = false;
 };
 

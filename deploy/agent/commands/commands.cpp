@@ -16,6 +16,7 @@
 #include "deploy/agent/config/settings_report.hpp"
 #include "deploy/agent/enrollment/enrolled_start.hpp"
 #include "deploy/agent/logging/log_lines.hpp"
+#include "deploy/agent/node/development_directory.hpp"
 #include "deploy/agent/node/node.hpp"
 #include "deploy/agent/node/preflight.hpp"
 #include "deploy/agent/node/service_manager.hpp"
@@ -149,6 +150,27 @@ messages::result<void> write_pid(const std::string& path) {
   return {};
 }
 
+// A data directory is exported first. The result holds that snapshot.
+messages::result<std::unique_ptr<development_directory>> prepare_drill(agent_config& config,
+                                                                       const terminal& with) {
+  if (!config.drill.empty())
+    config.warnings = {
+        "this is a drill: the copy is deleted at exit, and is served without TLS, on loopback "
+        "only"};
+  if (std::error_code ignored; !std::filesystem::is_directory(config.drill, ignored))
+    return std::unique_ptr<development_directory>();
+  auto folder = development_directory::make(false);
+  if (!folder)
+    return folder;
+  const auto file = ((*folder)->path() / "drill.snap").string();
+  const auto exported = export_data_directory(config.drill, file, true, with);
+  if (!exported)
+    return exported.error();
+  with.out(*exported);
+  config.source.mutable_bootstrap_snapshot()->set_path(file);
+  return folder;
+}
+
 int run_agent(const command& self, const std::vector<std::string>& args, const terminal& with) {
   if (with.see_flags) {
     see_agent_flags(with.see_flags);
@@ -180,6 +202,9 @@ int run_agent(const command& self, const std::vector<std::string>& args, const t
   });
   if (!config)
     return refuse(with, config.error().detail);
+  const auto drill_files = prepare_drill(*config, with);
+  if (!drill_files)
+    return refuse(with, "-drill: " + drill_files.error().detail);
   const std::string pid_file = config->pid_file;
   auto& agent_requests = **requests;
   std::promise<messages::result<void>> left;

@@ -18,4 +18,9 @@ std::vector<gateway::cli::command> migrate_commands();
 gateway::cli::command sidecar_host_command();
 gateway::cli::command sync_kubernetes_command();
 
+// Writes a snapshot of a stopped server. Returns the line that reports it.
+messages::result<std::string> export_data_directory(const std::string& path,
+                                                    const std::string& file, bool salvage,
+                                                    const gateway::cli::terminal& with);
+
 }  // namespace troupe::agent

@@ -18,7 +18,7 @@
 #include "deploy/agent/node/peers_file.hpp"
 #include "gateway/cli/json_text.hpp"
 #include "messages/catalog/timeline.hpp"
-#include "messages/cluster/cluster_id.hpp"
+#include "messages/cluster/history.hpp"
 #include "storage/archive/archive.hpp"
 #include "storage/data_dir/quorum_recovery.hpp"
 #include "storage/data_dir/working_copy.hpp"
@@ -91,7 +91,7 @@ result<std::string> describe_data_dir(const std::string& path, const terminal& w
   const std::pair<const char*, std::string> lines[] = {
       {"Node ID:", stored_node_id(*directory)},
       {"Cluster ID:", messages::cluster_id_text(server.identity.id)},
-      {"Recoveries:", std::to_string(server.identity.generation)},
+      {"Recoveries:", std::to_string(messages::recoveries(server.identity.generation))},
       {"Last term:",
        std::to_string(log.term_at(log.last_index()).value_or(messages::term{}).value)},
       {"Last index:", std::to_string(log.last_index().value)},
@@ -183,30 +183,11 @@ int export_data_dir(const command& self, const std::vector<std::string>& args,
     return *done;
   if (flags.rest().size() != 2)
     return wrong_words(self, flags, "Expected two arguments: the data directory and a file", with);
-  const auto failed = [&](const failure& why) {
-    return failed_request(with, "Error exporting the data directory", why);
-  };
-  const auto directory = lock_stopped_server(flags.rest().front());
-  if (!directory)
-    return failed(directory.error());
-  const auto& file = flags.rest().back();
-  const auto folder = std::filesystem::path(file).parent_path() / ".";
-  if (is_inside(folder, directory->path()))
-    return failed(
-        {errc::bad_request, file + " is inside the data directory: choose another place"});
-  std::unique_ptr<working_copy> copy;
-  const auto is_complete = load_for_export(copy, *directory, folder, salvage, with);
-  if (!is_complete)
-    return failed(is_complete.error());
-  const auto facts = write_export(*copy, file);
-  if (!facts)
-    return failed(facts.error());
-  if (auto synced = storage::sync_directory(folder); !synced)
-    return failed(synced.error());
-  with.out(*is_complete
-               ? fmt::format("Exported and verified snapshot to index {}\n", facts->index())
-               : fmt::format("Salvaged a snapshot to index {}; later writes may be lost\n",
-                             facts->index()));
+  const auto report =
+      export_data_directory(flags.rest().front(), flags.rest().back(), salvage, with);
+  if (!report)
+    return failed_request(with, "Error exporting the data directory", report.error());
+  with.out(*report);
   return 0;
 }
 
@@ -288,6 +269,28 @@ int recover_data_dir(const command& self, const std::vector<std::string>& args,
 }
 
 }  // namespace
+
+result<std::string> export_data_directory(const std::string& path, const std::string& file,
+                                          bool salvage, const terminal& with) {
+  const auto directory = lock_stopped_server(path);
+  if (!directory)
+    return directory.error();
+  const auto folder = std::filesystem::path(file).parent_path() / ".";
+  if (is_inside(folder, directory->path()))
+    return failure{errc::bad_request, file + " is inside the data directory: choose another place"};
+  std::unique_ptr<working_copy> copy;
+  const auto is_complete = load_for_export(copy, *directory, folder, salvage, with);
+  if (!is_complete)
+    return is_complete.error();
+  const auto facts = write_export(*copy, file);
+  if (!facts)
+    return facts.error();
+  if (auto synced = storage::sync_directory(folder); !synced)
+    return synced.error();
+  return *is_complete ? fmt::format("Exported and verified snapshot to index {}\n", facts->index())
+                      : fmt::format("Salvaged a snapshot to index {}; later writes may be lost\n",
+                                    facts->index());
+}
 
 std::vector<command> data_dir_commands() {
   return {{"data-dir inspect", "Show a stopped server's last index, term and peers", "DIRECTORY",

@@ -26,6 +26,8 @@
 #include "messages/network/host_port.hpp"
 #include "messages/text/ascii.hpp"
 #include "messages/text/base64.hpp"
+#include "storage/data_dir/cluster_identity.hpp"
+#include "storage/data_dir/data_directory.hpp"
 
 namespace troupe::agent {
 
@@ -180,6 +182,12 @@ int make_token(const command& self, const texts& args, const terminal& with) {
   return 0;
 }
 
+bool leads_own_cluster(const fs::path& data_dir) {
+  const auto identity =
+      storage::parse_cluster_identity(storage::read_small_file(data_dir / "cluster-id"));
+  return !data_dir.empty() && identity && !identity->has_other_voters;
+}
+
 int join(const command& self, const texts& args, const terminal& with) {
   secure_node node;
   messages::go_flags flags;
@@ -206,6 +214,11 @@ int join(const command& self, const texts& args, const terminal& with) {
   if (!node.server && said->federation)
     return failed(with, "This is a federation token, for a server: add -server.");
   std::error_code ignored;
+  if (node.server && !said->federation && !fs::exists(node.settings_file(), ignored) &&
+      leads_own_cluster(data_dir_of(node)))
+    return failed(with, fmt::format("{} holds a single-server cluster, which would stay a second "
+                                    "one. Stop the agent, and move that directory's content away.",
+                                    fs::path(data_dir_of(node)).string()));
   // A configured node keeps its address.
   if (!node.bind.empty() || !fs::exists(node.settings_file(), ignored)) {
     if (const auto address = own_address(node.bind); !address)

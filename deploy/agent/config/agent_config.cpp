@@ -19,6 +19,7 @@
 #include "deploy/agent/config/agent_files.hpp"
 #include "deploy/agent/config/agent_flags.hpp"
 #include "deploy/agent/config/agent_warnings.hpp"
+#include "deploy/agent/config/drill_config.hpp"
 #include "deploy/agent/config/unset_values.hpp"
 #include "messages/ensure.hpp"
 #include "messages/go_compat/go_quote.hpp"
@@ -303,6 +304,13 @@ result<agent_config> load_agent_config(const std::vector<std::string>& args,
   auto flags = read_agent_flags(args);
   if (!flags)
     return flags.error();
+  // As from an unset shell variable: it must not start a production server.
+  const auto is_drill_flag = [](std::string_view word) {
+    return word.starts_with("-drill") || word.starts_with("--drill");
+  };
+  if (flags->drill.empty() && std::ranges::any_of(args, is_drill_flag))
+    return messages::failure{messages::errc::bad_request,
+                             "-drill needs a snapshot or a data directory"};
   const auto& format = flags->config_format;
   for (const auto& path : flags->config_paths)
     watch_file(inputs, path, !format.empty());
@@ -322,10 +330,13 @@ result<agent_config> load_agent_config(const std::vector<std::string>& args,
     auto completed = with_what_agents_share(std::move(given));
     if (!completed)
       return completed.error();
+    if (!flags->drill.empty())
+      completed = drill_config(*completed, *flags);
     auto config = make_agent_config(*std::move(completed), flags->dev);
     if (!config)
       return config;
     watch_tls_files(inputs, config->tls);
+    config->drill = flags->drill;
     config->inputs = inputs;
     config->arguments = args;
     config->config_paths = flags->config_paths;

@@ -260,7 +260,8 @@ using watched_files = std::map<std::string, watched_file>;  // by path
 
 struct agent_config {
   // -- the node
-  bool dev = false;  // a single server in memory, with everything open
+  bool dev = false;   // a single server in memory, with everything open
+  std::string drill;  // the snapshot or data directory of which this server is an isolated copy
   bool server = false;
   bool bootstrap = false;              // may elect itself alone
   std::uint32_t bootstrap_expect = 0;  // 0, or the servers to wait for: 2 or more

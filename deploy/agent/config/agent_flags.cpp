@@ -274,6 +274,10 @@ struct reader {
         .add("dev", &out.dev,
              "Run a single development server on 127.0.0.1, with the web UI and debug logging. It "
              "persists no state. Not for production.")
+        .add(
+            "drill", &out.drill,
+            "Serve a temporary copy of this snapshot or data directory on 127.0.0.1:18500, with no "
+            "contact to other agents or backups, whatever the configuration says.")
         .add("hcl", &out.hcl, "Configuration fragment in HCL. Can be repeated.")
         .variable("CONSUL_INTRO_TOKEN", "Intro token for auto_config.")
         .variable("DOCKER_HOST", "Docker daemon address for Docker checks.")

@@ -13,6 +13,7 @@ namespace troupe::agent {
 
 struct agent_flags {
   bool dev = false;
+  std::string drill;
   std::vector<std::string> config_paths;  // -config-file and -config-dir, in their order
   std::string config_format;
   std::vector<std::string> hcl;  // texts

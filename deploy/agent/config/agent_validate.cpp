@@ -53,7 +53,7 @@ result<void> check_names(const agent_config& config) {
       return invalid_setting(std::string(key) +
                              " can only contain lowercase alphanumeric, - or _ characters.");
   }
-  if (config.data_dir.empty() && !config.dev)
+  if (config.data_dir.empty() && !config.dev && config.drill.empty())
     return invalid_setting("data_dir cannot be empty");
   if (config.bootstrap && !config.server)
     return invalid_setting("'bootstrap = true' requires 'server = true'");

@@ -257,6 +257,7 @@ void put_raft(const agent_config& config, setting_values& to) {
   to.put("raft_snapshot_threshold", config.raft.snapshots.threshold_entries);
   to.put("raft_snapshot_interval", duration(config.raft.snapshots.interval_min));
   to.put("raft_trailing_logs", config.raft.snapshots.trailing_entries);
+  to.put("disposable_data", config.dev || config.source.disposable_data());
   to.put("state_check_interval", config.raft.state_check_interval);
   const auto& autopilot = config.autopilot;
   to.put("autopilot.cleanup_dead_servers", autopilot.cleanup_dead_servers);

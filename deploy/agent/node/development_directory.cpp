@@ -9,12 +9,13 @@ namespace troupe::agent {
 
 namespace fs = std::filesystem;
 
-messages::result<std::unique_ptr<development_directory>> development_directory::make() {
+messages::result<std::unique_ptr<development_directory>> development_directory::make(
+    bool in_memory) {
   const char* const configured = std::getenv("TMPDIR");
   const char* const fallback = configured != nullptr && *configured != 0 ? configured : "/tmp";
   int error = 0;
   // In a chroot or a container, /dev/shm may exist without being writable.
-  for (const char* parent : {"/dev/shm", fallback}) {
+  for (const char* parent : {in_memory ? "/dev/shm" : fallback, fallback}) {
     std::string path = std::string(parent) + "/troupe-dev-XXXXXX";
     if (mkdtemp(path.data()) != nullptr)
       return std::unique_ptr<development_directory>(new development_directory(path));

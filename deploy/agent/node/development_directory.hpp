@@ -12,7 +12,7 @@ namespace troupe::agent {
 
 class development_directory {
  public:
-  static messages::result<std::unique_ptr<development_directory>> make();
+  static messages::result<std::unique_ptr<development_directory>> make(bool in_memory);
   ~development_directory();
   development_directory(const development_directory&) = delete;
   development_directory& operator=(const development_directory&) = delete;

@@ -171,6 +171,11 @@ result<actors::gossip_member_settings> member_settings(const agent_config& confi
   made.keys = std::move(*keys);
   if (config.encryption.keeps_keyring && !made.keys.empty())
     made.key_file = key_file.string();
+  if (!config.drill.empty()) {  // no join can succeed in either direction
+    constexpr std::size_t key_bytes = 32;
+    made.keys = {random_uuid().substr(0, key_bytes)};
+    made.bind.port = 0;
+  }
   if (!config.dev)
     made.snapshot_file = (folder / (std::string(plan.file_name) + ".snapshot")).string();
   return made;

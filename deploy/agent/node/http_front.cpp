@@ -150,7 +150,8 @@ messages::result<std::unique_ptr<http_front>> http_front::open(caf::actor_system
         system, thread, std::move(settings),
         {needs.routers[i], needs.registry, needs.self, needs.node, needs.cache, needs.pools,
          needs.events, needs.leaves, needs.access, needs.shared.empty() ? nullptr : needs.shared[i],
-         needs.restorer, needs.proxies, needs.xds, needs.services, needs.problems},
+         needs.restorer, needs.proxies, needs.xds, needs.services, needs.problems,
+         needs.cluster_monitor},
         static_cast<std::uint8_t>(i)));
     lanes.push_back({&thread, made->gateways.back().entry});
     if (!config.audit_sinks.empty())

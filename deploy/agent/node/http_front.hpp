@@ -51,6 +51,7 @@ struct http_front_needs {
   caf::actor xds = {};
   std::shared_ptr<const actors::published_services> services = {};
   caf::actor problems = {};
+  caf::actor cluster_monitor = {};
 };
 
 class http_front {

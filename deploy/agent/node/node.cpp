@@ -11,6 +11,7 @@
 #include "deploy/agent/logging/log_lines.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
+#include "storage/data_dir/disk_reserve.hpp"
 #include "storage/lmdb/address_space.hpp"
 
 namespace troupe::agent {
@@ -66,6 +67,7 @@ void node::parts::stop() {
     return;
   announce_stop();
   ends->ring();
+  storage::process_disk_reserve().close();
   stop_listening();
   http.reset();
   end_grpc();
@@ -78,7 +80,7 @@ void node::parts::stop() {
     };
     (end_one(actors), ...);
   };
-  end(problem_monitor, lookups, external_checker, check_coordinator);
+  end(cluster_monitor, problem_monitor, lookups, external_checker, check_coordinator);
   end(peering, autopilot, node_excluder, federator, server_keeper, duties, coordinate_sender,
       events, leaves, self, registry, keeper, cache, links);
   for (auto& replicator : replicators)
@@ -139,7 +141,8 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
     made->start_node_excluder();
     made->start_check_coordinator();
     made->start_archives();
-    made->start_peering();
+    if (made->config.drill.empty())
+      made->start_peering();
     if (auto started = made->start_snapshot_schedule(); !started)
       return started.error();
   }
@@ -168,6 +171,7 @@ result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
   made->start_restorer();
   made->start_grpc();
   made->start_problem_monitor();
+  made->start_cluster_monitor(tell.on_give_up);
   if (auto opened = made->start_http(); !opened)
     return opened.error();
   if (auto opened = made->start_dns(); !opened)

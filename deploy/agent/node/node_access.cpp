@@ -67,9 +67,8 @@ messages::result<void> node::parts::start_access() {
         actors::tokens::server_acl_options{
             given.allow_tokenless_agents, primary_tokens, std::move(allows_when_cut_off),
             [this] { return leads.is_complete(); },
-            [this] {
-              return is_new_server && !leads.leader_known() && leads.applied_index() == 0;
-            }});
+            [this] { return is_new_server && !leads.leader_known() && leads.applied_index() == 0; },
+            &leads});
     access = state_access;
   } else {
     auto made = make_client_access(config, std::move(rules));
@@ -114,6 +113,10 @@ void node::parts::give_access(actors::router::router_needs& needs, actors::io_th
     if (const auto& failed = txn->failed())
       return *failed;
     return followed;
+  };
+  needs.resolution.is_configured = [this](const std::string& secret) {
+    return secret == config.acl.initial_management ||
+           secret == tokens->get(actors::agent_token::replication);
   };
   if (config.acl.down_policy == "deny")
     needs.resolution.outage_ttl = config.acl.token_ttl;

@@ -16,7 +16,6 @@ void node::parts::start_cache() {
   needs.options.default_query_time = config.default_query_time;
   needs.options.max_query_time = config.max_query_time;
   needs.access = access;
-  needs.every_second = seen_state_saver();
   cache = actors::cache::spawn_request_cache(*system, *threads.front(), std::move(needs));
 }
 

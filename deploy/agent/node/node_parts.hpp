@@ -25,6 +25,7 @@
 #include "actors/runtime/document_cache.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/leadership.hpp"
+#include "actors/runtime/node_directory.hpp"
 #include "actors/runtime/request_limits.hpp"
 #include "actors/session/interface.hpp"
 #include "actors/telemetry/statsd_sink.hpp"
@@ -138,6 +139,8 @@ struct node::parts {
   caf::actor external_checker;
   caf::actor lookups;
   caf::actor problem_monitor;
+  caf::actor cluster_monitor;
+  std::shared_ptr<actors::node_directory> nodes = std::make_shared<actors::node_directory>();
   actors::archive_keeper_actor archives;  // of a server
   actors::state_restorer_actor restorer;
   actors::snapshot_schedule_actor snapshot_schedule;  // none, if none is asked for
@@ -202,7 +205,9 @@ struct node::parts {
   bool is_primary() const { return config.primary_datacenter == config.datacenter; }
   void give_access(actors::router::router_needs& needs, actors::io_thread& home);
   void track_seen_state(actors::link::link_options& options);
-  std::function<void()> seen_state_saver() const;
+  void start_cluster_monitor(std::function<void()> give_up);
+  // Restarts without the data, as a server of `successor` or else of the same history.
+  void refetch(const std::string& reason, std::optional<messages::history_id> successor) const;
   void start_cache();
   messages::result<void> start_registry();
   void start_events();

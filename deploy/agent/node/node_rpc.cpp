@@ -6,6 +6,7 @@
 #include "actors/cluster/servers/server_keeper_actor.hpp"
 #include "actors/cluster/servers/server_rejoin.hpp"
 #include "actors/external_check/registration.hpp"
+#include "actors/gossip_member/endpoint.hpp"
 #include "actors/lookup/lookup_actor.hpp"
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
@@ -17,6 +18,7 @@
 #include "deploy/agent/node/bootstrap_snapshot.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
+#include "messages/network/host_port.hpp"
 
 namespace troupe::agent {
 
@@ -144,7 +146,10 @@ result<void> node::parts::start_links() {
   needs.own.set_node(config.node_name);
   needs.own.set_datacenter(config.datacenter);
   needs.own.set_server(config.server);
-  if (config.server)
+  if (const auto ip = actors::gossip::ip_address::parse(config.addresses.advertise))
+    needs.own.set_gossip_address(
+        messages::host_port(ip->text(), std::to_string(config.ports.serf_lan)));
+  if (config.server && config.drill.empty())
     needs.listen = {config.addresses.bind, static_cast<std::uint16_t>(config.ports.server)};
   needs.dial_from = config.addresses.bind;
   needs.directory = servers;

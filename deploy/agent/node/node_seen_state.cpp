@@ -1,43 +1,24 @@
-// Connects a node to its seen_state. A client agent stores it, so that a restart does not let an
-// outdated server undo a revocation.
-#include <filesystem>
+// Connects a node to its seen_state, and starts the monitor that acts on it.
+#include <algorithm>
 #include <memory>
 #include <string>
 
+#include "actors/cluster/monitor/cluster_monitor_actor.hpp"
 #include "actors/rpc/transport/peer_link_actor.hpp"
-#include "actors/runtime/failed_sync.hpp"
-#include "actors/runtime/seen_state.hpp"
 #include "actors/runtime/side_threads.hpp"
-#include "actors/telemetry/log.hpp"
 #include "deploy/agent/node/node_parts.hpp"
-#include "storage/data_dir/checked_file.hpp"
+#include "deploy/agent/node/seen_state_files.hpp"
+#include "storage/data_dir/disk_reserve.hpp"
 
 namespace troupe::agent {
 
 namespace {
 
-// Empty: it is not stored.
-std::filesystem::path seen_state_file(const agent_config& config) {
-  if (config.server || config.data_dir.empty())
-    return {};
-  return std::filesystem::path(config.data_dir) / "seen-state";
+void repeat_disk_work(actors::io_thread& home, const std::function<void()>& work) {
+  home.post_after(std::chrono::seconds{1}, [&home, work] {
+    actors::run_disk_work(work, [&home, work] { repeat_disk_work(home, work); });
+  });
 }
-
-struct stored_position {
-  std::filesystem::path file;
-  actors::state_position position;
-  bool is_writing = false;  // then the other members belong to the worker
-  bool has_failed = false;
-
-  void write() {
-    const auto done = actors::exit_if_sync_failed(
-        storage::write_checked_file(file, {{"cluster_id", std::to_string(position.cluster_id)},
-                                           {"generation", std::to_string(position.generation)},
-                                           {"index", std::to_string(position.index)}}));
-    if (!std::exchange(has_failed, !done) && !done)
-      actors::log::warn("agent: cannot store {}: {}", file.string(), done.error().detail);
-  }
-};
 
 }  // namespace
 
@@ -45,31 +26,48 @@ void node::parts::track_seen_state(actors::link::link_options& options) {
   auto& seen = actors::process_seen_state();
   options.seen = &seen;
   options.server = config.server ? &leads : nullptr;
-  seen.reset(config.datacenter, options.server);
-  seen_state_guard = {nullptr, [](void*) { actors::process_seen_state().reset({}, nullptr); }};
-  const auto text = storage::read_if_present(seen_state_file(config));
-  if (!text)
-    actors::log::warn("agent: {}; an outdated server may go unnoticed", text.error().detail);
-  else if (const auto stored = storage::parse_checked_file(*text))
-    seen.restore({storage::number_field(*stored, "cluster_id"),
-                  storage::number_field(*stored, "generation"),
-                  storage::number_field(*stored, "index")});
+  options.nodes = nodes;
+  const auto elections = 20 * config.raft.timing.election_timeout;
+  seen.reset(config.datacenter, options.server,
+             std::max(actors::history::default_election_wait,
+                      std::chrono::ceil<std::chrono::milliseconds>(elections)));
+  const auto files = std::make_shared<seen_state_files>(directory->path(), config.datacenter);
+  files->load(seen);
+  seen_state_guard = {nullptr, [files, &seen, is_client = !config.server](void*) {
+                        if (is_client)  // a server's log says when its cluster was last live
+                          files->save(seen, true);
+                        seen.reset({}, nullptr);
+                      }};
+  auto& home = *threads.front();
+  home.post([&home, files, &seen] {
+    repeat_disk_work(home, [files, &seen] {
+      storage::process_disk_reserve().refresh();
+      files->save(seen, false);
+    });
+  });
 }
 
-// To be called on the first I/O thread.
-std::function<void()> node::parts::seen_state_saver() const {
-  const auto stored = std::make_shared<stored_position>();
-  stored->file = seen_state_file(config);
-  if (stored->file.empty())
-    return {};
-  return [stored, datacenter = config.datacenter] {
-    const auto position = actors::process_seen_state().of(datacenter).position;
-    if (stored->is_writing || (position == stored->position && !stored->has_failed))
-      return;
-    stored->position = position;
-    stored->is_writing = true;
-    actors::run_disk_work([stored] { stored->write(); }, [stored] { stored->is_writing = false; });
-  };
+void node::parts::start_cluster_monitor(std::function<void()> give_up) {
+  actors::cluster_monitor::dependencies given;
+  given.datacenter = config.datacenter;
+  given.node = config.node_name;
+  given.id = id;
+  given.access = access;
+  given.servers = servers;
+  given.pool = caf::actor_cast<caf::actor>(gossip->lan());
+  given.pool_members = [pools = gossip.get()] { return pools->lan_members(); };
+  if (config.server) {
+    given.server = &leads;
+    given.raft_peer = caf::actor_cast<caf::actor>(raft.peer);
+    given.leader_duties = caf::actor_cast<caf::actor>(duties);
+    given.nodes = nodes;
+    given.join = [this](messages::history_id successor, const std::string& reason) {
+      refetch(reason, successor);
+    };
+    if (config.bootstrap && (is_new_server || config.source.has_bootstrap_snapshot()))
+      given.give_up = std::move(give_up);
+  }
+  cluster_monitor = actors::cluster_monitor::spawn_cluster_monitor(*system, std::move(given));
 }
 
 }  // namespace troupe::agent

@@ -254,6 +254,10 @@ void node::parts::start_leader_duties() {
     settings_of_it.initial_management = config.acl.initial_management;
   if (is_primary())
     settings_of_it.bootstrap_entries = config.bootstrap_entries;
+  settings_of_it.keeps_saved_health = !config.drill.empty();
+  settings_of_it.is_foreign = [known = nodes](const std::string& node) {
+    return known->is_foreign(node);
+  };
   settings_of_it.hearing.silence_is_absence = config.reconnect_timeout;
   // Servers that start from a snapshot may meet each other long before its agents find them.
   if (auto& hearing = settings_of_it.hearing; !config.snapshot_digest.empty())

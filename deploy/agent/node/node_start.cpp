@@ -226,7 +226,8 @@ result<void> node::parts::start_http() {
                                   mesh->load()->configs,
                                   xds,
                                   services,
-                                  problem_monitor});
+                                  problem_monitor,
+                                  cluster_monitor});
   if (!opened)
     return opened.error();
   http = std::move(*opened);

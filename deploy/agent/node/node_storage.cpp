@@ -18,6 +18,7 @@
 #include "deploy/agent/node/restart.hpp"
 #include "storage/data_dir/damaged_files.hpp"
 #include "storage/data_dir/data_directory.hpp"
+#include "storage/data_dir/disk_reserve.hpp"
 #include "storage/data_dir/remedy.hpp"
 #include "storage/data_dir/server_storage.hpp"
 
@@ -26,10 +27,22 @@ namespace troupe::agent {
 namespace fs = std::filesystem;
 using messages::result;
 
+namespace {
+
+void store_identity(const storage::data_directory& directory,
+                    const storage::cluster_identity& identity) {
+  const auto saved = storage::process_disk_reserve().retry_while_full(
+      [&] { return storage::write_cluster_identity(directory.cluster_identity(), identity); });
+  if (!saved)
+    actors::fatal("failed to save the cluster ID: " + storage::remedy_while_running(saved.error()));
+}
+
+}  // namespace
+
 result<void> node::parts::open_data() {
   fs::path path = config.data_dir;
   if (config.data_dir.empty()) {
-    auto made = development_directory::make();
+    auto made = development_directory::make(config.dev);
     if (!made)
       return made.error();
     temporary = std::move(*made);
@@ -69,7 +82,9 @@ result<void> node::parts::open_state() {
       .set(static_cast<double>(storage::count_damaged_copies(*directory)));
   storage = {opened->log, opened->machine};
   cluster = opened->identity;
-  leads.set_adopted(config.dev);  // it starts empty every time
+  leads.set_disposable(config.dev || config.source.disposable_data());
+  if (!temporary)
+    storage::process_disk_reserve().open(directory->path());
   is_new_server = opened->is_new;
   return {};
 }
@@ -82,17 +97,22 @@ void node::parts::give_cluster(actors::raft::raft_group_needs& needs) const {
   else if (storage.log->view().last_index().value == 0)
     needs.options.configuration.Clear();
   needs.save_identity = [this](const storage::cluster_identity& identity) {
-    const auto saved = storage::write_cluster_identity(directory->cluster_identity(), identity);
-    if (!saved)
-      actors::fatal("failed to save the cluster ID: " +
-                    storage::remedy_while_running(saved.error()));
+    store_identity(*directory, identity);
   };
-  needs.refetch = [this](const std::string& reason) {
-    actors::log::error("raft: {}; restarting to refetch the data from the leader", reason);
-    if (const auto requested = storage::request_refetch(*directory, reason); !requested)
-      actors::fatal(reason + ", and " + storage::remedy_while_running(requested.error()));
-    restart_process();
-  };
+  needs.refetch = [this](const std::string& reason) { refetch(reason, std::nullopt); };
+}
+
+// The identity goes last: the former data must never appear under it.
+void node::parts::refetch(const std::string& reason,
+                          std::optional<messages::history_id> successor) const {
+  actors::log::error("raft: {}; restarting to refetch the data from the leader", reason);
+  if (const auto requested = storage::request_refetch(*directory, reason); !requested)
+    actors::fatal(reason + ", and " + storage::remedy_while_running(requested.error()));
+  if (successor)
+    store_identity(*directory, {.id = successor->cluster,
+                                .generation = static_cast<std::uint32_t>(successor->generation),
+                                .has_other_voters = true});
+  restart_process();
 }
 
 }  // namespace troupe::agent

@@ -363,7 +363,41 @@ int adopt_cluster(const command& self, const std::vector<std::string>& args, con
     return wrong_words(self, flags, "Error: this command takes no arguments", with);
   if (const auto response = client.expect("PUT", "/v1/operator/cluster/adopt"); !response)
     return failed_request(with, "Error adopting the cluster", response.error());
-  with.out("Adopted the cluster: agents now accept its data\n");
+  with.out("Adopted the cluster: agents whose own cluster is down now follow it\n");
+  return 0;
+}
+
+int discard_cluster(const command& self, const std::vector<std::string>& args,
+                    const terminal& with) {
+  api_client client;
+  messages::go_flags flags;
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (flags.rest().size() != 1)
+    return wrong_words(self, flags, "Error: expected one argument, the cluster to discard", with);
+  const auto& cluster = flags.rest().front();
+  const auto response =
+      client.expect("PUT", "/v1/operator/cluster/discard", {{"cluster", cluster}});
+  if (!response)
+    return failed_request(with, "Error discarding the cluster", response.error());
+  with.out("Discarded cluster " + cluster +
+           ": its responding servers move their data to damaged/, and join this one\n");
+  return 0;
+}
+
+int forget_cluster(const command& self, const std::vector<std::string>& args,
+                   const terminal& with) {
+  api_client client;
+  messages::go_flags flags;
+  client.add_flags(flags);
+  if (const auto done = read_flags(self, flags, args, with))
+    return *done;
+  if (!flags.rest().empty())
+    return wrong_words(self, flags, "Error: this command takes no arguments", with);
+  if (const auto response = client.expect("PUT", "/v1/agent/cluster/forget"); !response)
+    return failed_request(with, "Error forgetting the cluster", response.error());
+  with.out("This agent now accepts the state of the next server that responds\n");
   return 0;
 }
 
@@ -376,6 +410,17 @@ std::vector<command> operator_commands() {
        "a snapshot. This makes them accept it without one. It changes no data, so first write the "
        "intentions, tokens and keys that applications need.",
        "$0 operator cluster adopt", adopt_cluster},
+      {"operator cluster discard", "Give up a second cluster in the gossip pool",
+       "[options] CLUSTER",
+       "Run it on the cluster to keep. The servers of CLUSTER, which `$0 status` names, set their "
+       "data aside and join this cluster, and their agents follow. The token needs operator:write "
+       "in both clusters.",
+       "$0 operator cluster discard 5d41402abc4b2a77", discard_cluster},
+      {"operator cluster forget", "Make one agent accept an older state or another cluster",
+       "[options]",
+       "The agent forgets which cluster it follows and what it has seen of it. Revoked tokens and "
+       "intentions may then work again there. The token needs agent:write.",
+       "$0 operator cluster forget", forget_cluster},
       {"operator raft list-peers", "List the Raft peers", "[options]",
        "Lists the servers in the Raft configuration and how far each trails the leader. Use -stale "
        "if the cluster has no leader.",

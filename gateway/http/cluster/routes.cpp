@@ -4,6 +4,7 @@
 #include "gateway/http/cluster/status.hpp"
 #include "gateway/http/cluster/upgrade.hpp"
 #include "gateway/http/route_table.hpp"
+#include "messages/cluster/monitor.pb.h"
 #include "messages/problems/problems.pb.h"
 
 namespace troupe::gateway::routing {
@@ -29,6 +30,39 @@ void serve_problems(gateway& self, exchange& what) {
   ask(self, ticket, target::problems, local, renderer_of<problem_list>);
 }
 
+struct cluster_discard {
+  using message = m::DiscardCluster;
+  using reply = m::ClusterDiscarded;
+  static constexpr auto ask = target::router;
+  static m::result<message> parse(api_request& http) {
+    const std::string_view cluster = http.value("cluster");
+    if (cluster.empty() || cluster.find_first_not_of("0123456789abcdef-") != std::string_view::npos)
+      return m::failure{m::errc::bad_request,
+                        "?cluster must be the ID of a cluster that `troupe status` lists"};
+    auto request = write_request<message>(http);
+    if (request)
+      request->set_cluster(std::string(cluster));
+    return request;
+  }
+  static api_response render(reply& done, const api_request& http) {
+    return json_response(done, http.pretty);
+  }
+};
+
+struct cluster_forget {
+  using message = m::ForgetCluster;
+  using reply = m::Done;
+  static api_response render(reply& /*done*/, const api_request& /*http*/) { return {}; }
+};
+
+void serve_cluster_forget(gateway& self, exchange& what) {
+  auto request = write_request<m::ForgetCluster>(what.request);
+  if (!request)
+    return respond(self, what, render_failure(request.error()));
+  const auto ticket = wait_for_answer(self, what, target::cluster_monitor, *request, answer_margin);
+  ask(self, ticket, target::cluster_monitor, *request, renderer_of<cluster_forget>);
+}
+
 constexpr method_handler get_utilization{http_method::get, &refuse_utilization};
 
 constexpr route_traits snapshot_route{body_kind::snapshot, admit_as::method, url_only};
@@ -47,6 +81,8 @@ constexpr route all_cluster_routes[] = {
     {"/v1/operator/autopilot/health", {{get<autopilot_health>}}},
     {"/v1/operator/autopilot/state", {{get<autopilot_state>}}},
     {"/v1/operator/cluster/adopt", {{put<cluster_adopt>}}, plain_route},
+    {"/v1/operator/cluster/discard", {{put<cluster_discard>}}, plain_route},
+    {"/v1/agent/cluster/forget", {{{PUT, &serve_cluster_forget}}}, plain_route},
     {"/v1/operator/replication", {{get<replication_status>}}},
     {"/v1/operator/replication/source/", {{put<replication_accept_source>}}, plain_route},
     {"/v1/operator/upgrade/status", {{get<upgrade_status>}}},

@@ -19,7 +19,19 @@ class seen_state_test : public testing::Test {
     next_.set_policy_index(at.index);
     seen_.note(datacenter, next_, 0s, now_);
     next_.Clear();
-    return seen_.of(datacenter).position;
+    messages::SeenState sent;
+    seen_.describe(datacenter, {}, sent);
+    return position_of(sent);
+  }
+
+  // Only this server responds, for long enough.
+  state_position hear_only(const state_position& at) {
+    hear(at);
+    now_ += 3s;
+    hear(at);
+    const auto now = seen_.instant_of(now_);
+    seen_.with_core("dc1", [&](auto& core) { core.on_survey(now, now); });
+    return hear(at);
   }
 
   seen_state seen_;
@@ -30,7 +42,7 @@ class seen_state_test : public testing::Test {
 TEST_F(seen_state_test, goes_back_only_with_a_new_generation) {
   EXPECT_EQ(hear({7, 0, 50}).index, 50U);
   EXPECT_EQ(hear({7, 0, 40}).index, 50U);
-  EXPECT_EQ(hear({7, 1, 30}).index, 30U);
+  EXPECT_EQ(hear_only({7, 1, 30}).index, 30U);
   EXPECT_EQ(hear({7, 0, 60}).index, 30U);
   EXPECT_EQ(hear({}).index, 30U);  // a server of an earlier release
   EXPECT_EQ(hear({8, 0, 5}, "dc2").index, 5U);
@@ -38,20 +50,21 @@ TEST_F(seen_state_test, goes_back_only_with_a_new_generation) {
 
 TEST_F(seen_state_test, a_new_cluster_is_an_outage_until_it_is_adopted) {
   hear({7, 0, 50});
-  now_ += 10s;
-  EXPECT_EQ(hear({8, 0, 90}).cluster_id, 7U);
+  now_ += 7s;
+  EXPECT_EQ(hear_only({8, 0, 90}).cluster_id, 7U);
   EXPECT_EQ(seen_.age(now_), 10s);
   next_.set_adopted(true);
   EXPECT_EQ(hear({8, 0, 3}), (state_position{8, 0, 3}));
   EXPECT_EQ(seen_.age(now_), 0s);
 }
 
-TEST_F(seen_state_test, a_restart_keeps_the_index_and_accepts_a_new_cluster) {
-  seen_.restore({7, 0, 50});
-  EXPECT_EQ(hear({7, 0, 40}).index, 50U);
+TEST_F(seen_state_test, a_restart_keeps_the_index_and_the_cluster) {
+  hear({7, 0, 50});
+  const auto stored = seen_.cores().at("dc1").known();
   seen_.reset("dc1", nullptr);
-  seen_.restore({7, 0, 50});
-  EXPECT_EQ(hear({8, 0, 3}).cluster_id, 8U);
+  seen_.restore("dc1", stored);
+  EXPECT_EQ(hear_only({8, 0, 3}).cluster_id, 7U);
+  EXPECT_EQ(hear({7, 0, 40}).index, 50U);
 }
 
 TEST_F(seen_state_test, the_age_is_that_of_the_most_current_local_server) {

@@ -9,6 +9,7 @@ from faults import namespaces
 from faults.chaos.api import retry
 from faults.chaos.availability import wait_for_redundancy
 from faults.chaos.discovery import EXTERNAL_NODE
+from faults.chaos.problems import wait_until_listed
 from faults.chaos.workers import suspended
 
 _tables = itertools.count()
@@ -140,17 +141,20 @@ def stall_disk(run, node, fault):
     run.reachability.stalled.remove(node)
 
 
-def fill_disk(run, node, fault):
+@contextlib.contextmanager
+def full_disk(node):
     usage = shutil.disk_usage(node.disk)
     namespaces.mount_memory(node.disk, (usage.used >> 20) + 20, namespaces.MS_REMOUNT)  # a small disk is cheaper to fill
     node.fill_disk()
-    time.sleep(fault.seconds)
-    assert node.process.poll() in (None, 1), f"{node.label} crashed on a full disk with status {node.process.poll()}"
-    node.is_running = False  # it exits as soon as it needs space
-    node.process.expect_exit()
-    with killed(run, [node]):
-        node.free_disk()
-        namespaces.mount_memory(node.disk, usage.total >> 20, namespaces.MS_REMOUNT)
+    yield
+    assert not node.died(), f"{node.label} exited on a full disk"
+    node.free_disk()
+    namespaces.mount_memory(node.disk, usage.total >> 20, namespaces.MS_REMOUNT)
+
+
+def fill_disk(run, node, fault):
+    with full_disk(node):
+        time.sleep(fault.seconds)
 
 
 def damage_files(data, variant):
@@ -201,19 +205,28 @@ def restore(run, node, fault):
         retry(servers, "GET", marker, until=lambda response: response.status == 404)
 
 
+def using(run, servers):
+    """The workers that may use the API of one of them."""
+    return [worker for worker in run.workers if worker.node in servers or (worker.writes and not worker.node)]
+
+
+def resume_replication(run, servers):
+    if servers[0].datacenter == "dc1":
+        cluster = retry(servers, "GET", "/v1/agent/self").json()["Stats"]["raft"]["cluster_id"]
+        retry(run.topology.datacenters["dc2"].servers, "PUT", f"/v1/operator/replication/source/dc1?cluster-id={cluster}")
+
+
 def rebuild(run, node, fault):
     """All servers lose their disks and form an empty cluster, which is restored later. They cannot know that, but all other agents can."""
     servers = run.topology.servers_beside(node)
-    direct = [worker for worker in run.workers if worker.node in servers or (worker.writes and not worker.node)]
-    with suspended(direct):
+    with suspended(using(run, servers)):
         with saved(run, servers) as snapshot, killed(run, servers):
             for server in servers:
                 server.wipe()
         retry(servers, "PUT", "/v1/catalog/register", EXTERNAL_NODE)  # so that sessions are possible
+        wait_until_listed(node, "cluster_refused")
         time.sleep(fault.seconds / 2)
         retry(servers, "PUT", "/v1/snapshot", snapshot, timeout=60)
         for server in servers:
             retry([server], "GET", "/v1/kv/items/0?stale")
-        if node.datacenter == "dc1":
-            cluster = retry(servers, "GET", "/v1/agent/self").json()["Stats"]["raft"]["cluster_id"]
-            retry(run.topology.datacenters["dc2"].servers, "PUT", f"/v1/operator/replication/source/dc1?cluster-id={cluster}")
+        resume_replication(run, servers)

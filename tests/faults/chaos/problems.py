@@ -5,7 +5,7 @@ import contextlib
 from faults.chaos.api import RECOVERY_SECONDS, Api
 from faults.chaos.checks import SERVERS, Verdict
 from faults.chaos.workers import Worker
-from support.problems import PATH, list_when
+from support.problems import PATH, list_when, problem
 
 LASTING_SECONDS = 9
 
@@ -21,6 +21,11 @@ def watcher(node, history):
             )
 
     return Worker(poll, 0.5)
+
+
+def wait_until_listed(node, kind, **fields):
+    with contextlib.closing(Api(node, 10)) as api:
+        return problem(api, kind, **fields)
 
 
 def wait_until_empty(topology):

@@ -39,8 +39,7 @@ class Reachability:
         for node in self.topology.nodes:
             local, primary = self.leader(node.datacenter), self.leader("dc1")
             is_cut = any(obstacle <= link for obstacle in list(self.obstacles) for link in ({node, local}, {local, primary}))
-            is_up = node.process.poll() is None  # a full disk ends a server before the fault restarts it
-            leaders = (local.label, primary.label) if local and primary and is_up and not is_cut else None
+            leaders = (local.label, primary.label) if local and primary and not is_cut else None
             self.history.record("reach", self.history.now(), node.label, value=leaders)
 
     def workers(self):

@@ -7,7 +7,7 @@ import shutil
 import time
 import traceback
 
-from faults.chaos import injection, problems
+from faults.chaos import injection, operations, problems
 from faults.chaos.api import RECOVERY_SECONDS
 from faults.chaos.availability import observing
 from faults.chaos.checks import CHECKS, deadline, lacks_evidence
@@ -15,7 +15,7 @@ from faults.chaos.discovery import Discovery
 from faults.chaos.history import History
 from faults.chaos.reachability import Reachability
 from faults.chaos.revocations import Revocations
-from faults.chaos.schedule import FAULTS_PER_EPISODE, episodes
+from faults.chaos.schedule import FAULTS_PER_EPISODE, OPERATIONS, episodes
 from faults.chaos.topology import Topology
 from faults.chaos.workers import running
 from faults.chaos.writes import Writes
@@ -89,7 +89,7 @@ class Run:
         start = self.history.now()
         try:
             with observing(self, node, fault) if fault.is_single else contextlib.nullcontext():
-                getattr(injection, fault.kind)(self, node, fault)
+                getattr(operations if fault.kind in OPERATIONS else injection, fault.kind)(self, node, fault)
         finally:
             self.history.record("fault", start, node.label, value=fault)
 

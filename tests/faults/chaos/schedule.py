@@ -27,6 +27,20 @@ KINDS = {
     "restore": [None],
     "rebuild": [None],
 }
+# The functions of operations.py. Each has an episode of its own, after every fourth.
+OPERATIONS = {
+    "restore_older": [None],
+    "clone_client": [None],
+    "roll_back": [None],
+    "recovered_copy": ["new ID", "same ID"],
+    "recover_quorum": ["together", "one at a time"],
+    "wrong_join": [None],
+    "start_from_snapshot": [None],
+    "add_servers": ["voters", "read replicas"],
+    "replace_server": ["new disk", "new address"],
+    "reboot": [None],
+    "fill_all_disks": [None],
+}
 # These show most in combination with others.
 DECK = [*KINDS, "restart_client", "restart_client", "cut_from_servers", "partial_restart"]
 # In every fourth episode each datacenter has one fault only. Even a short run has the first two.
@@ -89,6 +103,13 @@ def draw_single_faults(choices, generator):
     ]
 
 
+def draw_operation(seed, number):
+    """In turn, so that consecutive seeds have all of them."""
+    choices = [(kind, variant) for kind, variants in OPERATIONS.items() for variant in variants]
+    (kind, variant), generator = choices[(2 * seed + number) % len(choices)], random.Random(f"{seed} {number}")
+    return Fault(kind, generator.choice(list(CLIENTS)), generator.choice(SERVERS), variant, 0, 13)
+
+
 def episodes(seed, seconds):
     """Lists of overlapping faults. Kinds are dealt from a shuffled deck, so that a short run has most of them."""
     generator, deck, result = random.Random(seed), [], []
@@ -105,4 +126,6 @@ def episodes(seed, seconds):
                 episode.append(fault)
                 deck.remove(kind)
         result.append(sorted(episode, key=lambda fault: fault.delay))
+        if number % 4 == 3:
+            result.append([draw_operation(seed, number // 4)])
     return result

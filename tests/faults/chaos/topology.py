@@ -1,9 +1,12 @@
 """Two federated datacenters with TLS and ACLs, and an application with a sidecar at each client agent."""
 
 import base64
+import contextlib
+import itertools
 import json
 import os
 
+from faults import cluster
 from faults.chaos.api import RECOVERY_SECONDS, Api, retry
 from faults.chaos.schedule import CLIENTS
 from faults.cluster import LOCKED, datacenter, line
@@ -28,8 +31,6 @@ SERVER_SETTINGS = {
     "retry_join_wan": [f"{net}.{n}" for net in NETWORKS.values() for n in (1, 2, 3)],
     "retry_interval_wan": "1s",
     "session_ttl_min": "1s",
-    # With only two voters left, a damaged one would need an operator.
-    "autopilot": {"cleanup_dead_servers": False},
     # A crash replays from a snapshot, and a server that was away may need one.
     "raft_snapshot_threshold": 100,
     "raft_snapshot_interval": "5s",
@@ -41,8 +42,7 @@ def configure(node, ca):
     name = f"{'server' if node.is_server else 'client'}.{node.datacenter}.consul"
     own = ca.issue(name, f"subjectAltName=DNS:{name}", "extendedKeyUsage=serverAuth,clientAuth")
     tls = own.settings(ca) | dict.fromkeys(("verify_incoming", "verify_outgoing", "verify_server_hostname"), True)
-    file = node.home / "agent.json"
-    file.write_text(json.dumps(json.loads(file.read_text()) | {"tls": {"internal_rpc": tls}} | (SERVER_SETTINGS if node.is_server else {})))
+    node.configure(tls={"internal_rpc": tls}, **(SERVER_SETTINGS if node.is_server else {}))
 
 
 class Topology:
@@ -50,6 +50,7 @@ class Topology:
 
     def __init__(self, home, cleanup, **settings):
         self.home, self.cleanup, self.datacenters = home, cleanup, {}
+        self.free_hosts = itertools.count(100)
         (home / "tls").mkdir()
         ca = certificate(home / "tls", "ca", *CA)
         for name, net in NETWORKS.items():
@@ -89,6 +90,34 @@ class Topology:
         with node.network.entered():
             node.application = mesh.service(Api(node, 30), name, to, token, Address=node.address)
 
+    @contextlib.contextmanager
+    def spare(self, like):
+        """A further host with the configuration of `like`. It is not started, and is gone for good afterwards."""
+        own, number = self.datacenters[like.datacenter], next(self.free_hosts)
+        name, address, settings = f"spare-{number}", f"{own.net}.{number}", json.loads((like.home / "agent.json").read_text())
+        for key in ("node_name", "data_dir", "bind_addr"):
+            del settings[key]
+        (own.home / name).mkdir()
+        spare = cluster.node(name, address, own.home / name, settings, 512)
+        spare.datacenter, spare.label = like.datacenter, f"{like.datacenter}/{name}"
+        self.cleanup.callback(spare.close)
+        own.switch.connect(name, spare.network, address)
+        spare.network.run("ip", "route", "add", "default", "via", f"{own.net}.254")
+        yield spare
+        assert not spare.died(), f"{spare.label} exited by itself"
+        spare.kill()
+        for server in own.servers:
+            if name in retry([server], "GET", "/v1/agent/members").text:
+                retry([server], "PUT", f"/v1/agent/force-leave/{name}")
+
+    def move(self, node):
+        """Gives a stopped node another address."""
+        net = NETWORKS[node.datacenter]
+        node.address = f"{net}.{next(self.free_hosts)}"
+        for command in ("address flush dev eth0", f"address add {node.address}/24 dev eth0", f"route add default via {net}.254"):
+            node.network.run("ip", *command.split())
+        node.configure(bind_addr=node.address)
+
     def servers_beside(self, node):
         """Those of its datacenter, including itself."""
         return self.datacenters[node.datacenter].servers
@@ -101,12 +130,15 @@ class Topology:
         return {"leader": leader, "follower-1": first, "follower-2": second} | {node.name: node for node in own.nodes}
 
     def wait_for_agents(self):
+        def are_all_alive(response):
+            return response.status == 200 and all((each["Status"] == 1) != each["Name"].startswith("spare") for each in response.json())
+
         def has_three_voters(response):
             return response.status == 200 and sum(server["Voter"] for server in response.json()["Servers"]) == 3
 
         for node in self.nodes:
             assert not node.died(), f"{node.label} exited by itself"
-            retry([node], "GET", "/v1/agent/members", until=lambda got: got.status == 200 and {m["Status"] for m in got.json()} == {1})
+            retry([node], "GET", "/v1/agent/members", until=are_all_alive)
         for each in self.datacenters.values():
             retry(each.servers, "GET", "/v1/operator/autopilot/health", until=has_three_voters)
             each.wait_until_whole(RECOVERY_SECONDS)

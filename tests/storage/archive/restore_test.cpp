@@ -195,13 +195,13 @@ TEST_F(restore, that_is_given_up_leaves_nothing) {
 TEST_F(restore, adopts_the_cluster_after_its_last_commit_and_across_a_restart) {
   state.run(put("a", "saved"));
   save(state);
-  ASSERT_TRUE(state.machine().observe_policy(
-      [&](std::uint64_t) { EXPECT_FALSE(state.machine().is_adopted()); }));
+  state.machine().observe_policy(
+      [&](std::uint64_t) { EXPECT_FALSE(state.machine().facts().is_adopted); });
   run_all(state, steps(file, "r"));
-  EXPECT_TRUE(state.machine().is_adopted());
+  EXPECT_TRUE(state.machine().facts().is_adopted);
   state.close();
   ASSERT_TRUE(state.open());
-  EXPECT_TRUE(state.machine().is_adopted());
+  EXPECT_TRUE(state.machine().facts().is_adopted);
 }
 
 // One that was down gets the leader's own snapshot, perhaps in the middle.
@@ -225,7 +225,7 @@ TEST_F(restore, goes_on_where_a_snapshot_of_a_server_came_in_between) {
     ASSERT_TRUE(adopted) << adopted.error().detail;
     ASSERT_TRUE(other.log().reset_to(adopted->position));
     ASSERT_TRUE(other.machine().restore(*adopted));
-    EXPECT_EQ(other.machine().is_adopted(), copied_before == all.size());
+    EXPECT_EQ(other.machine().facts().is_adopted, copied_before == all.size());
     for (auto* each : {&one, &other})
       run_all(*each, {all.begin() + static_cast<std::ptrdiff_t>(copied_before), all.end()});
     for (auto* each : {&one, &other}) {

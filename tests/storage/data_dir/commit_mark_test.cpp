@@ -68,15 +68,39 @@ TEST(policy_index, is_reported_before_the_write_is_visible_and_again_after_a_res
   replica store(folder.path());
   std::vector<std::pair<std::uint64_t, std::uint64_t>> reported;  // with the applied index
   const auto note = [&](std::uint64_t index) { reported.emplace_back(index, store.index()); };
-  ASSERT_TRUE(store.machine().observe_policy(note));
+  store.machine().observe_policy(note);
   m::Command revocation;
   revocation.mutable_node_trust()->set_revoke("n1");
   store.run(revocation);
   store.run(put("a", "1"));
   store.close();
   ASSERT_TRUE(store.open());
-  ASSERT_TRUE(store.machine().observe_policy(note));
+  store.machine().observe_policy(note);
   EXPECT_EQ(reported, (decltype(reported){{0, 0}, {1, 0}, {1, 1}, {1, 2}}));
+}
+
+TEST(policy_index, ignores_a_new_token_also_after_a_restart_but_not_its_change_or_deletion) {
+  const temporary_directory folder;
+  replica store(folder.path());
+  std::uint64_t reported = 0;
+  m::Command command;
+  auto& set = *command.mutable_acl()->mutable_token_set();
+  set.set_create(true);
+  set.mutable_token()->set_accessor_id("accessor");
+  set.mutable_token()->set_secret_id("secret");
+  EXPECT_FALSE(store.machine().facts().has_data);
+  store.run(command);
+  store.close();
+  ASSERT_TRUE(store.open());
+  store.machine().observe_policy([&](std::uint64_t index) { reported = index; });
+  EXPECT_TRUE(store.machine().facts().has_data);
+  EXPECT_EQ(reported, 0U);
+  set.set_create(false);
+  store.run(command);
+  EXPECT_EQ(reported, 2U);
+  command.mutable_acl()->set_token_delete("accessor");
+  store.run(command);
+  EXPECT_EQ(reported, 3U);
 }
 
 }  // namespace

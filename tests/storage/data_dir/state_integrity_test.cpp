@@ -257,8 +257,10 @@ TEST_F(state_integrity_test, a_repeated_recovery_replaces_the_first_one) {
   ASSERT_TRUE(recover_quorum(*directory, *server, servers_named({"s1"}), 1));
   EXPECT_EQ(server->log->view().last_index().value, 4U);
   EXPECT_EQ(latest_configuration(*server).servers_size(), 1);
-  EXPECT_EQ(parse_cluster_identity(read_small_file(directory->cluster_identity())),
-            (cluster_identity{.id = 7, .generation = 1, .recovery_index = 4}));
+  EXPECT_EQ(
+      parse_cluster_identity(read_small_file(directory->cluster_identity())),
+      (cluster_identity{.id = 7, .generation = server->identity.generation, .recovery_index = 4}));
+  EXPECT_EQ(messages::recoveries(server->identity.generation), 1U);
 }
 
 }  // namespace

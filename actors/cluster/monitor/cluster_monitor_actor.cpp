@@ -1,0 +1,316 @@
+#include "actors/cluster/monitor/cluster_monitor_actor.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+
+#include "actors/cluster/monitor/discard.hpp"
+#include "actors/cluster/monitor/server_survey.hpp"
+#include "actors/runtime/errors.hpp"
+#include "actors/runtime/own_request.hpp"
+#include "actors/runtime/seen_state.hpp"
+#include "actors/runtime/spawn_metered.hpp"
+#include "actors/telemetry/log.hpp"
+#include "messages/catalog/catalog.pb.h"
+#include "messages/cluster/consul_member.hpp"
+#include "messages/cluster/server_tags.hpp"
+#include "messages/error_reason.hpp"
+#include "messages/gossip/gossip.pb.h"
+#include "messages/limits/freshness.hpp"
+#include "messages/network/host_port.hpp"
+
+namespace troupe::actors::cluster_monitor {
+
+namespace {
+
+using namespace std::chrono_literals;
+using history::history_core;
+using history::instant;
+
+constexpr auto monitor_tick = 500ms;
+constexpr auto quiet_survey_interval = 1900ms;
+constexpr auto survey_timeout = 3s;
+constexpr auto finding_lifetime = 8s;  // covers a survey that waits for a silent server
+constexpr auto rollback_notice = 1h;
+constexpr auto bootstrap_probation = 60s;
+
+class cluster_monitor_state {
+ public:
+  using pointer = caf::stateful_actor<cluster_monitor_state>*;
+  static constexpr const char* name = "cluster_monitor";
+
+  explicit cluster_monitor_state(pointer self) : self_(self) {}
+  ~cluster_monitor_state() { self_->system().registry().erase(registered_name); }
+
+  caf::behavior start(dependencies given) {
+    with_ = std::move(given);
+    started_ = now();
+    if (with_.server != nullptr)
+      self_->send(with_.pool, m::SubscribeToMembers{});
+    on_tick();
+    return {
+        [this](const m::MemberEvent& event) { on_members(event); },
+        [this](const m::ForgetCluster& request) { return on_forget(request); },
+        [this](const m::DiscardCluster& request) { return on_discard(request); },
+        // From its own timers.
+        [this](const m::StatePosition& successor) {
+          with_.join({successor.cluster_id(), successor.generation()},
+                     "an operator has discarded this server's cluster");
+        },
+        [this](const m::ClusterMonitorTick&) { on_tick(); },
+    };
+  }
+
+ private:
+  struct datacenter_watch {
+    instant began{0};
+    std::size_t missing = 0;  // responses to the survey
+    std::uint32_t logged_epoch = 0;
+  };
+
+  instant now() const { return seen_.instant_of(seen_state::clock::now()); }
+  bool is_own_cluster(const std::string& datacenter) const {
+    return with_.server != nullptr && datacenter == with_.datacenter;
+  }
+
+  void on_tick() {
+    self_->delayed_send(self_, monitor_tick, m::ClusterMonitorTick{});
+    if (with_.server != nullptr)
+      survey_peers();
+    for (const auto& [datacenter, core] : seen_.cores()) {
+      if (is_own_cluster(datacenter))
+        continue;
+      report(datacenter, core);
+      if (core.wants_survey(now()))
+        survey(datacenter);
+    }
+  }
+
+  bool begin_survey(datacenter_watch& watch, std::chrono::nanoseconds interval) {
+    if (watch.missing > 0 || now() < watch.began + interval)
+      return false;
+    watch.began = now();
+    watch.missing = 1;
+    return true;
+  }
+
+  // -- as a client of a datacenter -------------------------------------------------------
+
+  // Each response brings the server's state to the core, even a refusal.
+  void survey(const std::string& datacenter) {
+    auto& watch = watches_[datacenter];
+    if (!begin_survey(watch, m::limits::server_probe_interval_per_member *
+                                 static_cast<int>(with_.pool_members())))
+      return;
+    const auto done = [this, &watch, datacenter] {
+      if (--watch.missing == 0)
+        seen_.with_core(datacenter,
+                        [&](history_core& core) { core.on_survey(watch.began, now()); });
+    };
+    for (const auto all = with_.servers->all(); const auto& [id, link] : *all) {
+      if (link.server.datacenter() != datacenter)
+        continue;
+      ++watch.missing;
+      self_
+          ->request(caf::actor_cast<caf::actor>(link.router), survey_timeout, m::DatacentersQuery{})
+          .then([done](const m::Datacenters&) { done(); }, [done](const caf::error&) { done(); });
+    }
+    done();
+  }
+
+  void report(const std::string& datacenter, const history_core& core) {
+    const auto followed = m::history_text(core.known().followed);
+    if (std::exchange(watches_[datacenter].logged_epoch, core.epoch()) != core.epoch())
+      log::info("agent: following cluster {} of {}, and refetching cached results", followed,
+                datacenter);
+    if (const auto other = core.refused(now()))
+      raise_condition(
+          {"cluster_refused", datacenter,
+           fmt::format("Agents refuse cluster {} of {}", m::history_text(*other), datacenter),
+           fmt::format("Its servers form a new cluster, which replaces {} only after a restore or "
+                       "`troupe operator cluster adopt`",
+                       followed)},
+          3 * monitor_tick);
+    if (now() - core.rolled_back_at() < rollback_notice)
+      raise_condition(
+          {"rollback", datacenter,
+           fmt::format("The servers of {} have gone back to an earlier state", datacenter),
+           "Agents have refetched their data and registered again", false},
+          3 * monitor_tick);
+  }
+
+  caf::result<m::Done> on_forget(const m::ForgetCluster& request) {
+    auto context = request.context();
+    const auto datacenter = context.datacenter().empty() ? with_.datacenter : context.datacenter();
+    context.clear_datacenter();
+    if (auto allowed = authorize(with_.access, context, resource::agent, with_.node, access::write);
+        !allowed)
+      return to_caf(allowed.error());
+    if (datacenter != with_.datacenter && !seen_.cores().contains(datacenter))
+      return to_caf({m::errc::bad_request,
+                     "this agent has no record of that datacenter; only servers track other ones"});
+    seen_.forget(datacenter);
+    clear_condition("state_behind", {});
+    return m::Done();
+  }
+
+  // -- as a server -----------------------------------------------------------------------
+
+  void on_members(const m::MemberEvent& event) {
+    const bool is_alive =
+        event.kind() == m::MemberEvent::JOINED || event.kind() == m::MemberEvent::UPDATED;
+    for (const auto& member : event.members())
+      with_.nodes->set({member.name(), std::string(m::tag_of(member, "id")),
+                        m::host_port(member.addr(), static_cast<std::uint16_t>(member.port()))},
+                       is_alive);
+  }
+
+  void survey_peers() {
+    const bool is_urgent = with_.server->has_rival() || latest_.own.status.low_on_space() ||
+                           with_.server->quorum_lacks_space();
+    if (!begin_survey(watches_[with_.datacenter], is_urgent ? 0ms : quiet_survey_interval))
+      return;
+    self_->request(with_.raft_peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
+        .then([this](m::RaftStatus& status) {
+          next_ = {{with_.id, with_.node, std::move(status)}, {}};
+          observe(next_.own);
+          for (const auto all = with_.servers->all(); const auto& [id, link] : *all) {
+            if (link.server.datacenter() == with_.datacenter)
+              ask_peer(link);
+          }
+          on_peer_done();
+        });
+  }
+
+  void ask_peer(const link::server_link& link) {
+    ++watches_[with_.datacenter].missing;
+    self_->request(link.raft_peer, survey_timeout, as_this_node<m::RaftStatusQuery>())
+        .then(
+            [this, server = link.server](m::RaftStatus& status) {
+              next_.others.push_back({server.id(), server.node(), std::move(status)});
+              observe(next_.others.back());
+              on_peer_done();
+            },
+            [this, server = link.server](const caf::error& why) {
+              if (server.runs_consul() &&
+                  from_caf(why).reason == m::error_reason::handshake_rejected)
+                on_live_consul_server(server.node());
+              on_peer_done();
+            });
+  }
+
+  template <class Step>
+  void decide(Step step) {
+    if (next_.own.is_new())
+      return;
+    const auto successor = seen_.with_core(with_.datacenter, [&](history_core& core) {
+      core.serve(next_.own.history(), next_.role());
+      return step(core) == history::event::replaced ? std::optional(core.known().followed)
+                                                    : std::nullopt;
+    });
+    if (successor)
+      with_.join(*successor, "the cluster was recovered from a quorum loss without this server");
+  }
+
+  void observe(const surveyed_server& server) {
+    if (!server.is_new())
+      decide([&](history_core& core) { return core.observe(server.report(), now()); });
+  }
+
+  void on_peer_done() {
+    auto& watch = watches_[with_.datacenter];
+    if (--watch.missing > 0)
+      return;
+    decide([&](history_core& core) { return core.on_survey(watch.began, now()); });
+    // One survey may span an election.
+    if (const auto* other = next_.second_leader();
+        other != nullptr && latest_.second_leader() != nullptr)
+      raise_condition({"second_leader", {}, "Both " + with_.node + " and " + other->node + " lead"},
+                      finding_lifetime);
+    latest_ = next_;
+    for (auto& found : latest_.conditions())
+      raise_condition(std::move(found), finding_lifetime);
+    exclude_foreign_servers();
+    with_.server->set_quorum_lacks_space(latest_.quorum_lacks_space());
+    m::TransferRaftLeadership transfer;
+    transfer.set_id(latest_.successor_with_space());
+    if (!transfer.id().empty())
+      caf::anon_send(with_.raft_peer, std::move(transfer));
+  }
+
+  void exclude_foreign_servers() {
+    std::set<std::string> names;
+    for (const auto all = with_.servers->all(); const auto& [id, link] : *all) {
+      const auto& node = link.server.node();
+      if (with_.nodes->is_foreign(node) &&
+          std::ranges::count(latest_.others, node, &surveyed_server::node) == 0)
+        names.insert(node);  // silence does not make it one of ours
+    }
+    const auto silent = names.size();
+    const auto& configured = latest_.own.status.configuration().servers();
+    for (const auto& other : latest_.others) {
+      if (!latest_.is_foreign(other))
+        continue;
+      names.insert(other.node);
+      // Two leaders may both have added a new server.
+      if (latest_.own.status.is_leader() && other.report().is_live() &&
+          !latest_.is_voter(other.id) &&
+          std::ranges::count(configured, other.id, &m::RaftServer::id) > 0) {
+        m::RemoveRaftServer removal;
+        removal.set_id(other.id);
+        caf::anon_send(with_.raft_peer, std::move(removal));
+      }
+    }
+    with_.server->set_has_rival(names.size() > silent);
+    if (with_.nodes->set_foreign(names))
+      caf::anon_send(with_.leader_duties, m::MemberEvent{});
+  }
+
+  // Consul would add this server to its Raft configuration, and its clients would use it.
+  void on_live_consul_server(const std::string& node) {
+    if (!with_.give_up || now() > started_ + bootstrap_probation)
+      return;
+    log::error(
+        "agent: this server has bootstrapped its own cluster, but the Consul server {} of its "
+        "datacenter is running. Stop Consul's servers first, or rehearse with -drill",
+        node);
+    const auto stop = std::exchange(with_.give_up, nullptr);
+    self_->request(with_.pool, caf::infinite, m::LeavePool{})
+        .then([stop](const m::Done&) { stop(); }, [stop](const caf::error&) { stop(); });
+  }
+
+  caf::result<m::ClusterDiscarded> on_discard(const m::DiscardCluster& request) {
+    if (!request.has_successor())
+      return discard_cluster(*self_, with_, latest_, request);
+    if (request.cluster() != m::history_text(with_.server->history()))
+      return to_caf({m::errc::conflict, "it no longer belongs to that cluster"});
+    if (!request.dry_run())  // after the response has left
+      self_->delayed_send(self_, discard_delay, request.successor());
+    return m::ClusterDiscarded();
+  }
+
+  pointer self_;
+  dependencies with_;
+  seen_state& seen_ = process_seen_state();
+  instant started_{0};
+  std::map<std::string, datacenter_watch> watches_;
+  server_survey latest_;
+  server_survey next_;
+};
+
+}  // namespace
+
+caf::actor spawn_cluster_monitor(caf::actor_system& system, dependencies given) {
+  auto monitor = spawn_metered(
+      system, [given = std::move(given)](cluster_monitor_state::pointer self) mutable {
+        return self->state.start(std::move(given));
+      });
+  system.registry().put(registered_name, caf::actor_cast<caf::strong_actor_ptr>(monitor));
+  return monitor;
+}
+
+}  // namespace troupe::actors::cluster_monitor

@@ -1,0 +1,42 @@
+// On every agent: surveys servers for actors/runtime/history, and acts on its decisions.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <caf/actor.hpp>
+#include <caf/atom.hpp>
+
+#include "actors/rpc/transport/link_directory.hpp"
+#include "actors/runtime/authorize.hpp"
+#include "actors/runtime/leadership.hpp"
+#include "actors/runtime/node_directory.hpp"
+
+namespace troupe::actors::cluster_monitor {
+
+// In the actor system's registry: the routers start before it.
+inline constexpr auto registered_name = caf::atom("cluster");
+
+struct dependencies {
+  std::string datacenter;
+  std::string node;
+  std::string id;
+  access_rules access;
+  std::shared_ptr<const link::link_directory> servers;
+  caf::actor pool;
+  std::function<std::size_t()> pool_members;
+  // Of a server.
+  leadership* server = nullptr;
+  caf::actor raft_peer;
+  caf::actor leader_duties;
+  std::shared_ptr<node_directory> nodes;
+  // Sets the data aside, and restarts the process as a server of that history.
+  std::function<void(m::history_id successor, const std::string& reason)> join;
+  // Stops the agent. Set if it has just bootstrapped alone.
+  std::function<void()> give_up;
+};
+
+caf::actor spawn_cluster_monitor(caf::actor_system& system, dependencies given);
+
+}  // namespace troupe::actors::cluster_monitor

@@ -1,0 +1,138 @@
+#include "actors/cluster/monitor/server_survey.hpp"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include <fmt/format.h>
+
+#include "actors/runtime/seen_state.hpp"
+#include "messages/cluster/link.pb.h"
+
+namespace troupe::actors::cluster_monitor {
+
+namespace {
+
+using surveyed_list = std::vector<const surveyed_server*>;
+
+std::ptrdiff_t configured_voters(const server_survey& survey) {
+  return std::ranges::count(survey.own.status.configuration().servers(), false,
+                            &messages::RaftServer::non_voter);
+}
+
+surveyed_list responding_voters(const server_survey& survey) {
+  surveyed_list voters;
+  if (survey.is_voter(survey.own.id))
+    voters.push_back(&survey.own);
+  for (const auto& other : survey.others) {
+    if (survey.is_voter(other.id) && !survey.is_foreign(other))
+      voters.push_back(&other);
+  }
+  return voters;
+}
+
+condition conflict_with(const surveyed_server& own, const surveyed_list& servers) {
+  const auto theirs = messages::history_text(servers.front()->history());
+  std::vector<std::string> names;
+  bool is_live = false;
+  for (const auto* server : servers) {
+    names.push_back(server->node);
+    is_live = is_live || server->report().is_live();
+  }
+  std::ranges::sort(names);
+  return {"cluster_conflict", theirs,
+          fmt::format("Cluster {} shares the gossip pool with this one, {}", theirs,
+                      messages::history_text(own.history())),
+          fmt::format("It has {} leader. Its servers: {}", is_live ? "a" : "no",
+                      fmt::join(names, ", ")),
+          is_live};
+}
+
+// As after a restore of files that were copied from running servers.
+std::optional<condition> incomplete_logs(const server_survey& survey) {
+  const auto voters = responding_voters(survey);
+  const auto refilling =
+      std::ranges::count_if(voters, [](const auto* one) { return one->status.refilling(); });
+  const auto has_leader = [](const auto* one) { return !one->status.leader_id().empty(); };
+  if (refilling == 0 || 2 * refilling < configured_voters(survey) ||
+      std::ranges::any_of(voters, has_leader))
+    return std::nullopt;
+  const auto* best = std::ranges::max(voters, {}, [](const auto* one) {
+    return std::tuple(one->status.last_log_term(), one->status.last_log_index(), one->node);
+  });
+  return condition{
+      "incomplete_logs", best->node,
+      fmt::format("{} of {} voters may lack acknowledged writes, and do not vote", refilling,
+                  configured_voters(survey)),
+      fmt::format("Of the {} that respond, {} has the longest log", voters.size(), best->node)};
+}
+
+}  // namespace
+
+history::report surveyed_server::report() const {
+  auto made = report_of(status.state());
+  made.of = history();
+  if (!status.has_state()) {  // up to 0.12.0
+    made.is_complete = !status.leader_id().empty();
+    made.lag = std::chrono::milliseconds(status.last_contact_ms());
+  }
+  return made;
+}
+
+history::role server_survey::role() const {
+  return configured_voters(*this) == 1 && is_voter(own.id) ? history::role::only_voter
+                                                           : history::role::server;
+}
+
+bool server_survey::is_foreign(const surveyed_server& other) const {
+  return !own.is_new() && !other.is_new() && !history::is_same(own.history(), other.history());
+}
+
+bool server_survey::is_voter(const std::string& id) const {
+  return std::ranges::any_of(own.status.configuration().servers(),
+                             [&](const auto& one) { return one.id() == id && !one.non_voter(); });
+}
+
+std::vector<condition> server_survey::conditions() const {
+  std::map<messages::history_id, surveyed_list> foreign;
+  for (const auto& other : others) {
+    if (is_foreign(other))
+      foreign[other.history()].push_back(&other);
+  }
+  std::vector<condition> found;
+  found.reserve(foreign.size());
+  for (const auto& [id, servers] : foreign)
+    found.push_back(conflict_with(own, servers));
+  if (auto blocked = incomplete_logs(*this))
+    found.push_back(*std::move(blocked));
+  if (own.status.low_on_space())
+    found.push_back({"disk_full", own.node, "The disk of server " + own.node + " is full"});
+  return found;
+}
+
+const surveyed_server* server_survey::second_leader() const {
+  const auto leads = [this](const surveyed_server& one) {
+    return one.status.is_leader() && one.report().is_live() && !is_foreign(one);
+  };
+  const auto found = std::ranges::find_if(others, leads);
+  return leads(own) && found != others.end() ? &*found : nullptr;
+}
+
+bool server_survey::quorum_lacks_space() const {
+  const auto voters = responding_voters(*this);
+  const auto low =
+      std::ranges::count_if(voters, [](const auto* one) { return one->status.low_on_space(); });
+  return low > 0 && 2 * (std::ssize(voters) - low) <= configured_voters(*this);
+}
+
+std::string server_survey::successor_with_space() const {
+  if (!own.status.is_leader() || !own.status.low_on_space() || quorum_lacks_space())
+    return {};
+  for (const auto* voter : responding_voters(*this)) {
+    if (!voter->status.low_on_space() && !voter->status.stopping() && voter->report().is_live())
+      return voter->id;
+  }
+  return {};
+}
+
+}  // namespace troupe::actors::cluster_monitor

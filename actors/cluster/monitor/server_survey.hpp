@@ -1,0 +1,40 @@
+// What a server concludes from the Raft status of the servers in its pool. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "actors/runtime/conditions.hpp"
+#include "actors/runtime/history/history_core.hpp"
+#include "messages/cluster/raft.pb.h"
+
+namespace troupe::actors::cluster_monitor {
+
+struct surveyed_server {
+  std::string id;
+  std::string node;
+  messages::RaftStatus status;
+
+  messages::history_id history() const { return {status.cluster_id(), status.generation()}; }
+  history::report report() const;
+  bool is_new() const {
+    return history() == messages::history_id() && status.last_log_index() == 0;
+  }
+};
+
+struct server_survey {
+  surveyed_server own;
+  std::vector<surveyed_server> others;  // that responded
+
+  history::role role() const;
+  bool is_foreign(const surveyed_server& other) const;
+  bool is_voter(const std::string& id) const;
+  std::vector<condition> conditions() const;
+  // Another live leader of the same history; null: none.
+  const surveyed_server* second_leader() const;
+  bool quorum_lacks_space() const;
+  // For a leader that is low on space; empty: none.
+  std::string successor_with_space() const;
+};
+
+}  // namespace troupe::actors::cluster_monitor

@@ -1,0 +1,59 @@
+// Keeps a clone from taking a live member's node ID, or from leaving under its name.
+#include <string_view>
+#include <unordered_map>
+
+#include "actors/gossip_member/gossip_pool.hpp"
+
+namespace troupe::actors::gossip {
+
+namespace {
+
+// Each join looks at every member, so the tags are not decoded. Empty: none.
+std::string_view node_id_in(std::string_view tags) {
+  using namespace std::string_view_literals;
+  constexpr std::size_t uuid_bytes = 36;
+  // The key "id", and the two MessagePack headers of a string of that length.
+  for (const auto prefix : {"\xa2id\xda\x00\x24"sv, "\xa2id\xd9\x24"sv}) {
+    if (const auto at = tags.find(prefix); at != std::string_view::npos)
+      return tags.substr(at + prefix.size(), uuid_bytes);
+  }
+  return {};
+}
+
+}  // namespace
+
+// Another name at the same address is a renamed node, and the same name is SWIM's to decide.
+std::optional<pool_output::id_conflict> gossip_pool::find_id_conflict(
+    const std::vector<swim::remote_record>& records, bool is_joining) const {
+  std::optional<pool_output::id_conflict> conflict;
+  if (settings_.filter.kind == serf::pool_kind::any)
+    return conflict;
+  std::unordered_map<std::string_view, const swim::remote_record*> by_id;
+  for (const auto& record : records) {
+    const auto id = node_id_in(directory_.identity(record.identity).meta);
+    if (record.state == swim::member_state::alive && !id.empty())
+      by_id.emplace(id, &record);
+  }
+  swim_.for_each_member([&](swim::member_number member, const swim::member_record& known) {
+    if (known.is_gone())
+      return;
+    const auto found = by_id.find(node_id_in(directory_.identity(known.identity()).meta));
+    if (found == by_id.end() || found->second->about == member)
+      return;
+    const auto ours = directory_.where(known.identity());
+    const auto theirs = directory_.where(found->second->identity);
+    if (ours != theirs)
+      conflict = {is_joining ? ours : theirs, is_joining ? theirs : ours};
+  });
+  return conflict;
+}
+
+void gossip_pool::note_name_holder(const std::vector<swim::remote_record>& records) {
+  for (const auto& record : records) {
+    if (record.about == self_)
+      is_name_taken_ = record.state == swim::member_state::alive &&
+                       directory_.where(record.identity) != settings_.advertise;
+  }
+}
+
+}  // namespace troupe::actors::gossip

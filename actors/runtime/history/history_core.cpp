@@ -1,0 +1,263 @@
+#include "actors/runtime/history/history_core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "messages/limits/freshness.hpp"
+
+namespace troupe::actors::history {
+
+namespace {
+
+using messages::limits::outdated_after;
+using std::chrono::seconds;
+
+constexpr seconds connect_wait{2};
+constexpr seconds report_delay_max{1};  // an earlier sign of life may have been in flight
+constexpr seconds claim_tolerance{5};
+constexpr seconds sighting_lifetime{15};
+constexpr seconds rival_survey_interval{60};
+constexpr std::size_t histories_max = 8;
+
+bool is_later_recovery(history_id one, history_id of) {
+  return is_same({one.cluster, 0}, {of.cluster, 0}) &&
+         messages::recoveries(one.generation) > messages::recoveries(of.generation);
+}
+
+// Whether the two cannot be in one log: their terms overlap, and are not the same.
+bool contradict(const messages::log_mark& one, const messages::log_mark& other) {
+  if (one.term_start == 0 || other.term_start == 0)
+    return false;
+  if (one.term_start == other.term_start)
+    return one.term_stamp != other.term_stamp;
+  return one.term_start <= other.index && other.term_start <= one.index;
+}
+
+}  // namespace
+
+bool report::is_live() const {
+  return is_complete && lag <= outdated_after;
+}
+
+bool is_same(history_id one, history_id other) {
+  return one.generation == other.generation &&
+         (one.cluster == other.cluster || one.cluster == 0 || other.cluster == 0);
+}
+
+raft_admission admit_raft(history_id own, bool has_log, history_id sender, bool sender_leads) {
+  // A server with a log learns the ID from that log, not from the first leader that claims it.
+  if (sender_leads && !has_log && own == history_id() && sender != own)
+    return raft_admission::join;
+  return is_same(own, sender) ? raft_admission::accept : raft_admission::reject;
+}
+
+bool may_add(history_id leader, const candidate& server) {
+  if (server.has_other_leader)
+    return false;
+  return admit_raft(server.of, server.has_log, leader, true) != raft_admission::reject ||
+         (!server.decides && is_later_recovery(leader, server.of));
+}
+
+bool is_rebuilt_source(std::uint64_t recorded, std::uint64_t source) {
+  return recorded != 0 && recorded != source;
+}
+
+history_core::history_core(memory stored, milliseconds election_wait)
+    : known_(std::move(stored)), election_wait_(election_wait) {}
+
+void history_core::serve(history_id own, role as) {
+  role_ = as;
+  if (std::exchange(known_.followed, own) != own) {
+    known_.live_at = {};
+    others_.clear();
+  }
+}
+
+event history_core::observe(const report& from, instant now) {
+  if (role_ == role::agent) {
+    if (from.of.cluster == 0)
+      return event::none;
+    if (known_.followed.cluster == 0)
+      known_.followed = from.of;
+  }
+  return is_same(known_.followed, from.of) ? observe_own(from, now) : observe_other(from, now);
+}
+
+event history_core::observe_own(const report& from, instant now) {
+  heard_at_ = now;
+  if (!from.is_complete)
+    return event::none;
+  // 0.12.0 stored no log position, by which a rollback since then would show.
+  if (from.is_live() && known_.live_at == instant() && from.log.index != 0)
+    known_.policy_index = 0;
+  known_.live_at = std::max(known_.live_at, now - from.lag);
+  for (auto& [id, other] : others_) {
+    other.own_is_lost = other.own_is_lost && !from.is_live();
+    if (known_.live_at > other.claim_seen_at + report_delay_max)
+      reject(id, other.latest.claim);
+  }
+  if (role_ != role::agent)
+    return event::none;
+  if (from.refuted_epoch == epoch_ || contradict(known_.log, from.log)) {
+    if (!from.is_live())  // it may be the one with the lost writes
+      return event::none;
+    start_at(from);
+    rolled_back_at_ = now;
+    return event::rolled_back;
+  }
+  known_.policy_index = std::max(known_.policy_index, from.policy_index);
+  if (from.claim > known_.claim) {
+    known_.claim = from.claim;
+    known_.is_adopted = from.is_adopted;
+    rolled_back_at_ = {};
+  }
+  if (from.log.index > known_.log.index) {
+    known_.log = from.log;
+    advanced_at_ = now;
+  }
+  const bool is_behind = from.log.index != 0 && from.log.index < known_.log.index;
+  if (from.is_live() && !is_behind)
+    known_.at_stake = from.at_stake;
+  // Only the leader can tell a rollback from lag, and only a survey finds a rival's servers.
+  is_in_doubt_ = is_in_doubt_ ||
+                 (from.is_live() && is_behind && now - advanced_at_ > outdated_after) ||
+                 (from.has_rival && now - surveyed_at_ > rival_survey_interval);
+  return event::none;
+}
+
+event history_core::observe_other(const report& from, instant now) {
+  std::erase_if(others_,
+                [&](const auto& each) { return now - each.second.last_seen > sighting_lifetime; });
+  if (others_.size() >= histories_max && !others_.contains(from.of))
+    return event::none;
+  const auto [found, is_new] = others_.try_emplace(from.of);
+  auto& other = found->second;
+  if (is_new)
+    other.first_seen = now;
+  if (is_new || from.claim > other.latest.claim) {
+    // A claim that was seen to change is recent, whatever the servers' clocks say.
+    other.claim_at = std::max(now - from.claim_age, other.live_at);
+    other.claim_seen_at = now;
+    other.latest = from;
+  }
+  other.last_seen = now;
+  if (from.is_live() && from.claim < other.latest.claim && now - other.live_at > claim_tolerance) {
+    other.claim_at = now - from.claim_age;  // a rollback has undone the later claim
+    other.latest = from;
+  }
+  if (from.is_live() && from.claim == other.latest.claim) {
+    other.latest = from;
+    other.live_at = now - from.lag;
+  }
+  return follow_if_due(now);
+}
+
+event history_core::on_survey(instant began, instant now) {
+  surveyed_at_ = now;
+  is_in_doubt_ = false;
+  const milliseconds wait = heard_at_ >= began ? election_wait_ : connect_wait;
+  for (auto& [id, other] : others_) {
+    // Time in which this node was paused or cut off from everyone proves nothing.
+    if (other.last_seen < began)
+      other.first_seen = now;
+    other.own_is_lost = began >= std::max(other.first_seen, known_.live_at) + wait;
+  }
+  return follow_if_due(now);
+}
+
+void history_core::forget() {
+  const auto epoch = epoch_;
+  *this = history_core({}, election_wait_);
+  epoch_ = epoch + 1;
+}
+
+event history_core::follow_if_due(instant now) {
+  const other_history* newest = nullptr;
+  for (const auto& [id, other] : others_) {
+    if (other.own_is_lost && now - other.live_at <= outdated_after && may_follow(other) &&
+        (newest == nullptr || other.claim_at > newest->claim_at))
+      newest = &other;
+  }
+  if (newest == nullptr)
+    return event::none;
+  reject(known_.followed, known_.claim);
+  known_.live_at = newest->live_at;
+  start_at(newest->latest);
+  others_.clear();
+  rolled_back_at_ = {};
+  return event::replaced;
+}
+
+bool history_core::may_follow(const other_history& other) const {
+  const bool is_agent = role_ == role::agent;
+  if (is_agent && known_.at_stake == stake::disposable)
+    return true;
+  if (is_rejected(other) || role_ == role::only_voter)
+    return false;
+  if (is_recent(other) && is_later_recovery(other.latest.of, known_.followed))
+    return true;
+  return is_agent &&
+         ((is_recent(other) && other.latest.is_adopted) || known_.at_stake == stake::registrations);
+}
+
+void history_core::start_at(const report& from) {
+  known_.followed = from.of;
+  known_.claim = from.claim;
+  known_.is_adopted = from.is_adopted;
+  known_.at_stake = from.at_stake;
+  known_.policy_index = from.policy_index;
+  known_.log = from.log;
+  ++epoch_;
+}
+
+void history_core::reject(history_id of, std::uint64_t claim) {
+  auto& all = known_.rejected;
+  if (const auto found = std::ranges::find(all, of, &rejected_claim::of); found != all.end()) {
+    found->claim = std::max(found->claim, claim);
+    return;
+  }
+  if (all.size() >= histories_max)
+    all.erase(all.begin());
+  all.push_back({of, claim});
+}
+
+bool history_core::is_rejected(const other_history& other) const {
+  return std::ranges::any_of(known_.rejected, [&](const rejected_claim& one) {
+    return one.of == other.latest.of && one.claim >= other.latest.claim;
+  });
+}
+
+bool history_core::is_recent(const other_history& other) const {
+  return other.claim_at + claim_tolerance > known_.live_at;
+}
+
+bool history_core::wants_survey(instant now) const {
+  const bool is_live = now - known_.live_at <= 2 * outdated_after;
+  return is_in_doubt_ || std::ranges::any_of(others_, [&](const auto& each) {
+           return now - each.second.last_seen <= sighting_lifetime &&
+                  !(is_live && is_rejected(each.second));
+         });
+}
+
+access history_core::access_to(history_id other) const {
+  const auto found = others_.find(other);
+  // Replicators use this access, and tell sources apart by the cluster ID alone.
+  if (role_ != role::agent || found == others_.end() || !found->second.own_is_lost ||
+      is_rejected(found->second) || other.cluster == known_.followed.cluster)
+    return access::none;
+  return is_recent(found->second) ? access::register_services : access::operate;
+}
+
+std::optional<history_id> history_core::refused(instant now) const {
+  for (const auto& [id, other] : others_) {
+    if (other.own_is_lost && now - other.live_at <= sighting_lifetime && !may_follow(other))
+      return id;
+  }
+  return std::nullopt;
+}
+
+bool history_core::has_adopted(std::uint64_t cluster) const {
+  return known_.followed.cluster == cluster && known_.is_adopted;
+}
+
+}  // namespace troupe::actors::history

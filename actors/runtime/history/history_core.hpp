@@ -1,0 +1,137 @@
+// Decides which history of one datacenter a node follows. Pure; README.md has the decision table.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "messages/cluster/history.hpp"
+
+namespace troupe::actors::history {
+
+using messages::history_id;
+using std::chrono::milliseconds;
+using instant = milliseconds;  // on a monotonic clock that began as Unix time; 0: never
+
+inline constexpr milliseconds default_election_wait{10'000};
+
+// What leaving a history would lose. The values of this and the next travel between nodes.
+enum class stake : std::uint8_t { data = 0, registrations = 1, disposable = 2 };
+// What a node may ask of a history that it does not follow.
+enum class access : std::uint8_t { none = 0, operate = 1, register_services = 2 };
+enum class role : std::uint8_t { agent, server, only_voter };
+enum class event : std::uint8_t { none, replaced, rolled_back };
+
+// What one server says.
+struct report {
+  history_id of;
+  std::uint64_t claim = 0;
+  milliseconds claim_age{0};
+  bool is_adopted = false;
+  stake at_stake = stake::data;
+  milliseconds lag{0};
+  bool is_complete = true;
+  std::uint64_t policy_index = 0;  // of the last write that may have reduced access
+  messages::log_mark log = {};
+  // From a leader that has not committed what the node saw in that epoch.
+  std::optional<std::uint32_t> refuted_epoch = {};
+  bool has_rival = false;
+
+  bool is_live() const;
+};
+
+struct rejected_claim {
+  history_id of;
+  std::uint64_t claim = 0;
+
+  auto operator<=>(const rejected_claim&) const = default;
+};
+
+// What survives a restart.
+struct memory {
+  history_id followed;
+  std::uint64_t claim = 0;
+  bool is_adopted = false;
+  stake at_stake = stake::disposable;
+  std::uint64_t policy_index = 0;
+  messages::log_mark log;
+  instant live_at{0};
+  std::vector<rejected_claim> rejected;  // the oldest first
+
+  auto operator<=>(const memory&) const = default;
+};
+
+// A cluster has no ID during its bootstrap, or while it has a server of 0.10.0.
+bool is_same(history_id one, history_id other);
+
+enum class raft_admission : std::uint8_t { accept, join, reject };
+raft_admission admit_raft(history_id own, bool has_log, history_id sender, bool sender_leads);
+
+struct candidate {
+  history_id of;
+  bool has_log = false;
+  bool has_other_leader = false;
+  bool decides = true;  // up to 0.12.0, a server leaves a lost history only when it is added
+};
+bool may_add(history_id leader, const candidate& server);
+
+// Replicas follow only the cluster that their datacenter has recorded; 0: none yet.
+bool is_rebuilt_source(std::uint64_t recorded, std::uint64_t source);
+
+class history_core {
+ public:
+  explicit history_core(memory stored = {}, milliseconds election_wait = default_election_wait);
+
+  // For a server's own datacenter.
+  void serve(history_id own, role as);
+  event observe(const report& from, instant now);
+  // Every known server has responded or failed since `began`.
+  event on_survey(instant began, instant now);
+  // The operator's override.
+  void forget();
+
+  const memory& known() const { return known_; }
+  std::uint32_t epoch() const { return epoch_; }
+  bool wants_survey(instant now) const;
+  access access_to(history_id other) const;
+  // A live history that needs an operator before it replaces the lost one.
+  std::optional<history_id> refused(instant now) const;
+  bool has_adopted(std::uint64_t cluster) const;
+  // 0: there was none since the last claim.
+  instant rolled_back_at() const { return rolled_back_at_; }
+
+ private:
+  struct other_history {
+    report latest;
+    instant first_seen{0};
+    instant last_seen{0};
+    instant live_at{0};
+    instant claim_seen_at{0};
+    instant claim_at{0};
+    bool own_is_lost = false;
+  };
+
+  event observe_own(const report& from, instant now);
+  event observe_other(const report& from, instant now);
+  event follow_if_due(instant now);
+  void start_at(const report& from);
+  void reject(history_id of, std::uint64_t claim);
+  bool is_rejected(const other_history& other) const;
+  bool is_recent(const other_history& other) const;
+  bool may_follow(const other_history& other) const;
+
+  memory known_;
+  milliseconds election_wait_;
+  role role_ = role::agent;
+  std::map<history_id, other_history> others_;
+  std::uint32_t epoch_ = 0;
+  instant heard_at_{0};
+  instant advanced_at_{0};
+  instant surveyed_at_{0};
+  instant rolled_back_at_{0};
+  bool is_in_doubt_ = false;  // until the next survey
+};
+
+}  // namespace troupe::actors::history

@@ -1,0 +1,125 @@
+#include "deploy/agent/node/seen_state_files.hpp"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include "actors/runtime/failed_sync.hpp"
+#include "actors/runtime/outside.hpp"
+#include "actors/telemetry/log.hpp"
+#include "storage/data_dir/checked_file.hpp"
+
+namespace troupe::agent {
+
+namespace {
+
+namespace history = actors::history;
+
+constexpr std::string_view remote_prefix = "seen-state-";
+
+storage::checked_fields seen_fields(const history::memory& known) {
+  using std::to_string;
+  std::string rejected = to_string(known.rejected.size());
+  for (const auto& [of, claim] : known.rejected)
+    rejected += fmt::format(" {} {} {}", of.cluster, of.generation, claim);
+  return {{"cluster_id", to_string(known.followed.cluster)},
+          {"generation", to_string(known.followed.generation)},
+          {"index", to_string(known.policy_index)},
+          {"claim", to_string(known.claim)},
+          {"adopted", known.is_adopted ? "1" : "0"},
+          {"stake", to_string(static_cast<int>(known.at_stake))},
+          {"log_index", to_string(known.log.index)},
+          {"term_start", to_string(known.log.term_start)},
+          {"term_stamp", to_string(known.log.term_stamp)},
+          {"live_at_ms", to_string(known.live_at.count())},
+          {"rejected", rejected}};
+}
+
+// 0.12.0 wrote only the first three fields.
+history::memory parse_seen(storage::checked_fields fields) {
+  const auto number = [&](std::string_view name) { return storage::number_field(fields, name); };
+  history::memory known{.followed = {number("cluster_id"), number("generation")},
+                        .claim = number("claim"),
+                        .is_adopted = number("adopted") != 0,
+                        .at_stake = static_cast<history::stake>(number("stake")),
+                        .policy_index = number("index"),
+                        .log = {number("log_index"), number("term_start"), number("term_stamp")},
+                        .live_at = history::instant(number("live_at_ms")),
+                        .rejected = {}};
+  std::istringstream words(fields["rejected"]);
+  std::size_t count = 0;
+  words >> count;
+  for (history::rejected_claim one; words >> one.of.cluster >> one.of.generation >> one.claim;)
+    known.rejected.push_back(one);
+  return known;
+}
+
+// The log position and the time change constantly.
+bool is_save_due(history::memory saved, const history::memory& known) {
+  constexpr std::chrono::minutes refresh_interval{10};
+  if (known.live_at - saved.live_at > refresh_interval || known.log.index < saved.log.index)
+    return true;
+  saved.live_at = known.live_at;
+  saved.log.index = known.log.index;
+  return saved != known;
+}
+
+}  // namespace
+
+seen_state_files::seen_state_files(std::filesystem::path data_dir, std::string datacenter)
+    : data_dir_(std::move(data_dir)), datacenter_(std::move(datacenter)) {}
+
+std::filesystem::path seen_state_files::file_of(const std::string& datacenter) const {
+  return data_dir_ /
+         (datacenter == datacenter_ ? "seen-state" : std::string(remote_prefix) + datacenter);
+}
+
+void seen_state_files::load(actors::seen_state& into) {
+  const std::lock_guard lock(mutex_);
+  std::vector datacenters{datacenter_};
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator(data_dir_, ignored)) {
+    const auto name = entry.path().filename().string();
+    if (name.starts_with(remote_prefix) && !entry.path().has_extension())
+      datacenters.push_back(name.substr(remote_prefix.size()));
+  }
+  for (const auto& datacenter : datacenters) {
+    const auto text = storage::read_if_present(file_of(datacenter));
+    if (text && text->empty())
+      continue;
+    auto fields = text ? storage::parse_checked_file(*text) : std::nullopt;
+    if (!fields)
+      actors::log::warn("agent: {}; an outdated server may go unnoticed",
+                        text ? file_of(datacenter).string() + " is damaged" : text.error().detail);
+    // The agent may have been moved to another datacenter.
+    else if (fields->try_emplace("datacenter", datacenter).first->second == datacenter)
+      into.restore(datacenter, saved_[datacenter] = parse_seen(*std::move(fields)));
+  }
+}
+
+void seen_state_files::save(const actors::seen_state& from, bool all) {
+  const std::lock_guard lock(mutex_);
+  const auto clock_step = history::instant(actors::unix_now_ns() / 1'000'000) -
+                          from.instant_of(actors::seen_state::clock::now());
+  for (const auto& [datacenter, core] : from.cores()) {
+    auto& saved = saved_[datacenter];
+    auto known = core.known();
+    // Gossip supplies the name.
+    const bool is_plain = datacenter.find_first_of("/.\n") == std::string::npos;
+    if (!is_plain || (all ? saved == known : !is_save_due(saved, known)))
+      continue;
+    if (known.live_at != history::instant())
+      known.live_at += clock_step;
+    auto fields = seen_fields(known);
+    fields["datacenter"] = datacenter;
+    const auto done =
+        actors::exit_if_sync_failed(storage::write_checked_file(file_of(datacenter), fields));
+    if (done)
+      saved = core.known();
+    if (!std::exchange(has_failed_, !done) && !done)
+      actors::log::warn("agent: cannot store {}: {}", file_of(datacenter).string(),
+                        done.error().detail);
+  }
+}
+
+}  // namespace troupe::agent

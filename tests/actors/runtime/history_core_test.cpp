@@ -1,0 +1,117 @@
+#include "actors/runtime/history/history_core.hpp"
+
+#include <gtest/gtest.h>
+
+#include "actors/runtime/node_directory.hpp"
+
+namespace troupe::actors::history::core_cases {
+namespace {
+
+using namespace std::chrono_literals;
+using enum raft_admission;
+
+TEST(admit_raft, no_message_crosses_a_cluster_or_a_recovery) {
+  for (const bool has_log : {true, false}) {
+    for (const bool leads : {true, false}) {
+      for (const history_id other : {history_id{2, 1}, {2, 5}, {1, 0}, {1, 2}})
+        EXPECT_EQ(admit_raft({1, 1}, has_log, other, leads), reject);
+      EXPECT_EQ(admit_raft({1, 1}, has_log, {1, 1}, leads), accept);
+    }
+  }
+}
+
+TEST(admit_raft, accepts_peers_without_an_id_during_an_upgrade) {
+  EXPECT_EQ(admit_raft({1, 0}, true, {}, true), accept);
+  EXPECT_EQ(admit_raft({}, true, {1, 0}, true), accept);
+}
+
+TEST(admit_raft, an_empty_server_takes_the_id_of_a_leader_only) {
+  EXPECT_EQ(admit_raft({}, false, {1, 3}, true), join);
+  EXPECT_EQ(admit_raft({}, false, {1, 0}, false), accept);
+}
+
+TEST(may_add, takes_an_older_release_across_a_recovery_only_without_its_leader) {
+  EXPECT_TRUE(may_add({1, 1}, {}));
+  EXPECT_TRUE(may_add({1, 1}, {.of = {1, 0}, .has_log = true, .decides = false}));
+  EXPECT_FALSE(may_add({1, 1}, {.of = {1, 0}, .has_other_leader = true, .decides = false}));
+  EXPECT_FALSE(may_add({1, 1}, {.of = {1, 1}, .has_other_leader = true}));
+}
+
+// One survey a second. Returns when the server leaves its history, or 0.
+int leaves_at(history_core& core, int first, int last, int quorum_at) {
+  for (int second = first; second <= last; ++second) {
+    const instant now = 1s * second;
+    core.observe({.of = {1, 0}, .lag = second < quorum_at ? now : now - 1s * quorum_at}, now);
+    core.observe({.of = {1, 1}, .claim = 5}, now);
+    if (core.on_survey(now, now) == event::replaced)
+      return second;
+  }
+  return 0;
+}
+
+history_core server_core(role as = role::server, milliseconds wait = default_election_wait) {
+  history_core core({}, wait);
+  core.serve({1, 0}, as);
+  return core;
+}
+
+TEST(history_core, a_server_waits_for_elections_despite_a_delayed_heartbeat) {
+  auto usual = server_core();
+  auto slow = server_core(role::server, 30s);
+  auto alone = server_core(role::only_voter);
+  EXPECT_EQ(leaves_at(usual, 100, 200, 100), 110);
+  EXPECT_EQ(leaves_at(slow, 100, 200, 100), 130);
+  EXPECT_EQ(leaves_at(alone, 100, 200, 100), 0);
+}
+
+TEST(history_core, an_election_at_any_time_of_the_wait_rejects_the_recovery_for_good) {
+  for (int elected = 102; elected <= 110; ++elected) {
+    auto core = server_core();
+    EXPECT_EQ(leaves_at(core, 100, 200, elected), 0) << elected;
+  }
+}
+
+TEST(history_core, the_wait_starts_over_after_a_pause) {
+  auto core = server_core();
+  EXPECT_EQ(leaves_at(core, 100, 109, 100), 0);
+  EXPECT_EQ(leaves_at(core, 160, 200, 100), 170);
+}
+
+TEST(history_core, an_adoption_counts_even_if_the_servers_clock_makes_it_look_old) {
+  history_core core;
+  core.observe({.of = {1, 0}}, 10h);
+  for (const auto now : {10h + 5s, 10h + 10s}) {
+    core.observe({.of = {2, 0}, .claim = 5, .claim_age = 1h, .is_adopted = true}, now);
+    EXPECT_EQ(core.on_survey(now, now), event::none);
+  }
+  EXPECT_EQ(
+      core.observe({.of = {2, 0}, .claim = 6, .claim_age = 1h, .is_adopted = true}, 10h + 11s),
+      event::replaced);
+}
+
+TEST(history_core, neither_lag_nor_a_server_with_the_lost_writes_is_a_rollback) {
+  history_core core;
+  const auto see = [&](messages::log_mark log, milliseconds lag = 0s) {
+    return core.observe({.of = {1, 0}, .lag = lag, .log = log}, 1h);
+  };
+  EXPECT_EQ(see({90, 50, 1}), event::none);
+  EXPECT_EQ(see({60, 50, 1}), event::none);
+  EXPECT_EQ(see({49, 10, 7}), event::none);
+  EXPECT_EQ(see({95, 70, 2}), event::rolled_back);
+  EXPECT_EQ(see({90, 50, 1}, 1min), event::none);
+  EXPECT_EQ(core.observe({.of = {1, 0}, .refuted_epoch = 0}, 1h), event::none);
+  EXPECT_EQ(core.epoch(), 1U);
+}
+
+TEST(node_directory, a_renamed_node_is_no_clone_and_keeps_its_id) {
+  node_directory nodes;
+  nodes.set({"old", "id", "a:1"}, true);
+  EXPECT_EQ(nodes.holder({"new", "id", "a:1"}), "");
+  nodes.set({"new", "id", "a:1"}, true);
+  nodes.set({"old", "id", "a:1"}, false);
+  EXPECT_EQ(nodes.holder({"clone", "id", "b:1"}), "a:1");
+  EXPECT_EQ(nodes.holder({"new", "id", ""}), "");  // an older release
+}
+
+}  // namespace
+}  // namespace troupe::actors::history::core_cases

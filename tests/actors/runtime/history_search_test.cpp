@@ -1,0 +1,301 @@
+// Every short sequence of operator actions, with the real cores of an agent and of a server. The
+// checks use what has really happened, which the cores cannot see.
+#include <algorithm>
+#include <iostream>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "actors/runtime/history/history_core.hpp"
+#include "actors/runtime/node_directory.hpp"
+#include "tests/support/sizes.hpp"
+
+namespace troupe::actors::history::search_cases {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct cluster {
+  history_id id;
+  instant acted_at{};  // the last bootstrap, recovery, restore or adoption
+  bool is_adopted = false;
+  bool has_data = false;
+  bool is_up = true;
+  std::uint64_t writes = 0;  // one bit for each write that it holds
+  messages::log_mark log = {};
+};
+
+struct observer {
+  history_core core = history_core();
+  std::size_t home = 0;  // in world::clusters
+  instant saw_live_at{};
+  cluster seen = {};                         // its home at that time
+  std::map<std::size_t, instant> left = {};  // with the last act that it had seen of each
+};
+
+// How often each outcome was checked.
+std::map<std::string_view, int> outcomes;
+
+#define REQUIRE(claim) ((claim) ? void() : void(broken = #claim))
+
+struct world {
+  instant now = 1000h;
+  std::vector<cluster> clusters;
+  std::optional<cluster> copy;
+  observer agent;
+  observer server;
+  bool is_disposable = false;
+  bool is_cut = false;  // the observers, from the first cluster
+  bool is_offline = false;
+  unsigned next_write = 0;
+  const char* broken = nullptr;
+
+  cluster& home() { return clusters[agent.home]; }
+  bool reaches(std::size_t one) const { return clusters[one].is_up && !(is_cut && one == 0); }
+
+  void write(cluster& to, std::uint64_t entries) {
+    to.writes |= std::uint64_t{1} << next_write++;
+    to.log.index += entries;
+  }
+  void start(cluster& one) {
+    one.is_up = true;
+    write(one, 1);
+    one.log = {one.log.index, one.log.index, static_cast<std::uint64_t>(now.count())};
+  }
+  void found(cluster one, milliseconds ago = 0s) {
+    one.acted_at = now - ago;
+    start(clusters.emplace_back(one));
+  }
+  void adopt(cluster& one) const {
+    one.acted_at = now;
+    one.is_adopted = true;
+  }
+  history_id new_id() const { return {clusters.size() + 1, 0}; }
+
+  report report_to(const observer& node, const cluster& of) const {
+    const auto& known = node.core.known();
+    const auto held = of.has_data ? stake::data : stake::registrations;
+    const bool refutes = known.followed == of.id && known.log.index > of.log.index;
+    return {.of = of.id,
+            .claim = static_cast<std::uint64_t>(of.acted_at.count()),
+            .claim_age = now - of.acted_at,
+            .is_adopted = of.is_adopted,
+            .at_stake = is_disposable ? stake::disposable : held,
+            .policy_index = of.log.index,
+            .log = of.log,
+            .refuted_epoch = refutes ? std::optional(node.core.epoch()) : std::nullopt,
+            .has_rival = clusters.size() > 1};
+  }
+
+  // Other clusters respond first, which is the harder order.
+  void run(observer& node, bool is_server) const {
+    for (auto at = *this; at.now < now + 16s; at.now += 2s) {
+      const auto followed = node.core.known().followed;
+      const bool surveys = is_server || node.core.wants_survey(at.now);
+      if (is_server)
+        node.core.observe({.of = followed, .is_complete = false}, at.now);
+      for (const bool own : {false, true}) {
+        for (std::size_t i = 0; i < clusters.size(); ++i) {
+          if (reaches(i) && (clusters[i].id == followed) == own &&
+              (own || surveys || at.now == now))
+            node.core.observe(at.report_to(node, clusters[i]), at.now);
+        }
+      }
+      if (surveys)
+        node.core.on_survey(at.now, at.now);
+    }
+  }
+
+  bool replaces(const cluster& other, const observer& node, bool is_server) const {
+    const bool is_recovery =
+        other.id.cluster == node.seen.id.cluster &&
+        messages::recoveries(other.id.generation) > messages::recoveries(node.seen.id.generation);
+    return other.acted_at > node.saw_live_at &&
+           (is_recovery || (!is_server && (other.is_adopted || !node.seen.has_data)));
+  }
+
+  void check_move(observer& node, std::size_t to, bool is_server) {
+    ++outcomes[is_server ? "server moves" : "agent moves"];
+    REQUIRE(!reaches(node.home) && reaches(to));  // 1
+    const bool may_lose = is_server || (node.seen.has_data && !is_disposable);
+    REQUIRE(!may_lose || replaces(clusters[to], node, is_server));  // 2 and 5
+    if (node.left.contains(to) && !is_disposable) {
+      ++outcomes["returns"];
+      REQUIRE(clusters[to].acted_at > node.left[to]);  // 2
+    }
+    node.left[std::exchange(node.home, to)] = node.seen.acted_at;
+  }
+
+  void check_refusal(const observer& node, bool is_server) {
+    for (std::size_t i = 0; i < clusters.size(); ++i) {
+      if (!reaches(i))
+        continue;
+      ++outcomes["refusals"];
+      REQUIRE(!replaces(clusters[i], node, is_server) && (is_server || !is_disposable));  // 5, 6
+      REQUIRE(node.core.refused(now + 14s).has_value());                                  // 6
+    }
+  }
+
+  void check_rollback(bool is_noticed) {
+    const bool has_lost = (agent.seen.writes & ~home().writes) != 0;
+    outcomes["rollbacks"] += has_lost;
+    // It leaves no trace once a whole term begins beyond all that the agent has seen.
+    REQUIRE(is_noticed == (has_lost && home().log.term_start <= agent.seen.log.index));  // 3
+    REQUIRE(!is_noticed || agent.core.rolled_back_at() >= now);
+  }
+
+  void settle(observer& node, bool is_server) {
+    const auto epoch = node.core.epoch();
+    run(node, is_server);
+    const auto followed = static_cast<std::size_t>(
+        std::ranges::find(clusters, node.core.known().followed, &cluster::id) - clusters.begin());
+    if (followed != node.home) {
+      REQUIRE(node.core.epoch() > epoch);
+      check_move(node, followed, is_server);
+    } else if (!reaches(node.home)) {
+      return check_refusal(node, is_server);
+    } else if (!is_server) {
+      check_rollback(node.core.epoch() != epoch);
+    }
+    node.saw_live_at = now + 14s;
+    node.seen = clusters[node.home];
+    REQUIRE(is_server || node.core.known().policy_index == node.seen.log.index);  // 6
+    for (const auto& other : clusters) {
+      const bool is_own = other.id == node.seen.id;
+      REQUIRE(node.core.access_to(other.id) == access::none);
+      REQUIRE(may_add(other.id, {.of = node.seen.id, .has_log = true}) == is_own);  // 2
+      REQUIRE((admit_raft(node.seen.id, true, other.id, true) != raft_admission::reject) == is_own);
+    }
+  }
+
+  void settle() {
+    if (!is_offline) {
+      settle(agent, false);
+      settle(server, true);
+    }
+    now += 16s;
+  }
+
+  // 4: only while the agent is down may another host have its name or ID.
+  void check_clones() {
+    const node_claim original{"name", "id", "original"};
+    node_directory nodes;
+    nodes.set(original, true);
+    nodes.set(original, !is_offline);
+    REQUIRE(nodes.holder(original).empty());
+    for (const auto& clone : {node_claim{"name", "id", "b"}, {"name", "2", "b"}, {"2", "id", "b"}})
+      REQUIRE(nodes.holder(clone).empty() == is_offline);
+  }
+
+  // 6: whichever cluster the operator keeps, the command in the refusal brings the agent there.
+  void check_ways_back() {
+    for (std::size_t kept = 0; kept < clusters.size(); ++kept) {
+      auto next = *this;
+      next.is_cut = false;
+      for (auto& each : next.clusters)
+        each.is_up = each.id == clusters[kept].id;
+      auto forgetful = next.agent;
+      forgetful.core.forget();
+      forgetful.core.observe(next.report_to(forgetful, clusters[kept]), now);
+      next.adopt(next.clusters[kept]);
+      next.run(next.agent, false);
+      REQUIRE(next.agent.core.has_adopted(clusters[kept].id.cluster));
+      REQUIRE(next.agent.core.known().followed == clusters[kept].id);
+      REQUIRE(forgetful.core.known().followed == clusters[kept].id);
+    }
+  }
+};
+
+#undef REQUIRE
+
+void toggle_power(world& at) {
+  at.is_offline = !at.is_offline;
+  at.agent.core = history_core(at.agent.core.known());
+  at.server.core = history_core(at.server.core.known());
+  at.server.core.serve(at.server.seen.id, role::server);
+}
+
+template <class Try>
+void try_actions_on_copy(const world& from, const cluster& copy, const Try& attempt) {
+  attempt("recover", [&](world& at) {
+    auto recovered = copy;
+    recovered.id.generation =
+        messages::make_generation(messages::recoveries(copy.id.generation) + 1, at.clusters.size());
+    at.found(recovered);
+  });
+  attempt("restore", [&](world& at) {
+    at.found({.id = at.new_id(), .is_adopted = true, .has_data = copy.has_data});
+  });
+  if (copy.id == from.clusters[from.agent.home].id)
+    attempt("roll back", [&](world& at) { at.start(at.home() = copy); });
+}
+
+template <class Try>
+void try_actions(const world& from, const Try& attempt) {
+  attempt("copy", [](world& at) { at.copy = at.home(); });
+  attempt("cut or heal", [](world& at) { at.is_cut = !at.is_cut; });
+  attempt("stop or start the observers", toggle_power);
+  attempt("join staging", [](world& at) {
+    at.found({.id = at.new_id(), .is_adopted = true, .has_data = true}, 24h);
+  });
+  attempt("wipe", [](world& at) {
+    at.home().is_up = false;
+    at.found({.id = at.new_id()});
+  });
+  if (from.copy)
+    try_actions_on_copy(from, *from.copy, attempt);
+  if (from.clusters[from.agent.home].is_up)
+    attempt("write", [](world& at) {
+      at.write(at.home(), 10);
+      at.home().has_data = true;
+    });
+  for (std::size_t i = 0; i < from.clusters.size(); ++i) {
+    if (from.clusters[i].is_up) {
+      attempt("stop " + std::to_string(i), [i](world& at) { at.clusters[i].is_up = false; });
+      attempt("adopt " + std::to_string(i), [i](world& at) { at.adopt(at.clusters[i]); });
+    } else {
+      attempt("start " + std::to_string(i), [i](world& at) { at.start(at.clusters[i]); });
+    }
+  }
+}
+
+void search(const world& from, const std::string& path, int depth) {
+  try_actions(from, [&](const std::string& name, const auto& action) {
+    if (testing::Test::HasFailure())
+      return;
+    auto next = from;
+    action(next);
+    next.settle();
+    next.check_clones();
+    next.check_ways_back();
+    ++outcomes["states"];
+    ASSERT_STREQ(next.broken, nullptr) << path << name;
+    if (depth > 1)
+      search(next, path + name + ", ", depth - 1);
+  });
+}
+
+TEST(history_search, no_sequence_of_operator_actions_breaks_an_invariant) {
+  for (const auto at_stake : {stake::data, stake::registrations, stake::disposable}) {
+    world start;
+    start.is_disposable = at_stake == stake::disposable;
+    start.found({.id = start.new_id(), .has_data = at_stake != stake::registrations});
+    start.server.core.serve(start.home().id, role::server);
+    start.settle();
+    start.copy = start.home();
+    search(start, "stake " + std::to_string(static_cast<int>(at_stake)) + ": ",
+           troupe::tests::size(4, 5));
+  }
+  for (const auto* each :
+       {"states", "agent moves", "server moves", "returns", "refusals", "rollbacks"}) {
+    EXPECT_GT(outcomes[each], 0) << each;
+    std::cout << each << ": " << outcomes[each] << '\n';
+  }
+}
+
+}  // namespace
+}  // namespace troupe::actors::history::search_cases

@@ -1,0 +1,189 @@
+"""What operators do, rightly or by mistake. Each kind of schedule.OPERATIONS is a function as in injection.py."""
+
+import contextlib
+import json
+import shutil
+import subprocess
+import time
+import uuid
+
+from faults.chaos.api import retry
+from faults.chaos.availability import wait_for_redundancy
+from faults.chaos.injection import full_disk, killed, paused, resume_replication, saved, using
+from faults.chaos.lost_writes import losing_writes
+from faults.chaos.problems import wait_until_listed
+from faults.chaos.workers import suspended
+from support.agent import BINARY
+
+
+def data_of(node):
+    return node.disk / "data"
+
+
+def wait_for_voters(node, count):
+    retry([node], "GET", "/v1/operator/autopilot/state", until=lambda got: got.status == 200 and len(got.json()["Voters"]) == count)
+
+
+def wait_until_applied(servers):
+    for server in servers:
+        retry([server], "GET", "/v1/kv/items/0")
+        index = int(retry([server], "GET", "/v1/agent/self").json()["Stats"]["raft"]["commit_index"])
+        for other in servers:
+            retry([other], "GET", "/v1/agent/self", until=lambda got, at=index: applied_in(got) >= at)
+
+
+def applied_in(response):
+    return int(response.json()["Stats"]["raft"]["applied_index"]) if response.status == 200 else 0
+
+
+# -- History goes back. The other clients' writers wait meanwhile, so none of their checks is excused.
+
+
+def restore_older(run, node, fault):
+    servers = run.topology.servers_beside(node)
+    with saved(run, servers) as snapshot, losing_writes(run, servers):
+        retry(servers, "PUT", "/v1/snapshot", snapshot, timeout=60)
+
+
+def roll_back(run, node, fault):
+    servers = run.topology.servers_beside(node)
+    with saved(run, servers):
+        wait_until_applied(servers)
+        with paused(run, servers):
+            for server in servers:
+                shutil.copytree(data_of(server), server.disk / "image")
+        with losing_writes(run, servers), killed(run, servers):
+            for server in servers:
+                server.wipe()
+                (server.disk / "image").rename(data_of(server))
+    wait_until_listed(node, "rollback")
+    retry(servers, "PUT", "/v1/operator/cluster/adopt")
+
+
+def start_from_snapshot(run, node, fault):
+    servers, file = run.topology.servers_beside(node), run.home / "bootstrap.snap"
+    with suspended(using(run, servers)), saved(run, servers) as snapshot:
+        file.write_bytes(snapshot)
+        with losing_writes(run, servers), killed(run, servers):
+            for server in servers:
+                server.wipe()
+                server.configure(bootstrap_snapshot={"path": str(file)})
+        wait_for_voters(node, 3)
+        for server in servers:
+            server.configure(bootstrap_snapshot={})
+        resume_replication(run, servers)
+
+
+def recover_quorum(run, node, fault):
+    """`node` survives without the last writes. Then the others return."""
+    servers = run.topology.servers_beside(node)
+    lost = [server for server in servers if server is not node]
+    with suspended(using(run, lost)), saved(run, servers), run.reachability.obstructed([{server} for server in servers]):
+        wait_until_applied(servers)
+        node.kill()
+        with losing_writes(run, lost):
+            for server in lost:
+                server.kill()
+            subprocess.run([BINARY, "data-dir", "recover", "-alone", data_of(node)], check=True, capture_output=True)
+            node.start()
+        for count, server in enumerate(lost, 2):
+            server.start()
+            if fault.variant == "one at a time":
+                wait_for_voters(node, count)
+        if fault.variant == "together":
+            both = f"It has a leader. Its servers: {lost[0].name}, {lost[1].name}"
+            other = wait_until_listed(node, "cluster_conflict", Detail=both)["Subject"]
+            retry([node], "PUT", f"/v1/operator/cluster/discard?cluster={other}", timeout=30)
+        wait_for_voters(node, 3)
+
+
+# -- Another host appears. All clients keep running.
+
+
+def copy_disk(run, node, spare):
+    with paused(run, [node]):
+        shutil.copytree(data_of(node), data_of(spare))
+
+
+def recovered_copy(run, node, fault):
+    with run.topology.spare(node) as spare:
+        copy_disk(run, node, spare)
+        identity = data_of(spare) / "node-id"
+        if fault.variant == "new ID":
+            identity.write_text(str(uuid.uuid4()))
+        (data_of(spare) / "raft/peers.json").write_text(json.dumps([{"id": identity.read_text(), "address": f"{spare.address}:8300"}]))
+        spare.start()
+        wait_until_listed(node, "cluster_conflict" if fault.variant == "new ID" else "node_conflict")
+        with killed(run, [server for server in run.topology.servers_beside(node) if server is not node]):
+            time.sleep(fault.seconds)
+
+
+def wrong_join(run, node, fault):
+    with run.topology.spare(node) as spare:
+        spare.configure(bootstrap_expect=1)
+        spare.start()
+        retry([spare], "PUT", "/v1/operator/cluster/adopt")
+        wait_until_listed(node, "cluster_conflict")
+        with killed(run, run.topology.datacenters[node.datacenter].nodes[:1]):
+            time.sleep(fault.seconds)
+
+
+def clone_client(run, node, fault):
+    client = run.topology.datacenters[node.datacenter].nodes[-1]
+    with run.topology.spare(client) as spare:
+        spare.configure(node_name=client.name, node_id=(data_of(client) / "node-id").read_text())
+        spare.start()
+        wait_until_listed(node, "node_conflict")
+
+
+# -- Membership changes.
+
+
+def add_servers(run, node, fault):
+    """Two more, which then fail."""
+    with run.topology.spare(node) as first, run.topology.spare(node) as second:
+        for spare in (first, second):
+            spare.configure(read_replica=fault.variant == "read replicas", bootstrap_expect=0)
+            spare.start()
+        for spare in (first, second):
+            retry([spare], "GET", "/v1/kv/items/0")
+        wait_for_voters(node, 5 if fault.variant == "voters" else 3)
+
+
+def replace_server(run, node, fault):
+    """It stays down until autopilot has removed it."""
+    other = next(server for server in run.topology.servers_beside(node) if server is not node)
+    with suspended([worker for worker in run.workers if worker.node is node]):
+        with killed(run, [node]):
+            wait_for_voters(other, 2)
+            if fault.variant == "new disk":
+                node.wipe()
+            else:
+                run.topology.move(node)
+        wait_for_voters(other, 3)
+
+
+# -- The same fault on every server.
+
+
+def reboot(run, node, fault):
+    """The commit mark is not synced, so a power loss may take it."""
+    servers = run.topology.servers_beside(node)
+    with killed(run, servers):
+        for server in servers:
+            (data_of(server) / "state.trusted").unlink()
+        time.sleep(2 * fault.seconds)
+
+
+def fill_all_disks(run, node, fault):
+    servers, client = run.topology.servers_beside(node), run.topology.datacenters[node.datacenter].nodes[-1]
+    wait_for_redundancy(servers)
+    session = retry([client], "PUT", "/v1/session/create", {"TTL": "60s"}).json()["ID"]
+    with contextlib.ExitStack() as disks:
+        for server in servers:
+            disks.enter_context(full_disk(server))
+        retry([client], "PUT", "/v1/kv/full", until=lambda got: got.headers.get("x-troupe-error-reason") == "disk_full")
+        wait_until_listed(client, "disk_full")
+        time.sleep(fault.seconds)
+        for request in [("GET", "/v1/kv/items/0"), ("PUT", f"/v1/session/renew/{session}"), ("DELETE", "/v1/kv/full")]:
+            retry([client], *request)

@@ -1,0 +1,48 @@
+"""A second host with a live node's name or ID, and the false alarm: a node that has moved."""
+
+import uuid
+
+import pytest
+
+from support.agent import wait_for
+from support.problems import all_clear, problem
+
+pytestmark = pytest.mark.safety
+
+ID = "00000000-0000-0000-0000-000000000001"
+
+
+def host(agents, server, address, name, node_id, service):
+    flags = [f"-node={name}", f"-node-id={node_id}", f"-bind={address}", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}"]
+    return agents(*flags, "-retry-interval=1s", server=False, wait=False, config={"service": {"name": service}})
+
+
+def addresses(server, service):
+    return [row["Node"]["Address"] for row in server.get(f"/v1/health/service/{service}?passing").json()]
+
+
+@pytest.mark.parametrize(("name", "same_id"), [("web", True), ("web", False), ("other", True)])
+def test_a_clone_writes_nothing_and_is_reported(agents, name, same_id):
+    server = agents()
+    original = host(agents, server, "127.0.0.2", "web", ID, "original")
+    wait_for(lambda: addresses(server, "original") and server.get("/v1/health/node/web").json(), what="the original")
+    session = original.put("/v1/session/create").json()["ID"]
+    before = server.get("/v1/catalog/node/web").json()
+    clone = host(agents, server, "127.0.0.3", name, ID if same_id else uuid.uuid4(), "clone")
+    for agent in (server, clone):
+        assert "127.0.0.3" in problem(agent, "node_conflict")["NextStep"]
+    clone.put("/v1/agent/leave")
+    assert clone.process.wait(30) == 0
+    assert server.get("/v1/catalog/node/web").json() == before and not addresses(server, "clone")
+    assert original.put(f"/v1/session/renew/{session}").status == 200
+
+
+@pytest.mark.parametrize("name", ["web", "other"])
+def test_a_node_that_has_moved_registers_once_its_former_address_has_failed(agents, name):
+    server = agents()
+    former = host(agents, server, "127.0.0.2", "web", ID, "app")
+    wait_for(lambda: addresses(server, "app"), what="the first address")
+    former.kill()
+    moved = host(agents, server, "127.0.0.3", name, ID, "app")
+    wait_for(lambda: addresses(server, "app") == ["127.0.0.3"], 60, what="the new address")
+    all_clear(moved)

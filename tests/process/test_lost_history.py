@@ -1,0 +1,178 @@
+"""Servers that go back in time or lose everything, and which of that their agents accept."""
+
+import shutil
+import signal
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from process.test_quorum_loss import follow
+from support.access import DENY, ROOT, ask, run, token_for
+from support.agent import wait_for
+from support.datacenter import datacenter
+from support.problems import all_clear, problem
+from support.recovery import three_servers, wait_for_keys, wait_for_seen, write_keys
+from support.replication import METRICS, gauge, rebuild
+from support.sites import site
+
+pytestmark = pytest.mark.safety
+
+SHORT_HOLD = {"performance": {"rpc_hold_timeout": "1s"}}
+INTENTION = "/v1/connect/intentions/exact?source=api&destination=web"
+
+
+def authorized(agent):
+    roots = agent.get("/v1/agent/connect/ca/roots")
+    if roots.status != 200:
+        return None
+    caller = f"spiffe://{roots.json()['TrustDomain']}/ns/default/dc/dc1/svc/api"
+    response = agent.request("POST", "/v1/agent/connect/authorize", {"Target": "web", "ClientCertURI": caller})
+    return response.json()["Authorized"] if response.status == 200 else None
+
+
+def instances(agent, name):
+    response = agent.get(f"/v1/catalog/service/{name}?cached")
+    return len(response.json()) if response.status == 200 else None
+
+
+def joining(agent):
+    return f"-retry-join=127.0.0.1:{agent.ports['serf_lan']}"
+
+
+@pytest.mark.parametrize("case", ["behind", "overtaken", "earlier term"])
+def test_a_client_notices_a_rollback(agents, tmp_path, case):
+    dc1 = site(agents, "dc1")
+    server, client = dc1.server(config=METRICS), dc1.client()
+    assert client.put("/v1/kv/a", "kept").status == client.put(INTENTION, {"Action": "deny"}).status == 200
+    server.pause()
+    shutil.copytree(server.data_dir, tmp_path / "disk")
+    server.kill()
+    server.start()
+    write_keys(server, range(50))
+    if case == "earlier term":
+        server.kill()
+        server.start()
+    write_keys(client, ["last"])
+    assert client.put("/v1/catalog/register", {"Node": "x", "Address": "10.0.0.1", "Service": {"Service": "lost"}}).status == 200
+    assert client.put("/v1/agent/service/register", {"Name": "late"}).status == 200
+    assert client.put("/v1/kv/a", "lost").status == client.put(INTENTION, {"Action": "allow"}).status == 200
+    wait_for(lambda: instances(client, "lost") == instances(client, "late") == 1 and authorized(client), what="the caches")
+    assert "rollback" not in client.log_text()
+    index = client.get("/v1/kv/a").headers["x-consul-index"]
+
+    with ThreadPoolExecutor() as pool:
+        waiting = gauge(server, "rpc_queries_blocking")
+        watch = pool.submit(client.get, f"/v1/kv/a?raw&index={index}&wait=5m", timeout=60)
+        wait_for(lambda: gauge(server, "rpc_queries_blocking") > waiting, what="the watch")
+        client.pause()
+        server.kill()
+        shutil.rmtree(server.data_dir)
+        shutil.copytree(tmp_path / "disk", server.data_dir)
+        server.start()
+        write_keys(server, range(100 if case == "overtaken" else 0))
+        client.process.send_signal(signal.SIGCONT)
+        assert watch.result().text == "kept"
+    wait_for(lambda: instances(client, "lost") == 0 and authorized(client) is False, 20, what="refetched caches")
+    wait_for(lambda: instances(server, "late") == 1, 20, what="the registration")
+    assert server.put(f"/v1/agent/join/127.0.0.1:{client.ports['serf_lan']}").status == 200
+    assert "operator cluster adopt" in problem(server, "rollback")["NextStep"]
+    assert run(client, "operator cluster adopt").returncode == 0
+    all_clear(client)
+
+
+def test_an_index_from_a_lost_future_returns_soon_but_paced(agents):
+    dc1 = site(agents, "dc1")
+
+    def three_queries(agent, path):
+        start = time.monotonic()
+        assert all(agent.get(f"/v1/{path}index=999999&wait=5m", timeout=20).status == 200 for _ in range(3))
+        return time.monotonic() - start
+
+    both = dc1.server(), dc1.client()
+    with ThreadPoolExecutor(4) as pool:
+        runs = [pool.submit(three_queries, agent, f"catalog/services?{mode}") for agent in both for mode in ("", "cached&")]
+        assert min(each.result() for each in runs) >= 1
+
+
+def test_a_start_from_a_snapshot_reuses_no_index_of_the_lost_writes(agents, tmp_path):
+    server = agents()
+    write_keys(server, ["a"])
+    (tmp_path / "saved").write_bytes(server.get("/v1/snapshot").body)
+    write_keys(server, range(50))
+    lost = int(server.get("/v1/kv/data/49").headers["x-consul-index"])
+    rebuild(server, f"-bootstrap-snapshot={tmp_path / 'saved'}")
+    assert int(server.get(f"/v1/kv/data/49?index={lost}").headers["x-consul-index"]) > lost
+
+
+@pytest.mark.parametrize("kind", ["no data", "disposable", "dev"])
+def test_discovery_returns_by_itself_if_nothing_else_is_lost(agents, kind):
+    server = agents("-dev", server=False) if kind == "dev" else agents(config={"disposable_data": kind == "disposable"})
+    client = agents("-node=client", joining(server), server=False)
+    write_keys(client, [] if kind == "no data" else ["a"])
+    assert client.put("/v1/agent/service/register", {"Name": "web"}).status == 200
+    wait_for(lambda: instances(server, "web") == 1, what="the service")
+    rebuild(server)
+    wait_for(lambda: instances(server, "web") == 1 and client.get("/v1/kv/data/a").status == 404, 30, what="discovery")
+    all_clear(client)
+
+
+@pytest.mark.parametrize("command", ["adopt", "forget"])
+def test_a_deny_survives_a_restart_beside_an_empty_cluster_and_the_status_names_it(agents, command):
+    dc1 = site(agents, "dc1")
+    server, client = dc1.server(), dc1.client(config=SHORT_HOLD)
+    assert client.put(INTENTION, {"Action": "deny"}).status == 200
+    client.stop()
+    rebuild(server)
+    client.start(wait=False)
+    for agent in (client, server):
+        assert "operator cluster adopt" in problem(agent, "cluster_refused", Severity="critical")["NextStep"]
+    assert not authorized(client) and client.get("/v1/kv/a").status == 500
+    assert run(client, f"operator cluster {command}").returncode == 0
+    wait_for(lambda: authorized(client), 20, what="the new cluster's decision")
+    all_clear(server)
+
+
+@pytest.mark.parametrize("revokes", [False, True])
+def test_only_a_revocation_blocks_stale_reads_and_the_operator_can_override_that(agents, revokes):
+    tokens = {"initial_management": ROOT, "default": ROOT, "agent_recovery": "recovery"}
+    three = datacenter(agents, {"cleanup_dead_servers": False}, acl={**DENY["acl"], "tokens": tokens}, **SHORT_HOLD)
+    client, survivor = three.client, three.servers[three.follower()]
+    wait_for_keys(survivor, write_keys(client, ["a"]))
+    survivor.stop()
+    token = token_for(client, 'key "a" { policy = "read" }')
+    if revokes:
+        assert ask(client, "DELETE", f"/v1/acl/token/{token['AccessorID']}").status == 200
+    for server in three.servers.values():
+        server.kill()
+    survivor.start(wait=False)
+    if revokes:
+        wait_for(lambda: "operator cluster forget" in client.get("/v1/kv/data/a?stale").text, 30, what="the cause")
+        problem(client, "state_behind")
+        assert run(client, "operator cluster forget", token=token["SecretID"]).returncode == 1
+        assert run(client, "operator cluster forget", token="recovery").returncode == 0
+    wait_for(lambda: client.get("/v1/kv/data/a?stale").status == 200, 30, what="a stale read")
+
+
+def test_the_status_names_the_way_out_of_a_file_backup_of_running_servers(agents, tmp_path):
+    three = three_servers(agents)
+    keys, segments = write_keys(three.client, ["a"]), {}
+    for server in three.servers.values():
+        wait_for_keys(server, keys)
+        segments |= {file: file.read_bytes() for file in server.data_dir.glob("log/*.segment")}
+    later = keys | write_keys(three.client, ["b"])
+    for server in three.servers.values():
+        wait_for_keys(server, later)
+    wait_for_seen(three.client, "stake 0")
+    for server in three.servers.values():
+        server.kill()
+    for file, content in segments.items():
+        file.write_bytes(content)
+    for server in three.servers.values():
+        server.start(wait=False)
+    best = three.servers[problem(three.servers["s1"], "incomplete_logs")["Subject"]]
+    best.stop()
+    follow("quorum-loss.md", "Recover one server", best, tmp_path)
+    best.start()
+    for server in three.servers.values():
+        wait_for_keys(server, keys)
