@@ -417,10 +417,10 @@ void gossip_member::log_warnings() {
   if (const auto& conflict = output_.conflict; conflict && parts_->settings.network == "lan") {
     constexpr std::chrono::seconds beyond_retry_interval{40};
     const auto address = conflict->newcomer.text();
-    raise_condition(
-        {"node_conflict", address,
-         "The agent at " + address + " has the node ID of the one at " + conflict->holder.text()},
-        beyond_retry_interval);
+    raise_condition({"node_conflict", address,
+                     "The agent at " + address + " has the node name or ID of the one at " +
+                         conflict->holder.text()},
+                    beyond_retry_interval);
   }
   for (const auto& text : output_.warnings)
     log_once_in_a_while(text);

@@ -183,9 +183,11 @@ void gossip_pool::carry_swim(swim::time_point now) {
   for (const auto& event : swim_output_.events)
     tell_serf(event, now);
   clear_and_drop_room(swim_output_.events);
-  for (const auto& conflict : swim_output_.conflicts)
+  for (const auto& conflict : swim_output_.conflicts) {
+    note_name_conflict(conflict.about, directory_.where(conflict.claimed), now);
     serf_.on_name_conflict(*members_->described(conflict.about, conflict.known),
                            *members_->described(conflict.about, conflict.claimed), now);
+  }
   for (const auto& packet : swim_output_.packets)
     encode(packet, now);
   swim_.set_packet_extra(fill_.extra_bytes());

@@ -71,7 +71,7 @@ struct pool_output {
     swim::time_point deadline;
     bool is_push_pull = false;
   };
-  // A refused join: two live members have the same node ID.
+  // Two live members have the same node ID or name.
   struct id_conflict {
     endpoint newcomer;
     endpoint holder;
@@ -210,6 +210,7 @@ class gossip_pool {
   std::optional<pool_output::id_conflict> find_id_conflict(
       const std::vector<swim::remote_record>& records, bool is_joining) const;
   void note_name_holder(const std::vector<swim::remote_record>& records);
+  void note_name_conflict(swim::member_number about, const endpoint& claimed, swim::time_point now);
 
   // -- gossip_pool_observer.cpp ---------------------------------------------------
 
@@ -253,6 +254,11 @@ class gossip_pool {
   pool_output output_;
   pool_counters counters_;
   bool is_name_taken_ = false;
+  struct {
+    endpoint claimed;
+    swim::time_point first;
+    swim::time_point last;
+  } name_conflict_;  // the latest one
 };
 
 }  // namespace troupe::actors::gossip

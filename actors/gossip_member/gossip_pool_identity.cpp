@@ -56,4 +56,24 @@ void gossip_pool::note_name_holder(const std::vector<swim::remote_record>& recor
   }
 }
 
+// Servers notice a clone by its RPC, but a copy of the only server sends none.
+void gossip_pool::note_name_conflict(swim::member_number about, const endpoint& claimed,
+                                     swim::time_point now) {
+  constexpr std::chrono::seconds time_to_move{15};
+  constexpr std::chrono::seconds gap_max{90};
+  auto& seen = name_conflict_;
+  if (seen.claimed != claimed || now - seen.last > gap_max)
+    seen = {claimed, now, now};
+  seen.last = now;
+  if (now - seen.first < time_to_move)
+    return;
+  swim_.for_each_member([&](swim::member_number member, const swim::member_record& known) {
+    if (member != about || !known.is_alive())
+      return;
+    const auto held = directory_.where(known.identity());
+    const bool is_newcomer = about == self_ && is_name_taken_;
+    output_.conflict = {is_newcomer ? held : claimed, is_newcomer ? claimed : held};
+  });
+}
+
 }  // namespace troupe::actors::gossip

@@ -45,7 +45,7 @@ void disk_reserve::refresh() {
     return;
   const auto wanted = std::min(reserve_bytes_max, space.capacity / capacity_per_reserve);
   const auto available = ::geteuid() == 0 ? space.free : space.available;
-  is_low_ = available + held_ < 2 * wanted;
+  is_low_ = available + std::min(held_, wanted) < 2 * wanted;
   // Where the file system cannot allocate ahead, the free space is the reserve.
   if (held_ < wanted && !is_low() &&
       ::fallocate(file_->value(), 0, 0, static_cast<off_t>(wanted)) == 0)

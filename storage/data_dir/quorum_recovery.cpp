@@ -71,9 +71,10 @@ result<void> recover_quorum(const data_directory& directory, server_storage& ser
   // The identity is written first, so its entry is the last one or still missing.
   const bool is_repeated = identity.recovery_index >= last && identity.recovery_index <= last + 1 &&
                            identity.recovery_index > server.machine->applied().index.value;
-  identity.generation =
-      messages::make_generation(messages::recoveries(identity.generation) + (is_repeated ? 0 : 1),
-                                recovery_nonce(servers, unix_now_ms));
+  constexpr auto count_max = UINT32_MAX / messages::generation_step;  // then it wraps to 1
+  const auto count = messages::recoveries(identity.generation);
+  identity.generation = messages::make_generation(is_repeated ? count : count % count_max + 1,
+                                                  recovery_nonce(servers, unix_now_ms));
   if (!is_repeated)
     identity.recovery_index = last + 1;
   identity.has_other_voters = std::ranges::count_if(servers.servers(), [](const auto& one) {

@@ -158,6 +158,6 @@ def test_one_that_lives_keeps_its_name_and_its_services(agents, server, client):
     other = agents("-node=n2", f"-retry-join=127.0.0.1:{server.ports['serf_lan']}", server=False, wait=False)
     wait_for(lambda: other.get("/v1/agent/self").status == 200, what="the other one")
     other.put("/v1/agent/service/register", {"Name": "db"})
-    wait_for(lambda: "Node name n2 is reserved by node " + node_id(client) in other.log_text(), what="a refusal")
+    wait_for(lambda: f":{client.ports['serf_lan']} has this node's name or ID" in other.log_text(), what="a refusal")
     wait_for(lambda: "Name conflict for 'n2'" in server.log_text(), what="the conflict")
     assert server.get("/v1/catalog/service/web").json() == before, "not even taken out and put back"

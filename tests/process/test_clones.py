@@ -1,11 +1,13 @@
 """A second host with a live node's name or ID, and the false alarm: a node that has moved."""
 
+import shutil
 import uuid
 
 import pytest
 
 from support.agent import wait_for
 from support.problems import all_clear, problem
+from support.recovery import read_keys, write_keys
 
 pytestmark = pytest.mark.safety
 
@@ -46,3 +48,25 @@ def test_a_node_that_has_moved_registers_once_its_former_address_has_failed(agen
     moved = host(agents, server, "127.0.0.3", name, ID, "app")
     wait_for(lambda: addresses(server, "app") == ["127.0.0.3"], 60, what="the new address")
     all_clear(moved)
+
+
+@pytest.mark.parametrize("original_returns", [True, False], ids=["copied", "moved"])
+def test_agents_follow_the_only_server_to_another_host_unless_the_original_ran_beside_it(agents, tmp_path, original_returns):
+    server = agents()
+    client = host(agents, server, "127.0.0.2", "web", ID, "app")
+    keys = write_keys(client, ["before"])
+    server.stop()
+    data = shutil.copytree(server.data_dir, tmp_path / "copy")
+    if original_returns:
+        server.start()
+        keys |= write_keys(client, ["after"])
+    copy = agents("-bind=127.0.0.9", f"-retry-join=127.0.0.2:{client.ports['serf_lan']}", data_dir=data)
+    if original_returns:
+        for agent in (copy, server):
+            assert "127.0.0.9" in problem(agent, "node_conflict")["NextStep"]
+        server.kill()
+        problem(client, "cluster_refused")
+        assert read_keys(client, "stale") is None
+        copy.kill()
+        server.start()
+    wait_for(lambda: read_keys(client) == keys, 90, what="the current data")

@@ -45,6 +45,7 @@ def test_a_new_cluster_counts_as_an_outage_until_its_restore_is_visible(agents, 
         reader = dc1.client(config=config)
         join = f"-retry-join=127.0.0.1:{reader.ports['serf_lan']}"
     session = create_session(server)
+    assert server.put("/v1/kv/a", "1").status == 200  # or agents would follow an empty cluster
 
     def lookup():
         response = dns.resolve(reader.ports["dns"], "web.service.dc1.consul")
@@ -56,6 +57,7 @@ def test_a_new_cluster_counts_as_an_outage_until_its_restore_is_visible(agents, 
     wait_for(lambda: lookup() == FOUND, what="the instance")
     snapshot = server.get("/v1/snapshot").body
     rebuild(server, join)
+    wait_for(lambda: responses() and "cluster_refused" in reader.log_text(), seconds=30, what="the refusal")
     wait_for(lambda: all("new cluster" in each.text for each in responses()), seconds=30, what="the outage")
     with uncommitted_restore(server, faults, snapshot):
         assert lookup() == ((dns.SERVFAIL, []) if is_remote else FOUND)  # only a client agent keeps its last results

@@ -167,7 +167,7 @@ def test_validate_says_what_is_wrong(tmp_path):
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="a small file system needs root")
 @pytest.mark.safety
-def test_a_full_disk_ends_the_server_with_one_line_and_nothing_acknowledged_is_lost(agents, tmp_path):
+def test_a_full_disk_refuses_writes_and_nothing_acknowledged_is_lost(agents, tmp_path):
     small = tmp_path / "small"
     small.mkdir()
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs", str(small)], check=True)
@@ -175,16 +175,15 @@ def test_a_full_disk_ends_the_server_with_one_line_and_nothing_acknowledged_is_l
         server = agents(data_dir=small / "data")
         acknowledged = []
         for i in range(400):
-            try:
-                if server.put(f"/v1/kv/k{i}", "x" * 100_000).text == "true":
-                    acknowledged.append(f"k{i}")
-            except OSError:
+            if (response := server.put(f"/v1/kv/k{i}", "x" * 100_000)).text != "true":
                 break
-        assert server.process.wait(10) == 1
-        (line,) = [line for line in server.log_text().splitlines() if line.startswith("==> ") and "disk" in line]
-        assert "full" in line or "space" in line
+            acknowledged.append(f"k{i}")
+        assert response.headers["x-troupe-error-reason"] == "disk_full"
+        assert server.request("DELETE", f"/v1/kv/{acknowledged.pop()}").text == "true"
         assert 0 < len(acknowledged) < 400
         subprocess.run(["mount", "-o", "remount,size=64m", str(small)], check=True)
+        wait_for(lambda: server.put("/v1/kv/later", "x").text == "true", what="a write")
+        server.kill()
         server.start()
         kept = server.get("/v1/kv/?keys").json()
         assert set(acknowledged) <= set(kept)

@@ -1,6 +1,7 @@
 """Sealed connections: of programs to an agent, and between nodes, also while a datacenter is changed over."""
 
 import json
+import re
 import socket
 import ssl
 import subprocess
@@ -201,7 +202,7 @@ def test_nodes_that_seal_what_they_say(agents, own, strange):
     # Whatever it says of itself, a client's certificate is none of a server: it is told nothing.
     false = start("false", own.sign("client"), "-server", "-bootstrap-expect=3", *join(servers[0]), **SEALED)
     wait_for(
-        lambda: any("failed to add server false, will retry: the server did not respond" in each.log_text() for each in servers),
+        lambda: any(re.search("failed to add server false, will retry: .*certificate", each.log_text()) for each in servers),
         seconds=30,
         what="the reason",
     )

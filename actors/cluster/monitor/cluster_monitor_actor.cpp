@@ -79,8 +79,11 @@ class cluster_monitor_state {
 
   void on_tick() {
     self_->delayed_send(self_, monitor_tick, m::ClusterMonitorTick{});
-    if (with_.server != nullptr)
+    if (with_.server != nullptr) {
       survey_peers();
+      if (with_.server->leader_known())
+        clear_condition("state_behind", {});
+    }
     for (const auto& [datacenter, core] : seen_.cores()) {
       if (is_own_cluster(datacenter))
         continue;
@@ -154,7 +157,6 @@ class cluster_monitor_state {
       return to_caf({m::errc::bad_request,
                      "this agent has no record of that datacenter; only servers track other ones"});
     seen_.forget(datacenter);
-    clear_condition("state_behind", {});
     return m::Done();
   }
 

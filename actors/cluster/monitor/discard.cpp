@@ -39,11 +39,14 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
     missing_ = servers_.size();
     for (const auto& link : servers_) {
       self_.request(caf::actor_cast<caf::actor>(link.router), caf::infinite, request_)
-          .then([job = shared_from_this()](const m::ClusterDiscarded&) { job->on_response(); },
-                [job = shared_from_this(), node = link.server.node()](const caf::error& why) {
-                  job->failure_ = "server " + node + ": " + text_of(why);
-                  job->on_response();
-                });
+          .then(
+              [job = shared_from_this()](const m::ClusterDiscarded&) { job->on_response(); },
+              [job = shared_from_this(), node = link.server.node()](const caf::error& why) {
+                job->failure_ =
+                    "server " + node + ": " + text_of(why) +
+                    ". Try again, or see runbook/quorum-loss.md#reuse-a-server-of-another-cluster";
+                job->on_response();
+              });
     }
   }
 
@@ -51,9 +54,9 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
     if (--missing_ > 0)
       return;
     if (failure_)
-      return fail((request_.dry_run() ? "nothing was discarded: "
-                                      : "not all servers were discarded; try again: ") +
-                  *failure_);
+      return fail(
+          (request_.dry_run() ? "nothing was discarded: " : "not all servers were discarded: ") +
+          *failure_);
     if (request_.dry_run())
       return ask_all(false);
     auto adoption = as_this_node<m::Propose>();

@@ -7,7 +7,6 @@
 #include "actors/rpc/router/router_actor.hpp"
 #include "actors/rpc/router/server_fault.hpp"
 #include "actors/runtime/cancelled.hpp"
-#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/outside.hpp"
@@ -343,10 +342,6 @@ void forwarded_request::try_later(const messages::failure& why) {
       schedule_.on_failed(now, waited ? retry_schedule::since::sent : retry_schedule::since::now);
   if (!pause || now + *pause >= until_) {
     messages::limit_reached<"rpc_hold_timeout">();
-    if (refusal_ && refusal_->reason == m::error_reason::state_behind)
-      raise_condition(
-          {"state_behind", {}, "The remaining servers lack a write that this agent has seen"},
-          std::chrono::seconds{15});
     return end(refusal_ && why.code == errc::not_sent ? *refusal_ : why);
   }
   router_.post_after(router_.drawn(*pause), [self = shared_from_this()] { self->send(); });

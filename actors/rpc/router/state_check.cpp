@@ -1,5 +1,6 @@
 #include "actors/rpc/router/state_check.hpp"
 
+#include "actors/runtime/conditions.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "messages/error_reason.hpp"
 
@@ -30,6 +31,12 @@ m::result<state_verdict> check_read(const leadership& server, const request_type
   if (is_stale && is_too_old && context.has_seen() && !server.leader_known() && !lags) {
     if (!is_complete)
       return m::failure{m::errc::no_leader, "No cluster leader", m::error_reason::state_incomplete};
+    raise_condition({"state_behind",
+                     {},
+                     "A server without a leader lacks a write that agents have seen",
+                     {},
+                     false},
+                    std::chrono::seconds{10});
     return m::failure{m::errc::no_leader,
                       "No cluster leader: the remaining servers lack a write that this agent has "
                       "seen, which may have revoked access; restore the quorum, or accept their "

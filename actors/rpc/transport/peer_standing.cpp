@@ -99,7 +99,7 @@ bool is_node_write(const request_type& type, const request_type::message& reques
 m::failure node_conflict_failure(const std::string& holder) {
   return {m::errc::conflict,
           "the live agent at " + holder +
-              " has this node's name or ID: give this agent its own node_name and an empty data "
+              " has this node's name or ID: give the copy its own node_name and an empty data "
               "directory",
           m::error_reason::node_conflict};
 }

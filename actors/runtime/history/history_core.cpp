@@ -19,9 +19,14 @@ constexpr seconds sighting_lifetime{15};
 constexpr seconds rival_survey_interval{60};
 constexpr std::size_t histories_max = 8;
 
+// The count wraps, since a single server that changes its address at each start raises it too.
 bool is_later_recovery(history_id one, history_id of) {
-  return is_same({one.cluster, 0}, {of.cluster, 0}) &&
-         messages::recoveries(one.generation) > messages::recoveries(of.generation);
+  constexpr auto count_max = UINT32_MAX / messages::generation_step;
+  const auto ahead =
+      (messages::recoveries(one.generation) + count_max - messages::recoveries(of.generation)) %
+      count_max;
+  return is_same({one.cluster, 0}, {of.cluster, 0}) && one.generation != 0 && ahead > 0 &&
+         ahead <= count_max / 2;
 }
 
 // Whether the two cannot be in one log: their terms overlap, and are not the same.

@@ -157,7 +157,10 @@ messages::result<std::unique_ptr<development_directory>> prepare_drill(agent_con
     config.warnings = {
         "this is a drill: the copy is deleted at exit, and is served without TLS, on loopback "
         "only"};
-  if (std::error_code ignored; !std::filesystem::is_directory(config.drill, ignored))
+  std::error_code ignored;
+  if (!config.drill.empty() && !std::filesystem::exists(config.drill, ignored))
+    return messages::failure{messages::errc::bad_request, config.drill + " is missing"};
+  if (!std::filesystem::is_directory(config.drill, ignored))
     return std::unique_ptr<development_directory>();
   auto folder = development_directory::make(false);
   if (!folder)

@@ -277,7 +277,7 @@ struct reader {
         .add(
             "drill", &out.drill,
             "Serve a temporary copy of this snapshot or data directory on 127.0.0.1:18500, with no "
-            "contact to other agents or backups, whatever the configuration says.")
+            "contact to other agents or backups, regardless of the configuration.")
         .add("hcl", &out.hcl, "Configuration fragment in HCL. Can be repeated.")
         .variable("CONSUL_INTRO_TOKEN", "Intro token for auto_config.")
         .variable("DOCKER_HOST", "Docker daemon address for Docker checks.")

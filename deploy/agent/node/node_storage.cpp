@@ -1,4 +1,5 @@
 // How a node opens its data directory, and a server its log and state.
+#include <algorithm>
 #include <filesystem>
 #include <string>
 #include <utility>
@@ -16,9 +17,11 @@
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/peers_file.hpp"
 #include "deploy/agent/node/restart.hpp"
+#include "messages/network/host_port.hpp"
 #include "storage/data_dir/damaged_files.hpp"
 #include "storage/data_dir/data_directory.hpp"
 #include "storage/data_dir/disk_reserve.hpp"
+#include "storage/data_dir/quorum_recovery.hpp"
 #include "storage/data_dir/remedy.hpp"
 #include "storage/data_dir/server_storage.hpp"
 
@@ -35,6 +38,28 @@ void store_identity(const storage::data_directory& directory,
       [&] { return storage::write_cluster_identity(directory.cluster_identity(), identity); });
   if (!saved)
     actors::fatal("failed to save the cluster ID: " + storage::remedy_while_running(saved.error()));
+}
+
+// A copy of the only voter leads without a recovery. On another host it counts as one, so that
+// agents follow it only if the original has stopped.
+result<void> recover_if_moved(const storage::data_directory& directory,
+                              storage::server_storage& server, const agent_config& config,
+                              const std::string& id) {
+  if (server.identity.id == 0 || server.identity.has_other_voters)
+    return {};
+  auto configuration = storage::latest_configuration(server);
+  auto& servers = *configuration.mutable_servers();
+  const auto own = std::ranges::find(servers, id, &messages::RaftServer::id);
+  if (own == servers.end() || own->non_voter() ||
+      std::ranges::count(servers, false, &messages::RaftServer::non_voter) != 1 ||
+      messages::cut_port(own->address()).host == config.addresses.advertise)
+    return {};
+  actors::log::warn("raft: the only voter has moved from {}; this counts as a recovery",
+                    own->address());
+  own->set_address(
+      messages::host_port(config.addresses.advertise, std::to_string(config.ports.server)));
+  return storage::recover_quorum(directory, server, std::move(configuration),
+                                 actors::unix_now_ns() / 1'000'000);
 }
 
 }  // namespace
@@ -76,6 +101,8 @@ result<void> node::parts::open_state() {
         report.restored_from.index.value);
   if (auto recovered = recover_from_peers_file(*directory, *opened, id); !recovered)
     return recovered;
+  if (auto moved = recover_if_moved(*directory, *opened, config, id); !moved)
+    return moved;
   actors::process_metrics()
       .gauge({"storage.damaged_copies"},
              "Quarantined directories under damaged/ in the data directory.")

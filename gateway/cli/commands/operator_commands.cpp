@@ -382,7 +382,8 @@ int discard_cluster(const command& self, const std::vector<std::string>& args,
   if (!response)
     return failed_request(with, "Error discarding the cluster", response.error());
   with.out("Discarded cluster " + cluster +
-           ": its responding servers move their data to damaged/, and join this one\n");
+           ": its responding servers move their data to damaged/, and join this one.\nTheir "
+           "configuration now applies here, including any acl.tokens.initial_management.\n");
   return 0;
 }
 
@@ -396,7 +397,9 @@ int forget_cluster(const command& self, const std::vector<std::string>& args,
   if (!flags.rest().empty())
     return wrong_words(self, flags, "Error: this command takes no arguments", with);
   if (const auto response = client.expect("PUT", "/v1/agent/cluster/forget"); !response)
-    return failed_request(with, "Error forgetting the cluster", response.error());
+    return failed_request(
+        with, "Error forgetting the cluster (in an outage, use the agent_recovery token)",
+        response.error());
   with.out("This agent now accepts the state of the next server that responds\n");
   return 0;
 }

@@ -37,6 +37,13 @@ TEST(may_add, takes_an_older_release_across_a_recovery_only_without_its_leader) 
   EXPECT_FALSE(may_add({1, 1}, {.of = {1, 1}, .has_other_leader = true}));
 }
 
+TEST(may_add, orders_recoveries_across_the_wrap_of_their_count) {
+  const history_id last{1, messages::make_generation(1023, 5)};
+  const history_id next{1, messages::make_generation(1, 9)};
+  EXPECT_TRUE(may_add(next, {.of = last, .decides = false}));
+  EXPECT_FALSE(may_add(last, {.of = next, .decides = false}));
+}
+
 // One survey a second. Returns when the server leaves its history, or 0.
 int leaves_at(history_core& core, int first, int last, int quorum_at) {
   for (int second = first; second <= last; ++second) {
