@@ -6,6 +6,7 @@
 
 #include "actors/runtime/elapsed_clock.hpp"
 #include "actors/telemetry/log.hpp"
+#include "messages/catalog/timeline.hpp"
 
 namespace troupe::actors {
 
@@ -37,7 +38,8 @@ void raise_condition(condition raised, std::chrono::milliseconds lifetime) {
     return;
   const auto [found, is_new] = rows.try_emplace(raised.subject);
   if (is_new)
-    log::warn("agent: {}: {}. {}", raised.kind, raised.title, raised.detail);
+    log::warn("agent: {}: {}", raised.kind,
+              messages::in_one_line(raised.title + ". " + raised.detail));
   found->second = {std::move(raised), elapsed_clock::now() + lifetime};
 }
 

@@ -116,7 +116,8 @@ def start_upload(stack, node, sent, length):
 
 
 def has_spooled_upload(node):
-    files = [each.stat() for each in pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir()]
+    """The disk reserve has no name either, but is not open for reading."""
+    files = [each.stat() for each in pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir() if each.lstat().st_mode & 0o400]
     return any((each.st_dev, each.st_nlink) == (node.disk.stat().st_dev, 0) and each.st_size >= 1 << 20 for each in files)
 
 
