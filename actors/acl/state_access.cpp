@@ -64,23 +64,16 @@ bool state_access::can_decide(const messages::RequestContext& asked) const {
          options_.awaits_first_cluster();
 }
 
-bool state_access::is_behind_relay() const {
-  return options_.server != nullptr && relayed_index_.load() > options_.server->shown_index();
-}
-
 // Only for tokens that work here, which bounds relayed_.
-bool state_access::needs_relay(const messages::RequestContext& asked) {
+bool state_access::needs_relay(const messages::RequestContext& context) {
   return options_.server != nullptr && !rules_.noted && lags_behind_leader(*options_.server) &&
-         !known_without_policies(rules_, asked) && find(asked);
+         !known_without_policies(rules_, context) && find(context);
 }
 
 void state_access::on_relayed(const std::string& secret, const messages::AclRights& rights) {
-  auto who = rights.known() ? known_caller(rules_, rights) : nullptr;
-  const std::lock_guard lock(relayed_mutex_);
-  if (!is_behind_relay())
-    relayed_.clear();
-  relayed_[secret] = std::move(who);
-  relayed_index_ = process_seen_state().relayed_index();
+  relayed_.store(secret, options_.server->shown_index(),
+                 rights.known() ? known_caller(rules_, rights) : nullptr,
+                 process_seen_state().relayed_index());
 }
 
 bool state_access::has_expired(const caller& who) const {
@@ -91,12 +84,11 @@ messages::result<caller_ptr> state_access::find_token(const std::string& present
   static const std::string anonymous(messages::acl::anonymous_secret);
   const auto& secret = presented.empty() ? anonymous : presented;
   auto who = tokens_.find(secret);
-  if (is_behind_relay()) {
-    const std::lock_guard lock(relayed_mutex_);
-    if (const auto found = relayed_.find(presented); found != relayed_.end()) {
-      if (!found->second)
+  if (options_.server != nullptr) {
+    if (const auto relayed = relayed_.find(presented, options_.server->shown_index())) {
+      if (!*relayed)
         return refused_or_noted(rules_, unknown_token(true));
-      who = found->second;
+      who = *relayed;
     }
   }
   (who ? metrics_.known : metrics_.unknown).add();

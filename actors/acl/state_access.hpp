@@ -1,12 +1,9 @@
 // Access control on a server: looks tokens up in its own copy of the state.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 
@@ -16,6 +13,7 @@
 #include "actors/runtime/caller_cache.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "actors/runtime/primary_tokens.hpp"
+#include "actors/runtime/token_relay.hpp"
 #include "storage/lmdb/environment.hpp"
 
 namespace troupe::actors::tokens {
@@ -33,7 +31,7 @@ struct server_acl_options {
   const leadership* server = nullptr;
 };
 
-class state_access final : public access_control {
+class state_access final : public access_control, public token_relay {
  public:
   // `state` outlives it.
   state_access(const storage::environment* state, local_rules rules,
@@ -46,16 +44,13 @@ class state_access final : public access_control {
   bool needs_resolution(const std::string& secret) override;
   void complete(const messages::RequestContext& context, messages::AclRights& rights) override;
   messages::AclRefusals refusals() const override;
+  bool needs_relay(const messages::RequestContext& context) override;
+  void on_relayed(const std::string& secret, const messages::AclRights& rights) override;
 
   // Whether the peer's RPC connections are rejected.
   bool is_revoked(const messages::OtherNode& peer) const;
   // Changes with every ACL write.
   std::uint64_t generation() const { return tokens_.generation(); }
-
-  // Whether a current server should check this token, because the own state lags.
-  bool needs_relay(const messages::RequestContext& asked);
-  // That server's response, which holds until the own state has caught up with it.
-  void on_relayed(const std::string& secret, const messages::AclRights& rights);
 
   // Called by the state machine after an ACL write, and when the state becomes complete.
   void changed();
@@ -66,7 +61,6 @@ class state_access final : public access_control {
   messages::result<caller_ptr> look_up(const std::string& secret);
   void add_primary_token(const std::string& secret, messages::AclRights& rights) const;
   bool can_decide(const messages::RequestContext& asked) const;
-  bool is_behind_relay() const;
   bool allows_tokenless_agents() const;
   bool has_expired(const caller& who) const;
 
@@ -78,9 +72,7 @@ class state_access final : public access_control {
   std::shared_ptr<noted_refusals> tolerated_ = std::make_shared<noted_refusals>();
   refusal_sink note_tolerated_ = note_tolerated(tolerated_, rules_.unix_now_ns);
   access_metrics metrics_{process_metrics()};
-  std::mutex relayed_mutex_;
-  std::map<std::string, caller_ptr> relayed_;  // by secret; null: deleted
-  std::atomic<std::uint64_t> relayed_index_{0};
+  relayed_tokens relayed_;
   subscription primary_changes_;
 };
 

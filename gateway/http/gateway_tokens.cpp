@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "actors/acl/requests.hpp"
-#include "actors/acl/state_access.hpp"
 #include "actors/runtime/admission/heaviest_callers.hpp"
+#include "actors/runtime/token_relay.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/read_options.hpp"
 #include "messages/limits.hpp"
@@ -13,9 +13,9 @@ namespace troupe::gateway {
 namespace {
 
 // The server's access control, if it needs a current server's check of this token; otherwise null.
-actors::tokens::state_access* lagging_access(const actors::access_rules& rules,
-                                             const messages::RequestContext& asked) {
-  auto* own = dynamic_cast<actors::tokens::state_access*>(rules.get());
+actors::token_relay* lagging_access(const actors::access_rules& rules,
+                                    const messages::RequestContext& asked) {
+  auto* own = dynamic_cast<actors::token_relay*>(rules.get());
   return own != nullptr && own->needs_relay(asked) ? own : nullptr;
 }
 

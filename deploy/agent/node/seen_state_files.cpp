@@ -75,7 +75,6 @@ std::filesystem::path seen_state_files::file_of(const std::string& datacenter) c
 }
 
 void seen_state_files::load(actors::seen_state& into) {
-  const std::lock_guard lock(mutex_);
   std::vector datacenters{datacenter_};
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator(data_dir_, ignored)) {
@@ -98,7 +97,6 @@ void seen_state_files::load(actors::seen_state& into) {
 }
 
 void seen_state_files::save(const actors::seen_state& from, bool all) {
-  const std::lock_guard lock(mutex_);
   const auto clock_step = history::instant(actors::unix_now_ns() / 1'000'000) -
                           from.instant_of(actors::seen_state::clock::now());
   for (const auto& [datacenter, core] : from.cores()) {

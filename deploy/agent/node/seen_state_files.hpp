@@ -1,10 +1,9 @@
 // Stores what a node has seen of each datacenter, so that a restart lets neither an outdated server
-// undo a revocation, nor another cluster take the node. Thread-safe.
+// undo a revocation, nor another cluster take the node. One call at a time.
 #pragma once
 
 #include <filesystem>
 #include <map>
-#include <mutex>
 #include <string>
 
 #include "actors/runtime/seen_state.hpp"
@@ -24,7 +23,6 @@ class seen_state_files {
 
   std::filesystem::path data_dir_;
   std::string datacenter_;
-  std::mutex mutex_;
   std::map<std::string, actors::history::memory> saved_;
   bool has_failed_ = false;
 };

@@ -15,6 +15,9 @@ from faults.chaos.problems import wait_until_listed
 from faults.chaos.workers import suspended
 from support.agent import BINARY
 
+# A quorum that is lost sooner after a recovery may count as the loss that it was for: see cluster-identity.md#limits.
+CLAIM_TOLERANCE_SECONDS = 5
+
 
 def data_of(node):
     return node.disk / "data"
@@ -114,6 +117,7 @@ def recovered_copy(run, node, fault):
         (data_of(spare) / "raft/peers.json").write_text(json.dumps([{"id": identity.read_text(), "address": f"{spare.address}:8300"}]))
         spare.start()
         wait_until_listed(node, "cluster_conflict" if fault.variant == "new ID" else "node_conflict")
+        time.sleep(CLAIM_TOLERANCE_SECONDS + 1)
         with killed(run, [server for server in run.topology.servers_beside(node) if server is not node]):
             time.sleep(fault.seconds)
 
