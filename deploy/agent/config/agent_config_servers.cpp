@@ -25,6 +25,8 @@ result<void> take_bootstrap(const Config& from, agent_config& to) {
                    "'bootstrap_expect > 0' and 'bootstrap = true' are mutually exclusive"};
   if (expect > 0 && !to.server)
     return failure{errc::bad_request, "'bootstrap_expect > 0' requires 'server = true'"};
+  if (from.disposable_data() && !to.server)
+    to.warnings.emplace_back("disposable_data has no effect on a client agent: set it on servers");
   const auto& snapshot = from.bootstrap_snapshot();
   if (snapshot.path().empty() &&
       (snapshot.has_from_datacenter() || snapshot.accept_loss_size() > 0))
