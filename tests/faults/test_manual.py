@@ -261,7 +261,7 @@ def test_secure_and_the_commands_of_operators(reader):
     for address in ("10.0.0.4", "10.1.0.1"):
         reader.type("systemctl start troupe", address)
     reader.type("troupe members  # => 10.0.0.4\ntroupe catalog datacenters  # => dc2")
-    for page in ("node-identity", "replication", "unresponsive-nodes", "data-integrity", "crashes"):
+    for page in ("node-identity", "replication", "unresponsive-nodes", "cluster-identity", "crashes"):
         reader.follow(f"{page}.md")
 
 
