@@ -1,5 +1,6 @@
 // The router's part in upgrades: it filters the status by ACLs, and checks it before finalizing.
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include <fmt/format.h>
@@ -15,10 +16,9 @@ namespace troupe::actors {
 
 namespace {
 
-// `then` gets the status and the promise of the current request.
-template <class Response, class Then>
-void with_upgrade_status(router::router_state& router, Then then) {
-  auto response = router.make_response_promise<Response>();
+// `then` gets the status and the promise.
+template <class Promise, class Then>
+void with_upgrade_status(router::router_state& router, Promise response, Then then) {
   if (!router.needs().autopilot) {
     response.deliver(to_caf({m::errc::no_leader, "No cluster leader"}));
     return;
@@ -51,6 +51,35 @@ m::result<void> check_finalizable(const m::UpgradeStatus& status) {
       m::error_reason::servers_not_upgraded};
 }
 
+// A change of the Raft configuration, as just after a start, outdates the check.
+void check_and_finalize(router::router_state& router, m::FinalizeUpgrade request,
+                        caf::typed_response_promise<m::RaftServersChanged> promise, int retries) {
+  static constexpr std::chrono::milliseconds retry_interval{100};
+  with_upgrade_status(
+      router, std::move(promise),
+      [&router, request = std::move(request), retries](const m::UpgradeStatus& status,
+                                                       auto& response) mutable {
+        if (const auto ready = check_finalizable(status); !ready) {
+          response.deliver(to_caf(ready.error()));
+          return;
+        }
+        request.set_configuration_index(status.configuration_index());
+        const auto retry = [&router, keep = caf::strong_actor_ptr(router.ctrl()), request, response,
+                            retries] {
+          if (!router.has_exited())
+            check_and_finalize(router, request, response, retries - 1);
+        };
+        router.request(caf::actor_cast<caf::actor>(&router), caf::infinite, request)
+            .then([response](const m::RaftServersChanged& done) mutable { response.deliver(done); },
+                  [&router, response, retry, retries](caf::error& why) mutable {
+                    if (retries > 0 && from_caf(why).code == m::errc::unavailable)
+                      router.post_after(retry_interval, retry);
+                    else
+                      response.deliver(std::move(why));
+                  });
+      });
+}
+
 }  // namespace
 
 bool rule<m::UpgradeStatusQuery>::route(m::UpgradeStatusQuery& request,
@@ -58,8 +87,9 @@ bool rule<m::UpgradeStatusQuery>::route(m::UpgradeStatusQuery& request,
   const auto& acls = router.needs().access;
   if (!acls)
     return false;
-  with_upgrade_status<m::UpgradeStatus>(
-      router, [who = acls->find(request.context())](m::UpgradeStatus& status, auto& response) {
+  with_upgrade_status(
+      router, router.make_response_promise<m::UpgradeStatus>(),
+      [who = acls->find(request.context())](m::UpgradeStatus& status, auto& response) {
         if (!who) {
           response.deliver(to_caf(who.error()));
           return;
@@ -73,19 +103,11 @@ bool rule<m::UpgradeStatusQuery>::route(m::UpgradeStatusQuery& request,
 bool rule<m::FinalizeUpgrade>::route(m::FinalizeUpgrade& request, router::router_state& router) {
   if (is_for_the_leader(request))
     return false;
-  with_upgrade_status<m::RaftServersChanged>(
-      router, [&router, request](const m::UpgradeStatus& status, auto& response) mutable {
-        if (const auto ready = check_finalizable(status); !ready) {
-          response.deliver(to_caf(ready.error()));
-          return;
-        }
-        request.set_configuration_index(status.configuration_index());
-        request.mutable_context()->clear_to_leader();
-        request.mutable_context()->clear_ticket();
-        router.request(caf::actor_cast<caf::actor>(&router), caf::infinite, std::move(request))
-            .then([response](const m::RaftServersChanged& done) mutable { response.deliver(done); },
-                  [response](caf::error& why) mutable { response.deliver(std::move(why)); });
-      });
+  constexpr int retries_max = 20;
+  request.mutable_context()->clear_to_leader();
+  request.mutable_context()->clear_ticket();
+  check_and_finalize(router, request, router.make_response_promise<m::RaftServersChanged>(),
+                     retries_max);
   return true;
 }
 
