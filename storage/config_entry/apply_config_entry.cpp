@@ -5,6 +5,7 @@
 #include "messages/config_entry/definition.hpp"
 #include "storage/apply.hpp"
 #include "storage/catalog/virtual_ips.hpp"
+#include "storage/config_entry/access_change.hpp"
 #include "storage/config_entry/apply_gateway_entry.hpp"
 #include "storage/config_entry/commands.hpp"
 #include "storage/config_entry/entry_links.hpp"
@@ -19,9 +20,6 @@ namespace config_entries = messages::config_entries;
 
 // The index stays that of the whole table, as in Consul.
 void touch_config_entries(apply_context& batch, std::string_view kind, std::string_view name) {
-  // These only choose among destinations, each of which enforces its own intentions.
-  if (kind != "service-resolver" && kind != "service-splitter")
-    batch.may_reduce_access();
   batch.bump(index_names::config_entries);
   batch.touch(topics::config_entries);
   batch.touch(topics::config_entries_of(kind));
@@ -80,6 +78,8 @@ CommandResult apply_config_entry_set(apply_context& batch, messages::ConfigEntry
   add_entry_links(txn, entry);
   if (has_virtual_ip(entry))
     give_virtual_address(batch, name);
+  if (may_reduce_access(before ? *before : ConfigEntry::default_instance(), entry))
+    batch.may_reduce_access();
   touch_config_entries(batch, config_entries::kind_of(entry), name);
   apply_gateway_entry(batch, before ? &*before : nullptr, &entry);
   return done();
@@ -102,6 +102,8 @@ CommandResult apply_config_entry_delete(apply_context& batch,
   erase_entry_links(txn, *before);
   if (has_virtual_ip(*before))
     free_virtual_address_if_unused(batch, command.name());
+  if (may_reduce_access(*before, {}))
+    batch.may_reduce_access();
   touch_config_entries(batch, command.kind(), command.name());
   apply_gateway_entry(batch, &*before, nullptr);
   return done();

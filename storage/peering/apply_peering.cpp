@@ -434,6 +434,7 @@ CommandResult set_namesakes(apply_context& batch, const Peering& wanted) {
   if (auto row = read_peering_by_id(batch.txn(), wanted.id())) {
     *row->mutable_namesakes() = wanted.namesakes();
     put_peering(batch, *std::move(row));
+    batch.may_reduce_access();
     touch_config_entries(batch, "exported-services", "default");  // its meaning has changed
   }
   return done();
