@@ -50,6 +50,7 @@ def test_a_client_accepts_an_empty_cluster_once_it_is_adopted(agents):
     rebuild(server, f"-retry-join=127.0.0.1:{client.ports['serf_lan']}")
     assert server.put("/v1/kv/new", "1").text == "true"
     logs(client, "operator cluster adopt")
+    logs(client, "Agents refuse cluster")  # it has found its own cluster lost, and forwards operator requests
     assert client.get("/v1/kv/old").status == 500
     for _ in range(2):
         runbook.run(runbook.blocks("lost-disk.md", "Every server")[1], environment={"CONSUL_HTTP_ADDR": f"127.0.0.1:{client.port}"})
@@ -88,6 +89,19 @@ def test_an_unadopted_primarys_management_token_has_no_power_in_a_secondary(agen
         wait_for_state(secondary, "stopped")
     assert run(primary, "operator cluster adopt").returncode == 0
     wait_for(lambda: reading(secondary, manager).status == 200, 30, what="the adopted primary's token")
+
+
+def test_bootstrapping_and_adopting_an_empty_primary_gives_no_power_in_a_secondary(agents):
+    primary, secondary = federation(agents)
+    primary.kill()
+    config = {"primary_datacenter": "dc1", "acl": {"enabled": True, "default_policy": "deny"}}
+    empty = site(agents, "dc1").server("-node=empty", f"-retry-join-wan={wan_address(secondary)}", config=config)
+    stranger = wait_for(lambda: (got := empty.put("/v1/acl/bootstrap")).status == 200 and got.json(), what="the bootstrap")
+    assert run(empty, "operator cluster adopt", token=stranger["SecretID"]).returncode == 0
+    wait_for(lambda: secondary.get("/v1/catalog/nodes?dc=dc1").status == 200, 30, what="the adoption")
+    assert reading(secondary, stranger).status == ask(secondary, "GET", "/v1/snapshot", stranger["SecretID"]).status == 403
+    assert ask(empty, "PUT", "/v1/acl/token", stranger["SecretID"], {"SecretID": ROOT}).status == 200  # the replication token
+    wait_for(lambda: reading(secondary, stranger).status == 200, 30, what="an operator's token")
 
 
 @pytest.mark.parametrize(("policy", "text"), [("deny", "down_policy"), ("allow", "LockIndex")])

@@ -73,14 +73,34 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
   }
 
   // An operator may have no other token with which to resume replication. But anybody can bootstrap
-  // the ACLs of an empty primary, so it must be adopted, or the secret be configured here.
-  bool is_operators(const m::AclTokens& response) const {
+  // and adopt an empty primary, so it must know a secret that is configured here.
+  void verify_operator(m::AclTokens response) {
+    const auto& secret = query_.context().token();
+    const auto replication = options_.replication_token ? options_.replication_token() : "";
+    if (secret == options_.initial_management || secret == replication)
+      return accept(response);
     const auto is_adopted = [&](const history::history_core& core) {
       return core.has_adopted(response.meta().cluster_id());
     };
-    return is_management_token(response) &&
-           (process_seen_state().with_core(query_.context().datacenter(), is_adopted) ||
-            (options_.is_configured && options_.is_configured(query_.context().token())));
+    if (replication.empty() ||
+        !process_seen_state().with_core(query_.context().datacenter(), is_adopted))
+      return on_outage();
+    auto probe = query_;
+    probe.clear_options();
+    probe.mutable_context()->set_token(replication);
+    probe.mutable_context()->set_patience_ms(
+        milliseconds(m::limits::acl_resolution_timeout).count());
+    router_.request(caf::actor_cast<router_actor>(&router_), caf::infinite, std::move(probe))
+        .then(
+            [self = shared_from_this(),
+             response = std::move(response)](const m::AclTokens& proof) mutable {
+              if (has_global_token(proof) &&
+                  proof.meta().cluster_id() == response.meta().cluster_id())
+                self->accept(response);
+              else
+                self->on_outage();
+            },
+            [self = shared_from_this()](const caf::error&) { self->on_outage(); });
   }
 
   // An error does not say which cluster it is from. This query needs no token.
@@ -108,8 +128,15 @@ class token_watch : public std::enable_shared_from_this<token_watch> {
   }
 
   void on_response(m::AclTokens& response) {
-    if (!check_cluster(response.meta()) && !is_operators(response))
-      return on_outage();
+    if (check_cluster(response.meta()))
+      accept(response);
+    else if (is_management_token(response) && !query_.context().token().empty())
+      verify_operator(std::move(response));
+    else
+      on_outage();
+  }
+
+  void accept(m::AclTokens& response) {
     if (!has_global_token(response))
       return give_up();
     confirmed_ = router_.now();

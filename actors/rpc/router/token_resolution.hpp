@@ -24,7 +24,9 @@ struct token_resolution_options {
   std::optional<std::chrono::nanoseconds> outage_ttl = {};
   // The primary's cluster ID, as this datacenter's state has it. 0: none yet.
   std::function<messages::result<std::uint64_t>()> followed_cluster = {};
-  std::function<bool(const std::string& secret)> is_configured = {};
+  // This server's configured secrets; empty: none.
+  std::string initial_management = {};
+  std::function<std::string()> replication_token = {};
 };
 
 // `done` is told whether the token is in `options.tokens` now.

@@ -114,9 +114,9 @@ void node::parts::give_access(actors::router::router_needs& needs, actors::io_th
       return *failed;
     return followed;
   };
-  needs.resolution.is_configured = [this](const std::string& secret) {
-    return secret == config.acl.initial_management ||
-           secret == tokens->get(actors::agent_token::replication);
+  needs.resolution.initial_management = config.acl.initial_management;
+  needs.resolution.replication_token = [this] {
+    return tokens->get(actors::agent_token::replication);
   };
   if (config.acl.down_policy == "deny")
     needs.resolution.outage_ttl = config.acl.token_ttl;
