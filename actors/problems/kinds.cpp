@@ -66,8 +66,9 @@ constexpr kind kinds[] = {
     {"cluster_refused", agent, "Their requests fail, and they serve only what they have cached",
      "Start the former servers. If they are gone, restore a snapshot, or run `troupe operator "
      "cluster adopt` on a new server. See cluster-identity.md."},
-    {"second_leader", agent, "Each accepts its own writes",
-     "Stop the server that runs on an old disk. See runbook/lost-disk.md#one-server-of-several."},
+    {"diverged_servers", agent, "Each serves its own data at its API, and to new agents",
+     "Stop the one with an old or copied disk, and empty its data directory. See "
+     "cluster-identity.md#rolled-back-disks."},
     {"rollback", agent, "Later writes are lost, including revocations",
      "Repeat them, then run `troupe operator cluster adopt` in{}."},
     {"state_behind", agent, "It refuses their stale reads, so that nothing revoked returns",

@@ -193,7 +193,7 @@ class list_state {
 
 m::Problem no_leader(const std::string& datacenter) {
   return make_problem({"no_leader", critical, "This server sees no leader in " + datacenter,
-                       "The other servers have failed, or a partition separates it from them"});
+                       "The other servers have failed, are partitioned from it, or cannot vote"});
 }
 
 may_read read_access_of(caller_ptr who) {

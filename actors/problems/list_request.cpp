@@ -1,6 +1,7 @@
 #include "actors/problems/list_request.hpp"
 
 #include <memory>
+#include <optional>
 
 #include <caf/typed_response_promise.hpp>
 
@@ -13,6 +14,19 @@
 namespace troupe::actors::problems {
 
 namespace {
+
+// These keep tokens from being resolved, so everybody gets them, without the names of nodes.
+std::optional<m::Problem> public_cause(const m::Problem& hidden) {
+  if (hidden.kind() != "cluster_refused" && hidden.kind() != "incomplete_logs")
+    return std::nullopt;
+  auto shown = make_problem({hidden.kind(), critical, hidden.title()});
+  shown.set_since(hidden.since());
+  if (hidden.kind() == "incomplete_logs")
+    shown.set_next_step(
+        "Stop all servers, and run `troupe data-dir recover -alone` on the one that this agent's "
+        "log names under incomplete_logs. See runbook/quorum-loss.md.");
+  return shown;
+}
 
 class list_request : public std::enable_shared_from_this<list_request> {
  public:
@@ -104,8 +118,13 @@ class list_request : public std::enable_shared_from_this<list_request> {
     const auto may = caller_access();
     if (may(resource::node, needs_.node))
       source.set_node(needs_.node);
-    auto found = own_.problems;
-    std::erase_if(found, [&](const auto& each) { return !is_visible(each, may); });
+    problem_set found;
+    for (const auto& each : own_.problems) {
+      if (is_visible(each, may))
+        found.push_back(each);
+      else if (auto cause = public_cause(each))
+        found.push_back(*std::move(cause));
+    }
     found.push_back(unchecked(wants_all() ? "any datacenter" : "datacenter " + datacenter, reason));
     const bool has_responded =
         is_conclusive(why) || why.code == m::errc::forbidden || why.code == m::errc::overloaded;

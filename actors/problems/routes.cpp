@@ -7,6 +7,7 @@
 #include "actors/problems/monitor_actor.hpp"
 #include "actors/problems/requests.hpp"
 #include "actors/rpc/request_types.hpp"
+#include "actors/rpc/router/registered_actor.hpp"
 
 namespace troupe::actors {
 
@@ -14,19 +15,10 @@ namespace {
 
 constexpr std::size_t report_bytes_max = std::size_t{256} << 10;
 
-template <class Request>
-bool pass_to_monitor(Request& request, router::router_state& router) {
-  if (const auto monitor = router.system().registry().get<caf::actor>(problems::monitor_name))
-    router.delegate(monitor, std::move(request));
-  else
-    router.fail({m::errc::not_sent, "the server is starting or stopping"});
-  return true;
-}
-
 }  // namespace
 
 bool rule<m::ProblemsQuery>::route(m::ProblemsQuery& request, router::router_state& router) {
-  return pass_to_monitor(request, router);
+  return router::pass_to_registered(problems::monitor_name, request, router);
 }
 
 early_response<m::Problems> rule<m::AgentProblemReport>::settle(m::AgentProblemReport& request,
@@ -40,7 +32,7 @@ early_response<m::Problems> rule<m::AgentProblemReport>::settle(m::AgentProblemR
 
 bool rule<m::AgentProblemReport>::route(m::AgentProblemReport& request,
                                         router::router_state& router) {
-  return pass_to_monitor(request, router);
+  return router::pass_to_registered(problems::monitor_name, request, router);
 }
 
 template void add_request_types<problem_requests>(request_types& all);

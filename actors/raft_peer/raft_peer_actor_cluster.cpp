@@ -24,8 +24,8 @@ bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
     return true;  // the core counts and ignores it
   const m::history_id own{identity.id, identity.generation};
   const m::history_id theirs{message.cluster_id(), message.generation()};
-  switch (history::admit_raft(own, core_->status().last.index.value > 0, theirs,
-                              message.has_append_entries() || message.has_install_snapshot())) {
+  const bool is_from_leader = message.has_append_entries() || message.has_install_snapshot();
+  switch (history::admit_raft(own, core_->status().last.index.value > 0, theirs, is_from_leader)) {
     case history::raft_admission::accept:
       break;
     case history::raft_admission::join:
@@ -39,6 +39,17 @@ bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
       reject(message, "it belongs to cluster " + m::history_text(theirs) + ", and this server to " +
                           m::history_text(own) + "; run `troupe status`");
       return false;
+  }
+  // Nobody else can lead, so one of the two has an old disk. Each reply would depose the other.
+  const auto is_self_if_voter = [this](const m::RaftServer& one) {
+    return one.non_voter() != (one.id() == needs_->options.self.value);
+  };
+  if (const auto& servers = core_->configuration().servers();
+      !identity.has_other_voters && !core_->is_refilling() && !servers.empty() &&
+      std::ranges::all_of(servers, is_self_if_voter) &&
+      (message.has_request_vote() || is_from_leader)) {
+    reject(message, "this server's log makes it the only voter; run `troupe status`");
+    return false;
   }
   if (!core_->contradicts_committed(message))
     return true;

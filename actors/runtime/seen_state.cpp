@@ -11,6 +11,17 @@
 
 namespace troupe::actors {
 
+namespace {
+
+template <class State>
+void set_log_mark(State& out, const messages::log_mark& log) {
+  out.set_log_index(log.index);
+  out.set_term_start(log.term_start);
+  out.set_term_stamp(log.term_stamp);
+}
+
+}  // namespace
+
 void seen_state::reset(const std::string& datacenter, const leadership* own_server,
                        std::chrono::milliseconds election_wait) {
   const std::lock_guard lock(mutex_);
@@ -75,6 +86,7 @@ void seen_state::describe(const std::string& datacenter, messages::history_id th
   if (const auto* own = datacenter == datacenter_ ? own_server_.load() : nullptr) {
     set_position(out, {own->cluster_id(), own->generation(), 0});
     out.set_epoch(0);
+    set_log_mark(out, own->facts().log);
     return;
   }
   const auto& core = core_of(datacenter);
@@ -82,7 +94,7 @@ void seen_state::describe(const std::string& datacenter, messages::history_id th
   set_position(out, {known.followed.cluster, known.followed.generation, known.policy_index});
   out.set_pinned(known.followed.cluster != 0);
   out.set_epoch(core.epoch());
-  out.set_log_index(known.log.index);
+  set_log_mark(out, known.log);
   out.set_access(static_cast<std::uint32_t>(core.access_to(theirs)));
 }
 
@@ -99,6 +111,11 @@ std::uint32_t seen_state::epoch(const std::string& datacenter) const {
   const std::lock_guard lock(mutex_);
   const auto found = cores_.find(datacenter.empty() ? datacenter_ : datacenter);
   return found == cores_.end() ? 0 : found->second.epoch();
+}
+
+std::vector<messages::history_id> seen_state::ran_beside(std::uint64_t claim) {
+  const std::lock_guard lock(mutex_);
+  return core_of(datacenter_).ran_beside(claim);
 }
 
 void seen_state::set_relay(const std::string& id) {
@@ -137,6 +154,9 @@ seen_state& process_seen_state() {
 history::report report_of(const messages::ServerState& state) {
   using std::chrono::milliseconds;
   const auto stake = static_cast<history::stake>(state.stake());
+  std::vector<messages::history_id> beside;
+  for (const auto& other : state.ran_beside())
+    beside.push_back({other.cluster_id(), other.generation()});
   return {.of = {state.cluster_id(), state.generation()},
           // 0.12.0 says only whether there ever was an adoption.
           .claim = std::max<std::uint64_t>(state.claim(), state.adopted() ? 1 : 0),
@@ -149,7 +169,8 @@ history::report report_of(const messages::ServerState& state) {
           .log = {state.log_index(), state.term_start(), state.term_stamp()},
           .refuted_epoch =
               state.has_refuted_epoch() ? std::optional(state.refuted_epoch()) : std::nullopt,
-          .has_rival = state.has_rival()};
+          .has_rival = state.has_rival(),
+          .ran_beside = std::move(beside)};
 }
 
 state_position applied_position(const leadership& server) {
@@ -175,10 +196,14 @@ void describe_state(const leadership& server, messages::ServerState& out) {
   out.set_claim_age_ms(now_ms - std::min(now_ms, facts.claim));
   out.set_stake(
       static_cast<std::uint32_t>(server.is_disposable() ? history::stake::disposable : stake));
-  out.set_log_index(facts.log.index);
-  out.set_term_start(facts.log.term_start);
-  out.set_term_stamp(facts.log.term_stamp);
+  set_log_mark(out, facts.log);
   out.set_has_rival(server.has_rival());
+  out.clear_ran_beside();
+  for (const auto other : process_seen_state().ran_beside(facts.claim)) {
+    auto& added = *out.add_ran_beside();
+    added.set_cluster_id(other.cluster);
+    added.set_generation(other.generation);
+  }
   out.set_shown_index(server.shown_index());
   out.set_incomplete(!server.is_complete());
   out.set_cluster_id(server.cluster_id());

@@ -8,6 +8,7 @@
 #include <map>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "actors/runtime/elapsed_clock.hpp"
 #include "actors/runtime/freshness.hpp"
@@ -50,6 +51,9 @@ class seen_state {
   std::map<std::string, history::history_core> cores() const;
   history::instant instant_of(clock::time_point time) const;
   std::uint32_t epoch(const std::string& datacenter) const;
+
+  // Of a server: see history::report.
+  std::vector<messages::history_id> ran_beside(std::uint64_t claim);
 
   // Of a server without a leader: the ID of a current server, valid for a moment. Empty: none.
   void set_relay(const std::string& id);

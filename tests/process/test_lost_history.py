@@ -11,7 +11,7 @@ from process.test_quorum_loss import follow
 from support.access import DENY, ROOT, ask, run, token_for
 from support.agent import wait_for
 from support.datacenter import datacenter
-from support.problems import all_clear, problem
+from support.problems import all_clear, list_when, problem
 from support.recovery import three_servers, wait_for_keys, wait_for_seen, write_keys
 from support.replication import METRICS, gauge, rebuild
 from support.sites import site
@@ -176,3 +176,14 @@ def test_the_status_names_the_way_out_of_a_file_backup_of_running_servers(agents
     best.start()
     for server in three.servers.values():
         wait_for_keys(server, keys)
+
+
+def test_the_status_names_a_refusal_to_a_token_that_it_keeps_from_being_resolved(agents):
+    dc1 = site(agents, "dc1")
+    server, client = dc1.server(config=DENY), dc1.client(config=DENY | SHORT_HOLD)
+    wait_for(lambda: ask(client, "PUT", "/v1/kv/a", ROOT).status == 200, what="a write")
+    client.stop()
+    rebuild(server)
+    client.start(wait=False)
+    found = list_when(client, lambda listed: "operator cluster adopt" in str(listed), token=None)
+    assert "dc1-c1" not in str(found)

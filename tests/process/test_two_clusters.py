@@ -253,3 +253,41 @@ def test_secure_join_refuses_a_server_that_has_run_alone(agents, tmp_path):
     words = "join", "-server", f"-config-dir={tmp_path / 'second'}", "-bind=127.0.0.1"
     assert "single-server cluster" in secure(*words, f"-data-dir={alone.data_dir}", token).stderr
     assert secure(*words, f"-data-dir={tmp_path / 'empty'}", token).returncode == 0
+
+
+@pytest.mark.parametrize("survivors", [2, 1])
+def test_a_disk_from_when_a_server_was_alone_takes_no_agent_and_no_data(agents, tmp_path, survivors):
+    config = {"autopilot": {"cleanup_dead_servers": False, "server_stabilization_time": "100ms"}}
+    first = agents("-node=first", config=config)
+    keys, joining = write_keys(first, ["alone"]), f"-retry-join=127.0.0.1:{first.ports['serf_lan']}"
+    first.stop()
+    old_disk = shutil.copytree(first.data_dir, tmp_path / "old")
+    first.start()
+    others = [agents(f"-node=s{number}", "-server", joining, server=False, config=config) for number in (2, 3)]
+    client = agents("-node=client", joining, server=False)
+    wait_until_healthy(first)
+    keys |= write_keys(client, range(100))
+    for server in others:
+        wait_for_keys(server, keys)
+    for server in (*others[survivors:], first):
+        server.kill()
+    shutil.rmtree(first.data_dir)
+    shutil.copytree(old_disk, first.data_dir)
+    for _ in range(4):  # to a higher term than the others
+        first.kill()
+        first.start()
+    join(first, client)
+    problem(first, "diverged_servers")
+    for server in others[survivors:]:
+        server.start(wait=False)
+    problem(others[0], "diverged_servers")
+    term = others[0].get("/v1/agent/self").json()["Stats"]["raft"]["term"]
+    for number in range(5):  # each start picks a server at random
+        client.stop()
+        client.start()
+        keys |= write_keys(client, [f"after-{number}"])
+        assert read_keys(client) == keys
+    for server in others:
+        wait_for_keys(server, keys)
+        assert server.get("/v1/agent/self").json()["Stats"]["raft"]["term"] == term and not (server.data_dir / "damaged").exists()
+    assert read_keys(first).keys() == {"data/alone"} and len(peers(first)) == 1

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include <caf/event_based_actor.hpp>
 #include <caf/stateful_actor.hpp>
@@ -17,6 +18,7 @@
 #include "actors/telemetry/log.hpp"
 #include "messages/catalog/catalog.pb.h"
 #include "messages/cluster/consul_member.hpp"
+#include "messages/cluster/link.pb.h"
 #include "messages/cluster/server_tags.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/gossip/gossip.pb.h"
@@ -35,6 +37,7 @@ constexpr auto monitor_tick = 500ms;
 constexpr auto quiet_survey_interval = 1900ms;
 constexpr auto survey_timeout = 3s;
 constexpr auto finding_lifetime = 8s;  // covers a survey that waits for a silent server
+constexpr auto discard_delay = 200ms;
 constexpr auto rollback_notice = 1h;
 constexpr auto bootstrap_probation = 60s;
 
@@ -81,6 +84,7 @@ class cluster_monitor_state {
     self_->delayed_send(self_, monitor_tick, m::ClusterMonitorTick{});
     if (with_.server != nullptr) {
       survey_peers();
+      probe_outsiders();
       if (with_.server->leader_known())
         clear_condition("state_behind", {});
     }
@@ -134,8 +138,9 @@ class cluster_monitor_state {
       raise_condition(
           {"cluster_refused", datacenter,
            fmt::format("Agents refuse cluster {} of {}", m::history_text(*other), datacenter),
-           fmt::format("Its servers form a new cluster, which replaces {} only after a restore or "
+           fmt::format("Its servers {}, which replaces {} only after a restore or "
                        "`troupe operator cluster adopt`",
+                       *other == core.known().followed ? "have an older log" : "form a new cluster",
                        followed)},
           3 * monitor_tick);
     if (now() - core.rolled_back_at() < rollback_notice)
@@ -188,6 +193,28 @@ class cluster_monitor_state {
         });
   }
 
+  // A survey may wait for a silent server, while a node that is cut off from its own cluster needs
+  // to hear from this one that it is live.
+  void probe_outsiders() {
+    m::ServerState state;
+    describe_state(*with_.server, state);
+    if (next_.own.history() == with_.server->history())
+      decide([&](history_core& core) { return core.observe(report_of(state), now()); });
+    for (const auto all = with_.servers->all(); const auto& [id, link] : *all) {
+      const auto& server = link.server;
+      if (server.datacenter() != with_.datacenter || next_.is_configured(server.id()) ||
+          !probed_.insert(server.id()).second)
+        continue;
+      self_->request(link.raft_peer, survey_timeout, as_this_node<m::RaftStatusQuery>())
+          .then(
+              [this, server](m::RaftStatus& status) {
+                probed_.erase(server.id());
+                observe({server.id(), server.node(), std::move(status)});
+              },
+              [this, server](const caf::error&) { probed_.erase(server.id()); });
+    }
+  }
+
   void ask_peer(const link::server_link& link) {
     ++watches_[with_.datacenter].missing;
     self_->request(link.raft_peer, survey_timeout, as_this_node<m::RaftStatusQuery>())
@@ -229,10 +256,14 @@ class cluster_monitor_state {
       return;
     decide([&](history_core& core) { return core.on_survey(watch.began, now()); });
     // One survey may span an election.
-    if (const auto* other = next_.second_leader();
-        other != nullptr && latest_.second_leader() != nullptr)
-      raise_condition({"second_leader", {}, "Both " + with_.node + " and " + other->node + " lead"},
-                      finding_lifetime);
+    if (const auto* other = next_.diverged(); other != nullptr && latest_.diverged() != nullptr)
+      raise_condition(
+          {"diverged_servers",
+           {},
+           fmt::format("The servers {} and {} have different logs", with_.node, other->node),
+           fmt::format("They have reached index {} and {}", next_.own.report().log.index,
+                       other->report().log.index)},
+          finding_lifetime);
     latest_ = next_;
     for (auto& found : latest_.conditions())
       raise_condition(std::move(found), finding_lifetime);
@@ -253,15 +284,13 @@ class cluster_monitor_state {
         names.insert(node);  // silence does not make it one of ours
     }
     const auto silent = names.size();
-    const auto& configured = latest_.own.status.configuration().servers();
     for (const auto& other : latest_.others) {
       if (!latest_.is_foreign(other))
         continue;
       names.insert(other.node);
       // Two leaders may both have added a new server.
       if (latest_.own.status.is_leader() && other.report().is_live() &&
-          !latest_.is_voter(other.id) &&
-          std::ranges::count(configured, other.id, &m::RaftServer::id) > 0) {
+          !latest_.is_voter(other.id) && latest_.is_configured(other.id)) {
         m::RemoveRaftServer removal;
         removal.set_id(other.id);
         caf::anon_send(with_.raft_peer, std::move(removal));
@@ -290,7 +319,10 @@ class cluster_monitor_state {
       return discard_cluster(*self_, with_, latest_, request);
     if (request.cluster() != m::history_text(with_.server->history()))
       return to_caf({m::errc::conflict, "it no longer belongs to that cluster"});
-    if (!request.dry_run())  // after the response has left
+    if (is_discarded_)  // the end of the connection tells the leader that this server has stopped
+      return held_.emplace_back(self_->make_response_promise<m::ClusterDiscarded>());
+    is_discarded_ = !request.dry_run();
+    if (is_discarded_)  // after the response has left
       self_->delayed_send(self_, discard_delay, request.successor());
     return m::ClusterDiscarded();
   }
@@ -302,6 +334,9 @@ class cluster_monitor_state {
   std::map<std::string, datacenter_watch> watches_;
   server_survey latest_;
   server_survey next_;
+  std::set<std::string> probed_;
+  bool is_discarded_ = false;
+  std::vector<caf::typed_response_promise<m::ClusterDiscarded>> held_;
 };
 
 }  // namespace

@@ -1,12 +1,13 @@
 #include "actors/cluster/monitor/discard.hpp"
 
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "actors/cluster/requests.hpp"
-#include "actors/rpc/router/router_actor.hpp"
+#include "actors/rpc/router/registered_actor.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/freshness.hpp"
 #include "actors/runtime/own_request.hpp"
@@ -59,6 +60,26 @@ class discard_request : public std::enable_shared_from_this<discard_request> {
           *failure_);
     if (request_.dry_run())
       return ask_all(false);
+    adopt_once_stopped();
+  }
+
+  // Agents reject an adoption beside which they have seen their own cluster live.
+  void adopt_once_stopped() {
+    constexpr std::chrono::seconds stop_timeout{4};
+    const auto stopped = [job = shared_from_this()] {
+      if (--job->missing_ == 0)
+        job->adopt();
+    };
+    request_.set_dry_run(true);
+    missing_ = servers_.size();
+    for (const auto& link : servers_) {
+      self_.request(caf::actor_cast<caf::actor>(link.router), stop_timeout, request_)
+          .then([stopped](const m::ClusterDiscarded&) { stopped(); },
+                [stopped](const caf::error&) { stopped(); });
+    }
+  }
+
+  void adopt() {
     auto adoption = as_this_node<m::Propose>();
     adoption.mutable_command()->mutable_cluster_adopt();
     self_.request(raft_peer_, caf::infinite, std::move(adoption))
@@ -130,12 +151,7 @@ caf::result<m::ClusterDiscarded> discard_cluster(caf::event_based_actor& self,
 namespace troupe::actors {
 
 bool rule<m::DiscardCluster>::route(m::DiscardCluster& request, router::router_state& router) {
-  if (const auto monitor =
-          router.system().registry().get<caf::actor>(cluster_monitor::registered_name))
-    router.delegate(monitor, std::move(request));
-  else
-    router.fail({m::errc::not_sent, "the server is starting or stopping"});
-  return true;
+  return router::pass_to_registered(cluster_monitor::registered_name, request, router);
 }
 
 }  // namespace troupe::actors

@@ -1,8 +1,6 @@
 // The leader's part in `operator cluster discard`.
 #pragma once
 
-#include <chrono>
-
 #include <caf/event_based_actor.hpp>
 
 #include "actors/cluster/monitor/cluster_monitor_actor.hpp"
@@ -10,10 +8,6 @@
 #include "messages/cluster/monitor.pb.h"
 
 namespace troupe::actors::cluster_monitor {
-
-// Between a discarded server's response and its restart. Short, or agents would see it live after
-// the adoption, and reject that.
-inline constexpr std::chrono::milliseconds discard_delay{200};
 
 // Changes nothing unless every responding server of that cluster accepts the caller's token. Then
 // it adopts the own cluster, so that their agents follow. `with` lives as long as `self`.

@@ -88,6 +88,11 @@ bool server_survey::is_foreign(const surveyed_server& other) const {
   return !own.is_new() && !other.is_new() && !history::is_same(own.history(), other.history());
 }
 
+bool server_survey::is_configured(const std::string& id) const {
+  return std::ranges::count(own.status.configuration().servers(), id, &messages::RaftServer::id) >
+         0;
+}
+
 bool server_survey::is_voter(const std::string& id) const {
   return std::ranges::any_of(own.status.configuration().servers(),
                              [&](const auto& one) { return one.id() == id && !one.non_voter(); });
@@ -110,11 +115,16 @@ std::vector<condition> server_survey::conditions() const {
   return found;
 }
 
-const surveyed_server* server_survey::second_leader() const {
-  const auto leads = [this](const surveyed_server& one) {
-    return one.status.is_leader() && one.report().is_live() && !is_foreign(one);
+const surveyed_server* server_survey::diverged() const {
+  const auto leads = [](const surveyed_server& one) {
+    return one.status.is_leader() && one.report().is_live();
   };
-  const auto found = std::ranges::find_if(others, leads);
+  const auto found = std::ranges::find_if(others, [&](const surveyed_server& one) {
+    // Raft itself repairs a member.
+    return !is_foreign(one) &&
+           (leads(one) ||
+            (!is_configured(one.id) && history::has_diverged(own.report().log, one.report().log)));
+  });
   return leads(own) && found != others.end() ? &*found : nullptr;
 }
 

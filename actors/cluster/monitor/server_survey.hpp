@@ -28,10 +28,12 @@ struct server_survey {
 
   history::role role() const;
   bool is_foreign(const surveyed_server& other) const;
+  bool is_configured(const std::string& id) const;
   bool is_voter(const std::string& id) const;
   std::vector<condition> conditions() const;
-  // Another live leader of the same history; null: none.
-  const surveyed_server* second_leader() const;
+  // For a leader: a server of the same history that leads too, or has writes that it lacks. Null:
+  // none.
+  const surveyed_server* diverged() const;
   bool quorum_lacks_space() const;
   // For a leader that is low on space; empty: none.
   std::string successor_with_space() const;

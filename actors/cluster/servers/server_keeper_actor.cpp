@@ -14,6 +14,7 @@
 #include "actors/runtime/history/history_core.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/seen_state.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/limits/freshness.hpp"
@@ -253,10 +254,10 @@ class server_keeper_state {
     }
     if (change->removes || change->server.id() == needs_.self)
       return apply(*change);
-    add_if_fit(*change, {own.cluster_id(), own.generation()});
+    add_if_fit(*change, {own.cluster_id(), own.generation()}, report_of(own.state()).log);
   }
 
-  void add_if_fit(const server_change& change, m::history_id own) {
+  void add_if_fit(const server_change& change, m::history_id own, m::log_mark log) {
     const auto skip = [this, id = change.server.id()] {
       unfit_.insert(id);
       look_again_ = true;
@@ -267,13 +268,16 @@ class server_keeper_state {
       return skip();
     self_->request(*peer, candidate_timeout, as_this_node<m::RaftStatusQuery>())
         .then(
-            [this, change, own, skip](const m::RaftStatus& theirs) {
+            [this, change, own, log, skip](const m::RaftStatus& theirs) {
               const bool has_other_leader =
                   !theirs.leader_id().empty() && theirs.leader_id() != needs_.self &&
                   std::chrono::milliseconds(theirs.last_contact_ms()) <= m::limits::outdated_after;
+              const bool has_diverged = theirs.leader_id() != needs_.self &&
+                                        history::has_diverged(log, report_of(theirs.state()).log);
               if (history::may_add(own, {.of = {theirs.cluster_id(), theirs.generation()},
                                          .has_log = theirs.last_log_index() > 0,
                                          .has_other_leader = has_other_leader,
+                                         .has_diverged = has_diverged,
                                          .decides = theirs.has_state()}))
                 apply(change);
               else

@@ -54,6 +54,13 @@ bool follows_another(const leadership& server, const m::SeenState& seen) {
                        : theirs.cluster != 0 && !history::is_same(theirs, server.history());
 }
 
+// The sender finds out whether that is a rollback, and then asks again.
+bool lacks_seen_log(const leadership& server, const m::SeenState& seen) {
+  const m::log_mark log{seen.log_index(), seen.term_start(), seen.term_stamp()};
+  return server.never_committed(log.index) ||
+         (history::contradict(log, server.facts().log) && !is_outdated(server));
+}
+
 }  // namespace
 
 m::result<void> check_history(const leadership& server, const std::string& datacenter,
@@ -84,6 +91,12 @@ m::result<void> check_history(const leadership& server, const std::string& datac
                     own, theirs),
         m::error_reason::other_cluster};
   }
+  if (lacks_seen_log(server, seen))
+    return m::failure{m::errc::no_leader,
+                      "No cluster leader: the server lacks writes that this agent has seen, as on "
+                      "an old or copied disk; start the current servers, or accept the loss with "
+                      "`troupe operator cluster adopt` on it",
+                      m::error_reason::other_cluster};
   const auto theirs = position_of(seen);
   if (is_local && (is_older(applied_position(server), theirs) || !server.is_complete()) &&
       !is_older(theirs, position_of(context.seen())))

@@ -13,7 +13,8 @@ using messages::limits::outdated_after;
 using std::chrono::seconds;
 
 constexpr seconds connect_wait{2};
-constexpr seconds report_delay_max{1};  // an earlier sign of life may have been in flight
+constexpr seconds report_delay_max{1};      // an earlier sign of life may have been in flight
+constexpr milliseconds lag_error_max{500};  // a leader reports less lag as none
 constexpr seconds claim_tolerance{5};
 constexpr seconds sighting_lifetime{15};
 constexpr seconds rival_survey_interval{60};
@@ -29,16 +30,20 @@ bool is_later_recovery(history_id one, history_id of) {
          ahead <= count_max / 2;
 }
 
-// Whether the two cannot be in one log: their terms overlap, and are not the same.
-bool contradict(const messages::log_mark& one, const messages::log_mark& other) {
-  if (one.term_start == 0 || other.term_start == 0)
-    return false;
-  if (one.term_start == other.term_start)
-    return one.term_stamp != other.term_stamp;
-  return one.term_start <= other.index && other.term_start <= one.index;
+bool is_same_term(const messages::log_mark& one, const messages::log_mark& other) {
+  return one.term_start == other.term_start && one.term_stamp == other.term_stamp;
 }
 
 }  // namespace
+
+bool contradict(const messages::log_mark& one, const messages::log_mark& other) {
+  return one.term_start != 0 && other.term_start != 0 && !is_same_term(one, other) &&
+         one.term_start <= other.index && other.term_start <= one.index;
+}
+
+bool has_diverged(const messages::log_mark& leader, const messages::log_mark& server) {
+  return server.index > leader.index || contradict(leader, server);
+}
 
 bool report::is_live() const {
   return is_complete && lag <= outdated_after;
@@ -57,7 +62,7 @@ raft_admission admit_raft(history_id own, bool has_log, history_id sender, bool 
 }
 
 bool may_add(history_id leader, const candidate& server) {
-  if (server.has_other_leader)
+  if (server.has_other_leader || server.has_diverged)
     return false;
   return admit_raft(server.of, server.has_log, leader, true) != raft_admission::reject ||
          (!server.decides && is_later_recovery(leader, server.of));
@@ -92,6 +97,8 @@ event history_core::observe_own(const report& from, instant now) {
   heard_at_ = now;
   if (!from.is_complete)
     return event::none;
+  if (role_ != role::agent)
+    note_own_claim(from, now);
   // 0.12.0 stored no log position, by which a rollback since then would show.
   if (from.is_live() && known_.live_at == instant() && from.log.index != 0)
     known_.policy_index = 0;
@@ -103,12 +110,11 @@ event history_core::observe_own(const report& from, instant now) {
   }
   if (role_ != role::agent)
     return event::none;
-  if (from.refuted_epoch == epoch_ || contradict(known_.log, from.log)) {
-    if (!from.is_live())  // it may be the one with the lost writes
-      return event::none;
-    start_at(from);
-    rolled_back_at_ = now;
-    return event::rolled_back;
+  if (from.refuted_epoch == epoch_ || contradict(known_.log, from.log))
+    return observe_branch(from, now);
+  if (from.log.index >= known_.log.index || is_same_term(from.log, known_.log)) {
+    log_heard_at_ = now;
+    log_live_at_ = std::max(log_live_at_, now - from.lag);
   }
   known_.policy_index = std::max(known_.policy_index, from.policy_index);
   if (from.claim > known_.claim) {
@@ -128,6 +134,58 @@ event history_core::observe_own(const report& from, instant now) {
                  (from.is_live() && is_behind && now - advanced_at_ > outdated_after) ||
                  (from.has_rival && now - surveyed_at_ > rival_survey_interval);
   return event::none;
+}
+
+void history_core::note_own_claim(const report& from, instant now) {
+  if (from.claim <= own_claim_)
+    return;
+  // Its age comes from two servers' clocks, so it counts only for a claim from before the start.
+  own_claim_at_ = own_claim_ == 0 ? now - from.claim_age : now;
+  own_claim_ = from.claim;
+  ran_beside_.clear();
+}
+
+event history_core::observe_branch(const report& from, instant now) {
+  if (!from.is_live())  // it may be the one with the lost writes
+    return event::none;
+  if (is_same_term(from.log, known_.log)) {  // the same leader has resumed from a memory image
+    start_at(from);
+    return roll_back(now);
+  }
+  if (!branch_ || from.claim > branch_->latest.claim)
+    branch_ = {.latest = from, .first_seen = now};
+  branch_->latest = from;
+  branch_->live_at = now;
+  branch_->ran_beside = log_live_at_ > branch_->first_seen + report_delay_max;
+  return event::none;
+}
+
+event history_core::decide_branch(instant began, instant now) {
+  if (!branch_)
+    return event::none;
+  if (branch_->live_at < began) {
+    if (log_live_at_ + outdated_after < began)
+      return event::none;
+    if (branch_->ran_beside) {  // it was stopped
+      if (now - branch_->live_at > sighting_lifetime)
+        branch_.reset();
+      return event::none;
+    }
+    // A later term of it may look like a continuation of the lost log.
+    branch_.reset();
+    ++epoch_;
+    return roll_back(now);
+  }
+  const milliseconds wait = log_heard_at_ >= began ? election_wait_ : connect_wait;
+  if (branch_->ran_beside || began < std::max(branch_->first_seen, log_live_at_) + wait)
+    return event::none;
+  start_at(report(branch_->latest));
+  return roll_back(now);
+}
+
+event history_core::roll_back(instant now) {
+  rolled_back_at_ = now;
+  return event::rolled_back;
 }
 
 event history_core::observe_other(const report& from, instant now) {
@@ -154,6 +212,11 @@ event history_core::observe_other(const report& from, instant now) {
     other.latest = from;
     other.live_at = now - from.lag;
   }
+  if (std::ranges::count(from.ran_beside, known_.followed) > 0)
+    reject(from.of, from.claim);
+  if (own_claim_ != 0 && other.live_at > own_claim_at_ + lag_error_max &&
+      ran_beside_.size() < histories_max && std::ranges::count(ran_beside_, from.of) == 0)
+    ran_beside_.push_back(from.of);
   return follow_if_due(now);
 }
 
@@ -167,6 +230,8 @@ event history_core::on_survey(instant began, instant now) {
       other.first_seen = now;
     other.own_is_lost = began >= std::max(other.first_seen, known_.live_at) + wait;
   }
+  if (const auto decided = decide_branch(began, now); decided != event::none)
+    return decided;
   return follow_if_due(now);
 }
 
@@ -212,6 +277,7 @@ void history_core::start_at(const report& from) {
   known_.at_stake = from.at_stake;
   known_.policy_index = from.policy_index;
   known_.log = from.log;
+  branch_.reset();
   ++epoch_;
 }
 
@@ -238,7 +304,7 @@ bool history_core::is_recent(const other_history& other) const {
 
 bool history_core::wants_survey(instant now) const {
   const bool is_live = now - known_.live_at <= 2 * outdated_after;
-  return is_in_doubt_ || std::ranges::any_of(others_, [&](const auto& each) {
+  return is_in_doubt_ || branch_ || std::ranges::any_of(others_, [&](const auto& each) {
            return now - each.second.last_seen <= sighting_lifetime &&
                   !(is_live && is_rejected(each.second));
          });
@@ -258,7 +324,14 @@ std::optional<history_id> history_core::refused(instant now) const {
     if (other.own_is_lost && now - other.live_at <= sighting_lifetime && !may_follow(other))
       return id;
   }
+  if (branch_ && branch_->ran_beside && now - branch_->live_at <= sighting_lifetime &&
+      branch_->live_at - log_live_at_ > election_wait_)
+    return known_.followed;
   return std::nullopt;
+}
+
+std::vector<history_id> history_core::ran_beside(std::uint64_t claim) const {
+  return claim == own_claim_ ? ran_beside_ : std::vector<history_id>();
 }
 
 bool history_core::has_adopted(std::uint64_t cluster) const {

@@ -38,6 +38,7 @@ struct report {
   // From a leader that has not committed what the node saw in that epoch.
   std::optional<std::uint32_t> refuted_epoch = {};
   bool has_rival = false;
+  std::vector<history_id> ran_beside = {};  // those that it has seen live since its claim
 
   bool is_live() const;
 };
@@ -66,6 +67,11 @@ struct memory {
 // A cluster has no ID during its bootstrap, or while it has a server of 0.10.0.
 bool is_same(history_id one, history_id other);
 
+// Whether the two cannot be in one log: their terms overlap, and are not the same.
+bool contradict(const messages::log_mark& one, const messages::log_mark& other);
+// Whether a server that does not follow the leader has committed something that the leader lacks.
+bool has_diverged(const messages::log_mark& leader, const messages::log_mark& server);
+
 enum class raft_admission : std::uint8_t { accept, join, reject };
 raft_admission admit_raft(history_id own, bool has_log, history_id sender, bool sender_leads);
 
@@ -73,6 +79,7 @@ struct candidate {
   history_id of;
   bool has_log = false;
   bool has_other_leader = false;
+  bool has_diverged = false;
   bool decides = true;  // up to 0.12.0, a server leaves a lost history only when it is added
 };
 bool may_add(history_id leader, const candidate& server);
@@ -99,6 +106,8 @@ class history_core {
   // A live history that needs an operator before it replaces the lost one.
   std::optional<history_id> refused(instant now) const;
   bool has_adopted(std::uint64_t cluster) const;
+  // Of a server, for its reports of that claim.
+  std::vector<history_id> ran_beside(std::uint64_t claim) const;
   // 0: there was none since the last claim.
   instant rolled_back_at() const { return rolled_back_at_; }
 
@@ -113,8 +122,20 @@ class history_core {
     bool own_is_lost = false;
   };
 
+  // A live server of the followed history whose log lacks what this node has seen.
+  struct branch {
+    report latest;
+    instant first_seen{0};
+    instant live_at{0};
+    bool ran_beside = false;
+  };
+
   event observe_own(const report& from, instant now);
   event observe_other(const report& from, instant now);
+  event observe_branch(const report& from, instant now);
+  event decide_branch(instant began, instant now);
+  event roll_back(instant now);
+  void note_own_claim(const report& from, instant now);
   event follow_if_due(instant now);
   void start_at(const report& from);
   void reject(history_id of, std::uint64_t claim);
@@ -126,6 +147,14 @@ class history_core {
   milliseconds election_wait_;
   role role_ = role::agent;
   std::map<history_id, other_history> others_;
+  std::optional<branch> branch_;
+  // By servers that have the log which this node has seen.
+  instant log_heard_at_{0};
+  instant log_live_at_{0};
+  // Of a server.
+  std::uint64_t own_claim_ = 0;
+  instant own_claim_at_{0};
+  std::vector<history_id> ran_beside_;
   std::uint32_t epoch_ = 0;
   instant heard_at_{0};
   instant advanced_at_{0};

@@ -382,7 +382,8 @@ int discard_cluster(const command& self, const std::vector<std::string>& args,
   if (!response)
     return failed_request(with, "Error discarding the cluster", response.error());
   with.out("Discarded cluster " + cluster +
-           ": its responding servers move their data to damaged/, and join this one.\nTheir "
+           ": its responding servers move their data to damaged/, and join this one.\nRepeat "
+           "this for a server that was down, once it runs.\nTheir "
            "configuration now applies here, including any acl.tokens.initial_management.\n");
   return 0;
 }

@@ -98,16 +98,40 @@ TEST(history_core, an_adoption_counts_even_if_the_servers_clock_makes_it_look_ol
 
 TEST(history_core, neither_lag_nor_a_server_with_the_lost_writes_is_a_rollback) {
   history_core core;
+  instant now = 1h;
   const auto see = [&](messages::log_mark log, milliseconds lag = 0s) {
-    return core.observe({.of = {1, 0}, .lag = lag, .log = log}, 1h);
+    core.observe({.of = {1, 0}, .lag = lag, .log = log}, now += 1s);
+    core.observe({.of = {1, 0}, .lag = lag, .log = log}, now += 2s);
+    return core.on_survey(now, now);
   };
   EXPECT_EQ(see({90, 50, 1}), event::none);
   EXPECT_EQ(see({60, 50, 1}), event::none);
   EXPECT_EQ(see({49, 10, 7}), event::none);
   EXPECT_EQ(see({95, 70, 2}), event::rolled_back);
   EXPECT_EQ(see({90, 50, 1}, 1min), event::none);
-  EXPECT_EQ(core.observe({.of = {1, 0}, .refuted_epoch = 0}, 1h), event::none);
+  EXPECT_EQ(core.observe({.of = {1, 0}, .refuted_epoch = 0}, now), event::none);
   EXPECT_EQ(core.epoch(), 1U);
+}
+
+TEST(history_core, a_rollback_counts_even_if_its_evidence_is_overtaken_before_the_survey) {
+  for (const messages::log_mark first : {messages::log_mark{70, 50, 1}, {70, 60, 2}}) {
+    history_core core;
+    core.observe({.of = {1, 0}, .log = {90, 50, 1}}, 1h);
+    core.observe({.of = {1, 0}, .log = first, .refuted_epoch = 0}, 1h + 5s);
+    core.observe({.of = {1, 0}, .log = {99, 95, 3}}, 1h + 6s);
+    core.on_survey(1h + 6s, 1h + 6s);
+    EXPECT_EQ(core.epoch(), 1U);
+  }
+}
+
+TEST(history_core, a_survivor_without_a_quorum_has_not_run_beside_the_recovery) {
+  auto core = server_core();
+  core.observe({.of = {1, 0}, .claim = 5}, 1h);
+  core.observe({.of = {2, 0}, .lag = 1s}, 1h + 1s);
+  EXPECT_TRUE(core.ran_beside(5).empty());
+  core.observe({.of = {2, 0}}, 1h + 2s);
+  EXPECT_EQ(core.ran_beside(5).size(), 1U);
+  EXPECT_TRUE(core.ran_beside(6).empty());
 }
 
 TEST(node_directory, a_renamed_node_is_no_clone_and_keeps_its_id) {

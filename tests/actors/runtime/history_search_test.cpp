@@ -1,9 +1,10 @@
-// Every short sequence of operator actions, with the real cores of an agent and of a server. The
+// Every short sequence of operator actions, with the real cores of an agent and of servers. The
 // checks use what has really happened, which the cores cannot see.
 #include <algorithm>
 #include <iostream>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,7 +12,6 @@
 #include <gtest/gtest.h>
 
 #include "actors/runtime/history/history_core.hpp"
-#include "actors/runtime/node_directory.hpp"
 #include "tests/support/sizes.hpp"
 
 namespace troupe::actors::history::search_cases {
@@ -27,6 +27,8 @@ struct cluster {
   bool is_up = true;
   std::uint64_t writes = 0;  // one bit for each write that it holds
   messages::log_mark log = {};
+  history_core leader = history_core();
+  std::set<history_id> ran_beside = {};  // since `acted_at`
 };
 
 struct observer {
@@ -49,7 +51,8 @@ struct world {
   observer agent;
   observer server;
   bool is_disposable = false;
-  bool is_cut = false;  // the observers, from the first cluster
+  bool is_cut = false;       // the observers, from the first cluster
+  bool is_isolated = false;  // the first cluster, from the other clusters too
   bool is_offline = false;
   unsigned next_write = 0;
   const char* broken = nullptr;
@@ -63,50 +66,72 @@ struct world {
   }
   void start(cluster& one) {
     one.is_up = true;
+    one.leader = history_core();
+    one.leader.serve(one.id, role::server);
     write(one, 1);
     one.log = {one.log.index, one.log.index, static_cast<std::uint64_t>(now.count())};
   }
   void found(cluster one, milliseconds ago = 0s) {
     one.acted_at = now - ago;
+    one.ran_beside.clear();
     start(clusters.emplace_back(one));
   }
   void adopt(cluster& one) const {
     one.acted_at = now;
     one.is_adopted = true;
+    one.ran_beside.clear();
   }
   history_id new_id() const { return {clusters.size() + 1, 0}; }
 
-  report report_to(const observer& node, const cluster& of) const {
+  report report_to(const observer& node, const cluster& of, milliseconds later = 0s) const {
     const auto& known = node.core.known();
     const auto held = of.has_data ? stake::data : stake::registrations;
     const bool refutes = known.followed == of.id && known.log.index > of.log.index;
     return {.of = of.id,
             .claim = static_cast<std::uint64_t>(of.acted_at.count()),
-            .claim_age = now - of.acted_at,
+            .claim_age = now + later - of.acted_at,
             .is_adopted = of.is_adopted,
             .at_stake = is_disposable ? stake::disposable : held,
             .policy_index = of.log.index,
             .log = of.log,
             .refuted_epoch = refutes ? std::optional(node.core.epoch()) : std::nullopt,
-            .has_rival = clusters.size() > 1};
+            .has_rival = clusters.size() > 1,
+            .ran_beside = of.leader.ran_beside(static_cast<std::uint64_t>(of.acted_at.count()))};
+  }
+
+  bool meet(std::size_t one, std::size_t other) const {
+    return one != other && clusters[one].is_up && clusters[other].is_up &&
+           !(is_isolated && (one == 0 || other == 0));
+  }
+
+  void run_leaders() {
+    for (std::size_t i = 0; i < clusters.size(); ++i) {
+      auto& own = clusters[i];
+      own.leader.observe(report_to(server, own), now);
+      for (std::size_t other = 0; other < clusters.size(); ++other) {
+        if (!meet(i, other))
+          continue;
+        own.leader.observe(report_to(server, clusters[other]), now + 1s);
+        own.ran_beside.insert(clusters[other].id);
+      }
+    }
   }
 
   // Other clusters respond first, which is the harder order.
   void run(observer& node, bool is_server) const {
-    for (auto at = *this; at.now < now + 16s; at.now += 2s) {
+    for (auto at = now; at < now + 16s; at += 2s) {
       const auto followed = node.core.known().followed;
-      const bool surveys = is_server || node.core.wants_survey(at.now);
+      const bool surveys = is_server || node.core.wants_survey(at);
       if (is_server)
-        node.core.observe({.of = followed, .is_complete = false}, at.now);
+        node.core.observe({.of = followed, .is_complete = false}, at);
       for (const bool own : {false, true}) {
         for (std::size_t i = 0; i < clusters.size(); ++i) {
-          if (reaches(i) && (clusters[i].id == followed) == own &&
-              (own || surveys || at.now == now))
-            node.core.observe(at.report_to(node, clusters[i]), at.now);
+          if (reaches(i) && (clusters[i].id == followed) == own && (own || surveys || at == now))
+            node.core.observe(report_to(node, clusters[i], at - now), at);
         }
       }
       if (surveys)
-        node.core.on_survey(at.now, at.now);
+        node.core.on_survey(at, at);
     }
   }
 
@@ -120,7 +145,8 @@ struct world {
 
   void check_move(observer& node, std::size_t to, bool is_server) {
     ++outcomes[is_server ? "server moves" : "agent moves"];
-    REQUIRE(!reaches(node.home) && reaches(to));  // 1
+    REQUIRE(!reaches(node.home) && reaches(to));                     // 1
+    REQUIRE(!meet(node.home, to) || (is_disposable && !is_server));  // 1
     const bool may_lose = is_server || (node.seen.has_data && !is_disposable);
     REQUIRE(!may_lose || replaces(clusters[to], node, is_server));  // 2 and 5
     if (node.left.contains(to) && !is_disposable) {
@@ -135,8 +161,10 @@ struct world {
       if (!reaches(i))
         continue;
       ++outcomes["refusals"];
-      REQUIRE(!replaces(clusters[i], node, is_server) && (is_server || !is_disposable));  // 5, 6
-      REQUIRE(node.core.refused(now + 14s).has_value());                                  // 6
+      const bool is_rival = clusters[i].ran_beside.contains(node.seen.id);
+      REQUIRE((is_rival || !replaces(clusters[i], node, is_server)) &&
+              (is_server || !is_disposable));             // 5, 6
+      REQUIRE(node.core.refused(now + 14s).has_value());  // 6
     }
   }
 
@@ -173,22 +201,12 @@ struct world {
   }
 
   void settle() {
+    run_leaders();
     if (!is_offline) {
       settle(agent, false);
       settle(server, true);
     }
     now += 16s;
-  }
-
-  // 4: only while the agent is down may another host have its name or ID.
-  void check_clones() {
-    const node_claim original{"name", "id", "original"};
-    node_directory nodes;
-    nodes.set(original, true);
-    nodes.set(original, !is_offline);
-    REQUIRE(nodes.holder(original).empty());
-    for (const auto& clone : {node_claim{"name", "id", "b"}, {"name", "2", "b"}, {"2", "id", "b"}})
-      REQUIRE(nodes.holder(clone).empty() == is_offline);
   }
 
   // 6: whichever cluster the operator keeps, the command in the refusal brings the agent there.
@@ -237,7 +255,12 @@ void try_actions_on_copy(const world& from, const cluster& copy, const Try& atte
 template <class Try>
 void try_actions(const world& from, const Try& attempt) {
   attempt("copy", [](world& at) { at.copy = at.home(); });
-  attempt("cut or heal", [](world& at) { at.is_cut = !at.is_cut; });
+  attempt("cut or heal", [](world& at) {
+    at.is_cut = !at.is_cut;
+    at.is_isolated = false;
+  });
+  if (!from.is_isolated)
+    attempt("isolate", [](world& at) { at.is_cut = at.is_isolated = true; });
   attempt("stop or start the observers", toggle_power);
   attempt("join staging", [](world& at) {
     at.found({.id = at.new_id(), .is_adopted = true, .has_data = true}, 24h);
@@ -270,7 +293,6 @@ void search(const world& from, const std::string& path, int depth) {
     auto next = from;
     action(next);
     next.settle();
-    next.check_clones();
     next.check_ways_back();
     ++outcomes["states"];
     ASSERT_STREQ(next.broken, nullptr) << path << name;
