@@ -69,7 +69,7 @@ class node:
         (home / "agent.json").write_text(json.dumps(
             {"node_name": name, "data_dir": str(self.disk / "data"), "bind_addr": address, "log_level": "debug",
              "ports": {"dns": -1, "grpc": -1, "grpc_tls": -1}, **QUICK_STOP, **settings}))
-        self.process = None
+        self.binary, self.process = BINARY, None
         self.is_running = False
 
     def configure(self, **settings):
@@ -85,7 +85,7 @@ class node:
         with open(self.home / "log", "ab") as log:
             # Whoever kills the test kills its agents. Linux shares the CPU by session, so in a common one a compiler would starve them all.
             self.process = subprocess.Popen(
-                self.network.command("setpriv", "--pdeathsig", "KILL", BINARY, "agent",
+                self.network.command("setpriv", "--pdeathsig", "KILL", self.binary, "agent",
                                      *([f"-config-dir={self.sealing}"] if self.sealing else []),
                                      "-config-file", self.home / "agent.json"),
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL, start_new_session=True,

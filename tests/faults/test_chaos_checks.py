@@ -144,6 +144,12 @@ def test_every_other_server_must_name_a_single_fault():
     assert violates(problems.faults_are_listed, fault, right, event("problems", 8, {("server_unreachable", "s1")}, "dc1/s3"))
 
 
-def test_eight_consecutive_seeds_have_every_operation():
-    drawn = {(fault.kind, fault.variant) for seed in range(8) for episode in episodes(seed, 120) for fault in episode}
+def test_eleven_consecutive_seeds_have_every_operation():
+    drawn = {(fault.kind, fault.variant) for seed in range(11) for episode in episodes(seed, 120) for fault in episode}
     assert drawn >= {(kind, variant) for kind, variants in OPERATIONS.items() for variant in variants}
+
+
+@pytest.mark.parametrize(("at", "listed", "expected"), [(5, [], False), (12, [], True), (12, ["no_leader"], False), (19, [], False)])
+def test_an_agent_whose_reads_keep_failing_must_list_a_problem(at, listed, expected):
+    reads = [event("default read", start, start > 16) for start in range(0, 24, 2)]
+    assert violates(problems.failures_are_admitted, *reads, event("problems", at, listed)) == expected

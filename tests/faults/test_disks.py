@@ -9,9 +9,7 @@ import re
 import socket
 import subprocess
 
-import pytest
-
-from faults import namespaces
+from faults.frozen_disk import ext4_disk, frozen
 from support.access import ROOT
 from support.agent import BINARY, wait_for
 
@@ -74,30 +72,6 @@ def test_reads_at_followers_and_renewals_do_not_wait_for_the_leaders_disk(start_
         assert not write.done()
         leader.slow_disk(0)
         assert write.result().text == "true"
-
-
-@contextlib.contextmanager
-def ext4_disk(node):
-    """A file system in memory cannot be frozen."""
-    image = node.home / "image"
-    try:
-        for command in (["mkfs.ext4", "-q", image, "1G"], ["mount", "-o", "loop", image, node.disk]):
-            subprocess.run(command, check=True, capture_output=True)
-    except (OSError, subprocess.CalledProcessError) as error:
-        pytest.skip(f"cannot mount a loop device: {error}")
-    try:
-        yield
-    finally:
-        namespaces.unmount(node.disk)
-
-
-@contextlib.contextmanager
-def frozen(disk):
-    """The shell thaws it even if the test is killed; no signal ends a process that waits for a frozen file system."""
-    script = 'trap "" PIPE TERM; fsfreeze -f "$0" && { echo frozen; read end; fsfreeze -u "$0"; }'
-    with subprocess.Popen(["sh", "-c", script, disk], stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True) as shell:
-        assert shell.stdout.readline() == b"frozen\n"
-        yield
 
 
 def assert_reads_work(node, server):

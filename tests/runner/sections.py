@@ -119,11 +119,12 @@ def seeded_jobs(seed):
     environment = LONG_RUNS | {f"{name}_SEED": str(seed) for name in ("PROPERTY", "DAMAGE", "INPUT", "DAY")}
     environment["CHAOS_SEED"] = str(seed * 1000)
     long = {"section": "seeds", "environment": environment, "needs": PROGRAMS, "timeout": 3600, "alone": True}
+    with_last_release = {"needs": (*PROGRAMS, f"build {list(RELEASES)[-1]}")}
     return [
         *simulation_jobs(seed),
         Pytest(**long, detail="process", arguments=process_files(SEEDED), workers=CORES),
         Pytest(**long, detail="day", arguments=[TESTS / "faults/test_day.py"], as_root=True),
-        Pytest(**long, detail="chaos", arguments=[TESTS / "faults/test_chaos.py"], as_root=True, workers=CORES),
+        Pytest(**long | with_last_release, detail="chaos", arguments=[TESTS / "faults/test_chaos.py"], as_root=True, workers=CORES),
     ]
 
 

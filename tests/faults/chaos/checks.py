@@ -9,7 +9,7 @@ import math
 REVOCATION_SECONDS = 5
 FAILOVER_SECONDS = 5
 SAMPLE_SECONDS = 0.5  # between "reach" events, on average
-CACHED = ("DNS", "cached watch", "watch of all datacenters")
+CACHED = ("DNS", "cached watch", "watch of all datacenters", "import")
 SERVERS = 3
 
 
@@ -43,6 +43,8 @@ def revocations_last(history):
     verdict = Verdict(2, "nothing revoked comes back")
     revoked = {event.subject: event for event in history.of("revoke")}
     for (node, via, grant), events in history.grouped("access", "node", "via", "subject").items():
+        if grant.startswith("instance"):  # two stale reads of the catalog have no order
+            continue
         seen = next((event for event in events if event.value is False and grant in revoked and event.end > revoked[grant].start), None)
         later = [event for event in events if seen and event.start > seen.end and event.value is not None]
         verdict.judged[f"{node} {via}"] += len(later)
@@ -74,7 +76,7 @@ def revocations_arrive(history):
 
 
 def grants_hold(history):
-    verdict = Verdict(3, "a token or intention works until it is revoked")
+    verdict = Verdict(3, "a token, intention or instance works until it is revoked")
     revoked = {event.subject: event.start for event in history.of("revoke")}
     for (node, via), events in history.grouped("access", "node", "via").items():
         valid = [event for event in events if event.end < revoked.get(event.subject, math.inf) and event.value is not None]
@@ -140,6 +142,8 @@ def tolerance_is_true(history):
     """It is 1 before each single fault, which requests_recover() puts to the test."""
     verdict = Verdict(4, "the reported failure tolerance is true")
     for fault, reports in during(history, "single fault", "tolerance", FAILOVER_SECONDS):
+        if fault.value == "fill_disk":  # that server still replicates and votes, from its reserve
+            continue
         known = [event for event in reports if event.value is not None and event.end < fault.end]
         verdict.judged[str(fault)] = len(known)
         verdict.report("it counts a faulty server", [event for event in known if event.value > 0], fault)

@@ -133,12 +133,17 @@ def slow_link(run, node, fault):
     node.network.run(*"tc qdisc delete dev eth0 root".split())
 
 
+@contextlib.contextmanager
+def slow_disk(run, node, milliseconds):
+    with run.reachability.stalling(node):
+        node.slow_disk(milliseconds)
+        yield
+        node.slow_disk(0)
+
+
 def stall_disk(run, node, fault):
-    run.reachability.stalled.add(node)
-    node.slow_disk(fault.variant)
-    sustain(run, node, fault)
-    node.slow_disk(0)
-    run.reachability.stalled.remove(node)
+    with slow_disk(run, node, fault.variant):
+        sustain(run, node, fault)
 
 
 @contextlib.contextmanager
@@ -154,7 +159,7 @@ def full_disk(node):
 
 def fill_disk(run, node, fault):
     with full_disk(node):
-        time.sleep(fault.seconds)
+        sustain(run, node, fault)
 
 
 def damage_files(data, variant):
@@ -179,7 +184,7 @@ def damage(run, node, fault):
     with cut(run, [node], run.topology.servers_beside(node)):
         with killed(run, [node]):
             damage_files(node.disk / "data", fault.variant)
-        time.sleep(fault.seconds / 2)
+        sustain(run, node, fault if fault.is_single else fault._replace(seconds=fault.seconds / 2))
 
 
 def step_clock(run, node, fault):

@@ -35,14 +35,15 @@ class Watch(threading.Thread):
 
 
 @contextlib.contextmanager
-def losing_writes(run, servers):
+def losing_writes(run, servers, they_return=True):
     """Writes through these servers what the body is to undo."""
     name, datacenter = f"lost-{next(_numbers)}", servers[0].datacenter
     for _ in range(200):
         retry(servers, "PUT", f"/v1/kv/{name}", {"at": time.monotonic()}, timeout=30)
     retry(servers, "PUT", "/v1/catalog/register", {**EXTERNAL_NODE, "Service": {"Service": name}}, timeout=30)
     paths = [f"kv/{name}?", f"kv/{name}?consistent", f"health/service/{name}?stale", f"catalog/service/{name}?cached"]
-    watches = [Watch(node, f"/v1/{path}&dc={datacenter}") for node in run.topology.clients for path in paths]
+    watchers = run.topology.clients + (servers if they_return else [])
+    watches = [Watch(node, f"/v1/{path}&dc={datacenter}") for node in watchers for path in paths]
     clients = [node for node in run.topology.clients if node.datacenter == datacenter]
 
     def wait_for_instances(count):
@@ -58,5 +59,5 @@ def losing_writes(run, servers):
         assert not watch.is_alive(), f"{watch.name} still holds a lost write"
     wait_for_instances(len(clients))
     for node in clients:
-        retry([node], "PUT", "/v1/agent/service/deregister/late", timeout=10)
+        retry([node], "PUT", "/v1/agent/service/deregister/late", timeout=10, until=lambda got: got.status in (200, 404))
     wait_for_instances(0)

@@ -2,21 +2,21 @@
 
 import contextlib
 import json
+import re
 import shutil
 import subprocess
 import time
 import uuid
 
-from faults.chaos.api import retry
+from faults.chaos.api import RECOVERY_SECONDS, Api, retry
 from faults.chaos.availability import wait_for_redundancy
-from faults.chaos.injection import full_disk, killed, paused, resume_replication, saved, using
+from faults.chaos.injection import full_disk, killed, paused, resume_replication, saved, slow_disk, using
 from faults.chaos.lost_writes import losing_writes
 from faults.chaos.problems import wait_until_listed
-from faults.chaos.workers import suspended
-from support.agent import BINARY
-
-# A quorum that is lost sooner after a recovery may count as the loss that it was for: see cluster-identity.md#limits.
-CLAIM_TOLERANCE_SECONDS = 5
+from faults.chaos.workers import Worker, running, suspended
+from faults.frozen_disk import ext4_disk, frozen
+from support.agent import BINARY, wait_for
+from upgrade.old_release import RELEASES, old_agent
 
 
 def data_of(node):
@@ -48,19 +48,48 @@ def restore_older(run, node, fault):
         retry(servers, "PUT", "/v1/snapshot", snapshot, timeout=60)
 
 
+def take_images(run, servers):
+    wait_until_applied(servers)
+    with paused(run, servers):
+        for server in servers:
+            shutil.copytree(data_of(server), server.disk / "image")
+
+
+def return_to_image(server):
+    server.wipe()
+    (server.disk / "image").rename(data_of(server))
+
+
+def recover_alone(server):
+    subprocess.run([BINARY, "data-dir", "recover", "-alone", data_of(server)], check=True, capture_output=True)
+
+
 def roll_back(run, node, fault):
     servers = run.topology.servers_beside(node)
     with saved(run, servers):
-        wait_until_applied(servers)
-        with paused(run, servers):
-            for server in servers:
-                shutil.copytree(data_of(server), server.disk / "image")
+        take_images(run, servers)
         with losing_writes(run, servers), killed(run, servers):
             for server in servers:
-                server.wipe()
-                (server.disk / "image").rename(data_of(server))
+                return_to_image(server)
     wait_until_listed(node, "rollback")
     retry(servers, "PUT", "/v1/operator/cluster/adopt")
+
+
+def restore_files(run, node, fault):
+    """From a backup of running servers, which read the log's end mark after the log."""
+    servers = run.topology.servers_beside(node)
+    with saved(run, servers):
+        take_images(run, servers)
+        with losing_writes(run, servers, they_return=False):
+            with killed(run, servers):
+                for server in servers:
+                    shutil.copy(data_of(server) / "log/end", server.disk / "image/log")
+                    return_to_image(server)
+            wait_until_listed(node, "incomplete_logs")
+            named = re.findall(r"(\S+) has the longest log", node.log_text())[-1]
+            with killed(run, servers):
+                recover_alone(next(server for server in servers if server.name == named))
+        wait_for_voters(node, 3)
 
 
 def start_from_snapshot(run, node, fault):
@@ -84,10 +113,10 @@ def recover_quorum(run, node, fault):
     with suspended(using(run, lost)), saved(run, servers), run.reachability.obstructed([{server} for server in servers]):
         wait_until_applied(servers)
         node.kill()
-        with losing_writes(run, lost):
+        with losing_writes(run, lost, they_return=False):
             for server in lost:
                 server.kill()
-            subprocess.run([BINARY, "data-dir", "recover", "-alone", data_of(node)], check=True, capture_output=True)
+            recover_alone(node)
             node.start()
         for count, server in enumerate(lost, 2):
             server.start()
@@ -117,7 +146,8 @@ def recovered_copy(run, node, fault):
         (data_of(spare) / "raft/peers.json").write_text(json.dumps([{"id": identity.read_text(), "address": f"{spare.address}:8300"}]))
         spare.start()
         wait_until_listed(node, "cluster_conflict" if fault.variant == "new ID" else "node_conflict")
-        time.sleep(CLAIM_TOLERANCE_SECONDS + 1)
+        if fault.variant == "new ID":  # a quorum that is lost before anyone has seen both is a real loss
+            wait_until_listed(spare, "cluster_conflict", Severity="critical")
         with killed(run, [server for server in run.topology.servers_beside(node) if server is not node]):
             time.sleep(fault.seconds)
 
@@ -167,6 +197,78 @@ def replace_server(run, node, fault):
         wait_for_voters(other, 3)
 
 
+def shrink(run, node, fault):
+    """To a single server, which crashes before the others return."""
+    others = [server for server in run.topology.servers_beside(node) if server is not node]
+    with run.reachability.obstructed([{server} for server in others]):
+        for count, server in zip((2, 1), others, strict=True):
+            wait_until_applied([node])
+            server.put("/v1/agent/leave", None, timeout=60)
+            server.expect_end(60)
+            wait_for_voters(node, count)
+        with killed(run, [node]):
+            if fault.variant != "and grow":
+                shutil.copytree(data_of(node), node.disk / "image")
+        time.sleep(fault.seconds / 2)
+        for server in others:
+            server.start()
+        wait_for_voters(node, 3)
+    if fault.variant != "and grow":
+        lead_from_old_disk(run, node, others)
+
+
+def lead_from_old_disk(run, node, others):
+    """It cannot know better, but no other agent may use it."""
+    wait_for_redundancy(others)
+    with suspended(using(run, [node])), run.reachability.obstructed([{node}]):
+        with killed(run, [node]):
+            return_to_image(node)
+        for server in (node, *others):
+            wait_until_listed(server, "diverged_servers")
+        with killed(run, [node]):
+            node.wipe()
+        wait_for_redundancy([node, *others])
+
+
+def mix_versions(run, node, fault):
+    """A server and a client agent go back to the last release. Then the quorum needs that server."""
+    servers, client = run.topology.servers_beside(node), run.topology.datacenters[node.datacenter].nodes[-1]
+    for binary in (old_agent(list(RELEASES)[-1]), BINARY):
+        start = run.history.now()
+        with killed(run, [node, client]):
+            node.binary = client.binary = binary
+        wait_for_redundancy(servers)
+        run.topology.wait_for_traffic()
+        run.history.record("unhealthy", start, client.label, subject=client.application.id, value=True)
+        for other in [] if binary == BINARY else [server for server in servers if server is not node]:
+            with killed(run, [other]):
+                time.sleep(fault.seconds / 3)
+            wait_for_redundancy(servers)
+
+
+def freeze_disk(run, node, fault):
+    servers, kept = run.topology.servers_beside(node), node.home / "data"
+
+    @contextlib.contextmanager
+    def changing_disks():
+        with killed(run, [node]):
+            shutil.move(data_of(node), kept)
+            yield
+            shutil.move(kept, data_of(node))
+
+    with contextlib.ExitStack() as mounts:
+        with changing_disks():
+            mounts.enter_context(ext4_disk(node))
+        wait_for_redundancy(servers)
+        if fault.target == "leader" and run.topology.datacenters[node.datacenter].leader() is not node:
+            retry(servers, "POST", f"/v1/operator/raft/transfer-leader?id={(data_of(node) / 'node-id').read_text()}", timeout=10)
+        with run.reachability.stalling(node), frozen(node.disk):
+            time.sleep(fault.seconds)
+            retry([server for server in servers if server is not node], "PUT", "/v1/kv/frozen")
+        with changing_disks():
+            mounts.close()
+
+
 # -- The same fault on every server.
 
 
@@ -191,3 +293,20 @@ def fill_all_disks(run, node, fault):
         time.sleep(fault.seconds)
         for request in [("GET", "/v1/kv/items/0"), ("PUT", f"/v1/session/renew/{session}"), ("DELETE", "/v1/kv/full")]:
             retry([client], *request)
+
+
+def overload(run, node, fault):
+    """Large writes, until they are shed. Slow disks bring the capacity within the test's reach."""
+    servers, shed = run.topology.servers_beside(node), []
+
+    def write():
+        with contextlib.closing(Api(node, 30)) as api:
+            if "retry-after" in api.request("PUT", "/v1/kv/flood", bytes(400_000)).headers:
+                shed.append(run.history.now())
+
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(running([Worker(write, 1) for _ in range(100)]))
+        for server in servers:
+            stack.enter_context(slow_disk(run, server, 1000))
+        wait_for(lambda: len(shed) >= 20, RECOVERY_SECONDS, 0.1, "shed writes")
+        wait_until_listed(node, "shedding")

@@ -1,8 +1,9 @@
-"""Invariant 5: the problem list names each lasting fault, and is empty after healing."""
+"""Invariant 5: the problem list names each lasting fault, is not empty while requests fail, and is empty after healing."""
 
 import contextlib
+import itertools
 
-from faults.chaos.api import RECOVERY_SECONDS, Api
+from faults.chaos.api import RECOVERY_SECONDS, Api, summary
 from faults.chaos.checks import SERVERS, Verdict
 from faults.chaos.workers import Worker
 from support.problems import PATH, list_when, problem
@@ -10,17 +11,26 @@ from support.problems import PATH, list_when, problem
 LASTING_SECONDS = 9
 
 
-def watcher(node, history):
-    def poll():
-        start = history.now()
-        with contextlib.closing(Api(node, 5)) as api:
-            response = api.get(PATH)
-        if response.status == 200:
-            history.record(
-                "problems", start, node.label, value={(each["Kind"], each.get("Subject")) for each in response.json()["Problems"]}
-            )
+def is_intended(found):
+    """The clients of invariant 2 are denied on purpose, and fail instances."""
+    return (found["Kind"] == "traffic" and found["Title"].endswith("are denied")) or found["ID"] == "service_check/retiring/"
 
-    return Worker(poll, 0.5)
+
+def watchers(node, history):
+    lists, reads = Api(node, 5), Api(node)
+
+    def poll():
+        start, response = history.now(), lists.get(PATH)
+        if response.status == 200:
+            found = response.json()
+            listed = {(each["Kind"], each.get("Subject")) for each in found["Problems"] if not is_intended(each)}
+            history.record("problems", start, node.label, "server" if node.is_server else "client", value=listed, detail=found["Status"])
+
+    def read():
+        start, response = history.now(), reads.get("/v1/kv/items/0")
+        history.record("default read", start, node.label, value=response.status in (200, 404), detail=summary(response))
+
+    return Worker(poll, 0.5 if node.is_server else 1.5), Worker(read, 1.5)
 
 
 def wait_until_listed(node, kind, **fields):
@@ -29,8 +39,8 @@ def wait_until_listed(node, kind, **fields):
 
 
 def wait_until_empty(topology):
-    def is_empty(found):  # the clients of invariant 2 are denied on purpose
-        return all(each["Kind"] == "traffic" and each["Title"].endswith("are denied") for each in found["Problems"])
+    def is_empty(found):
+        return all(map(is_intended, found["Problems"]))
 
     for node in topology.nodes:
         with contextlib.closing(Api(node, 10)) as api:
@@ -49,7 +59,7 @@ def cause_of(fault, node):
 
 def faults_are_listed(history):
     verdict = Verdict(5, "each lasting fault is listed with its cause")
-    faults, lists = history.of("fault"), history.of("problems")
+    faults, lists = history.of("fault"), [each for each in history.of("problems") if each.via != "client"]
     for event in faults:
         fault = event.value
         cause = cause_of(fault, event.node.split("/")[1])
@@ -62,4 +72,15 @@ def faults_are_listed(history):
         witnesses = {each.node for each in during if cause in each.value} - {event.node}
         if len(witnesses) < (SERVERS - 1 if fault.is_single else 1):
             verdict.report(f"{cause} was listed only by {sorted(witnesses)}", [event], *during[-6:])
+    return verdict
+
+
+def failures_are_admitted(history):
+    verdict = Verdict(5, "while an agent's requests keep failing, it lists a problem")
+    lists = history.grouped("problems", "node")
+    for (node,), reads in history.grouped("default read", "node").items():
+        verdict.judged[node] = len(lists[node,])
+        for failed in (list(series) for succeeded, series in itertools.groupby(reads, lambda each: each.value) if not succeeded):
+            during = [each for each in lists[node,] if failed[0].start + LASTING_SECONDS < each.start and each.end < failed[-1].start]
+            verdict.report(f"{node} lists no problem", [each for each in during if not each.value], failed[0], failed[-1])
     return verdict

@@ -25,6 +25,12 @@ class Reachability:
             for obstacle in obstacles:
                 self.obstacles.remove(obstacle)
 
+    @contextlib.contextmanager
+    def stalling(self, server):
+        self.stalled.add(server)
+        yield
+        self.stalled.remove(server)
+
     def confirm(self, server, api):
         start = self.history.now()
         if api.get("/v1/status/leader").text.startswith(f'"{server.address}:') and api.request("PUT", "/v1/kv/quorum").status == 200:

@@ -1,4 +1,4 @@
-"""The clients for invariant 2. Numbered tokens and intentions are granted at the start, revoked in order, and tried everywhere."""
+"""The clients for invariant 2. Numbered tokens, intentions and instances are made first, revoked in order, and tried everywhere."""
 
 import functools
 import random
@@ -6,6 +6,7 @@ import socket
 import ssl
 
 from faults.chaos.api import Api, retry, summary
+from faults.chaos.discovery import EXTERNAL_NODE
 from faults.chaos.workers import Worker
 from support.mesh_traffic import Mesh
 
@@ -15,6 +16,11 @@ RULES = 'key_prefix "" { policy = "read" } service_prefix "" { policy = "read" }
 
 def intention_path(number):
     return f"/v1/connect/intentions/exact?source=caller-{number}&destination=*"
+
+
+def instance(number, status):
+    name = f"retiring-{number}"
+    return {**EXTERNAL_NODE, "Service": {"Service": "retiring", "ID": name}, "Check": {"Name": name, "ServiceID": name, "Status": status}}
 
 
 def is_unknown_token(response):
@@ -32,6 +38,7 @@ class Revocations:
         sources = [{"Name": f"caller-{number}", "Action": "allow"} for number in range(count)]
         retry(servers, "PUT", "/v1/config", {"Kind": "service-intentions", "Name": "*", "Sources": sources}, timeout=30)
         for number in range(count):
+            retry(servers, "PUT", "/v1/catalog/register", instance(number, "passing"), timeout=30)
             self.tokens.append(retry(servers, "PUT", "/v1/acl/token", {"Policies": [{"Name": "reader"}]}).json())
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
             context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
@@ -55,6 +62,12 @@ class Revocations:
         start = self.history.now()
         retry(nodes, "PUT", intention_path(number), {"Action": "deny"})
         self.history.record("revoke", start, subject=f"intention {number}", value=True)
+        start = self.history.now()
+        if number % 2:
+            retry(nodes, "PUT", "/v1/catalog/register", instance(number, "critical"))
+        else:
+            retry(nodes, "PUT", "/v1/catalog/deregister", {"Node": EXTERNAL_NODE["Node"], "ServiceID": f"retiring-{number}"})
+        self.history.record("revoke", start, subject=f"instance {number}", value=True)
 
     def wait_until_replicated(self, servers):
         if self.revoked:
@@ -69,6 +82,10 @@ class Revocations:
         response = api.get(path, self.tokens[number]["SecretID"])
         allowed = True if response.status == 200 and response.json() else False if is_unknown_token(response) else None
         return allowed, summary(response)
+
+    def discover(self, api, mode, number):
+        response = api.get(f"/v1/health/service/retiring?passing&{mode}")
+        return f'"retiring-{number}"' in response.text if response.status == 200 else None, summary(response)
 
     def authorize(self, api, number):
         caller = f"spiffe://{self.trust_domain}/ns/default/dc/dc1/svc/caller-{number}"
@@ -117,5 +134,7 @@ class Revocations:
                     ("local API", "token", self.use_token, Api(node), "/v1/agent/checks"),
                     ("sidecar", "intention", self.connect, node),
                 ]
+            if node.datacenter == "dc1":
+                probes.append(("discovery", "instance", self.discover, Api(node), "stale" if node.is_server else "cached"))
             for via, grant, *attempt in probes:
                 yield Worker(self.probe(node, via, grant, functools.partial(*attempt)).__next__, 0.9, node)

@@ -13,9 +13,10 @@ from faults.chaos.availability import observing
 from faults.chaos.checks import CHECKS, deadline, lacks_evidence
 from faults.chaos.discovery import Discovery
 from faults.chaos.history import History
+from faults.chaos.peer import Peer
 from faults.chaos.reachability import Reachability
 from faults.chaos.revocations import Revocations
-from faults.chaos.schedule import FAULTS_PER_EPISODE, OPERATIONS, episodes
+from faults.chaos.schedule import OPERATIONS, episodes
 from faults.chaos.topology import Topology
 from faults.chaos.workers import running
 from faults.chaos.writes import Writes
@@ -34,7 +35,7 @@ class Run:
     def execute(self):
         try:
             # An agent dies with the thread that started it, so the pool outlives the topology.
-            with concurrent.futures.ThreadPoolExecutor(FAULTS_PER_EPISODE) as pool, contextlib.ExitStack() as cleanup:
+            with concurrent.futures.ThreadPoolExecutor(max(map(len, self.episodes))) as pool, contextlib.ExitStack() as cleanup:
                 self.start(cleanup)
                 with running(self.workers):
                     self.wait_until_stable()
@@ -43,12 +44,13 @@ class Run:
                         self.play(episode, pool)
                     self.wait_until_stable()
                 self.topology.wait_for_exclusions_to_end()
+                self.peer.wait_for_imports()
                 problems.wait_until_empty(self.topology)
                 self.verdicts.append(self.writes.verdict())
         except Exception:  # the history so far often has the cause
             self.errors.append(traceback.format_exc())
         self.errors += [worker.failure for worker in self.workers if worker.failure]
-        self.verdicts += [check(self.history) for check in (*CHECKS, problems.faults_are_listed)]
+        self.verdicts += [check(self.history) for check in (*CHECKS, problems.faults_are_listed, problems.failures_are_admitted)]
         for verdict in self.verdicts:
             if sources := lacks_evidence(verdict, at_least=len(self.episodes) // 2 + 1):
                 self.errors.append(f"too little evidence that {verdict.claim}: {sources}")
@@ -58,13 +60,15 @@ class Run:
         self.topology.start()
         self.revocations = Revocations(self.topology, self.history, self.seconds)
         discovery = Discovery(self.topology, self.history, self.seconds)
+        self.peer = Peer(self.topology, discovery)
         self.writes = Writes(self.topology, self.history, self.seed)
         self.reachability = Reachability(self.topology, self.history)
         self.topology.wait_for_traffic()
         for node in self.topology.clients:
             wait_for(lambda node=node: self.revocations.connect(node, 0)[0], 60, 0.1, f"the intentions at {node.label}")
-        self.workers = [worker for part in (self.revocations, discovery, self.writes, self.reachability) for worker in part.workers()]
-        self.workers += [problems.watcher(node, self.history) for node in self.topology.servers]
+        parts = self.revocations, discovery, self.peer, self.writes, self.reachability
+        self.workers = [worker for part in parts for worker in part.workers()]
+        self.workers += [worker for node in self.topology.nodes for worker in problems.watchers(node, self.history)]
 
     def wait_until_stable(self):
         """Before the faults this fills the caches; after them it lets the last revocations become due."""

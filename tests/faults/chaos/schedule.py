@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 EPISODE_SECONDS = 15  # includes about 2 s for the recovery
 FAULTS_PER_EPISODE = 3
+LONG_FAULT_SECONDS = 30
 SERVERS = ("leader", "follower-1", "follower-2")  # roles at the start of an episode
 CLIENTS = {"dc1": ("client-1", "client-2"), "dc2": ("client-1",)}
 
@@ -27,7 +28,7 @@ KINDS = {
     "restore": [None],
     "rebuild": [None],
 }
-# The functions of operations.py. Each has an episode of its own, after every fourth.
+# The functions of operations.py. One follows every fourth episode, with a fault in each datacenter.
 OPERATIONS = {
     "restore_older": [None],
     "clone_client": [None],
@@ -40,7 +41,14 @@ OPERATIONS = {
     "replace_server": ["new disk", "new address"],
     "reboot": [None],
     "fill_all_disks": [None],
+    "restore_files": [None],
+    "shrink": ["and grow", "and return to that disk"],
+    "mix_versions": [None],
+    "freeze_disk": [None],
+    "overload": [None],
 }
+# These may hit two servers of a datacenter at once.
+REPEATABLE = ("kill", "pause", "cut_from_servers", "partition", "one_way_partition", "slow_link", "stall_disk", "fill_disk")
 # These show most in combination with others.
 DECK = [*KINDS, "restart_client", "restart_client", "cut_from_servers", "partial_restart"]
 # In every fourth episode each datacenter has one fault only. Even a short run has the first two.
@@ -53,6 +61,8 @@ SINGLE_FAULTS = [
     ("partition", "all"),
     ("one_way_partition", "inbound"),
     ("one_way_partition", "outbound"),
+    ("fill_disk", None),
+    ("damage", "log"),
 ]
 
 
@@ -77,15 +87,21 @@ class Fault(NamedTuple):
 
     def excludes(self, other):
         if self.kind == "rebuild":
-            return other.kind != "slow_link"
+            return other.kind not in ("slow_link", "restart_client")
         # A CA whose clock is an hour ahead signs certificates that are not valid yet.
         if self.kind == "step_clock" and self.variant > 60 and other.kind in ("restart_client", "restore"):
             return True
-        return self.kind == other.kind or bool(self.processes() & other.processes())
+        if self.kind == other.kind and (self.kind not in REPEATABLE or (self.datacenter, self.target) == (other.datacenter, other.target)):
+            return True
+        return bool(self.processes() & other.processes())
 
 
-def draw(kind, generator):
-    datacenter = generator.choice(["dc1", "dc1", "dc2"])
+def fits(fault, episode):
+    return not any(fault.excludes(other) or other.excludes(fault) for other in episode)
+
+
+def draw(kind, generator, datacenter=None):
+    datacenter = datacenter or generator.choice(["dc1", "dc1", "dc2"])
     if kind == "restart_client":
         targets, delay, seconds = CLIENTS[datacenter], generator.uniform(3, 9), generator.uniform(0, 1)
     else:
@@ -107,7 +123,20 @@ def draw_operation(seed, number):
     """In turn, so that consecutive seeds have all of them."""
     choices = [(kind, variant) for kind, variants in OPERATIONS.items() for variant in variants]
     (kind, variant), generator = choices[(2 * seed + number) % len(choices)], random.Random(f"{seed} {number}")
-    return Fault(kind, generator.choice(list(CLIENTS)), generator.choice(SERVERS), variant, 0, 13)
+    own, other = generator.sample(list(CLIENTS), 2)
+    # The operation owns its servers' processes. A restart would end a client's notice of a rollback, or free its name for the clone.
+    beside = ["slow_link"] if kind in ("roll_back", "clone_client", "mix_versions") else ["slow_link", "restart_client"]
+    return [
+        Fault(kind, own, generator.choice(SERVERS), variant, 0, 13),
+        draw(generator.choice(beside), generator, own),
+        draw(generator.choice([*REPEATABLE, "cut_wan", "restart_client"]), generator, other),
+    ]
+
+
+def with_second_server(episode, generator):
+    repeated = [fault._replace(target=role) for fault in episode if fault.target in SERVERS for role in SERVERS]
+    possible = [fault for fault in repeated if fits(fault, episode)]
+    return [*episode, generator.choice(possible)] if possible else episode
 
 
 def episodes(seed, seconds):
@@ -122,10 +151,14 @@ def episodes(seed, seconds):
         episode = []
         for kind in list(deck):
             fault = draw(kind, generator)
-            if len(episode) < FAULTS_PER_EPISODE and not any(fault.excludes(other) or other.excludes(fault) for other in episode):
+            if len(episode) < FAULTS_PER_EPISODE and fits(fault, episode):
                 episode.append(fault)
                 deck.remove(kind)
+        if number % 4 == 1:
+            episode = with_second_server(episode, generator)
+        if number % 8 == 6:
+            episode[0] = episode[0]._replace(seconds=LONG_FAULT_SECONDS)
         result.append(sorted(episode, key=lambda fault: fault.delay))
         if number % 4 == 3:
-            result.append([draw_operation(seed, number // 4)])
+            result.append(draw_operation(seed, number // 4))
     return result

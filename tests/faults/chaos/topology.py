@@ -29,6 +29,8 @@ SETTINGS = {
 }
 SERVER_SETTINGS = {
     "retry_join_wan": [f"{net}.{n}" for net in NETWORKS.values() for n in (1, 2, 3)],
+    "ports": SETTINGS["ports"] | {"grpc_tls": 8503},
+    "addresses": {"grpc_tls": "0.0.0.0"},
     "retry_interval_wan": "1s",
     "session_ttl_min": "1s",
     # A crash replays from a snapshot, and a server that was away may need one.
@@ -90,25 +92,31 @@ class Topology:
         with node.network.entered():
             node.application = mesh.service(Api(node, 30), name, to, token, Address=node.address)
 
+    def add_host(self, datacenter, prefix, settings):
+        """In that datacenter's network. It is not started."""
+        own, number = self.datacenters[datacenter], next(self.free_hosts)
+        name, address = f"{prefix}-{number}", f"{own.net}.{number}"
+        (own.home / name).mkdir()
+        host = cluster.node(name, address, own.home / name, settings, 512)
+        host.datacenter, host.label = datacenter, f"{datacenter}/{name}"
+        self.cleanup.callback(host.close)
+        own.switch.connect(name, host.network, address)
+        host.network.run("ip", "route", "add", "default", "via", f"{own.net}.254")
+        return host
+
     @contextlib.contextmanager
     def spare(self, like):
         """A further host with the configuration of `like`. It is not started, and is gone for good afterwards."""
-        own, number = self.datacenters[like.datacenter], next(self.free_hosts)
-        name, address, settings = f"spare-{number}", f"{own.net}.{number}", json.loads((like.home / "agent.json").read_text())
+        settings = json.loads((like.home / "agent.json").read_text())
         for key in ("node_name", "data_dir", "bind_addr"):
             del settings[key]
-        (own.home / name).mkdir()
-        spare = cluster.node(name, address, own.home / name, settings, 512)
-        spare.datacenter, spare.label = like.datacenter, f"{like.datacenter}/{name}"
-        self.cleanup.callback(spare.close)
-        own.switch.connect(name, spare.network, address)
-        spare.network.run("ip", "route", "add", "default", "via", f"{own.net}.254")
+        spare = self.add_host(like.datacenter, "spare", settings)
         yield spare
         assert not spare.died(), f"{spare.label} exited by itself"
         spare.kill()
-        for server in own.servers:
-            if name in retry([server], "GET", "/v1/agent/members").text:
-                retry([server], "PUT", f"/v1/agent/force-leave/{name}")
+        for server in self.servers_beside(like):
+            if spare.name in retry([server], "GET", "/v1/agent/members").text:
+                retry([server], "PUT", f"/v1/agent/force-leave/{spare.name}")
 
     def move(self, node):
         """Gives a stopped node another address."""

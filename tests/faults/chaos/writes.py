@@ -1,6 +1,7 @@
-"""The clients for invariant 1: registers and write-once keys at every node, and contenders for a lock in each datacenter."""
+"""The clients for invariant 1: registers and write-once keys at every node, and contenders for two locks in each datacenter."""
 
 import functools
+import random
 
 from faults.chaos.api import Api, summary
 from faults.chaos.checks import Verdict
@@ -10,6 +11,7 @@ from faults.workload import KEYS, workload
 
 # Only its owner ends such a session, so that the check needs no timing.
 SESSION = {"Node": EXTERNAL_NODE["Node"], "NodeChecks": [], "LockDelay": "1ms"}
+TTL_SECONDS = 3
 
 
 def operate(client):
@@ -42,6 +44,30 @@ def contend(history, node, datacenter):
         yield
 
 
+def contend_with_expiry(history, node):
+    """With a TTL, and sometimes the node's health check. The lock counts as held until a read last confirms it."""
+    api, lock = Api(node), f"{node.datacenter}, with a TTL,"
+    while True:
+        yield
+        created, checks = history.now(), random.choice([[], ["serfHealth"]])
+        response = api.request("PUT", "/v1/session/create", {"TTL": f"{TTL_SECONDS}s", "NodeChecks": checks, "LockDelay": "1ms"})
+        if response.status != 200:
+            continue
+        session = response.json()["ID"]
+        if api.request("PUT", f"/v1/kv/lease?acquire={session}").text.strip() != "true":
+            continue
+        history.record("acquire", created, node.label, "", lock, session)
+        history.record("release", history.now(), node.label, "", lock, session)
+        yield
+        start, response = history.now(), api.get("/v1/kv/lease?consistent")
+        if response.status == 200 and response.json()[0].get("Session") == session:
+            history.record("release", start, node.label, "", lock, session)
+        elif response.status in (200, 404) and not checks and history.now() < created + TTL_SECONDS:
+            history.record("hold", start, node.label, "", lock, False, "before its TTL")
+        if random.random() < 0.8:  # the others must expire, or there are too few acquisitions
+            api.request("PUT", f"/v1/session/destroy/{session}")
+
+
 class Writes:
     def __init__(self, topology, history, seed):
         self.topology, self.history = topology, history
@@ -51,6 +77,8 @@ class Writes:
         for name, load in self.loads.items():
             for client in load.clients:
                 yield Worker(functools.partial(operate, client), 1, client.node, writes=True)
+            for node in load.nodes[-2:]:
+                yield Worker(contend_with_expiry(self.history, node).__next__, 1.5, node, writes=True)
             for node in self.topology.clients:
                 yield Worker(contend(self.history, node, name).__next__, 1.5, node, writes=True)
 
