@@ -6,8 +6,9 @@ import uuid
 import pytest
 
 from support.agent import wait_for
+from support.certificates import authority
 from support.problems import all_clear, problem
-from support.recovery import read_keys, write_keys
+from support.recovery import read_keys, three_servers, write_keys
 
 pytestmark = pytest.mark.safety
 
@@ -60,6 +61,7 @@ def test_agents_follow_the_only_server_to_another_host_unless_the_original_ran_b
     if original_returns:
         server.start()
         keys |= write_keys(client, ["after"])
+        (data / "server-address").unlink()  # as if the original had been unreachable at the start
     copy = agents("-bind=127.0.0.9", f"-retry-join=127.0.0.2:{client.ports['serf_lan']}", data_dir=data)
     if original_returns:
         for agent in (copy, server):
@@ -70,3 +72,40 @@ def test_agents_follow_the_only_server_to_another_host_unless_the_original_ran_b
         copy.kill()
         server.start()
     wait_for(lambda: read_keys(client) == keys, 90, what="the current data")
+
+
+def expect_refusal(copy):
+    assert copy.process.wait(30) == 1 and "this data directory is a copy" in copy.log_text().splitlines()[-1]
+
+
+def test_a_copy_of_a_running_voter_does_not_start_even_while_that_one_restarts(agents, tmp_path):
+    three = three_servers(agents)
+    original, keys = three.servers["s1"], write_keys(three.client, ["a"])
+    original.stop()
+    data = shutil.copytree(original.data_dir, tmp_path / "copy", ignore=shutil.ignore_patterns("serf"))
+    original.start()
+    flags = "-node=s1", "-server", "-bind=127.0.0.9", f"-retry-join=127.0.0.2:{three.ports['serf_lan']}"
+    copy = agents(*flags, data_dir=data, server=False, wait=False)
+    expect_refusal(copy)
+    original.kill()
+    copy.start(wait=False)
+    expect_refusal(copy)
+    (data / "server-address").unlink()
+    copy.start(wait=False)
+    wait_for(lambda: read_keys(copy) == keys, 90, what="the replacement")
+
+
+@pytest.mark.parametrize("case", ["detached", "address reused"])
+def test_a_copy_starts_if_it_cannot_displace_the_original(agents, tmp_path, case):
+    config = {"tls": {"internal_rpc": authority(tmp_path).sign() | {"verify_incoming": True, "verify_outgoing": True}}}
+    original = agents(config=config)
+    keys = write_keys(original, ["a"])
+    original.stop()
+    data = shutil.copytree(original.data_dir, tmp_path / "copy")
+    if case == "address reused":
+        shutil.rmtree(original.data_dir)
+    original.start()
+    if case == "detached":
+        expect_refusal(agents("-bind=127.0.0.9", config=config, data_dir=data, wait=False))
+        shutil.rmtree(data / "serf")
+    assert read_keys(agents("-bind=127.0.0.9", config=config, data_dir=data)) == keys

@@ -100,6 +100,7 @@ def test_a_recovered_copy_with_the_id_of_a_voter_does_not_displace_it(agents, tm
     source.start()
     wait_until_healthy(source)
     keys = write_keys(three.client, ["before"])
+    (data / "server-address").unlink()  # as if the original had been unreachable at the start
     copy = recover_copy(agents, three, data, name, keeps_id=True)
     assert "127.0.0.9" in problem(copy, "node_conflict")["Title"] and "127.0.0.9" in problem(source, "node_conflict")["Title"]
     three.servers["s2"].kill()
@@ -257,7 +258,8 @@ def test_secure_join_refuses_a_server_that_has_run_alone(agents, tmp_path):
 
 @pytest.mark.parametrize("survivors", [2, 1])
 def test_a_disk_from_when_a_server_was_alone_takes_no_agent_and_no_data(agents, tmp_path, survivors):
-    config = {"autopilot": {"cleanup_dead_servers": False, "server_stabilization_time": "100ms"}}
+    # With slow elections the others still take it for their leader when it returns.
+    config = {"autopilot": {"cleanup_dead_servers": False, "server_stabilization_time": "100ms"}, "performance": {"raft_multiplier": 10}}
     first = agents("-node=first", config=config)
     keys, joining = write_keys(first, ["alone"]), f"-retry-join=127.0.0.1:{first.ports['serf_lan']}"
     first.stop()

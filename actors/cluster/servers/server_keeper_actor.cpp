@@ -1,5 +1,6 @@
 #include "actors/cluster/servers/server_keeper_actor.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -254,10 +255,15 @@ class server_keeper_state {
     }
     if (change->removes || change->server.id() == needs_.self)
       return apply(*change);
-    add_if_fit(*change, {own.cluster_id(), own.generation()}, report_of(own.state()).log);
+    add_if_fit(*change, own);
   }
 
-  void add_if_fit(const server_change& change, m::history_id own, m::log_mark log) {
+  void add_if_fit(const server_change& change, const m::RaftStatus& leader) {
+    const m::history_id own{leader.cluster_id(), leader.generation()};
+    const auto log = report_of(leader.state()).log;
+    // A member may be ahead of that position by now.
+    const bool is_member = std::ranges::count(leader.configuration().servers(), change.server.id(),
+                                              &m::RaftServer::id) > 0;
     const auto skip = [this, id = change.server.id()] {
       unfit_.insert(id);
       look_again_ = true;
@@ -268,12 +274,12 @@ class server_keeper_state {
       return skip();
     self_->request(*peer, candidate_timeout, as_this_node<m::RaftStatusQuery>())
         .then(
-            [this, change, own, log, skip](const m::RaftStatus& theirs) {
+            [this, change, own, log, is_member, skip](const m::RaftStatus& theirs) {
               const bool has_other_leader =
                   !theirs.leader_id().empty() && theirs.leader_id() != needs_.self &&
                   std::chrono::milliseconds(theirs.last_contact_ms()) <= m::limits::outdated_after;
-              const bool has_diverged = theirs.leader_id() != needs_.self &&
-                                        history::has_diverged(log, report_of(theirs.state()).log);
+              const bool has_diverged =
+                  !is_member && history::has_diverged(log, report_of(theirs.state()).log);
               if (history::may_add(own, {.of = {theirs.cluster_id(), theirs.generation()},
                                          .has_log = theirs.last_log_index() > 0,
                                          .has_other_leader = has_other_leader,

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/rpc/transport/peer_link_actor.hpp"
 #include "actors/runtime/crash/saved_reports.hpp"
 #include "actors/runtime/fatal.hpp"
 #include "actors/runtime/outside.hpp"
@@ -13,6 +14,7 @@
 #include "actors/telemetry/metrics.hpp"
 #include "deploy/agent/node/bootstrap_snapshot.hpp"
 #include "deploy/agent/node/consul_state.hpp"
+#include "deploy/agent/node/copy_check.hpp"
 #include "deploy/agent/node/node_identity.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/peers_file.hpp"
@@ -89,6 +91,22 @@ result<void> node::parts::open_data() {
 result<void> node::parts::open_state() {
   if (auto empty = refuse_consuls_state(directory->path()); !empty)
     return empty;
+  const auto plan_dial = [this]() -> result<actors::link::dial_plan> {
+    if (auto loaded = load_tls(config); !loaded)
+      return loaded.error();
+    actors::link::link_options options;
+    seal_links(options);
+    actors::link::dial_plan plan;
+    plan.from_address = config.addresses.bind;
+    plan.own.set_node_id(id);
+    plan.make_stream =
+        options.stream_to ? options.stream_to(config.datacenter) : options.dialled_stream;
+    return plan;
+  };
+  const auto address =
+      messages::host_port(config.addresses.advertise, std::to_string(config.ports.server));
+  if (auto own = temporary ? result<void>() : refuse_copy(*directory, id, address, plan_dial); !own)
+    return own;
   auto opened = open_or_import(*directory, config, id);
   if (!opened)
     return opened.error();

@@ -145,6 +145,11 @@ def recovered_copy(run, node, fault):
             identity.write_text(str(uuid.uuid4()))
         (data_of(spare) / "raft/peers.json").write_text(json.dumps([{"id": identity.read_text(), "address": f"{spare.address}:8300"}]))
         spare.start()
+        if fault.variant == "same ID":  # past the first guard, which a lossy link may defeat too
+            wait_for(lambda: spare.died() or spare.get("/").status, RECOVERY_SECONDS, 0.1, "the copy to start or exit")
+            spare.kill()
+            (data_of(spare) / "server-address").unlink()
+            spare.start()
         wait_until_listed(node, "cluster_conflict" if fault.variant == "new ID" else "node_conflict")
         if fault.variant == "new ID":  # a quorum that is lost before anyone has seen both is a real loss
             wait_until_listed(spare, "cluster_conflict", Severity="critical")

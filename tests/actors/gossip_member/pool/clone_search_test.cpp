@@ -7,6 +7,7 @@
 
 #include "actors/runtime/node_directory.hpp"
 #include "tests/actors/gossip_member/pool/pool_world.hpp"
+#include "tests/support/sizes.hpp"
 
 namespace troupe::tests::clone_cases {
 namespace {
@@ -102,7 +103,7 @@ void search(const identity& clone, const std::string& actions) {
   ASSERT_TRUE(pool.original_keeps_its_identity()) << clone.name << clone.id << " " << actions;
   ASSERT_TRUE(pool.clone_succeeds_a_dead_original()) << clone.name << clone.id << " " << actions;
   for (const char action : {'s', 'b', 'o', 'l', 'k', 'w'}) {
-    if (actions.size() < 3 && !testing::Test::HasFailure())
+    if (std::ssize(actions) < size(2, 3) && !testing::Test::HasFailure())
       search(clone, actions + action);
   }
 }
