@@ -146,6 +146,7 @@ def recovered_copy(run, node, fault):
         (data_of(spare) / "raft/peers.json").write_text(json.dumps([{"id": identity.read_text(), "address": f"{spare.address}:8300"}]))
         spare.start()
         if fault.variant == "same ID":  # past the first guard, which a lossy link may defeat too
+            spare.process.expect_exit()
             wait_for(lambda: spare.died() or spare.get("/").status, RECOVERY_SECONDS, 0.1, "the copy to start or exit")
             spare.kill()
             (data_of(spare) / "server-address").unlink()
