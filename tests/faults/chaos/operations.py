@@ -224,9 +224,9 @@ def shrink(run, node, fault):
 
 
 def lead_from_old_disk(run, node, others):
-    """It cannot know better, but no other agent may use it."""
+    """It cannot know better, but no other agent may use it. A peered cluster may: peering carries no log position."""
     wait_for_redundancy(others)
-    with suspended(using(run, [node])), run.reachability.obstructed([{node}]):
+    with suspended(using(run, [node, run.peer.node])), run.reachability.obstructed([{node}]):
         with killed(run, [node]):
             return_to_image(node)
         for server in (node, *others):
@@ -234,6 +234,7 @@ def lead_from_old_disk(run, node, others):
         with killed(run, [node]):
             node.wipe()
         wait_for_redundancy([node, *others])
+        run.peer.wait_for_imports()
 
 
 def mix_versions(run, node, fault):

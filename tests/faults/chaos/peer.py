@@ -1,4 +1,4 @@
-"""A peered cluster of one server, which imports the primary's instances. It must keep them, whatever happens there."""
+"""A peered cluster of one server, which imports the primary's instances. It must keep them through outages and rebuilds."""
 
 import functools
 
