@@ -40,9 +40,9 @@ class Round(contextlib.ExitStack):
         self.call("PUT", "agent/service/register", definition)
         self.callback(self.call, "PUT", f"agent/service/deregister/{definition['ID']}")
 
-    def blocking(self):
+    def blocking(self, path):
         """An index beyond the cluster's would return within seconds."""
-        return "index=" + ask(self.agent, "GET", "/v1/kv/?keys&separator=/", self.token).headers["x-consul-index"]
+        return f"{path}index=" + ask(self.agent, "GET", f"/v1/{path}", self.token).headers["x-consul-index"]
 
     def abandon(self, path):
         connection = self.enter_context(socket.create_connection((HOST, self.agent.port), 30))
@@ -50,7 +50,7 @@ class Round(contextlib.ExitStack):
 
     def blocking_queries(self):
         for path in (f"kv/{self.name}/a?", f"kv/{self.name}?recurse&stale&", f"health/service/{self.name}?", "session/list?"):
-            self.abandon(path + self.blocking())
+            self.abandon(self.blocking(path))
         self.abandon(f"kv/{self.name}/?recurse&stream=changes")
 
     def keys_and_sessions(self):
@@ -79,7 +79,7 @@ class Round(contextlib.ExitStack):
         port = int(self.agent.command[-1].removeprefix("-https-port="))
         client = self.enter_context(ApiClient(port, self.agent.data_dir / "credentials/authorities.pem"))
         headers = {"X-Consul-Token": self.token}
-        cancelled, _ = (client.start("GET", f"/v1/kv/{self.name}/{key}?{self.blocking()}", headers) for key in "ab")
+        cancelled, _ = (client.start("GET", "/v1/" + self.blocking(f"kv/{self.name}/{key}?"), headers) for key in "ab")
         assert client.call("GET", "/v1/health/state/any", headers=headers).status == 200
         assert client.call("GET", "/v1/kv/forbidden", headers=headers).status == 403
         client.cancel(cancelled)
