@@ -171,10 +171,11 @@ event history_core::decide_branch(instant began, instant now) {
         branch_.reset();
       return event::none;
     }
-    // A later term of it may look like a continuation of the lost log.
+    // It was stopped soon, or a later term of it looks like a continuation of the lost log. That
+    // is reason to refetch, but not to report a rollback.
     branch_.reset();
     ++epoch_;
-    return roll_back(now);
+    return event::none;
   }
   const milliseconds wait = log_heard_at_ >= began ? election_wait_ : connect_wait;
   if (branch_->ran_beside || began < std::max(branch_->first_seen, log_live_at_) + wait)

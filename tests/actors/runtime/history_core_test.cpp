@@ -113,7 +113,7 @@ TEST(history_core, neither_lag_nor_a_server_with_the_lost_writes_is_a_rollback) 
   EXPECT_EQ(core.epoch(), 1U);
 }
 
-TEST(history_core, a_rollback_counts_even_if_its_evidence_is_overtaken_before_the_survey) {
+TEST(history_core, a_branch_that_is_gone_at_the_survey_causes_a_refetch_but_proves_no_rollback) {
   for (const messages::log_mark first : {messages::log_mark{70, 50, 1}, {70, 60, 2}}) {
     history_core core;
     core.observe({.of = {1, 0}, .log = {90, 50, 1}}, 1h);
@@ -121,6 +121,8 @@ TEST(history_core, a_rollback_counts_even_if_its_evidence_is_overtaken_before_th
     core.observe({.of = {1, 0}, .log = {99, 95, 3}}, 1h + 6s);
     core.on_survey(1h + 6s, 1h + 6s);
     EXPECT_EQ(core.epoch(), 1U);
+    const bool is_same_leader = first.term_start == 50;
+    EXPECT_EQ(core.rolled_back_at() != instant(), is_same_leader);
   }
 }
 
