@@ -17,18 +17,22 @@ def is_intended(found):
 
 
 def watchers(node, history):
-    lists, reads = Api(node, 5), Api(node)
+    lists, reads, is_served = Api(node, 5), Api(node), True
+
+    def read(api=reads):
+        nonlocal is_served
+        start, response = history.now(), api.get("/v1/kv/items/0")
+        is_served = response.status in (200, 404)
+        history.record("default read", start, node.label, value=is_served, detail=summary(response))
 
     def poll():
         start, response = history.now(), lists.get(PATH)
-        if response.status == 200:
-            found = response.json()
-            listed = {(each["Kind"], each.get("Subject")) for each in found["Problems"] if not is_intended(each)}
-            history.record("problems", start, node.label, "server" if node.is_server else "client", value=listed, detail=found["Status"])
-
-    def read():
-        start, response = history.now(), reads.get("/v1/kv/items/0")
-        history.record("default read", start, node.label, value=response.status in (200, 404), detail=summary(response))
+        if response.status != 200:
+            return
+        listed = {(each["Kind"], each.get("Subject")) for each in response.json()["Problems"] if not is_intended(each)}
+        history.record("problems", start, node.label, "server" if node.is_server else "client", value=listed)
+        if not listed and not is_served:  # the periodic reads may miss the time between two outages
+            read(lists)
 
     return Worker(poll, 0.5 if node.is_server else 1.5), Worker(read, 1.5)
 

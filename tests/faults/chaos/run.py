@@ -82,6 +82,8 @@ class Run:
         try:
             list(pool.map(self.inject, targets, targets.values()))
             self.topology.wait_for_agents()
+            for node in self.topology.nodes:
+                self.history.record("default read", self.history.now(), node.label, value=True, detail="by wait_for_agents")
             self.topology.wait_for_traffic()
         finally:
             for fault, node in targets.items():
