@@ -35,6 +35,7 @@ struct peering_context {
   local_server self;
   sync_factory make_session;
   std::function<std::string()> new_uuid;
+  std::function<m::PeerPosition()> position;  // of this server
   // These four never call back after the actor has exited.
   std::function<void(m::PeeringWrite, done_handler)> propose;
   // Waits until the local state has every committed write.

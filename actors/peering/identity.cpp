@@ -144,6 +144,7 @@ m::result<m::PeerIdentity> checked_identity(const m::PeerIdentity& claimed) {
     return valid.error();
   auto checked = claimed;
   checked.DiscardUnknownFields();
+  checked.clear_position();
   for (auto& root : *checked.mutable_roots()) {
     auto encoded = encoded_root(root);
     if (!encoded)
@@ -188,6 +189,23 @@ m::result<m::PeerIdentity> checked_update(const m::PeerIdentity& claimed,
   if (checked->server_addresses().empty())
     *checked->mutable_server_addresses() = known.server_addresses();
   return checked;
+}
+
+m::PeerPosition encode_position(const history::peer_position& position) {
+  m::PeerPosition out;
+  out.set_cluster_id(position.of.cluster);
+  out.set_generation(position.of.generation);
+  out.set_claim(position.claim);
+  out.set_log_index(position.log.index);
+  out.set_term_start(position.log.term_start);
+  out.set_term_stamp(position.log.term_stamp);
+  return out;
+}
+
+history::peer_position decode_position(const m::PeerPosition& position) {
+  return {{position.cluster_id(), position.generation()},
+          position.claim(),
+          {position.log_index(), position.term_start(), position.term_stamp()}};
 }
 
 std::string encode_token(const m::PeeringToken& token) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "actors/runtime/history/peer_history.hpp"
 #include "messages/peering/peer_link.pb.h"
 #include "messages/result.hpp"
 
@@ -49,5 +50,8 @@ m::result<decoded_token> decode_token(std::string_view text);
 
 // A peer's text, made safe for a log line or a terminal.
 std::string printable_text(std::string_view text);
+
+m::PeerPosition encode_position(const history::peer_position& position);
+history::peer_position decode_position(const m::PeerPosition& position);
 
 }  // namespace troupe::actors::peering

@@ -60,6 +60,8 @@ class link_core {
                    bool timed_out = false);
   // For the timeouts of the next dial.
   int dial_timeout_factor() const;
+  // A connection from the peer.
+  void refused(std::string why) { problem_ = std::move(why); }
 
   // Also for a connection that replaces another.
   void connected(link_time now);

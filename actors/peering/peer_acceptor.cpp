@@ -41,8 +41,11 @@ m::PeerGoodbye goodbye_for(const m::failure& why) {
 
 }  // namespace
 
-peer_acceptor::peer_acceptor(peering_context& context, admit_handler on_admitted)
-    : context_(context), on_admitted_(std::move(on_admitted)) {}
+peer_acceptor::peer_acceptor(peering_context& context, history_check check_history,
+                             admit_handler on_admitted)
+    : context_(context),
+      check_history_(std::move(check_history)),
+      on_admitted_(std::move(on_admitted)) {}
 
 peer_acceptor::~peer_acceptor() {
   for (const auto& each : pending_)
@@ -144,16 +147,21 @@ void peer_acceptor::authenticate(const connection& from, const m::PeerHello& hel
     return refusal_of(hello, storage::read_peering_by_id(txn, id),
                       storage::read_peering_secrets(txn, id), unix_now_ns());
   });
-  if (!refusal || refusal->has_value())
-    return refuse(*from,
-                  refusal ? refusal->value_or(m::PeerGoodbye()) : goodbye_for(refusal.error()));
-  if (hello.purpose() == m::PeerHello::CONNECT) {
-    std::erase_if(pending_, [&](const auto& each) { return each.open == from; });
-    return on_admitted_(id, from);
+  if (!refusal || refusal->has_value()) {
+    auto why = refusal ? refusal->value_or(m::PeerGoodbye()) : goodbye_for(refusal.error());
+    if (why.cause() == m::PeerGoodbye::DELETED)
+      *why.mutable_position() = context_.position();
+    return refuse(*from, std::move(why));
   }
   if (hello.purpose() == m::PeerHello::REDEEM) {
     auto own = context_.read([&](const auto& txn) { return own_identity(txn, context_.self); });
     return own ? redeem(from, hello, *std::move(own)) : refuse(*from, goodbye_for(own.error()));
+  }
+  if (const auto known = check_history_(hello); !known)
+    return refuse(*from, goodbye(m::PeerGoodbye::RETRY, known.error().detail));
+  if (hello.purpose() == m::PeerHello::CONNECT) {
+    std::erase_if(pending_, [&](const auto& each) { return each.open == from; });
+    return on_admitted_(id, from);
   }
   m::PeeringWrite write;
   write.set_verb(m::PeeringWrite::TERMINATE);

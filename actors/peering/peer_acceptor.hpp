@@ -19,8 +19,10 @@ class peer_acceptor {
   using connection = std::shared_ptr<frame_connection>;
   // Gets each authenticated connection, and must welcome or refuse it.
   using admit_handler = std::function<void(const std::string& peering_id, connection)>;
+  // Fails if an authenticated hello comes from a copy of the peer.
+  using history_check = std::function<m::result<void>(const m::PeerHello&)>;
 
-  peer_acceptor(peering_context& context, admit_handler on_admitted);
+  peer_acceptor(peering_context& context, history_check check_history, admit_handler on_admitted);
   ~peer_acceptor();
   peer_acceptor(const peer_acceptor&) = delete;
   peer_acceptor& operator=(const peer_acceptor&) = delete;
@@ -43,6 +45,7 @@ class peer_acceptor {
   void commit(const connection& from, m::PeeringWrite write, m::PeerFrame welcome);
 
   peering_context& context_;
+  history_check check_history_;
   admit_handler on_admitted_;
   std::deque<pending_connection> pending_;  // oldest first
   std::shared_ptr<latest<net::tls_context>> tls_ = std::make_shared<latest<net::tls_context>>();

@@ -137,31 +137,38 @@ void peer_dial::on_secured() {
   const auto& names = connection_->peer().names;
   if (std::ranges::find(names, peering_server_uri(peer_.server_name())) == names.end())
     return finish({.error = "the certificate is not that of the peer's servers"});
-  m::PeerFrame frame;
-  *frame.mutable_hello() = hello_;
   if (hello_.purpose() != m::PeerHello::CONNECT)
-    return connection_->send(frame);
+    return send_hello();
   // A deposed leader would replace its successor's connection, and export an older state.
-  context_.catch_up([weak = weak_from_this(), frame](const m::result<void>& confirmed) {
+  context_.catch_up([weak = weak_from_this()](const m::result<void>& confirmed) {
     const auto self = weak.lock();
     if (!self || !self->connection_)
       return;
     if (confirmed)
-      self->connection_->send(frame);
+      self->send_hello();
     else
       self->finish({.error = confirmed.error().detail});
   });
 }
 
+void peer_dial::send_hello() {
+  m::PeerFrame frame;
+  *frame.mutable_hello() = hello_;
+  *frame.mutable_hello()->mutable_position() = context_.position();
+  connection_->send(frame);
+}
+
 void peer_dial::on_frame(m::PeerFrame& frame) {
   if (frame.has_welcome())
     return finish({.connection = std::exchange(connection_, nullptr),
-                   .welcome = std::move(*frame.mutable_welcome())});
+                   .welcome = frame.welcome(),
+                   .position = frame.welcome().position()});
   if (!frame.has_goodbye())
     return finish({.error = "received an unexpected frame"});
   const auto cause = frame.goodbye().cause();
   const bool is_transient = cause == m::PeerGoodbye::RETRY;
-  finish({.refusal = is_transient ? std::nullopt : std::optional(cause),
+  finish({.position = frame.goodbye().position(),
+          .refusal = is_transient ? std::nullopt : std::optional(cause),
           .error = printable_text(frame.goodbye().reason()),
           .may_pass = is_transient});
 }

@@ -19,6 +19,7 @@ namespace troupe::actors::peering {
 struct dial_outcome {
   std::shared_ptr<frame_connection> connection = nullptr;  // null: it failed. Needs new handlers
   m::PeerWelcome welcome = {};
+  m::PeerPosition position = {};
   std::optional<m::PeerGoodbye::Cause> refusal = std::nullopt;  // by the verified peer
   std::string error = {};
   bool may_pass = false;  // a server was reached, and may be in an election
@@ -46,6 +47,7 @@ class peer_dial : public std::enable_shared_from_this<peer_dial> {
   void connect_next();
   void on_connected();
   void on_secured();
+  void send_hello();
   void on_frame(m::PeerFrame& frame);
   void expire_after(std::chrono::seconds timeout, std::function<void(peer_dial&)> then);
   void finish(dial_outcome outcome);

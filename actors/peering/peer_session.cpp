@@ -1,11 +1,13 @@
 #include "actors/peering/peer_session.hpp"
 
+#include <functional>
 #include <utility>
 
 #include "actors/peering/admission_core.hpp"
 #include "actors/peering/link_limits.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
+#include "actors/telemetry/log_limit.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/go_compat/go_duration.hpp"
 #include "messages/go_compat/go_time.hpp"
@@ -30,6 +32,7 @@ peer_session::peer_session(peering_context& context, m::Peering stored, std::str
                            link_time current_until)
     : context_(context),
       core_(std::move(stored), steady_now(), current_until, random_seed()),
+      history_(decode_position(core_.stored().peer().position())),
       secret_(std::move(secret)) {}
 
 peer_session::~peer_session() {
@@ -44,6 +47,7 @@ void peer_session::update(m::Peering stored, std::string secret, m::PeerIdentity
     secret_ = std::move(secret);
     dial_.reset();
     claimed_.reset();
+    history_ = history::peer_history();
     disconnect("the peering was established again");
     core_.restart(steady_now());
   }
@@ -52,6 +56,21 @@ void peer_session::update(m::Peering stored, std::string secret, m::PeerIdentity
     own_ = std::move(own);
     send_identity();
   }
+}
+
+m::result<void> peer_session::admit(const m::PeerPosition& from) {
+  if (history_.admit(decode_position(from), connection_ != nullptr, steady_now()))
+    return {};
+  const auto why =
+      "cluster " + m::history_text(decode_position(from).of) +
+      " is a copy or an older state of the peered one. If that is gone and this lasts, "
+      "run `troupe operator cluster adopt` in its replacement";
+  static log_limit limit;
+  if (limit.may_tell())
+    log::warn("peering: refused a connection: peer={} error={}", core_.stored().name(), why);
+  if (!connection_)
+    core_.refused(why);
+  return m::failure{m::errc::conflict, why};
 }
 
 // The destructor closes the connection, so its handlers cannot outlive this object.
@@ -82,6 +101,7 @@ void peer_session::advance() {
       pinged_at_ = now;
     m::PeerFrame frame;
     frame.set_ping(pinged_at_ == now ? ++ping_ : 0);
+    *frame.mutable_position() = context_.position();
     send_frame(frame);
   }
   if (const auto address = core_.next_dial(now))
@@ -136,20 +156,32 @@ void peer_session::dial(const std::string& address) {
   const auto& peer = core_.stored().peer();
   dial_ = std::make_shared<peer_dial>(
       context_, peer, hello_for(m::PeerHello::CONNECT, peer, secret_), core_.dial_timeout_factor());
-  dial_->start(address, [this, address](dial_outcome outcome) {
-    dial_.reset();
-    if (outcome.connection)
-      return adopt(std::move(outcome.connection));
-    log::debug("peering: cannot connect: peer={} address={} error={}", core_.stored().name(),
-               address, outcome.error);
-    core_.dial_failed(steady_now(), address, std::move(outcome.error), outcome.timed_out);
-    if (outcome.refusal == m::PeerGoodbye::DELETED)
-      terminate();
-  });
+  dial_->start(address, std::bind_front(&peer_session::on_dialed, this, address));
+}
+
+void peer_session::on_dialed(const std::string& address, dial_outcome outcome) {
+  dial_.reset();
+  // A disk from before the peering says that it was deleted.
+  if (outcome.connection || outcome.refusal == m::PeerGoodbye::DELETED) {
+    if (const auto admitted = admit(outcome.position); !admitted) {
+      if (outcome.connection)
+        outcome.connection->finish(goodbye(m::PeerGoodbye::RETRY, admitted.error().detail));
+      outcome = {.error = admitted.error().detail};
+    }
+  }
+  if (outcome.connection)
+    return adopt(std::move(outcome.connection));
+  log::debug("peering: cannot connect: peer={} address={} error={}", core_.stored().name(), address,
+             outcome.error);
+  core_.dial_failed(steady_now(), address, std::move(outcome.error), outcome.timed_out);
+  if (outcome.refusal == m::PeerGoodbye::DELETED)
+    terminate();
 }
 
 void peer_session::on_frame(m::PeerFrame& frame) {
   last_receive_ = unix_now_ns();
+  if (frame.has_position())
+    history_.heard(decode_position(frame.position()), steady_now());
   switch (frame.kind_case()) {
     case m::PeerFrame::kSync:
       if (frame.sync().size() > sync_message_bytes_max)
@@ -163,6 +195,7 @@ void peer_session::on_frame(m::PeerFrame& frame) {
     case m::PeerFrame::kPing:
       last_heartbeat_ = last_receive_;
       frame.set_pong(frame.ping());
+      frame.clear_position();
       frame.DiscardUnknownFields();
       return send_frame(frame);
     case m::PeerFrame::kPong:
@@ -198,6 +231,7 @@ void peer_session::send_identity() {
     return;
   m::PeerFrame frame;
   *frame.mutable_identity() = own_;
+  *frame.mutable_position() = context_.position();
   send_frame(frame);
 }
 
@@ -208,8 +242,15 @@ void peer_session::store_identity() {
   store_identity_at_ = steady_now() + identity_write_pause;
   if (!checked)
     return fail("invalid peer identity: " + checked.error().detail);
-  if (checked->SerializeAsString() == known.SerializeAsString())
+  // The peer's elections alone cause no write.
+  const auto stored = decode_position(known.position());
+  const auto& current = history_.known();
+  if (known.has_position())
+    *checked->mutable_position() = known.position();
+  if (checked->SerializeAsString() == known.SerializeAsString() && stored.of == current.of &&
+      history::continues(stored, current))
     return;
+  *checked->mutable_position() = encode_position(current);
   m::PeeringWrite write;
   write.set_verb(m::PeeringWrite::UPDATE_PEER);
   write.mutable_peering()->set_id(core_.stored().id());

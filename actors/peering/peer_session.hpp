@@ -21,6 +21,8 @@ class peer_session final : public sync_channel, public std::enable_shared_from_t
   peer_session& operator=(const peer_session&) = delete;
 
   void update(m::Peering stored, std::string secret, m::PeerIdentity own);
+  // Fails for a copy or an old disk of the peer.
+  m::result<void> admit(const m::PeerPosition& from);
   // An authenticated connection replaces the present one, whose dialer may no longer lead.
   void adopt(std::shared_ptr<frame_connection> connection);
   // Does what is due.
@@ -36,6 +38,7 @@ class peer_session final : public sync_channel, public std::enable_shared_from_t
 
  private:
   void dial(const std::string& address);
+  void on_dialed(const std::string& address, dial_outcome outcome);
   void on_frame(m::PeerFrame& frame);
   void on_goodbye(const m::PeerGoodbye& last);
   void send_frame(const m::PeerFrame& frame);
@@ -47,6 +50,7 @@ class peer_session final : public sync_channel, public std::enable_shared_from_t
 
   peering_context& context_;
   link_core core_;
+  history::peer_history history_;
   std::string secret_;
   m::PeerIdentity own_;
   std::shared_ptr<peer_dial> dial_;

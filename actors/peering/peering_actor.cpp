@@ -75,6 +75,7 @@ class peering_state final : public io_actor<peering_actor> {
                   self.needs_.self,
                   self.needs_.make_session,
                   self.needs_.new_uuid,
+                  std::bind_front(&peering_state::position, &self),
                   std::bind_front(&peering_state::propose, &self),
                   std::bind_front(&peering_state::catch_up, &self),
                   std::bind_front(&peering_state::find_namesakes, &self),
@@ -170,6 +171,11 @@ class peering_state final : public io_actor<peering_actor> {
       else
         promise.deliver(to_caf(done.error()));
     };
+  }
+
+  m::PeerPosition position() const {
+    const auto facts = needs_.server->facts();
+    return encode_position({needs_.server->history(), facts.claim, facts.log});
   }
 
   // The raft_peer limits how long these two wait.

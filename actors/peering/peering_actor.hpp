@@ -10,12 +10,14 @@
 #include "actors/peering/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/leadership.hpp"
 
 namespace troupe::actors::peering {
 
 struct peering_needs {
   local_server self;
   const storage::environment* state = nullptr;  // outlives the actor
+  const leadership* server = nullptr;           // likewise
   raft_peer_actor raft_peer;
   state_machine_actor state_machine;
   state_reader_actor reader;

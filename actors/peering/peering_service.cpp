@@ -18,10 +18,11 @@ peering_service::peering_service(peering_context& context)
     : context_(context),
       names_(context),
       operations_(context, names_),
-      acceptor_(context,
-                [this](const std::string& id, std::shared_ptr<frame_connection> connection) {
-                  on_admitted(id, std::move(connection));
-                }),
+      acceptor_(
+          context, [this](const m::PeerHello& hello) { return check_history(hello); },
+          [this](const std::string& id, std::shared_ptr<frame_connection> connection) {
+            on_admitted(id, std::move(connection));
+          }),
       relays_(context.io),
       notices_(context),
       leader_lost_at_(steady_now()) {}
@@ -147,14 +148,21 @@ void peering_service::accept(net::connected_socket socket, bool is_relayed) {
     relays_.relay(std::move(socket), *leader);
 }
 
+m::result<void> peering_service::check_history(const m::PeerHello& hello) {
+  reload();
+  if (!leads())
+    return m::failure{m::errc::not_leader, "this server is not the leader"};
+  const auto session = sessions_.find(hello.peering_id());
+  return session == sessions_.end() ? m::result<void>() : session->second->admit(hello.position());
+}
+
 void peering_service::on_admitted(const std::string& peering_id,
                                   std::shared_ptr<frame_connection> connection) {
-  reload();
   const auto session = sessions_.find(peering_id);
   if (session == sessions_.end())
     return connection->finish(goodbye(m::PeerGoodbye::RETRY, "this server is not the leader"));
   m::PeerFrame welcome;
-  welcome.mutable_welcome();
+  *welcome.mutable_welcome()->mutable_position() = context_.position();
   connection->send(welcome);
   session->second->adopt(std::move(connection));
 }

@@ -44,6 +44,7 @@ class peering_service {
   void catch_up();
   void note_deletions(const stored_peerings& current);
   void update_sessions();
+  m::result<void> check_history(const m::PeerHello& hello);
   void on_admitted(const std::string& peering_id, std::shared_ptr<frame_connection> connection);
   void purge(const std::string& peering_id);
   void suspend(const m::Peering& peering);

@@ -13,6 +13,7 @@
 #include "actors/runtime/elapsed_clock.hpp"
 #include "actors/runtime/latest.hpp"
 #include "messages/cluster/history.hpp"
+#include "messages/limits/freshness.hpp"
 
 namespace troupe::actors {
 
@@ -111,15 +112,12 @@ class leadership {
   // The lag of the state. It grows by itself, so also while the raft_peer is blocked.
   std::chrono::milliseconds last_contact(clock::time_point now = clock::now()) const {
     const auto current_at = current_at_.load();
-    if (current_at >= (leads() ? now - leader_lag_ignored : now))
+    if (current_at >= (leads() ? now - messages::limits::leader_lag_ignored : now))
       return std::chrono::milliseconds{0};
     return std::chrono::duration_cast<std::chrono::milliseconds>(now - current_at);
   }
 
  private:
-  // A sound leader is always a heartbeat and a batch behind its proof, and clients expect 0.
-  static constexpr std::chrono::milliseconds leader_lag_ignored{500};
-
   std::atomic<clock::time_point> lease_until_{clock::time_point::min()};
   std::atomic<clock::time_point> current_at_{clock::time_point::max()};
   std::atomic<bool> leads_{false};

@@ -13,12 +13,9 @@ using messages::limits::outdated_after;
 using std::chrono::seconds;
 
 constexpr seconds connect_wait{2};
-constexpr seconds report_delay_max{1};      // an earlier sign of life may have been in flight
-constexpr milliseconds lag_error_max{500};  // a leader reports less lag as none
 constexpr seconds claim_tolerance{5};
 constexpr seconds sighting_lifetime{15};
 constexpr seconds rival_survey_interval{60};
-constexpr std::size_t histories_max = 8;
 
 // The count wraps, since a single server that changes its address at each start raises it too.
 bool is_later_recovery(history_id one, history_id of) {
@@ -30,11 +27,11 @@ bool is_later_recovery(history_id one, history_id of) {
          ahead <= count_max / 2;
 }
 
+}  // namespace
+
 bool is_same_term(const messages::log_mark& one, const messages::log_mark& other) {
   return one.term_start == other.term_start && one.term_stamp == other.term_stamp;
 }
-
-}  // namespace
 
 bool contradict(const messages::log_mark& one, const messages::log_mark& other) {
   return one.term_start != 0 && other.term_start != 0 && !is_same_term(one, other) &&
@@ -215,7 +212,7 @@ event history_core::observe_other(const report& from, instant now) {
   }
   if (std::ranges::count(from.ran_beside, known_.followed) > 0)
     reject(from.of, from.claim);
-  if (own_claim_ != 0 && other.live_at > own_claim_at_ + lag_error_max &&
+  if (own_claim_ != 0 && other.live_at > own_claim_at_ + messages::limits::leader_lag_ignored &&
       ran_beside_.size() < histories_max && std::ranges::count(ran_beside_, from.of) == 0)
     ran_beside_.push_back(from.of);
   return follow_if_due(now);

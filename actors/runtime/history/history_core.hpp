@@ -16,6 +16,9 @@ using std::chrono::milliseconds;
 using instant = milliseconds;  // on a monotonic clock that began as Unix time; 0: never
 
 inline constexpr milliseconds default_election_wait{10'000};
+// An earlier sign of life may have been in flight for this long.
+inline constexpr milliseconds report_delay_max{1000};
+inline constexpr std::size_t histories_max = 8;
 
 // What leaving a history would lose. The values of this and the next travel between nodes.
 enum class stake : std::uint8_t { data = 0, registrations = 1, disposable = 2 };
@@ -67,6 +70,7 @@ struct memory {
 // A cluster has no ID during its bootstrap, or while it has a server of 0.10.0.
 bool is_same(history_id one, history_id other);
 
+bool is_same_term(const messages::log_mark& one, const messages::log_mark& other);
 // Whether the two cannot be in one log: their terms overlap, and are not the same.
 bool contradict(const messages::log_mark& one, const messages::log_mark& other);
 // Whether a server that does not follow the leader has committed something that the leader lacks.

@@ -25,6 +25,7 @@ void node::parts::start_peering() {
                 .is_secondary = !is_primary(),
                 .peering_enabled = peering_claim != nullptr},
        .state = state,
+       .server = &leads,
        .raft_peer = raft.peer,
        .state_machine = raft.state_machine,
        .reader = readers.back().state_reader,
