@@ -259,6 +259,7 @@ void gossip_member::carry_out() {
     tell_subscribers();
     send_report();
     count_members();
+    publish_identity();
     finish_queries();
     write_files();
     log_warnings();
@@ -351,6 +352,13 @@ void gossip_member::count_members() {
   metrics_.set(stats);
   if (parts_->settings.member_count)
     *parts_->settings.member_count = stats.members - stats.left;
+}
+
+void gossip_member::publish_identity() {
+  if (!parts_->settings.identity || published_ == pool_->identity())
+    return;
+  published_ = pool_->identity();
+  parts_->settings.identity->store(std::make_shared<const gossip::pool_identity>(published_));
 }
 
 void gossip_member::finish_queries() {

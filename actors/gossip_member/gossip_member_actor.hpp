@@ -23,6 +23,7 @@
 #include "actors/gossip_member/interface.hpp"
 #include "actors/gossip_member/requests.hpp"
 #include "actors/runtime/io_actor.hpp"
+#include "actors/runtime/latest.hpp"
 
 namespace troupe::actors {
 
@@ -36,7 +37,8 @@ struct gossip_member_settings {
   std::string log_name = "gossip";
   // How many members there are that have not left, for who must not ask. May be null.
   std::shared_ptr<std::atomic<std::size_t>> member_count;
-  std::string network = "lan";  // what the metrics call the pool
+  std::shared_ptr<latest<gossip::pool_identity>> identity;  // likewise
+  std::string network = "lan";                              // what the metrics call the pool
 };
 
 class gossip_member : public io_actor<gossip_member_actor> {
@@ -101,6 +103,7 @@ class gossip_member : public io_actor<gossip_member_actor> {
   void tell_subscribers();
   void send_report();
   void count_members();
+  void publish_identity();
   void finish_queries();
   void write_files();
   void flush_snapshot();
@@ -116,6 +119,7 @@ class gossip_member : public io_actor<gossip_member_actor> {
   std::unique_ptr<gossip::gossip_pool> pool_;  // from make_behavior() on
   std::unique_ptr<gossip::gossip_disk> disk_;
   gossip::pool_output output_;
+  gossip::pool_identity published_;
   gossip::gossip_metrics metrics_;
   router_actor router_;  // set on an observer
 

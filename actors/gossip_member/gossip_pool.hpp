@@ -24,6 +24,7 @@
 #include "actors/gossip_member/exclusion/observer_core.hpp"
 #include "actors/gossip_member/packet_fill.hpp"
 #include "actors/gossip_member/pool_directory.hpp"
+#include "actors/gossip_member/pool_identity.hpp"
 #include "actors/gossip_member/serf/member_filter.hpp"
 #include "actors/gossip_member/serf/serf_core.hpp"
 #include "actors/gossip_member/swim/swim_core.hpp"
@@ -161,7 +162,8 @@ class gossip_pool {
 
   const std::string& name() const { return settings_.serf.node_name; }
   // The last member that this one asked knows a live member of its name at another address.
-  bool is_name_taken() const { return is_name_taken_; }
+  bool is_name_taken() const { return name_holder_.has_value(); }
+  const pool_identity& identity() const { return identity_; }
   const pool_settings& settings() const { return settings_; }
   const swim::swim_core& swim() const { return swim_; }
   const std::optional<exclusion::observer_core>& observer() const { return observer_; }
@@ -210,6 +212,10 @@ class gossip_pool {
   std::optional<pool_output::id_conflict> find_id_conflict(
       const std::vector<swim::remote_record>& records, bool is_joining) const;
   void note_name_holder(const std::vector<swim::remote_record>& records);
+  void note_id_holder(const std::vector<swim::remote_record>& records, bool is_join,
+                      swim::time_point now);
+  void note_ping(const wire::ping& message);
+  bool is_elsewhere(const swim::remote_record& record) const;
   void note_name_conflict(swim::member_number about, const endpoint& claimed, swim::time_point now);
 
   // -- gossip_pool_observer.cpp ---------------------------------------------------
@@ -253,7 +259,12 @@ class gossip_pool {
   swim::swim_output swim_output_;
   pool_output output_;
   pool_counters counters_;
-  bool is_name_taken_ = false;
+  pool_identity identity_;
+  bool tracks_id_ = serf::is_consul_server(settings_.serf.tags);
+  int id_sightings_ = 0;  // in a row
+  swim::time_point id_first_seen_;
+  std::optional<endpoint> name_holder_;
+  std::uint32_t alias_ping_ = 0;
   struct {
     endpoint claimed;
     swim::time_point first;

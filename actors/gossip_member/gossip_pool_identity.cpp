@@ -1,4 +1,5 @@
 // Keeps a clone from taking a live member's node ID, or from leaving under its name.
+#include <algorithm>
 #include <string_view>
 #include <unordered_map>
 
@@ -48,11 +49,65 @@ std::optional<pool_output::id_conflict> gossip_pool::find_id_conflict(
   return conflict;
 }
 
+bool gossip_pool::is_elsewhere(const swim::remote_record& record) const {
+  const auto where = directory_.where(record.identity);
+  return record.state == swim::member_state::alive && where != settings_.advertise &&
+         where.text() != identity_.alias;
+}
+
 void gossip_pool::note_name_holder(const std::vector<swim::remote_record>& records) {
-  for (const auto& record : records) {
-    if (record.about == self_)
-      is_name_taken_ = record.state == swim::member_state::alive &&
-                       directory_.where(record.identity) != settings_.advertise;
+  const auto own = std::ranges::find(records, self_, &swim::remote_record::about);
+  if (own == records.end())
+    return;
+  name_holder_.reset();
+  if (!is_elsewhere(*own))
+    return;
+  // If only the advertised address has changed, this ping comes back.
+  pool_output::datagram ping;
+  ping.to = name_holder_.emplace(directory_.where(own->identity));
+  alias_ping_ = static_cast<std::uint32_t>(random_());
+  writer_.start();
+  writer_.add(wire::ping{.sequence_number = alias_ping_,
+                         .node = name(),
+                         .source_node = name(),
+                         .source = settings_.advertise});
+  put(ping, false);
+}
+
+void gossip_pool::note_id_holder(const std::vector<swim::remote_record>& records, bool is_join,
+                                 swim::time_point now) {
+  constexpr int sightings_min = 3;  // one member may have been paused
+  constexpr int probe_intervals_min = 55;
+  if (!tracks_id_)
+    return;
+  const bool is_held = std::ranges::any_of(records, [this](const swim::remote_record& one) {
+    return node_id_in(directory_.identity(one.identity).meta) == settings_.filter.node_id &&
+           is_elsewhere(one);
+  });
+  id_sightings_ = is_held ? id_sightings_ + 1 : 0;
+  if (id_sightings_ == 1)
+    id_first_seen_ = now;
+  if (identity_.status == id_status::uncontested && !(is_held && is_join))
+    return;
+  const bool lasts = id_sightings_ >= sightings_min &&
+                     now - id_first_seen_ >= probe_intervals_min * settings_.swim.probe_interval;
+  identity_.status = lasts ? id_status::taken : id_status::contested;
+}
+
+void gossip_pool::note_ping(const wire::ping& message) {
+  if (name_holder_ && message.sequence_number == alias_ping_ && message.source_node == name() &&
+      message.source == settings_.advertise) {
+    identity_.alias = name_holder_->text();
+    name_holder_.reset();
+  }
+  if (!tracks_id_ || message.node != name())
+    return;
+  const auto sender = serf_.find(message.source_node);
+  if (sender && sender->tags.contains("dc") &&
+      (!serf::is_consul_server(sender->tags) ||
+       sender->tags.at("dc") != settings_.filter.datacenter)) {
+    identity_.status = id_status::in_use;
+    tracks_id_ = false;
   }
 }
 
@@ -71,7 +126,7 @@ void gossip_pool::note_name_conflict(swim::member_number about, const endpoint& 
     if (member != about || !known.is_alive())
       return;
     const auto held = directory_.where(known.identity());
-    const bool is_newcomer = about == self_ && is_name_taken_;
+    const bool is_newcomer = about == self_ && is_name_taken();
     output_.conflict = {is_newcomer ? held : claimed, is_newcomer ? claimed : held};
   });
 }

@@ -72,6 +72,7 @@ void gossip_pool::take_ping(const wire::ping& message, const endpoint& from) {
   const bool says_source = !message.source.address.is_none() && message.source.port != 0;
   ping.reply_to = {directory_.find(message.source_node), says_source ? message.source : from};
   swim_.on_ping(ping);
+  note_ping(message);
 }
 
 void gossip_pool::take_indirect_ping(const wire::indirect_ping& message, const endpoint& from,

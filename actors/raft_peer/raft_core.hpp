@@ -201,6 +201,7 @@ class raft_core {
   const messages::server_id& self() const { return options_.self; }
   std::optional<messages::server_id> voted_for() const;
   bool is_refilling() const { return !may_vote_or_stand(); }
+  bool is_only_voter() const;
   // Whether a current leader has other entries than those committed here. Raft rules that out, but
   // a quorum recovery can cause it. Such a message must not be received.
   bool contradicts_committed(const messages::RaftMessage& message) const;
@@ -356,7 +357,6 @@ class raft_core {
   // -- shared ----------------------------------------------------------------
 
   bool is_voter(const std::string& id) const;
-  bool is_only_voter() const;
   void send_now(const std::string& to, messages::RaftMessage message);
   void send_once_durable(const std::string& to, messages::RaftMessage message);
   void save_hard_state();

@@ -41,12 +41,7 @@ bool raft_peer_state::is_admitted(const m::RaftMessage& message) {
       return false;
   }
   // Nobody else can lead, so one of the two has an old disk. Each reply would depose the other.
-  const auto is_self_if_voter = [this](const m::RaftServer& one) {
-    return one.non_voter() != (one.id() == needs_->options.self.value);
-  };
-  if (const auto& servers = core_->configuration().servers();
-      !identity.has_other_voters && !core_->is_refilling() && !servers.empty() &&
-      std::ranges::all_of(servers, is_self_if_voter) &&
+  if (!identity.has_other_voters && !core_->is_refilling() && core_->is_only_voter() &&
       (message.has_request_vote() || is_from_leader)) {
     reject(message, "this server's log makes it the only voter; run `troupe status`");
     return false;

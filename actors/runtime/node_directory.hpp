@@ -7,6 +7,8 @@
 #include <unordered_map>
 #include <utility>
 
+#include "messages/network/host_port.hpp"
+
 namespace troupe::actors {
 
 struct node_claim {
@@ -41,6 +43,18 @@ class node_directory {
     return is_held ? found->second.address : std::string();
   }
 
+  // The addresses in the Raft configuration, by ID.
+  void set_configured(std::unordered_map<std::string, std::string> addresses) {
+    const std::lock_guard lock(mutex_);
+    configured_ = std::move(addresses);
+  }
+  bool has_moved(const node_claim& claim) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = configured_.find(claim.id);
+    return found != configured_.end() && !claim.address.empty() &&
+           messages::cut_port(found->second).host != messages::cut_port(claim.address).host;
+  }
+
   // The names of servers that have another history. True: they have changed.
   bool set_foreign(const std::set<std::string>& names) {
     const std::lock_guard lock(mutex_);
@@ -55,6 +69,7 @@ class node_directory {
   mutable std::mutex mutex_;
   std::unordered_map<std::string, node_claim> by_name_;
   std::unordered_map<std::string, std::string> by_id_;
+  std::unordered_map<std::string, std::string> configured_;
   std::set<std::string> foreign_;
 };
 

@@ -185,6 +185,10 @@ class cluster_monitor_state {
         .then([this](m::RaftStatus& status) {
           next_ = {{with_.id, with_.node, std::move(status)}, {}};
           observe(next_.own);
+          std::unordered_map<std::string, std::string> addresses;
+          for (const auto& server : next_.own.status.configuration().servers())
+            addresses[server.id()] = server.address();
+          with_.nodes->set_configured(std::move(addresses));
           for (const auto all = with_.servers->all(); const auto& [id, link] : *all) {
             if (link.server.datacenter() == with_.datacenter)
               ask_peer(link);
@@ -265,6 +269,8 @@ class cluster_monitor_state {
                        other->report().log.index)},
           finding_lifetime);
     latest_ = next_;
+    if (with_.on_survey)
+      with_.on_survey(latest_);
     for (auto& found : latest_.conditions())
       raise_condition(std::move(found), finding_lifetime);
     exclude_foreign_servers();

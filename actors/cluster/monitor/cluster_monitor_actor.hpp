@@ -8,6 +8,7 @@
 #include <caf/actor.hpp>
 #include <caf/atom.hpp>
 
+#include "actors/cluster/monitor/server_survey.hpp"
 #include "actors/rpc/transport/link_directory.hpp"
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/leadership.hpp"
@@ -31,6 +32,7 @@ struct dependencies {
   caf::actor raft_peer;
   caf::actor leader_duties;
   std::shared_ptr<node_directory> nodes;
+  std::function<void(const server_survey&)> on_survey;  // may be unset
   // Sets the data aside, and restarts the process as a server of that history.
   std::function<void(m::history_id successor, const std::string& reason)> join;
   // Stops the agent. Set if it has just bootstrapped alone.

@@ -269,10 +269,24 @@ void link_porter::check_epoch(inbound_number number, const m::SeenState& seen) {
   }
 }
 
+m::result<void> link_porter::check_raft_sender(const connection& from, const m::SeenState& seen,
+                                               const caf::message& content) const {
+  if (content.match_elements<m::RaftStatusQuery>())  // by which a copy finds its original
+    return {};
+  if (!from.holder.empty())
+    return node_conflict_failure(from.holder);
+  const auto& options = needs_.options;
+  if (options.server != nullptr && options.nodes && content.match_elements<m::RaftMessage>() &&
+      options.nodes->has_moved(from.claim) &&
+      is_rival_leader(*options.server, seen, content.get_as<m::RaftMessage>(0)))
+    return failure{errc::conflict, "this server has another leader"};
+  return {};
+}
+
 m::result<void> link_porter::check_standing(const connection& from, const m::LinkRequest& request,
                                             const m::SeenState& seen, caf::message& content) const {
   if (request.for_raft_peer())
-    return from.holder.empty() ? m::result<void>() : node_conflict_failure(from.holder);
+    return check_raft_sender(from, seen, content);
   const auto* type = find_request_type(std::string_view(request.kind()));
   if (type == nullptr || needs_.options.server == nullptr)
     return {};

@@ -118,6 +118,8 @@ class link_porter : public io_actor<untyped_actor> {
             const m::LinkGreeting& peer);
   void on_frame(inbound_number number, const m::LinkFrame& frame);
   void check_identity(connection& from) const;
+  m::result<void> check_raft_sender(const connection& from, const m::SeenState& seen,
+                                    const caf::message& content) const;
   void check_epoch(inbound_number number, const m::SeenState& seen);
   m::result<void> check_standing(const connection& from, const m::LinkRequest& request,
                                  const m::SeenState& seen, caf::message& content) const;

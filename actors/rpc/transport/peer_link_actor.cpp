@@ -5,7 +5,6 @@
 
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/event_based_actor.hpp>
 #include <caf/make_message.hpp>
 
@@ -13,11 +12,11 @@
 #include "actors/rpc/transport/failures.hpp"
 #include "actors/rpc/transport/link_failure.hpp"
 #include "actors/rpc/transport/peer_standing.hpp"
+#include "actors/rpc/transport/raft_front.hpp"
 #include "actors/rpc/transport/request_class.hpp"
 #include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/exceptions.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/telemetry/log.hpp"
@@ -25,17 +24,6 @@
 #include "messages/limit_reached.hpp"
 #include "messages/limits/freshness.hpp"
 #include "messages/limits/rpc.hpp"
-
-namespace troupe::actors::link {
-
-// A message for the raft_peer that the router would take as well.
-struct for_raft_peer {
-  caf::message content;
-};
-
-}  // namespace troupe::actors::link
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::link::for_raft_peer)
 
 namespace troupe::actors::link {
 
@@ -52,42 +40,7 @@ constexpr nanoseconds path_allowance_max = std::chrono::seconds{5};
 // Those of messages that nobody answers; requests are counted from 1.
 constexpr std::uint64_t one_way_tickets = std::uint64_t{1} << 63;
 
-class raft_front : public caf::event_based_actor {
- public:
-  raft_front(caf::actor_config& config, const caf::actor& link)
-      : caf::event_based_actor(config), link_(caf::actor_cast<caf::strong_actor_ptr>(link)) {
-    exceptions_are_fatal(*this);
-  }
-
-  using caf::event_based_actor::enqueue;
-  // On the sender's thread: one hop less.
-  void enqueue(caf::mailbox_element_ptr message, caf::execution_unit* host) override {
-    const auto& content = message->content();
-    const auto* type = content.size() == 1 ? content.type(0).second : nullptr;
-    if (type == nullptr || find_kind(*type) == nullptr)
-      return caf::event_based_actor::enqueue(std::move(message), host);
-    auto wrapped = caf::make_mailbox_element(std::move(message->sender), message->mid,
-                                             std::move(message->stages),
-                                             for_raft_peer{message->move_content_to_message()});
-    link_->get()->enqueue(std::move(wrapped), host);
-  }
-  caf::behavior make_behavior() override {
-    set_default_handler(caf::drop);
-    return {[this](const m::LinkStatusQuery& query) {
-      return delegate(caf::actor_cast<caf::actor>(link_), query);
-    }};
-  }
-  const char* name() const override { return "raft_front"; }
-
- private:
-  const caf::strong_actor_ptr link_;
-};
-
 }  // namespace
-
-caf::actor spawn_raft_front(caf::actor_system& system, const caf::actor& link) {
-  return system.spawn<raft_front, caf::hidden>(link);
-}
 
 peer_link::peer_link(caf::actor_config& config, io_thread& home, peer_link_needs needs)
     : io_actor(config, home),
@@ -298,6 +251,12 @@ void peer_link::on_frame(const m::LinkFrame& frame) {
       request.held.promise.deliver(to_caf(may_have_run ? connection_lost() : shutting_down()));
     }
     lose(shutting_down().detail);
+    return carry_out();
+  }
+  if (is_taken_for_clone_ && needs_.options.is_own_address &&
+      needs_.options.is_own_address(frame.identity_holder())) {
+    needs_.own.set_gossip_address(frame.identity_holder());
+    lose("the server knows this node by another of its addresses");
     return carry_out();
   }
   if (frame.pong() || frame.answers_size() > 0)  // a pong may be behind large responses

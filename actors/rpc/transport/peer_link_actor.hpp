@@ -73,6 +73,7 @@ struct link_options {
   seen_state* seen = nullptr;
   const leadership* server = nullptr;
   std::shared_ptr<const node_directory> nodes = nullptr;  // of a server
+  std::function<bool(const std::string& gossip_address)> is_own_address = nullptr;
 };
 
 struct peer_link_needs {
@@ -182,8 +183,5 @@ class peer_link : public io_actor<untyped_actor> {
   bool is_taken_for_clone_ = false;
   bool closed_ = false;
 };
-
-// The raft_peer of the other node: passes on to the link with the role named.
-caf::actor spawn_raft_front(caf::actor_system& system, const caf::actor& link);
 
 }  // namespace troupe::actors::link

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "actors/rpc/transport/greeting.hpp"
+#include "actors/rpc/transport/raft_front.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/go_compat/go_quote.hpp"
 #include "messages/limit_reached.hpp"

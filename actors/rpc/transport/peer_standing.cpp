@@ -104,6 +104,12 @@ m::result<void> check_history(const leadership& server, const std::string& datac
   return {};
 }
 
+bool is_rival_leader(const leadership& server, const m::SeenState& seen,
+                     const m::RaftMessage& message) {
+  return (message.has_append_entries() || message.has_install_snapshot()) && !is_outdated(server) &&
+         !history::is_same_term({0, seen.term_start(), seen.term_stamp()}, server.facts().log);
+}
+
 bool is_node_write(const request_type& type, const request_type::message& request) {
   return type.context(request).has_other_node() && type.options(request) == nullptr &&
          type.is_for_the_leader(request);

@@ -6,6 +6,7 @@
 #include "actors/rpc/request_type.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "messages/cluster/link.pb.h"
+#include "messages/cluster/raft.pb.h"
 
 namespace troupe::actors::link {
 
@@ -13,6 +14,11 @@ namespace troupe::actors::link {
 m::result<void> check_history(const leadership& server, const std::string& datacenter,
                               const m::SeenState& seen, const request_type& type,
                               request_type::message& request);
+
+// Of a sender that is not at its configured address. Copies that have elected their own leader use
+// the same node IDs, so their term must not depose a live one.
+bool is_rival_leader(const leadership& server, const m::SeenState& seen,
+                     const m::RaftMessage& message);
 
 // A write that an agent makes for its own node.
 bool is_node_write(const request_type& type, const request_type::message& request);

@@ -1,7 +1,6 @@
 #include "deploy/agent/node/copy_check.hpp"
 
 #include <chrono>
-#include <filesystem>
 #include <utility>
 
 #include <boost/asio/io_context.hpp>
@@ -9,78 +8,134 @@
 
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/runtime/failed_sync.hpp"
+#include "actors/runtime/fatal.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/error_reason.hpp"
 #include "messages/network/host_port.hpp"
-#include "storage/data_dir/checked_file.hpp"
-#include "storage/data_dir/cluster_identity.hpp"
-#include "storage/data_dir/data_directory.hpp"
+#include "storage/data_dir/quorum_recovery.hpp"
 
 namespace troupe::agent {
 
 namespace {
 
-bool is_original_at(const std::string& address, actors::link::dial_plan plan) {
-  const auto parts = messages::cut_port(address);
-  plan.to = {std::string(parts.host), messages::parse_port(parts.port.value_or("")).value_or(0)};
-  plan.own.set_protocol(actors::link::link_protocol);
-  plan.own.set_process(plan.own.node_id() + "/starting");
-  plan.connect_time =
-      std::chrono::milliseconds{1200};  // one lost SYN; a moved server waits this long
-  boost::asio::io_context io;
-  bool is_there = false;
-  actors::link::dial(io, plan, [&](const messages::result<actors::link::connected>& made) {
-    is_there = !made && made.error().reason == messages::error_reason::node_conflict;
-    io.stop();
-  });
-  io.run();
-  return is_there;
+// Covers one lost SYN. A moved server waits this long at its start.
+constexpr std::chrono::milliseconds probe_connect_timeout{1200};
+
+// By `data-dir recover`, which has written the new address to the log.
+bool is_just_recovered(const storage::server_storage& server) {
+  return server.identity.recovery_index > server.machine->applied().index.value;
 }
 
-// The usual way to make a separate cluster of a copy.
-bool is_detached(const storage::data_directory& directory) {
-  std::error_code ignored;
-  const auto text = storage::read_if_present(directory.cluster_identity());
-  const auto identity = text ? storage::parse_cluster_identity(*text) : std::nullopt;
-  return !std::filesystem::exists(directory.path() / "serf/local.snapshot", ignored) &&
-         (!identity || !identity->has_other_voters ||
-          std::filesystem::exists(directory.path() / "raft/peers.json", ignored));
+// Empty: the server is in no configuration.
+std::string last_address(const storage::server_storage& server, const std::string& id) {
+  const auto configuration = is_just_recovered(server) ? server.machine->configuration()
+                                                       : storage::latest_configuration(server);
+  return actors::cluster_monitor::address_in(configuration, id);
 }
 
 }  // namespace
 
-messages::result<void> refuse_copy(
-    const storage::data_directory& directory, const std::string& id, const std::string& address,
-    const std::function<messages::result<actors::link::dial_plan>()>& plan_dial) {
-  const auto file = directory.path() / "server-address";
-  const auto store = [&](const storage::checked_fields& fields) {
-    if (const auto done = actors::exit_if_sync_failed(storage::write_checked_file(file, fields));
-        !done)
-      actors::log::warn("agent: cannot store {}: {}", file.string(), done.error().detail);
-  };
-  const auto text = storage::read_if_present(file);
-  auto stored = storage::parse_checked_file(text ? *text : "").value_or(storage::checked_fields());
-  const auto former = stored["address"];
-  if (former == address && !stored.contains("copy_of"))
-    return {};
-  if (!former.empty() && former != address && !is_detached(directory)) {
-    auto plan = plan_dial();
-    if (!plan)
-      return plan.error();
-    // Stored, since a supervisor would try again until the original restarts.
-    if (stored["copy_of"] == id || is_original_at(former, *std::move(plan))) {
-      store({{"address", former}, {"copy_of", id}});
-      return messages::failure{
-          messages::errc::conflict,
-          fmt::format(
-              "this data directory is a copy: its server was found running at {}. Open it "
-              "with -drill, or empty it to join as a new server. If that server is gone for "
-              "good, delete {}. See cluster-identity.md#cloned-nodes",
-              former, file.string())};
-    }
+copy_check::copy_check(const storage::data_directory& directory, std::string address,
+                       actors::link::dial_plan plan)
+    : file_(directory.path() / "copy-check"),
+      address_(std::move(address)),
+      plan_(std::move(plan)),
+      core_(address_, {}, false) {
+  plan_.own.set_protocol(actors::link::link_protocol);
+  plan_.own.set_process(plan_.own.node_id() + "/copy-check");
+  plan_.connect_time = probe_connect_timeout;
+}
+
+messages::result<void> copy_check::at_start(
+    const storage::server_storage& server,
+    const std::function<messages::result<void>()>& load_tls) {
+  if (const auto text = storage::read_if_present(file_); !text || !text->empty()) {
+    const auto parsed = text ? storage::parse_checked_file(*text) : std::nullopt;
+    if (!parsed)
+      actors::log::warn("agent: discarding {}, which is unreadable", file_.string());
+    stored_ = parsed.value_or(storage::checked_fields{{"unreadable", {}}});
   }
-  store({{"address", address}});
+  auto known = stored_;
+  if (known["id"] == plan_.own.node_id() && known["holder"] != address_)
+    return refuse(known["holder"]);
+  const auto last = last_address(server, plan_.own.node_id());
+  const bool has_moved = !last.empty() && last != address_;
+  std::error_code ignored;
+  const auto has = [&](const char* name) { return exists(file_.parent_path() / name, ignored); };
+  const bool recovers =
+      !server.identity.has_other_voters || is_just_recovered(server) || has("raft/peers.json");
+  const bool is_separate = recovers && !has("serf/local.snapshot");
+  bool is_there = false;
+  if (has_moved && !is_separate) {
+    if (auto loaded = load_tls(); !loaded)
+      return loaded;
+    boost::asio::io_context io;
+    probe(io, last, [&](bool has_found_id) {
+      is_there = has_found_id;
+      io.stop();
+    });
+    io.run();
+  }
+  if (is_there)
+    return refuse(last);
+  core_ = {address_, has_moved ? last : known["former"], has_moved && !recovers};
+  store_former();
   return {};
+}
+
+void copy_check::on_survey(boost::asio::io_context& io,
+                           const actors::cluster_monitor::server_survey& survey,
+                           actors::gossip::id_status status) {
+  if (is_probing_)
+    return;
+  const auto address = core_.next_probe(survey, status);
+  store_former();
+  is_probing_ = !address.empty();
+  if (!is_probing_)
+    return;
+  probe(io, address, [self = shared_from_this(), address](bool has_found_id) {
+    self->is_probing_ = false;
+    if (self->core_.must_stop(has_found_id))  // without a leave, which would remove the other
+      actors::fatal(self->refuse(address).detail);
+  });
+}
+
+void copy_check::probe(boost::asio::io_context& io, const std::string& address,
+                       std::function<void(bool)> done) {
+  const auto parts = messages::cut_port(address);
+  plan_.to = {std::string(parts.host), messages::parse_port(parts.port.value_or("")).value_or(0)};
+  actors::link::dial(io, plan_, [done = std::move(done)](const auto& made) {
+    done(!made && made.error().reason == messages::error_reason::node_conflict);
+  });
+}
+
+void copy_check::store_former() {
+  store(core_.former().empty() ? storage::checked_fields()
+                               : storage::checked_fields{{"former", core_.former()}});
+}
+
+void copy_check::store(storage::checked_fields fields) {
+  if (fields == stored_)
+    return;
+  stored_ = std::move(fields);
+  std::error_code ignored;
+  if (stored_.empty())
+    std::filesystem::remove(file_, ignored);
+  else if (const auto done =
+               actors::exit_if_sync_failed(storage::write_checked_file(file_, stored_));
+           !done)
+    actors::log::warn("agent: cannot store {}: {}", file_.string(), done.error().detail);
+}
+
+// Stored, since a supervisor would try again until the other server is down.
+messages::failure copy_check::refuse(const std::string& holder) {
+  store({{"holder", holder}, {"id", plan_.own.node_id()}});
+  return {messages::errc::conflict,
+          fmt::format("this data directory is a copy or a former disk of the server that was found "
+                      "running at {}. Open it with -drill, or empty it and join with another "
+                      "node_name. If that server is gone for good, delete {}. See "
+                      "cluster-identity.md#cloned-nodes",
+                      holder, file_.string())};
 }
 
 }  // namespace troupe::agent

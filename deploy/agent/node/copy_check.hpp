@@ -1,20 +1,46 @@
-// Keeps a copy of a running server's data directory from starting. It would take the original's
-// place at its next restart, and two logs under one ID can lose acknowledged writes.
+// Stops a server whose node ID belongs to another running one, and keeps it stopped. It would take
+// that one's place at its next outage, and two logs under one ID can lose acknowledged writes.
 #pragma once
 
+#include <filesystem>
 #include <functional>
+#include <memory>
 #include <string>
 
+#include "actors/cluster/monitor/copy_core.hpp"
 #include "actors/rpc/transport/handshake.hpp"
 #include "messages/result.hpp"
-#include "storage/data_dir/data_directory.hpp"
+#include "storage/data_dir/checked_file.hpp"
+#include "storage/data_dir/server_storage.hpp"
 
 namespace troupe::agent {
 
-// If the directory was last used at another RPC address, this asks who runs there. `plan_dial`
-// supplies this node's greeting and TLS for that.
-messages::result<void> refuse_copy(
-    const storage::data_directory& directory, const std::string& id, const std::string& address,
-    const std::function<messages::result<actors::link::dial_plan>()>& plan_dial);
+class copy_check : public std::enable_shared_from_this<copy_check> {
+ public:
+  // `plan` has this node's greeting and TLS, and `address` is its RPC address.
+  copy_check(const storage::data_directory& directory, std::string address,
+             actors::link::dial_plan plan);
+
+  // Before a recovery changes the Raft configuration. It blocks if the server has moved.
+  messages::result<void> at_start(const storage::server_storage& server,
+                                  const std::function<messages::result<void>()>& load_tls);
+  // On the thread of `io`. It may end the process.
+  void on_survey(boost::asio::io_context& io, const actors::cluster_monitor::server_survey& survey,
+                 actors::gossip::id_status status);
+
+ private:
+  void probe(boost::asio::io_context& io, const std::string& address,
+             std::function<void(bool has_found_id)> done);
+  void store_former();
+  void store(storage::checked_fields fields);
+  messages::failure refuse(const std::string& holder);
+
+  std::filesystem::path file_;
+  std::string address_;
+  actors::link::dial_plan plan_;
+  actors::cluster_monitor::copy_core core_;
+  storage::checked_fields stored_;
+  bool is_probing_ = false;
+};
 
 }  // namespace troupe::agent

@@ -1,5 +1,6 @@
 #include "deploy/agent/node/gossip_pools.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include <caf/scoped_actor.hpp>
@@ -197,6 +198,9 @@ result<std::unique_ptr<gossip_pools>> gossip_pools::start(caf::actor_system& sys
       return settings.error();
     if (plan.kind == gossip::serf::pool_kind::lan)
       settings->member_count = made->lan_members_;
+    settings->identity =
+        made->identities_.emplace_back(std::make_shared<actors::latest<gossip::pool_identity>>(
+            std::make_shared<const gossip::pool_identity>()));
     made->are_encrypted_ = made->are_encrypted_ || !settings->keys.empty();
     return actors::spawn_gossip_member(system, home, std::move(*settings));
   };
@@ -236,6 +240,14 @@ std::string gossip_pools::present_key(const agent_config& config, const fs::path
   if (keys && !keys->empty())
     messages::append_base64(text, keys->front());
   return text;
+}
+
+std::function<gossip::pool_identity()> gossip_pools::identity() const {
+  return [lan = identities_.front(), wan = identities_.back()] {
+    auto both = *lan->load();
+    both.status = std::max(both.status, wan->load()->status);
+    return both;
+  };
 }
 
 gossip_pools::~gossip_pools() {

@@ -7,11 +7,14 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <caf/actor_system.hpp>
 
 #include "actors/gossip_member/interface.hpp"
+#include "actors/gossip_member/pool_identity.hpp"
 #include "actors/runtime/io_thread.hpp"
+#include "actors/runtime/latest.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "messages/result.hpp"
 
@@ -41,6 +44,8 @@ class gossip_pools {
 
   // Of the LAN pool, those that have left apart; may be asked on any thread.
   std::size_t lan_members() const { return *lan_members_; }
+  // With the LAN pool's alias. The function may outlive this object, on any thread.
+  std::function<actors::gossip::pool_identity()> identity() const;
 
   // Tries what the configuration says to join, until it works. Calls `joined` once this node is in
   // its datacenter's pool, at once if there is nobody to join; `gave_up` takes a line for the log.
@@ -60,6 +65,7 @@ class gossip_pools {
   actors::gossip_member_actor wan_;
   std::shared_ptr<std::atomic<std::size_t>> lan_members_ =
       std::make_shared<std::atomic<std::size_t>>(1);
+  std::vector<std::shared_ptr<actors::latest<actors::gossip::pool_identity>>> identities_;
   caf::actor lan_join_;
   caf::actor wan_join_;
   bool are_encrypted_ = false;

@@ -41,6 +41,7 @@
 #include "deploy/agent/node/raft_departure.hpp"
 #include "messages/limits.hpp"
 #include "storage/data_dir/data_directory.hpp"
+#include "storage/data_dir/server_storage.hpp"
 
 namespace troupe::gateway::grpc {
 class server;
@@ -54,6 +55,8 @@ struct thread_readers {
   actors::catalog_actor catalog;
   actors::state_reader_actor state_reader;
 };
+
+class copy_check;
 
 struct node::parts {
   agent_config config;
@@ -140,6 +143,7 @@ struct node::parts {
   caf::actor lookups;
   caf::actor problem_monitor;
   caf::actor cluster_monitor;
+  std::shared_ptr<copy_check> copies;  // of a server with a data directory
   std::shared_ptr<actors::node_directory> nodes = std::make_shared<actors::node_directory>();
   actors::archive_keeper_actor archives;  // of a server
   actors::state_restorer_actor restorer;
@@ -172,6 +176,8 @@ struct node::parts {
 
   messages::result<void> open_data();
   messages::result<void> open_state();
+  messages::result<void> refuse_copy(const storage::server_storage& server);
+  std::string gossip_address() const;
   void give_cluster(actors::raft::raft_group_needs& needs) const;
   messages::result<void> start_access();
   messages::result<void> start_gossip();

@@ -146,9 +146,11 @@ result<void> node::parts::start_links() {
   needs.own.set_node(config.node_name);
   needs.own.set_datacenter(config.datacenter);
   needs.own.set_server(config.server);
-  if (const auto ip = actors::gossip::ip_address::parse(config.addresses.advertise))
-    needs.own.set_gossip_address(
-        messages::host_port(ip->text(), std::to_string(config.ports.serf_lan)));
+  needs.own.set_gossip_address(gossip_address());
+  needs.options.is_own_address = [own = gossip_address(),
+                                  identity = gossip->identity()](const std::string& address) {
+    return address == own || address == identity().alias;
+  };
   if (config.server && config.drill.empty())
     needs.listen = {config.addresses.bind, static_cast<std::uint16_t>(config.ports.server)};
   needs.dial_from = config.addresses.bind;
@@ -191,6 +193,13 @@ result<void> node::parts::start_links() {
   wishes.import_snapshot = snapshot_importer(*directory, config);
   server_keeper = actors::servers::spawn_server_keeper(*system, std::move(wishes));
   return {};
+}
+
+// As the LAN pool prints it.
+std::string node::parts::gossip_address() const {
+  const auto ip = actors::gossip::ip_address::parse(config.addresses.advertise);
+  return ip ? messages::host_port(ip->text(), std::to_string(config.ports.serf_lan))
+            : std::string();
 }
 
 }  // namespace troupe::agent

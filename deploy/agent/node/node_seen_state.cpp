@@ -6,6 +6,7 @@
 #include "actors/cluster/monitor/cluster_monitor_actor.hpp"
 #include "actors/rpc/transport/peer_link_actor.hpp"
 #include "actors/runtime/side_threads.hpp"
+#include "deploy/agent/node/copy_check.hpp"
 #include "deploy/agent/node/node_parts.hpp"
 #include "deploy/agent/node/seen_state_files.hpp"
 #include "storage/data_dir/disk_reserve.hpp"
@@ -61,6 +62,11 @@ void node::parts::start_cluster_monitor(std::function<void()> give_up) {
     given.raft_peer = caf::actor_cast<caf::actor>(raft.peer);
     given.leader_duties = caf::actor_cast<caf::actor>(duties);
     given.nodes = nodes;
+    if (copies)
+      given.on_survey = [&home = *threads.front(), check = copies,
+                         identity = gossip->identity()](const auto& survey) {
+        home.post([=, &home] { check->on_survey(home.context(), survey, identity().status); });
+      };
     given.join = [this](messages::history_id successor, const std::string& reason) {
       refetch(reason, successor);
     };

@@ -88,25 +88,24 @@ result<void> node::parts::open_data() {
   return config.server ? open_state() : result<void>();
 }
 
+result<void> node::parts::refuse_copy(const storage::server_storage& server) {
+  actors::link::link_options options;
+  seal_links(options);
+  actors::link::dial_plan plan;
+  plan.from_address = config.addresses.bind;
+  plan.own.set_node_id(id);
+  plan.own.set_gossip_address(gossip_address());
+  plan.make_stream =
+      options.stream_to ? options.stream_to(config.datacenter) : options.dialled_stream;
+  const auto host = std::string(messages::cut_port(plan.own.gossip_address()).host);
+  copies = std::make_shared<copy_check>(
+      *directory, messages::host_port(host, std::to_string(config.ports.server)), std::move(plan));
+  return copies->at_start(server, [this] { return load_tls(config); });
+}
+
 result<void> node::parts::open_state() {
   if (auto empty = refuse_consuls_state(directory->path()); !empty)
     return empty;
-  const auto plan_dial = [this]() -> result<actors::link::dial_plan> {
-    if (auto loaded = load_tls(config); !loaded)
-      return loaded.error();
-    actors::link::link_options options;
-    seal_links(options);
-    actors::link::dial_plan plan;
-    plan.from_address = config.addresses.bind;
-    plan.own.set_node_id(id);
-    plan.make_stream =
-        options.stream_to ? options.stream_to(config.datacenter) : options.dialled_stream;
-    return plan;
-  };
-  const auto address =
-      messages::host_port(config.addresses.advertise, std::to_string(config.ports.server));
-  if (auto own = temporary ? result<void>() : refuse_copy(*directory, id, address, plan_dial); !own)
-    return own;
   auto opened = open_or_import(*directory, config, id);
   if (!opened)
     return opened.error();
@@ -117,6 +116,8 @@ result<void> node::parts::open_state() {
     actors::log::info(
         "storage: rebuilding the state from the snapshot at index {} and the Raft log after it",
         report.restored_from.index.value);
+  if (auto own = temporary ? result<void>() : refuse_copy(*opened); !own)
+    return own;
   if (auto recovered = recover_from_peers_file(*directory, *opened, id); !recovered)
     return recovered;
   if (auto moved = recover_if_moved(*directory, *opened, config, id); !moved)

@@ -1,0 +1,61 @@
+#include "actors/cluster/monitor/copy_core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::actors::cluster_monitor {
+
+std::string address_in(const messages::RaftConfiguration& configuration, const std::string& id) {
+  const auto& servers = configuration.servers();
+  const auto found = std::ranges::find(servers, id, &messages::RaftServer::id);
+  return found == servers.end() ? std::string() : found->address();
+}
+
+copy_core::copy_core(std::string address, std::string former, bool is_moving)
+    : address_(std::move(address)), former_(std::move(former)), is_moving_(is_moving) {}
+
+std::string copy_core::address_elsewhere(const server_survey& survey) const {
+  for (const auto& other : survey.others) {
+    auto address = address_in(other.status.configuration(), survey.own.id);
+    if (address.empty() || address == address_ || survey.is_foreign(other) ||
+        !other.report().is_live())
+      continue;
+    // A server that has had a leader does not take the word of copies.
+    const bool is_witness =
+        address_in(other.status.configuration(), other.id) ==
+            address_in(survey.own.status.configuration(), other.id) &&
+        other.status.configuration_index() > survey.own.status.configuration_index();
+    if (is_witness || !was_live_)
+      return address;
+  }
+  return {};
+}
+
+std::string copy_core::next_probe(const server_survey& survey, gossip::id_status status) {
+  using enum gossip::id_status;
+  const auto configured = address_in(survey.own.status.configuration(), survey.own.id);
+  const bool was_moving = std::exchange(is_moving_, !configured.empty() && configured != address_);
+  was_live_ = was_live_ || survey.own.report().is_live();
+  is_taken_ = status == taken;
+  if (status == in_use)
+    former_.clear();
+  auto address = address_elsewhere(survey);
+  // Both may be probing while a move commits. The one that has moved then stops first.
+  needs_second_probe_ = !address.empty() && !is_moving_;
+  has_found_id_ = has_found_id_ && needs_second_probe_;
+  if (!address.empty())
+    return address;
+  if (is_moving_)
+    return configured;
+  if (status == uncontested)
+    return {};
+  // One more probe, in case it was a quorum of copies that committed the move.
+  return was_moving ? std::exchange(former_, {}) : former_;
+}
+
+bool copy_core::must_stop(bool has_found_id) {
+  const bool found_before = std::exchange(has_found_id_, has_found_id || is_taken_);
+  return has_found_id_ && (found_before || !needs_second_probe_);
+}
+
+}  // namespace troupe::actors::cluster_monitor
