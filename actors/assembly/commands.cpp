@@ -19,6 +19,7 @@
 #include "messages/command_visitor.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
+#include "messages/limits/http.hpp"
 #include "messages/readable.hpp"
 
 namespace troupe::actors {
@@ -44,6 +45,17 @@ m::result<void> rule<m::Propose>::permit(const m::Propose& request, const asking
 
 bool rule<m::Propose>::is_rate_limited(const m::Propose& request) {
   return !request.command().has_restore() || request.command().restore().has_begin();
+}
+
+// Validation comes before authorization, and a small config entry may hold many regular
+// expressions. Keys and the rows of a restore are bytes, which nothing looks into.
+bool rule<m::Propose>::settles_slowly(const m::Propose& request) {
+  const auto& command = request.command();
+  if (request.context().this_node() || command.has_kv() || command.has_restore())
+    return false;
+  if (command.acl().has_bootstrap())  // reads and deletes the reset file
+    return true;
+  return command.has_config_entry_set() || command.ByteSizeLong() > m::limits::io_thread_bytes_max;
 }
 
 bool rule<m::Propose>::is_public(const m::Propose& request) {

@@ -7,9 +7,17 @@
 
 namespace troupe::actors {
 
+template <class Response>
+struct for_check_coordinator : answered<Response, answerer::check_coordinator> {
+  static constexpr bool responds_before_commit = true;
+  static m::failure without_handler() {
+    return {m::errc::conflict, "external_checks.enabled is not set on the leader"};
+  }
+};
+
 // The coordinator authorizes each check when it assigns it.
 template <>
-struct rule<m::CheckerReport> : answered<m::CheckerOrders, answerer::check_coordinator> {
+struct rule<m::CheckerReport> : for_check_coordinator<m::CheckerOrders> {
   static m::result<void> permit(const m::CheckerReport& request, const asking& who) {
     return authorize_name_write(who.by, resource::node, request.checker());
   }
@@ -21,9 +29,8 @@ struct rule<m::CheckerReport> : answered<m::CheckerOrders, answerer::check_coord
 };
 
 template <>
-struct rule<m::ExternalChecksQuery>
-    : answered<m::ExternalChecksStatus, answerer::check_coordinator>,
-      needs<resource::operator_, access::read> {};
+struct rule<m::ExternalChecksQuery> : for_check_coordinator<m::ExternalChecksStatus>,
+                                      needs<resource::operator_, access::read> {};
 
 using external_check_requests = request_list<m::CheckerReport, m::ExternalChecksQuery>;
 

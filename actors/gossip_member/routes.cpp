@@ -16,7 +16,7 @@ namespace troupe::actors {
 
 bool rule<m::OperateKeyrings>::route(m::OperateKeyrings& request, router::router_state& router) {
   const auto& given = router.needs();
-  if (!given.pools) {
+  if (!given.handlers[answerer::pools]) {
     router.fail({m::errc::no_leader, "No cluster leader"});
     return true;
   }
@@ -26,7 +26,7 @@ bool rule<m::OperateKeyrings>::route(m::OperateKeyrings& request, router::router
   auto promise = router.make_response_promise<m::Keyrings>();
   std::make_shared<router::all_keyrings>(router, router.keep_alive(), std::move(request),
                                          std::move(others), promise)
-      ->start(caf::actor_cast<pool_operator_actor>(given.pools));
+      ->start(caf::actor_cast<pool_operator_actor>(given.handlers[answerer::pools]));
   return true;
 }
 

@@ -33,7 +33,7 @@ agent_scope command_rule<m::KvWrite>::scope(const m::KvWrite& /*command*/,
 bool command_rule<m::KvWrite>::route(m::Propose& request, router::router_state& router) {
   if (request.command().kv().verb() != m::KvWrite::LOCK)
     return false;
-  router.delegate(router.needs().session_keeper, std::move(request));
+  router.delegate(router.needs().handlers[answerer::session_keeper], std::move(request));
   return true;
 }
 

@@ -32,6 +32,7 @@ class request_type {
     rate_class rate;
     bool shared;  // identical requests share a response
     bool authorizes_first;
+    bool responds_before_commit;
   };
 
   explicit request_type(constants given) : is(given) {}
@@ -57,11 +58,13 @@ class request_type {
   virtual void narrow_identity(message& request, std::string_view datacenter) const = 0;
   virtual std::string unresolved_token(const message& request,
                                        const router::router_state& router) const = 0;
+  virtual bool settles_slowly(const message& request) const = 0;
   virtual outcome settle(message& request, const router::settling& here) const = 0;
   virtual bool is_public(const message& request) const = 0;
   virtual outcome refuse_forbidden(const message& request, const asking& who) const = 0;
   // False: the router delegates it to its answerer.
   virtual bool route(message& request, router::router_state& router) const = 0;
+  virtual m::failure without_handler() const = 0;
   virtual void read(const message& request, reads::reader_actor& reader) const = 0;
 
   const constants is;

@@ -26,6 +26,7 @@ struct rule<m::Propose> : answered<m::CommandResult, answerer::log, repeat::only
   static agent_scope scope(const m::Propose& request, const m::OtherNode& agent);
   static void redirect(m::Propose& request, const router::router_state& router);
   static m::result<void> check_encodable(const m::Propose& request);
+  static bool settles_slowly(const m::Propose& request);
   static early_response<answer> settle(m::Propose& request, const router::settling& here);
   static early_response<answer> refuse(const m::Propose& request, const asking& who);
   static bool route(m::Propose& request, router::router_state& router);

@@ -44,7 +44,7 @@ m::result<void> command_rule<m::SessionCreate>::permit(const m::SessionCreate& c
 }
 
 bool command_rule<m::SessionCreate>::route(m::Propose& request, router::router_state& router) {
-  router.delegate(router.needs().session_keeper, std::move(request));
+  router.delegate(router.needs().handlers[answerer::session_keeper], std::move(request));
   return true;
 }
 
@@ -62,7 +62,7 @@ m::result<void> command_rule<m::SessionDestroy>::permit(const m::SessionDestroy&
 }
 
 bool command_rule<m::SessionDestroy>::route(m::Propose& request, router::router_state& router) {
-  router.delegate(router.needs().session_keeper, std::move(request));
+  router.delegate(router.needs().handlers[answerer::session_keeper], std::move(request));
   return true;
 }
 

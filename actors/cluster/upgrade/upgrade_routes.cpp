@@ -19,11 +19,13 @@ namespace {
 // `then` gets the status and the promise.
 template <class Promise, class Then>
 void with_upgrade_status(router::router_state& router, Promise response, Then then) {
-  if (!router.needs().autopilot) {
+  if (!router.needs().handlers[answerer::autopilot]) {
     response.deliver(to_caf({m::errc::no_leader, "No cluster leader"}));
     return;
   }
-  router.request(router.needs().autopilot, caf::infinite, as_this_node<m::UpgradeStatusQuery>())
+  router
+      .request(router.needs().handlers[answerer::autopilot], caf::infinite,
+               as_this_node<m::UpgradeStatusQuery>())
       .then([then = std::move(then),
              response](m::UpgradeStatus& status) mutable { then(status, response); },
             [response](caf::error& why) mutable { response.deliver(std::move(why)); });

@@ -1,8 +1,7 @@
-// The actor `router`: where a request goes. One on each io_thread. First it finds out who answers;
-// where that is this node, the request is settled, permitted and delegated, so that the answer goes
-// straight to who asked. Another server's go there as a forwarded_request.
+// The actor `router`, one on each io_thread. README.md names the stages of a request.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <map>
 #include <memory>
@@ -17,6 +16,7 @@
 #include "actors/rpc/router/forwarded_request.hpp"
 #include "actors/rpc/router/next_server.hpp"
 #include "actors/rpc/router/other_servers.hpp"
+#include "actors/rpc/router/route_core.hpp"
 #include "actors/rpc/router/router_metrics.hpp"
 #include "actors/rpc/router/server_search.hpp"
 #include "actors/rpc/router/settling.hpp"
@@ -34,6 +34,23 @@ class signing_limit;
 
 namespace troupe::actors::router {
 
+// Untyped, so that a feature's new request does not recompile the router. Its routes.cpp checks the
+// actor's interface with answers_all.
+class handler_table {
+ public:
+  template <class Handle>
+  void set(answerer who, const Handle& actor) {
+    actors_.at(static_cast<std::size_t>(who)) = caf::actor_cast<caf::actor>(actor);
+  }
+  // Null: this node does not run it.
+  const caf::actor& operator[](answerer who) const {
+    return actors_.at(static_cast<std::size_t>(who));
+  }
+
+ private:
+  std::array<caf::actor, static_cast<std::size_t>(answerer::router) + 1> actors_;
+};
+
 // The actors of this node; the readers are those of the same io_thread. A client agent has none of
 // them: every request goes to a server.
 struct router_needs {
@@ -43,15 +60,8 @@ struct router_needs {
   raft_peer_actor raft_peer;
   bool connect_enabled = true;  // else there is no certificate authority to be asked for
   state_reader_actor state_reader = {};
-  // Untyped, so that a feature's new request does not recompile the router.
-  caf::actor session_keeper = {};
-  caf::actor coordinates = {};  // none: no leader to tell them to
-  caf::actor pools = {};        // none: this node is in no pool
-  caf::actor autopilot = {};
-  caf::actor node_excluder = {};
-  caf::actor check_coordinator = {};  // none: external checks are off
+  handler_table handlers = {};  // the router adds the four above
   std::function<m::result<void>(m::RegisterRequest&)> prepare_external_checks = {};
-  caf::actor archives = {};
   caf::actor lookups = {};            // also on a client agent
   const leadership* leads = nullptr;  // outlives the actor; null: no server, or one that is alone
   other_servers others = {};
@@ -138,25 +148,42 @@ class router_state : public io_actor<router_actor> {
   void fail(const messages::failure& why);
 
  private:
-  struct settled_request {
-    request_type::outcome outcome;
-    bool is_certain = false;  // it has been looked at again
-  };
+  enum class stage : std::uint8_t { admit, choose, authenticate, validate, authorize, dispatch };
+  struct routed_request {
+    const request_type* type;
+    caf::message content;
+    stage resumes_at = stage::admit;
+    route chosen = route::local;
+    bool has_caught_up = false;
+    request_type::outcome outcome = {};  // set: no handler is needed
 
-  void handle(const request_type& type, caf::message content);
-  messages::result<void> admit(const request_type& type, request_type::message& request);
-  void settle_on_worker(const request_type& type, caf::message content, bool is_certain);
-  void dispatch(const request_type& type, caf::message content, settled_request settled);
-  bool is_for_another(const request_type& type, const request_type::message& request) const;
-  request_type::outcome refuse_forbidden(const request_type& type,
-                                         const request_type::message& request) const;
-  void resolve_first(const std::string& secret, caf::message content);
-  void look_again(caf::response_promise answer, caf::message content);
-  void handle_again(caf::response_promise& response, caf::message content);
-  bool was_looked_at_again();
-  void forward(const request_type& type, caf::message content);
+    request_type::message& message() { return m::mutable_protobuf_in(content); }
+  };
+  struct suspended_request {
+    routed_request request;
+    caf::response_promise response;
+    time_point deadline;
+    bool is_over = false;
+  };
+  using suspended = std::shared_ptr<suspended_request>;
+
+  // -- pipeline.cpp ---------------------------------------------------------------
+
+  void run(routed_request& request);
+  bool admit(routed_request& request);
+  bool choose(routed_request& request);
+  bool authenticate(routed_request& request);
+  bool validate(routed_request& request);
+  bool authorize(routed_request& request);
+  bool dispatch(routed_request& request);
+  bool refuse(const m::failure& why);
+  route route_of(routed_request& request) const;
+  suspended suspend(routed_request& request, stage resumes_at);
+  void resume(const suspended& held);
+  void catch_up(const suspended& held);
+  void reroute_if_outdated(const std::weak_ptr<suspended_request>& waiting);
+
   void forward(travelling_request request);
-  caf::actor handle_of(answerer who) const;
   void on_cancel(const m::CancelQuery& cancel);
 
   router_needs needs_;
@@ -167,10 +194,6 @@ class router_state : public io_actor<router_actor> {
   // Blocking queries that went to other servers, by the ticket of who asked.
   std::unordered_map<std::uint64_t, std::shared_ptr<forwarded_request>> elsewhere_;
   std::unordered_map<caf::message_id, std::shared_ptr<forwarded_request>> unanswered_;
-  // Requests on their way to be judged for good, by who sent them and as which.
-  std::set<std::pair<const void*, std::uint64_t>> certain_;
-  // Requests on their way back from a worker, by the same key.
-  std::map<std::pair<const void*, std::uint64_t>, settled_request> settled_;
   std::unordered_map<std::string, std::uint64_t> histories_;  // by datacenter
   std::map<std::string, server_search> searches_;             // likewise
   bool has_exited_ = false;

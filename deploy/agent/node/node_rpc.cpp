@@ -109,21 +109,21 @@ void node::parts::start_routers() {
       needs.catalog = readers[i].catalog;
       needs.state_reader = readers[i].state_reader;
       needs.raft_peer = raft.peer;
-      needs.session_keeper = caf::actor_cast<caf::actor>(sessions);
-      needs.coordinates = caf::actor_cast<caf::actor>(coordinates);
-      needs.pools = caf::actor_cast<caf::actor>(pools);
+      needs.handlers.set(actors::answerer::session_keeper, sessions);
+      needs.handlers.set(actors::answerer::coordinates, coordinates);
+      needs.handlers.set(actors::answerer::pools, pools);
       needs.leads = &leads;
       needs.limits = limits;
       needs.searches_for_relays = i == 0;
       needs.signing = signing;
-      needs.autopilot = caf::actor_cast<caf::actor>(autopilot);
-      needs.node_excluder = caf::actor_cast<caf::actor>(node_excluder);
-      needs.check_coordinator = check_coordinator;
+      needs.handlers.set(actors::answerer::autopilot, autopilot);
+      needs.handlers.set(actors::answerer::node_excluder, node_excluder);
+      needs.handlers.set(actors::answerer::check_coordinator, check_coordinator);
       if (check_coordinator)
         needs.prepare_external_checks = [this](messages::RegisterRequest& request) {
           return actors::external::prepare_registration(storage.machine->state(), request);
         };
-      needs.archives = caf::actor_cast<caf::actor>(archives);
+      needs.handlers.set(actors::answerer::archives, archives);
       if (config.enrollment.gives_certificates())
         needs.enrollment = [this] { return enrollment_terms(); };
       give_access(needs, *threads[i]);
