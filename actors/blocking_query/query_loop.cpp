@@ -279,17 +279,30 @@ void query_loop::end_outdated_queries() {
     one->fail(why);
     return true;
   });
-  if (!lags_behind_leader(leads_))
-    return;
-  // These return as if their wait were over, and the router forwards the next ones.
-  std::vector<watch_id> stale;
-  for (const auto& [id, one] : waiting_) {
-    if (one->consistency == messages::STALE && !one->context().this_node() && !one->is_beside) {
-      one->deadline = now;
-      stale.push_back({id});
-    }
+  if (lags_behind_leader(leads_))
+    leave_for_current_server(now);
+}
+
+void query_loop::leave_for_current_server(time_point now) {
+  for (auto next = at_gate_.begin(); next != at_gate_.end();) {
+    if (const auto& [id, one] = *next++; one->reroute(now))
+      take_from_gate({id});
   }
-  wake(stale, UINT64_MAX);
+  std::vector<watch_id> ended;
+  std::erase_if(waiting_, [&](const auto& entry) {
+    const auto& [id, one] = entry;
+    if (one->reroute(now)) {
+      watches_.remove({id});
+      return true;
+    }
+    // It returns as if its wait were over, and the router forwards the next one.
+    if (!one->context().this_node() && !one->is_beside) {
+      one->deadline = now;
+      ended.push_back({id});
+    }
+    return false;
+  });
+  wake(ended, UINT64_MAX);
 }
 
 // An index beyond a current server's comes from a lost state. The interval of the lag check paces a

@@ -48,6 +48,8 @@ class pending_query {
   virtual void forget_answer() = 0;  // for the time it waits
   virtual void deliver(messages::QueryMeta meta) = 0;
   virtual void fail(const messages::failure& why) = 0;
+  // Gives it back to the router, which knows a current server. False: it stays.
+  virtual bool reroute(time_point /*now*/) { return false; }
   virtual std::string_view name() const = 0;
   virtual const messages::ReadOptions& options() const = 0;
   virtual const messages::RequestContext& context() const = 0;
@@ -159,6 +161,7 @@ class query_loop {
   void check_callers();
   void refuse_late();
   void end_outdated_queries();
+  void leave_for_current_server(time_point now);
   void end_future_queries();
   void arm_timer();
   void start_round();

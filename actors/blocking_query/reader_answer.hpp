@@ -60,7 +60,7 @@ void reader_actor::answer(const Request& request) {
     return found.deliver(make_response_promise(), loop_.meta(found.index, decision.consistency),
                          needs_, request.context());
 
-  auto promise = make_response_promise<answer_to<Request>>();
+  auto promise = make_response_promise();
   auto waiting = std::make_unique<typed_pending_query<Request>>(
       request, std::move(filter), std::move(asked), promise, decision, loop_.deadline_for(options),
       needs_, metrics_.blocking);

@@ -36,7 +36,9 @@ struct reader_needs {
   std::shared_ptr<recent_changes> recent = {};     // each reader's own
   std::shared_ptr<kept_overviews> overviews = {};  // of all catalog actors
   std::shared_ptr<list_cache> lists = {};          // of all readers; may be null
-  io_thread* home = nullptr;                       // set by the reader
+  // Of the same thread, once it has started; may be null.
+  std::shared_ptr<const latest<caf::weak_actor_ptr>> router = {};
+  io_thread* home = nullptr;  // set by the reader
 };
 
 }  // namespace troupe::actors::reads

@@ -5,10 +5,11 @@
 #include <optional>
 #include <utility>
 
-#include <caf/typed_response_promise.hpp>
+#include <caf/response_promise.hpp>
 
 #include "actors/blocking_query/query_loop.hpp"
 #include "actors/blocking_query/read_metrics.hpp"
+#include "actors/blocking_query/reroute.hpp"
 #include "actors/blocking_query/run_query.hpp"
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
@@ -22,8 +23,8 @@ class typed_pending_query : public pending_query {
   using reply = answer_to<Request>;
 
   typed_pending_query(Request request, messages::filter::expression filter, question_ptr asked,
-                      caf::typed_response_promise<reply> promise, read_decision decision,
-                      time_point until, const reader_needs& needs, gauge_metric& blocking)
+                      caf::response_promise promise, read_decision decision, time_point until,
+                      const reader_needs& needs, gauge_metric& blocking)
       : pending_query(decision.consistency, until),
         needs_(needs),
         request_(std::move(request)),
@@ -67,6 +68,14 @@ class typed_pending_query : public pending_query {
       fail(internal_error());
   }
   void fail(const messages::failure& why) override { promise_.deliver(to_caf(why)); }
+  bool reroute(time_point now) override {
+    const auto router = router_for(needs_, context(), promise_);
+    if (!router || is_beside)
+      return false;
+    shorten_wait(*request_.mutable_context(), *request_.mutable_options(), deadline - now);
+    promise_.delegate(router, request_);
+    return true;
+  }
   std::string_view name() const override { return Request::descriptor()->name(); }
   const messages::ReadOptions& options() const override { return request_.options(); }
   const messages::RequestContext& context() const override { return request_.context(); }
@@ -119,7 +128,7 @@ class typed_pending_query : public pending_query {
   Request request_;
   messages::filter::expression filter_;
   question_ptr asked_;
-  caf::typed_response_promise<reply> promise_;
+  caf::response_promise promise_;
   found_answer<reply> found_;
   std::optional<counted_among> counted_;  // if it is to block
   std::shared_ptr<void> recent_;          // of who follows

@@ -14,6 +14,7 @@
 #include "messages/error_reason.hpp"
 #include "messages/failure_text.hpp"
 #include "messages/limit_reached.hpp"
+#include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::router {
 
@@ -136,7 +137,8 @@ void forwarded_request::send() {
 void forwarded_request::require_current_server() {
   auto& context = request_.context();
   if (search_ == nullptr && request_.is_for_the_leader())
-    return;  // the sender's choice stays, for try_later()
+    return context.set_needs_current(request_.sender_has_choice() ||
+                                     (!asked_->to_the_leader && !asked_->id.empty()));
   const bool takes_outdated = search_ != nullptr && search_->found_none();
   context.set_needs_current(
       search_ != nullptr ? !takes_outdated : router_.relays_read(request_) && !asked_->id.empty());
@@ -278,6 +280,14 @@ bool forwarded_request::may_be_repeated(errc why) const {
   }
 }
 
+// The others have a fallback: a failover, a cached result, or a report of the outage.
+bool forwarded_request::waits_out_stalls() {
+  const auto* options = request_.options();
+  return promise_.source() != keep_ && !request_.context().this_node() &&
+         (options == nullptr || (options->consistency() != m::STALE && !options->has_lookup() &&
+                                 !options->has_follow() && !options->cache().use()));
+}
+
 void forwarded_request::on_nobody(const messages::failure& why) {
   probes_ = history_ != 0;
   if (why.code == errc::no_leader)
@@ -289,13 +299,22 @@ void forwarded_request::on_nobody(const messages::failure& why) {
   auto told = why;
   if (!tried_.empty())
     told.detail = messages::text_of(last_);
-  return was_taken_ && schedule_.waits() ? try_later(told) : end(told);
+  const bool waits = (was_taken_ && schedule_.waits()) || (met_stall_ && waits_out_stalls());
+  return waits ? try_later(told) : end(told);
 }
 
 void forwarded_request::on_refused(const std::string& by, messages::failure why) {
   if (ended_)
     return;
   probes_ = history_ != 0;
+  if (is_link_failure(why)) {
+    const bool timed_out = why.reason == m::error_reason::no_response;
+    if (timed_out)  // HTTP clients use this reason for their own connection
+      why.reason = {};
+    met_stall_ = met_stall_ || timed_out || why.code == errc::maybe_done;
+    if (!router_.asks_other_datacenter(request_))
+      router_.servers().set_reachable(by, false, router_.now());
+  }
   if (router_.relays_read(request_) && !by.empty() && may_be_repeated(why.code)) {
     tried_.push_back(by);
     return send();
@@ -332,11 +351,18 @@ void forwarded_request::on_refused(const std::string& by, messages::failure why)
 void forwarded_request::try_later(const messages::failure& why) {
   asked_.reset();
   tried_.clear();
-  if (const auto* own = router_.needs().leads; own != nullptr && search_ == nullptr &&
-                                               request_.context().needs_current() &&
-                                               is_outdated(*own))
-    return end(outdated_failure());
+  met_stall_ = false;
   const auto now = router_.now();
+  if (const auto* own = router_.needs().leads; own != nullptr && search_ == nullptr &&
+                                               request_.is_for_the_leader() &&
+                                               request_.sender_has_choice()) {
+    if (is_outdated(*own))
+      return end(outdated_failure());
+    // It hears the leader, but cannot reach it. Another server may.
+    if (is_link_failure(why) &&
+        now - (until_ - request_.patience()) >= m::limits::link_dial_timeout)
+      return end(router_.servers().nobody_known());
+  }
   const bool waited = why.code == errc::no_leader;
   const auto pause =
       schedule_.on_failed(now, waited ? retry_schedule::since::sent : retry_schedule::since::now);

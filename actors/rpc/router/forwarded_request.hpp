@@ -32,6 +32,7 @@ class travelling_request {
   travelling_request(const request_type& type, caf::message content)
       : type_(&type),
         is_for_the_leader_(type.is_for_the_leader(m::protobuf_in(content))),
+        sender_has_choice_(type.context(m::protobuf_in(content)).needs_current()),
         patience_(type.timeout(m::protobuf_in(content))),
         content_(std::move(content)) {}
 
@@ -49,6 +50,8 @@ class travelling_request {
     return const_cast<m::QueryMeta&>(*type_->meta(m::mutable_protobuf_in(response)));
   }
   bool is_for_the_leader() const { return is_for_the_leader_; }
+  // Such a request is not relayed again, which rules out loops.
+  bool sender_has_choice() const { return sender_has_choice_; }
   bool may_be_repeated() const { return type_->is.again == repeat::allowed; }
   std::chrono::milliseconds patience() const { return patience_; }
   const caf::message& content() const { return content_; }
@@ -58,6 +61,7 @@ class travelling_request {
  private:
   const request_type* type_;
   bool is_for_the_leader_;
+  bool sender_has_choice_;
   std::chrono::milliseconds patience_;  // of whoever asked
   caf::message content_;
 };
@@ -88,6 +92,7 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   void drop_index();
   bool must_resend(const m::QueryMeta& response);
   bool may_be_repeated(messages::errc why) const;
+  bool waits_out_stalls();
   void on_nobody(const messages::failure& why);
   void on_refused(const std::string& by, messages::failure why);
   void try_later(const messages::failure& why);
@@ -120,6 +125,7 @@ class forwarded_request : public std::enable_shared_from_this<forwarded_request>
   bool awaits_move_ = false;
   bool is_moving_ = false;
   bool was_taken_ = false;  // some server had it
+  bool met_stall_ = false;  // one of `tried_` timed out, and may be back soon
   bool ended_ = false;
 };
 

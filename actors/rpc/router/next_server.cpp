@@ -17,7 +17,7 @@ constexpr std::chrono::seconds avoided_for{5};
 
 }  // namespace
 
-result<next_stop> next_server::find(bool leader_only, time_point now) {
+result<next_stop> next_server::find(bool leader_only, bool may_relay, time_point now) {
   if (!others_.find)
     return nobody_known();
   if (is_client_) {
@@ -26,13 +26,14 @@ result<next_stop> next_server::find(bool leader_only, time_point now) {
   }
   if (leads_->leads())
     return next_stop{};
-  auto leader = leads_->leader();
-  if (!leader && !leader_only)
-    leader = std::make_shared<const std::string>(process_seen_state().relay());
-  auto router = leader ? others_.find(*leader) : std::nullopt;
+  const auto leader = leads_->leader();
+  if (auto relay = leader && may_relay ? relay_to(*leader, now) : std::nullopt)
+    return *std::move(relay);
+  auto id = leader ? *leader : process_seen_state().relay();
+  auto router = leader || may_relay || !leader_only ? others_.find(id) : std::nullopt;
   if (!router)
     return nobody_known();
-  return next_stop{*leader, std::move(*router), true};
+  return next_stop{std::move(id), std::move(*router), leader || !leader_only};
 }
 
 result<next_stop> next_server::find_in(const std::string& datacenter,
@@ -59,21 +60,55 @@ result<next_stop> next_server::find_in(const std::string& datacenter,
 
 std::optional<next_stop> next_server::find_for_client(bool leader_only, time_point now) {
   if (leader_only && believed_leader_ && !believed_leader_->empty()) {
+    if (auto relay = relay_to(*believed_leader_, now)) {
+      believed_leader_.reset();  // so that the next request learns of a new leader
+      return relay;
+    }
     if (auto router = others_.find(*believed_leader_))
       return next_stop{*believed_leader_, std::move(*router), true};
   }
-  const bool asks_who_leads = leader_only && !believed_leader_;
+  auto next = any_server(now);
+  if (next)
+    next->to_the_leader = leader_only && !believed_leader_;
   if (leader_only)
     believed_leader_.reset();  // the next one asks anew
+  return next;
+}
+
+std::optional<next_stop> next_server::any_server(time_point now) {
   std::string id = choice_.current(now);
   auto router = id.empty() ? std::nullopt : others_.find(id);
   if (!router) {
-    id = choice_.draw(others_.ids(), now);
+    auto ids = others_.ids();
+    const auto has_failed = [&](const std::string& each) { return is_unreachable(each, now); };
+    if (!std::ranges::all_of(ids, has_failed))
+      std::erase_if(ids, has_failed);
+    id = choice_.draw(std::move(ids), now);
     router = others_.find(id);
   }
-  if (!router)
+  return router ? std::optional(next_stop{std::move(id), std::move(*router)}) : std::nullopt;
+}
+
+std::optional<next_stop> next_server::relay_to(const std::string& leader, time_point now) {
+  auto relay = is_unreachable(leader, now) ? any_server(now) : std::nullopt;
+  if (!relay || is_unreachable(relay->id, now))
     return std::nullopt;
-  return next_stop{std::move(id), std::move(*router), asks_who_leads};
+  relay->bypassed = leader;
+  return relay;
+}
+
+bool next_server::is_unreachable(const std::string& id, time_point now) const {
+  const auto found = unreachable_until_.find(id);
+  return found != unreachable_until_.end() && now < found->second;
+}
+
+void next_server::set_reachable(const std::string& id, bool is_reachable, time_point now) {
+  std::erase_if(unreachable_until_,
+                [&](const auto& one) { return one.first == id || one.second <= now; });
+  if (is_reachable)
+    return;
+  unreachable_until_[id] = now + avoided_for;
+  choice_.failed(id);
 }
 
 bool next_server::learned_leader(const std::string& id) {

@@ -19,6 +19,7 @@ struct next_stop {
   std::string id;              // of the server; empty: this node has come to lead in the meantime
   router_actor router{};       // null with it
   bool to_the_leader = false;  // so it is not to be passed on from there
+  std::string bypassed = {};   // a leader that this node cannot reach; the server relays to it
 };
 
 class next_server {
@@ -29,8 +30,8 @@ class next_server {
   next_server(other_servers others, const leadership* leads, bool is_client, std::uint64_t seed)
       : others_(std::move(others)), leads_(leads), is_client_(is_client), choice_(seed) {}
 
-  // Of this datacenter. Fails with errc::no_leader.
-  messages::result<next_stop> find(bool leader_only, time_point now);
+  // Of this datacenter. Fails with errc::no_leader. A server relays only if `may_relay`.
+  messages::result<next_stop> find(bool leader_only, bool may_relay, time_point now);
   // Of another one: the nearest that lives and is not among `tried`, those that answer first. Fails
   // with errc::no_path or no_server.
   messages::result<next_stop> find_in(const std::string& datacenter,
@@ -39,6 +40,8 @@ class next_server {
   std::vector<next_stop> all_of(const std::string& datacenter) const;
   void prefer(const std::string& datacenter, const std::string& id, time_point now);
   void failed(const std::string& id, time_point now);
+  // Whether the link to a server of this datacenter works. A failure is forgotten after a while.
+  void set_reachable(const std::string& id, bool is_reachable, time_point now);
   // From whoever was believed to lead. True: this is news, and may be tried at once.
   bool learned_leader(const std::string& id);
 
@@ -51,6 +54,10 @@ class next_server {
 
  private:
   std::optional<next_stop> find_for_client(bool leader_only, time_point now);
+  bool is_unreachable(const std::string& id, time_point now) const;
+  // This node's current choice. Unset: none is known.
+  std::optional<next_stop> any_server(time_point now);
+  std::optional<next_stop> relay_to(const std::string& leader, time_point now);
 
   other_servers others_;
   const leadership* leads_;
@@ -58,6 +65,7 @@ class next_server {
   server_choice choice_;
   // Of other datacenters: the pool knows much later that a server is gone.
   std::map<std::string, time_point> avoided_until_;
+  std::map<std::string, time_point> unreachable_until_;
   // Of a client agent, so that what only the leader answers goes there straight away. Unset: any
   // server is asked as if it led, and names the leader.
   std::optional<std::string> believed_leader_;

@@ -8,7 +8,9 @@
 #include <caf/send.hpp>
 
 #include "actors/rpc/router/relay_search.hpp"
+#include "actors/rpc/router/server_fault.hpp"
 #include "actors/runtime/errors.hpp"
+#include "messages/catalog/catalog.pb.h"
 
 namespace troupe::actors::router {
 
@@ -96,13 +98,29 @@ messages::result<next_stop> router_state::next_hop(travelling_request& request,
     return found;
   }
   const bool leader_only = !is_elsewhere(request.context()) && request.is_for_the_leader();
-  auto next = servers_.find(leader_only, now());
+  auto next = servers_.find(leader_only, !request.sender_has_choice(), now());
+  if (next && !next->bypassed.empty())
+    probe(next->bypassed);
   // A server's own state is the last resort for a read that it has forwarded.
   if (relays_read(request) && (!next || !tried.empty()))
     next = next_stop{.id = {}, .to_the_leader = true};
   if (next && !next->router)
     next->router = caf::actor_cast<router_actor>(this);
   return next;
+}
+
+// No request waits for a dial to find out that the server can be reached again.
+void router_state::probe(const std::string& server) {
+  const auto link = needs_.others.find(server);
+  if (!link || std::exchange(is_probing_, true))
+    return;
+  const auto done = [this, server](bool is_reachable) {
+    is_probing_ = false;
+    servers_.set_reachable(server, is_reachable, now());
+  };
+  request(caf::actor_cast<caf::actor>(*link), caf::infinite, m::DatacentersQuery())
+      .then([done](const m::Datacenters&) { done(true); },
+            [done](const caf::error& why) { done(!is_link_failure(from_caf(why))); });
 }
 
 server_search* router_state::search_for(travelling_request& request) {

@@ -184,6 +184,7 @@ class router_state : public io_actor<router_actor> {
   void reroute_if_outdated(const std::weak_ptr<suspended_request>& waiting);
 
   void forward(travelling_request request);
+  void probe(const std::string& server);
   void on_cancel(const m::CancelQuery& cancel);
 
   router_needs needs_;
@@ -196,6 +197,7 @@ class router_state : public io_actor<router_actor> {
   std::unordered_map<caf::message_id, std::shared_ptr<forwarded_request>> unanswered_;
   std::unordered_map<std::string, std::uint64_t> histories_;  // by datacenter
   std::map<std::string, server_search> searches_;             // likewise
+  bool is_probing_ = false;
   bool has_exited_ = false;
 };
 

@@ -5,6 +5,10 @@
 
 namespace troupe::actors::router {
 
+inline bool is_link_failure(const messages::failure& why) {
+  return why.code == messages::errc::not_sent || why.code == messages::errc::maybe_done;
+}
+
 // Every server would refuse a bad request alike. And agents that all leave an overloaded server
 // cost the others a TLS handshake each, when they can least afford it.
 inline bool is_server_fault(const messages::failure& why) {

@@ -78,7 +78,7 @@ class exchange : public std::enable_shared_from_this<exchange> {
         return;
       if (is_inbound)
         messages::limit_reached<"link_handshake_timeout">();
-      self->fail("i/o timeout");
+      self->fail("i/o timeout", messages::error_reason::no_response);
     });
   }
 
@@ -218,9 +218,10 @@ void dial(asio::io_context& io, const dial_plan& plan,
   };
   auto on_connected = [attempt, on_verdict, plan, began = steady_now()](const error_code& why,
                                                                         tcp::socket socket) {
+    if (why == asio::error::operation_aborted)
+      return attempt->fail("i/o timeout", messages::error_reason::no_response);
     if (why)
-      return attempt->fail(why == asio::error::operation_aborted ? "i/o timeout"
-                                                                 : go_connect_words(why));
+      return attempt->fail(go_connect_words(why));
     const auto round_trip = tcp_round_trip(socket);
     if (plan.on_connected)
       plan.on_connected(round_trip);

@@ -494,11 +494,12 @@ void peer_link::carry_out() {
         break;
       case link_output::reason::timed_out:
         ++counted_.dials_failed;
-        last_error_ = {.detail = "i/o timeout"};
+        last_error_ = {.detail = "i/o timeout", .reason = m::error_reason::no_response};
         break;
       case link_output::reason::missed_pings:
         ++counted_.losses;
-        last_error_ = {.detail = "the server is not responding"};
+        last_error_ = {.detail = "the server is not responding",
+                       .reason = m::error_reason::no_response};
         set_stalled_connection_aside();
         break;
       case link_output::reason::unused:
@@ -509,7 +510,7 @@ void peer_link::carry_out() {
       fail_all();
     }
     if (output.dial_is_late) {
-      last_error_ = {.detail = "i/o timeout"};
+      last_error_ = {.detail = "i/o timeout", .reason = m::error_reason::no_response};
       fail_all();
     }
     if (output.ping) {

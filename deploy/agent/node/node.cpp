@@ -89,7 +89,7 @@ void node::parts::stop() {
     for (auto& router : *each)
       end(router);
   }
-  for (auto& [kv_shard, catalog, state_reader] : readers)
+  for (auto& [kv_shard, catalog, state_reader, router] : readers)
     end(kv_shard, catalog, state_reader);
   end(pools, restorer, archives, snapshot_schedule);
   if (gossip)

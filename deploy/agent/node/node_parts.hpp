@@ -54,6 +54,7 @@ struct thread_readers {
   actors::kv_shard_actor kv_shard;
   actors::catalog_actor catalog;
   actors::state_reader_actor state_reader;
+  std::shared_ptr<actors::latest<caf::weak_actor_ptr>> router;
 };
 
 class copy_check;

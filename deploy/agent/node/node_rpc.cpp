@@ -131,6 +131,9 @@ void node::parts::start_routers() {
       needs.agent_token = [own = tokens] { return own_token(*own); };
     }
     routers.push_back(actors::router::spawn_router(*system, *threads[i], needs));
+    if (config.server)
+      readers[i].router->store(std::make_shared<const caf::weak_actor_ptr>(
+          caf::actor_cast<caf::weak_actor_ptr>(routers.back())));
     needs.others.ever_knew_any = {};
     own_routers.push_back(
         config.server ? routers.back()

@@ -116,6 +116,7 @@ void node::parts::start_readers() {
   actors::reads::sweep_periodically(*threads.front(), lists, storage.machine->state());
   for (auto& thread : threads) {
     shared.push_back(std::make_shared<actors::shared_answers>());
+    const auto router = std::make_shared<actors::latest<caf::weak_actor_ptr>>();
     const actors::reads::reader_needs needs{.state = &storage.machine->state(),
                                             .leads = &leads,
                                             .raft_peer = raft.peer,
@@ -126,10 +127,11 @@ void node::parts::start_readers() {
                                             .access = access,
                                             .shared = shared.back(),
                                             .overviews = overviews,
-                                            .lists = lists};
+                                            .lists = lists,
+                                            .router = router};
     readers.push_back({actors::reads::spawn_kv_shard(*system, *thread, needs),
                        actors::reads::spawn_catalog(*system, *thread, needs),
-                       actors::reads::spawn_state_reader(*system, *thread, needs)});
+                       actors::reads::spawn_state_reader(*system, *thread, needs), router});
   }
 }
 
