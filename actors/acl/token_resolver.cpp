@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/runtime/freshness.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
@@ -18,7 +19,7 @@ using namespace std::chrono_literals;
 constexpr auto settings_wait = 30s;
 // Beyond a query's wait: when its response is late, and when it is given up.
 constexpr auto response_grace = 2s;
-constexpr auto response_timeout = messages::limits::rpc_hold_timeout + 2s;
+constexpr auto response_margin = 2s;
 // How long requests wait for a retry, or for the first response of an agent without ACLs.
 constexpr auto retry_wait_max = 500ms;
 constexpr int retry_seconds_max = 30;
@@ -153,7 +154,7 @@ void token_resolver::send(const std::string& secret, followed& token, time_point
   const auto wait = token.index == 0 ? 0ms : wait_for(secret);
   token.ticket = ++last_ticket_;
   token.sent_at = now;
-  token.due = now + with_most_jitter(wait) + response_timeout;
+  token.due = now + with_most_jitter(wait) + timeout_after_hold(response_margin);
   in_flight_[token.ticket] = secret;
   auto& query = output_.queries.emplace_back();
   query.mutable_context()->set_token(secret);

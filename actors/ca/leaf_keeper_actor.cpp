@@ -14,6 +14,7 @@
 #include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
 #include "actors/runtime/own_request.hpp"
@@ -30,7 +31,7 @@ namespace troupe::actors::leaves {
 
 namespace {
 
-constexpr auto sign_timeout = messages::limits::rpc_hold_timeout + std::chrono::seconds{3};
+constexpr auto sign_margin = std::chrono::seconds{3};
 constexpr std::chrono::seconds roots_pause{3};  // after a query for them that failed
 constexpr std::chrono::seconds date_check_interval{5};
 // In the core this node stands among its services, by the name that none has.
@@ -195,7 +196,7 @@ class leaf_keeper_state {
     sign.mutable_context()->set_token(wanted.token);
     sign.set_service(wanted.service);
     sign.set_request(std::move(made->request));
-    self_->request(needs_.router, sign_timeout, std::move(sign))
+    self_->request(needs_.router, timeout_after_hold(sign_margin), std::move(sign))
         .then(
             [this, wanted, key = std::move(made->key)](m::CaSigned& done) {
               if (done.refused_with() != 0)
@@ -220,7 +221,7 @@ class leaf_keeper_state {
   void enroll(messages::certificates::leaf_request own) {
     auto request = as_this_node(*needs_.own);
     request.set_request(std::move(own.request));
-    self_->request(needs_.router, sign_timeout, std::move(request))
+    self_->request(needs_.router, timeout_after_hold(sign_margin), std::move(request))
         .then(
             [this, key = std::move(own.key)](m::Enrolled& made) {
               m::LeafCertificate leaf;

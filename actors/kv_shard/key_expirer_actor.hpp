@@ -10,6 +10,7 @@
 
 #include "actors/kv_shard/interface.hpp"
 #include "actors/raft_peer/interface.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "messages/limits.hpp"
 #include "storage/lmdb/environment.hpp"
 
@@ -20,7 +21,7 @@ struct key_expirer_needs {
   raft_peer_actor raft_peer;
   state_machine_actor state_machine;
   std::function<std::int64_t()> unix_now_ns;
-  std::chrono::nanoseconds hold_timeout = m::limits::rpc_hold_timeout;  // the raft_peer's
+  std::chrono::nanoseconds hold_timeout = actors::hold_timeout();  // the raft_peer's
 };
 
 key_expirer_actor spawn_key_expirer(caf::actor_system& system, key_expirer_needs needs);

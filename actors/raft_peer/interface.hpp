@@ -44,7 +44,7 @@ using distant_raft_peer_actor = caf::typed_actor<
 // Replicates commands among the servers of one datacenter.
 using raft_peer_actor = distant_raft_peer_actor::extend<
     // Appends a command; answered once it is committed and applied. Without a leader it waits up to
-    // limits::rpc_hold_timeout, then errc::no_leader. errc::bad_request for one that the log must
+    // rpc_hold_timeout, then errc::no_leader. errc::bad_request for one that the log must
     // not hold.
     caf::replies_to<m::Propose>::with<m::CommandResult>,
     // From now on the sender is sent LeadershipChanged; the first one at once.

@@ -11,6 +11,7 @@
 #include "actors/raft_peer/raft_options.hpp"
 #include "actors/raft_peer/snapshot_rules.hpp"
 #include "actors/runtime/handoff_pool.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/key_watchers.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "messages/limits.hpp"
@@ -51,7 +52,7 @@ struct raft_group_needs {
   std::function<void()> access_changed = {};             // likewise
   std::function<void(m::RaftMessage&&)> send_to_server;  // this and the next: see raft_peer_needs
   std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server = {};
-  nanoseconds hold_timeout = messages::limits::rpc_hold_timeout;
+  nanoseconds hold_timeout = actors::hold_timeout();
   std::shared_ptr<const current_snapshot_rules> rules = make_current();
   storage::cluster_identity identity;  // this and the next: see raft_peer_needs
   std::function<void(const storage::cluster_identity&)> save_identity;

@@ -25,6 +25,7 @@
 #include "actors/raft_peer/snapshot_mover_actor.hpp"
 #include "actors/raft_peer/state_age.hpp"
 #include "actors/raft_peer/state_checks.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "messages/limits.hpp"
 #include "storage/data_dir/cluster_identity.hpp"
@@ -46,7 +47,7 @@ struct raft_peer_needs {
   std::function<void(m::RaftMessage&&)> send_to_server;
   // The raft_peer of another server, for what only the leader knows; null: there are no others.
   std::function<std::optional<distant_raft_peer_actor>(const std::string& id)> find_server = {};
-  nanoseconds hold_timeout = messages::limits::rpc_hold_timeout;
+  nanoseconds hold_timeout = actors::hold_timeout();
   storage::cluster_identity identity;  // with a new ID if this server bootstraps alone
   // Durably, or it ends the process. Rare, so it may wait for the disk. Null: it is not kept.
   std::function<void(const storage::cluster_identity&)> save_identity;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "messages/common.pb.h"
 #include "messages/limits.hpp"
@@ -33,7 +34,7 @@ std::chrono::milliseconds patience_of(const Request& request) {
   constexpr milliseconds most = with_most_jitter(query_time_max) + std::chrono::hours{1};
   if (const auto told = request.context().patience_ms(); told > 0)
     return std::min(milliseconds{told}, most);
-  return wait_of(request) + milliseconds{messages::limits::patience_default};
+  return wait_of(request) + default_request_timeout();
 }
 
 // What is left for whoever is asked next.

@@ -14,6 +14,7 @@
 
 #include "actors/raft_peer/interface.hpp"
 #include "actors/runtime/handoff_pool.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/session/interface.hpp"
 #include "actors/telemetry/metrics.hpp"
 #include "messages/limits.hpp"
@@ -28,7 +29,7 @@ struct session_keeper_needs {
   state_machine_actor state_machine;
   std::function<std::string()> new_id;  // a UUID that nobody can guess
   std::chrono::nanoseconds ttl_min = m::limits::session_ttl_min;
-  std::chrono::nanoseconds hold_timeout = m::limits::rpc_hold_timeout;  // the raft_peer's
+  std::chrono::nanoseconds hold_timeout = actors::hold_timeout();  // the raft_peer's
   handoff_pool* threads = nullptr;  // the raft_peer's; null: CAF's pool, for virtual time
   metrics_registry* metrics = &process_metrics();
 };

@@ -9,6 +9,7 @@
 
 #include "actors/runtime/admission/admission_queue.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/spare_blocks.hpp"
 #include "gateway/http/audit/record.hpp"
 #include "gateway/http/catalog/overview.hpp"
@@ -202,7 +203,7 @@ void gateway::run_admitted(exchange& what) {
     if (options_.acl_enabled || !is_acl_route(what.request.path) || knows({}))
       return what.run(*this, what);
     // A client that has just joined must not say that ACLs are off before its servers have.
-    return when_known({}, [this, ticket = wait(what, messages::limits::rpc_hold_timeout)] {
+    return when_known({}, [this, ticket = wait(what, actors::timeout_after_hold({}))] {
       options_.acl_enabled = needs_.access->enabled();
       if (auto* waiting = take(ticket))
         isolate(*waiting, [&] { waiting->run(*this, *waiting); });

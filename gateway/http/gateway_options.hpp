@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/runtime/agent_tokens.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/shared_number.hpp"
 #include "messages/limits.hpp"
 #include "messages/network/allowed_networks.hpp"
@@ -61,7 +62,7 @@ struct gateway_options {
   std::size_t body_bytes_max = messages::limits::request_body_bytes_max;
   std::chrono::nanoseconds default_query_time = messages::limits::default_query_time;
   std::chrono::nanoseconds max_query_time = messages::limits::max_query_time;
-  std::chrono::nanoseconds rpc_hold_timeout = messages::limits::rpc_hold_timeout;
+  std::chrono::nanoseconds rpc_hold_timeout = actors::hold_timeout();
 };
 
 // What a connection is told.

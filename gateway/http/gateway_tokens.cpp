@@ -3,6 +3,7 @@
 
 #include "actors/acl/requests.hpp"
 #include "actors/runtime/admission/heaviest_callers.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/token_relay.hpp"
 #include "gateway/http/gateway.hpp"
 #include "gateway/http/read_options.hpp"
@@ -90,7 +91,7 @@ void gateway::measure_callers() {
 void gateway::when_allowed(exchange& what, actors::resource of, const std::string& name,
                            actors::access wanted, std::function<void(exchange&)> then) {
   const auto asked = caller_of(what.request);
-  const auto ticket = wait(what, messages::limits::rpc_hold_timeout + answer_margin);
+  const auto ticket = wait(what, actors::timeout_after_hold(answer_margin));
   when_known(asked, [this, asked, ticket, of, name, wanted, then = std::move(then)] {
     auto* waiting = take(ticket);
     if (waiting == nullptr)

@@ -128,7 +128,7 @@ void local_registry_state::turn() {
 void local_registry_state::read_catalog() {
   auto query = as_this_node<m::NodeChecksQuery>();
   query.set_node(settings_.node.node());
-  self_->request(needs_.router, catalog_timeout, std::move(query))
+  self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(query))
       .then([this](const m::HealthChecks& checks) { read_catalog_services(checks); },
             [this](const caf::error& why) { catalog_unread(why); });
 }
@@ -136,7 +136,7 @@ void local_registry_state::read_catalog() {
 void local_registry_state::read_catalog_services(m::HealthChecks checks) {
   auto query = as_this_node<m::NodeServicesQuery>();
   query.set_node(settings_.node.node());
-  self_->request(needs_.router, catalog_timeout, std::move(query))
+  self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(query))
       .then(
           [this, checks = std::move(checks)](const m::NodeServices& services) {
             note_servers_reached();
@@ -255,7 +255,7 @@ void local_registry_state::propose(step_group group, contexts untried) {
   *proposal.mutable_context() = context;
   untried.erase(untried.begin());
   *proposal.mutable_command() = command_of(sending_.steps, group);
-  self_->request(needs_.router, catalog_timeout, std::move(proposal))
+  self_->request(needs_.router, timeout_after_hold(catalog_margin), std::move(proposal))
       .then([this, group,
              context](const m::CommandResult& outcome) { on_proposed(group, outcome, context); },
             [this, group, untried](const caf::error& why) {

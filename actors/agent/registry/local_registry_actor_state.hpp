@@ -30,14 +30,14 @@
 #include "actors/agent/registry/port_owners.hpp"
 #include "actors/agent/registry/registry_store.hpp"
 #include "actors/runtime/freshness.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "messages/limits.hpp"
 #include "messages/proposal.pb.h"
 
 namespace troupe::actors {
 
-// Above limits::rpc_hold_timeout, after which a request without a leader is answered.
-constexpr auto catalog_timeout = m::limits::rpc_hold_timeout + std::chrono::seconds{8};
+constexpr auto catalog_margin = std::chrono::seconds{8};
 
 // Of the check that the registry itself gives a service with a port conflict or a failing proxy.
 constexpr const char* problem_check_type = "proxy";

@@ -16,6 +16,7 @@
 #include "actors/cluster/upgrade/upgrade_survey.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/session/requests.hpp"
@@ -31,7 +32,6 @@ using messages::errc;
 
 // A server that is slower than this is not healthy.
 constexpr auto answer_timeout = std::chrono::seconds(1);
-constexpr auto change_timeout = m::limits::rpc_hold_timeout;
 
 class autopilot_state {
  public:
@@ -103,7 +103,7 @@ class autopilot_state {
   // Goes on only under the leadership that asked.
   template <class Answer, class Target, class Request, class Then>
   void ask(const Target& target, Request request, Then then) {
-    self_->request(target, change_timeout, std::move(request))
+    self_->request(target, timeout_after_hold({}), std::move(request))
         .then(
             [this, asked_in = leadership_, then](Answer& answer) {
               if (asked_in == leadership_)
@@ -216,7 +216,7 @@ class autopilot_state {
     divergences_->add(command->state_check().verdict().diverged_size());
     auto proposal = as_this_node<m::Propose>();
     *proposal.mutable_command() = *std::move(command);
-    self_->request(needs_.raft_peer, change_timeout, std::move(proposal))
+    self_->request(needs_.raft_peer, timeout_after_hold({}), std::move(proposal))
         .then(
             [this, starts_check, asked_in = leadership_](const m::CommandResult& result) {
               if (starts_check && asked_in == leadership_)
@@ -270,7 +270,7 @@ class autopilot_state {
   void remove_failed(const std::string& node, const std::string& id) {
     auto query = as_this_node<m::NodeSessions>();
     query.set_node(node);
-    self_->request(needs_.reader, change_timeout, std::move(query))
+    self_->request(needs_.reader, timeout_after_hold({}), std::move(query))
         .then(
             [this, node, id](const m::Sessions& held) {
               log::info("autopilot: removed dead server {}", node);
@@ -279,7 +279,7 @@ class autopilot_state {
                 return remove_from_raft(id);
               auto request = as_this_node<m::ForceLeave>();
               request.set_node(node);
-              self_->request(needs_.pool, change_timeout, std::move(request))
+              self_->request(needs_.pool, timeout_after_hold({}), std::move(request))
                   .then([](const m::Done&) {}, [](const caf::error&) {});
             },
             [](const caf::error&) {});  // a later round tries again
@@ -288,7 +288,7 @@ class autopilot_state {
   void remove_from_raft(const std::string& id) {
     m::RemoveRaftServer request;
     request.set_id(id);
-    self_->request(needs_.raft_peer, change_timeout, std::move(request))
+    self_->request(needs_.raft_peer, timeout_after_hold({}), std::move(request))
         .then([](const m::RaftServersChanged&) {}, [](const caf::error&) {});
   }
 
@@ -308,7 +308,7 @@ class autopilot_state {
 
   caf::result<m::RaftServerRows> on_servers_query() {
     auto promise = self_->make_response_promise<m::RaftServerRows>();
-    self_->request(needs_.raft_peer, change_timeout, as_this_node<m::RaftStatusQuery>())
+    self_->request(needs_.raft_peer, timeout_after_hold({}), as_this_node<m::RaftStatusQuery>())
         .then([this, promise](const m::RaftStatus& raft) mutable { promise.deliver(rows(raft)); },
               [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
     return promise;
@@ -346,7 +346,7 @@ class autopilot_state {
     if (!leads_)
       return to_caf({errc::not_leader, ""});
     auto promise = self_->make_response_promise<m::Done>();
-    self_->request(needs_.raft_peer, change_timeout, as_this_node<m::RaftStatusQuery>())
+    self_->request(needs_.raft_peer, timeout_after_hold({}), as_this_node<m::RaftStatusQuery>())
         .then(
             [this, promise, request](const m::RaftStatus& raft) mutable {
               if (request.has_transfer())
@@ -362,7 +362,7 @@ class autopilot_state {
 
   template <class Answer, class Request>
   void carry_out(Request request, done_promise promise) {
-    self_->request(needs_.raft_peer, change_timeout, std::move(request))
+    self_->request(needs_.raft_peer, timeout_after_hold({}), std::move(request))
         .then([promise](const Answer&) mutable { promise.deliver(m::Done{}); },
               [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
   }

@@ -22,6 +22,7 @@
 #include "actors/config_entry/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
@@ -38,8 +39,7 @@ namespace troupe::actors {
 
 namespace {
 
-// Above limits::rpc_hold_timeout, after which a request without a leader is answered.
-constexpr auto request_timeout = m::limits::rpc_hold_timeout + std::chrono::seconds{3};
+constexpr auto request_margin = std::chrono::seconds{3};
 
 // Members looked at side by side; the catalog answers each in well under a millisecond.
 constexpr std::size_t members_under_way_max = 16;
@@ -201,7 +201,7 @@ class leader_duties_state {
   // Asks, and goes on only under the leadership that asked.
   template <class Answer, class Target, class Request, class Then, class Otherwise>
   void ask(const Target& target, Request query, Then then, Otherwise otherwise) {
-    self_->request(target, request_timeout, as_this_node(std::move(query)))
+    self_->request(target, timeout_after_hold(request_margin), as_this_node(std::move(query)))
         .then(
             [this, asked_in = leadership_, then](const Answer& answer) {
               if (asked_in == leadership_)

@@ -11,6 +11,7 @@
 #include "actors/gossip_member/requests.hpp"
 #include "actors/rpc/writes.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
@@ -21,8 +22,7 @@ namespace troupe::actors::coordinates {
 
 namespace {
 
-// Above limits::rpc_hold_timeout, after which a proposal without a leader is answered.
-constexpr auto propose_timeout = m::limits::rpc_hold_timeout + std::chrono::seconds{3};
+constexpr auto propose_margin = std::chrono::seconds{3};
 
 class coordinate_batcher_state {
  public:
@@ -55,7 +55,7 @@ class coordinate_batcher_state {
     for (auto& updates : batch_.take(self_->clock().now())) {
       auto proposal = as_this_node<m::Propose>();
       *proposal.mutable_command()->mutable_coordinates() = std::move(updates);
-      self_->request(needs_.raft_peer, propose_timeout, std::move(proposal))
+      self_->request(needs_.raft_peer, timeout_after_hold(propose_margin), std::move(proposal))
           .then([](const m::CommandResult&) {},
                 [](const caf::error& why) {
                   // Nodes send their next coordinates to the new leader.

@@ -10,6 +10,7 @@
 #include "actors/gossip_member/coordinates/coordinate_interval.hpp"
 #include "actors/gossip_member/requests.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spawn_metered.hpp"
 #include "actors/telemetry/log.hpp"
@@ -20,7 +21,7 @@ namespace troupe::actors::coordinates {
 namespace {
 
 constexpr std::chrono::seconds pool_timeout{5};
-constexpr auto update_timeout = m::limits::rpc_hold_timeout + std::chrono::seconds{3};
+constexpr auto update_margin = std::chrono::seconds{3};
 
 class coordinate_sender_state {
  public:
@@ -55,7 +56,7 @@ class coordinate_sender_state {
     auto update = as_this_node<m::UpdateCoordinate>();
     *update.mutable_entry() = own;
     update.mutable_entry()->set_node(needs_.node);
-    self_->request(needs_.router, update_timeout, std::move(update))
+    self_->request(needs_.router, timeout_after_hold(update_margin), std::move(update))
         .then([](const m::Done&) {},
               [](const caf::error& why) {
                 log::warn("coordinates: failed to update this node's coordinate in the catalog: {}",

@@ -20,6 +20,7 @@
 #include "actors/runtime/authorize.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/isolated_request.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/own_request.hpp"
@@ -37,7 +38,7 @@ namespace limits = messages::limits;
 namespace {
 
 // A server hands an event to its pool at once; the way to it may be long.
-constexpr auto fire_timeout = limits::rpc_hold_timeout + std::chrono::seconds{3};
+constexpr auto fire_margin = std::chrono::seconds{3};
 // The registry is on this node.
 constexpr std::chrono::seconds services_timeout{5};
 // Events that wait for the list of services to be judged by; more at once are a flood.
@@ -82,7 +83,7 @@ class event_state {
     to_pool.set_payload(encoded(event));
     *to_pool.mutable_context() = fire.context();
     auto promise = self_->make_response_promise<m::AgentEvent>();
-    self_->request(needs_.router, fire_timeout, std::move(to_pool))
+    self_->request(needs_.router, timeout_after_hold(fire_margin), std::move(to_pool))
         .then([event, promise](const m::Done&) mutable { promise.deliver(event); },
               [promise](const caf::error& why) mutable { promise.deliver(why); });
     return promise;

@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "actors/runtime/freshness.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "messages/ids.hpp"
 #include "messages/limits.hpp"
 #include "messages/limits/cache.hpp"
@@ -63,7 +64,7 @@ struct request_cache_options {
   duration default_query_time = messages::limits::default_query_time;
   duration max_query_time = messages::limits::max_query_time;
   // What a server may take to answer, beyond the wait it was asked for.
-  duration answer_time_max = messages::limits::rpc_hold_timeout + std::chrono::seconds(5);
+  duration answer_time_max = actors::timeout_after_hold(std::chrono::seconds(5));
 };
 
 // The token that an entry is fetched with, and a digest of its permissions at that time.

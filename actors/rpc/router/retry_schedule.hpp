@@ -68,8 +68,7 @@ class retry_schedule {
  private:
   // The longer it fails, the less a pause more matters, and the more may be waiting.
   static constexpr int pause_divisor = 8;
-  static constexpr nanoseconds pause_max =
-      nanoseconds(messages::limits::rpc_hold_timeout) / messages::limits::wait_jitter_divisor;
+  static constexpr nanoseconds pause_max = std::chrono::microseconds{437'500};  // Consul's longest
 
   nanoseconds hold_;
   time_point began_;

@@ -21,6 +21,7 @@
 #include "actors/rpc/router/server_search.hpp"
 #include "actors/rpc/router/settling.hpp"
 #include "actors/rpc/router/token_resolution.hpp"
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/leadership.hpp"
 #include "actors/runtime/rate_limit.hpp"
@@ -68,7 +69,7 @@ struct router_needs {
   std::uint64_t random_seed = 0;
   std::function<std::string()> new_id = {};  // of prepared queries
   // How long a request is tried again without success.
-  nanoseconds hold_timeout = messages::limits::rpc_hold_timeout;
+  nanoseconds hold_timeout = actors::hold_timeout();
   std::shared_ptr<rate_limit> calls = {};  // limits.rpc_rate; null: none
   access_rules access = {};                // of a server; null: everybody may do everything
   std::function<std::int64_t()> unix_now_ns = {};

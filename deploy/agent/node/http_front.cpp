@@ -55,7 +55,6 @@ gateway::gateway_options gateway_options_of(const agent_config& config) {
   options.default_query_time = config.default_query_time;
   options.max_query_time = config.max_query_time;
   options.discovery_max_stale = config.discovery_max_stale;
-  options.rpc_hold_timeout = config.rpc_hold_timeout;
   return options;
 }
 

@@ -6,6 +6,7 @@
 
 #include <caf/send.hpp>
 
+#include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/telemetry/log.hpp"
 #include "deploy/agent/logging/log_lines.hpp"
@@ -117,6 +118,7 @@ void node::parts::stop() {
 result<std::unique_ptr<node>> node::start(agent_config config, callbacks tell) {
   auto made = std::make_unique<parts>();
   made->config = std::move(config);
+  actors::set_hold_timeout(made->config.rpc_hold_timeout);
   if (auto opened = made->open_data(); !opened)
     return opened.error();
   if (auto loaded = made->load_tls(made->config); !loaded)

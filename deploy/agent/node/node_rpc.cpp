@@ -101,7 +101,6 @@ void node::parts::start_routers() {
     needs.others = other_servers();
     needs.random_seed = actors::random_seed();
     needs.new_id = random_uuid;
-    needs.hold_timeout = config.rpc_hold_timeout;
     needs.calls = calls;
     needs.lookups = lookups;
     if (config.server) {

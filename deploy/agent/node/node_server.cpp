@@ -87,25 +87,20 @@ result<void> node::parts::start_servers_actors() {
   needs.rules = snapshots;
   raft_threads = std::make_unique<actors::raft::raft_threads>(*system);
   needs.threads = raft_threads.get();
-  needs.hold_timeout = config.rpc_hold_timeout;
   auto group = actors::raft::spawn_raft_group(*system, std::move(needs));
   if (!group)
     return group.error();
   raft = std::move(*group);
-  sessions =
-      actors::session::spawn_session_keeper(*system, {.state = &storage.machine->state(),
-                                                      .raft_peer = raft.peer,
-                                                      .state_machine = raft.state_machine,
-                                                      .new_id = random_uuid,
-                                                      .ttl_min = config.session_ttl_min,
-                                                      .hold_timeout = config.rpc_hold_timeout,
-                                                      .threads = raft_threads.get()});
-  key_expirer =
-      actors::expiry::spawn_key_expirer(*system, {.state = &storage.machine->state(),
-                                                  .raft_peer = raft.peer,
-                                                  .state_machine = raft.state_machine,
-                                                  .unix_now_ns = actors::unix_now_ns,
-                                                  .hold_timeout = config.rpc_hold_timeout});
+  sessions = actors::session::spawn_session_keeper(*system, {.state = &storage.machine->state(),
+                                                             .raft_peer = raft.peer,
+                                                             .state_machine = raft.state_machine,
+                                                             .new_id = random_uuid,
+                                                             .ttl_min = config.session_ttl_min,
+                                                             .threads = raft_threads.get()});
+  key_expirer = actors::expiry::spawn_key_expirer(*system, {.state = &storage.machine->state(),
+                                                            .raft_peer = raft.peer,
+                                                            .state_machine = raft.state_machine,
+                                                            .unix_now_ns = actors::unix_now_ns});
   return {};
 }
 
