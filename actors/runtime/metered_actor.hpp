@@ -8,6 +8,7 @@
 #include <caf/mailbox_element.hpp>
 
 #include "actors/runtime/exceptions.hpp"
+#include "actors/runtime/supervisor.hpp"
 #include "actors/telemetry/actor_meter.hpp"
 
 namespace troupe::actors {
@@ -18,7 +19,8 @@ class metered_actor : public Base {
   explicit metered_actor(caf::actor_config& config) : Base(config) { exceptions_are_fatal(*this); }
 
   void launch(caf::execution_unit* host, bool lazy, bool hide) override {
-    meter_.open(this->name());
+    name_ = this->name();
+    meter_.open(name_);
     Base::launch(host, lazy, hide);
   }
 
@@ -42,6 +44,7 @@ class metered_actor : public Base {
 
   bool cleanup(caf::error&& why, caf::execution_unit* host) override {
     meter_.close();
+    check_exit(name_, why);
     return Base::cleanup(std::move(why), host);
   }
 
@@ -51,6 +54,7 @@ class metered_actor : public Base {
   }
 
  private:
+  const char* name_ = "";  // cleanup() comes after the end of the actor's state
   actor_meter meter_;
 };
 

@@ -51,6 +51,7 @@ std::function<result<void>()> with_quorum_check(std::optional<raft_departure> de
 
 // Watches and jobs ask this node's own API.
 void node::parts::stop_listening() {
+  actors::supervisor::expect_exits();
   if (watches)
     watches->end();
   if (jobs)
@@ -73,29 +74,10 @@ void node::parts::stop() {
   http.reset();
   end_grpc();
   end_mesh();
-  const auto end = [](auto&... actors) {
-    const auto end_one = [](auto& actor) {
-      if (actor)
-        caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
-      actor = nullptr;
-    };
-    (end_one(actors), ...);
-  };
-  end(cluster_monitor, problem_monitor, lookups, external_checker, check_coordinator);
-  end(peering, autopilot, node_excluder, federator, server_keeper, duties, coordinate_sender,
-      events, leaves, self, registry, keeper, cache, links);
-  for (auto& replicator : replicators)
-    end(replicator);
-  for (auto* each : {&routers, &own_routers}) {
-    for (auto& router : *each)
-      end(router);
-  }
-  for (auto& [kv_shard, catalog, state_reader, router] : readers)
-    end(kv_shard, catalog, state_reader);
-  end(pools, restorer, archives, snapshot_schedule);
+  supervisor.stop();
   if (gossip)
     gossip->end();
-  end(coordinates, key_expirer, sessions, raft.peer, raft.log_writer, raft.state_machine);
+  static_cast<actor_handles&>(*this) = {};
   system->await_all_actors_done();
   for (auto& each : threads)
     each->stop();

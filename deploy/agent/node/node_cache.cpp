@@ -16,7 +16,8 @@ void node::parts::start_cache() {
   needs.options.default_query_time = config.default_query_time;
   needs.options.max_query_time = config.max_query_time;
   needs.access = access;
-  cache = actors::cache::spawn_request_cache(*system, *threads.front(), std::move(needs));
+  cache = supervisor.own(
+      actors::cache::spawn_request_cache(*system, *threads.front(), std::move(needs)));
 }
 
 }  // namespace troupe::agent

@@ -10,13 +10,13 @@
 namespace troupe::agent {
 
 void node::parts::start_node_excluder() {
-  node_excluder = actors::gossip::exclusion::spawn_node_excluder(
+  node_excluder = supervisor.own(actors::gossip::exclusion::spawn_node_excluder(
       *system,
       {.timing = config.exclude_unresponsive_nodes ? std::optional(config.exclusion) : std::nullopt,
        .state = &storage.machine->state(),
        .raft_peer = raft.peer,
        .state_machine = raft.state_machine,
-       .pool = gossip->lan()});
+       .pool = gossip->lan()}));
 }
 
 void node::parts::start_observer() {

@@ -7,8 +7,8 @@ namespace troupe::agent {
 
 void node::parts::start_check_coordinator() {
   if (config.checks.external)
-    check_coordinator = actors::external::spawn_check_coordinator(
-        *system, {&storage.machine->state(), raft.peer, raft.state_machine, access});
+    check_coordinator = supervisor.own(actors::external::spawn_check_coordinator(
+        *system, {&storage.machine->state(), raft.peer, raft.state_machine, access}));
 }
 
 void node::parts::start_external_checker() {
@@ -21,14 +21,14 @@ void node::parts::start_external_checker() {
   restricted.proxies = {};
   restricted.targets = networks;
   external_probers = std::make_unique<prober_factory>(*system, threads, cache, config, restricted);
-  external_checker = actors::external::spawn_external_checker(
+  supervisor.own(actors::external::spawn_external_checker(
       *system,
       {.node = config.node_name,
        .allowed_cidrs = networks.cidrs(),
        .output_interval = config.checks.update_interval,
        .discards_output = config.checks.discard_output,
        .router = own_routers.front(),
-       .start_prober = std::bind_front(&prober_factory::start_external, external_probers.get())});
+       .start_prober = std::bind_front(&prober_factory::start_external, external_probers.get())}));
 }
 
 }  // namespace troupe::agent

@@ -27,6 +27,7 @@
 #include "actors/runtime/leadership.hpp"
 #include "actors/runtime/node_directory.hpp"
 #include "actors/runtime/request_limits.hpp"
+#include "actors/runtime/supervisor.hpp"
 #include "actors/session/interface.hpp"
 #include "actors/telemetry/statsd_sink.hpp"
 #include "actors/wan_federator/wan_federator_actor.hpp"
@@ -59,7 +60,36 @@ struct thread_readers {
 
 class copy_check;
 
-struct node::parts {
+// Those that other actors or the node itself send to.
+struct actor_handles {
+  actors::raft::raft_group raft;  // empty on a client agent, as are the next two
+  actors::session_keeper_actor sessions;
+  actors::coordinate_batcher_actor coordinates;
+  actors::link::peer_links_actor links;
+  actors::autopilot_actor autopilot;
+  actors::node_excluder_actor node_excluder;
+  caf::actor check_coordinator;
+  caf::actor lookups;
+  caf::actor problem_monitor;
+  caf::actor cluster_monitor;
+  caf::actor peering;
+  actors::archive_keeper_actor archives;  // of a server
+  actors::state_restorer_actor restorer;
+  actors::pool_operator_actor pools;
+  actors::event_actor events;
+  actors::leaf_keeper_actor leaves;
+  std::vector<thread_readers> readers;  // of each thread
+  std::vector<actors::router_actor> routers;
+  // For what the agent itself asks: it waits for a client agent's first server, too.
+  std::vector<actors::router_actor> own_routers;
+  actors::request_cache_actor cache;
+  actors::local_registry_actor registry;
+  actors::agent_self_actor self;
+  actors::leader_duties_actor duties;
+  actors::node_actor keeper;
+};
+
+struct node::parts : actor_handles {
   agent_config config;
   std::string id;
   // Rung when it ends: for who waits for others, or writes for long.
@@ -92,6 +122,7 @@ struct node::parts {
   std::shared_ptr<actors::primary_tokens> primary_tokens;  // of a secondary's server
   caf::actor_system_config settings;
   std::unique_ptr<caf::actor_system> system;
+  actors::supervisor supervisor;
   std::vector<std::unique_ptr<actors::io_thread>> threads;
   // Gossip and RPC links. It serves no client, so their load cannot delay a heartbeat.
   std::unique_ptr<actors::io_thread> control_thread;
@@ -110,18 +141,9 @@ struct node::parts {
   caf::actor xds;
   caf::actor grpc_services;
   std::shared_ptr<actors::net::socket_claim> peering_claim;  // null: this agent does not peer
-  caf::actor peering;
 
   std::unique_ptr<gossip_pools> gossip;
   std::unique_ptr<actors::raft::raft_threads> raft_threads;
-  actors::raft::raft_group raft;  // empty on a client agent, as are the next three
-  actors::session_keeper_actor sessions;
-  actors::key_expirer_actor key_expirer;
-  actors::coordinate_batcher_actor coordinates;
-  actors::link::peer_links_actor links;
-  actors::server_keeper_actor server_keeper;
-  actors::wan::wan_federator_actor federator;
-  std::vector<actors::replication::replicator_actor> replicators;
   std::shared_ptr<actors::replication::status_board> replication_board =
       std::make_shared<actors::replication::status_board>();
   // A reload replaces them; null: there is no certificate.
@@ -137,37 +159,14 @@ struct node::parts {
   std::shared_ptr<actors::latest<actors::m::AclReplication>> acl_replication =
       std::make_shared<actors::latest<actors::m::AclReplication>>(
           std::make_shared<actors::m::AclReplication>());
-  actors::autopilot_actor autopilot;
-  actors::node_excluder_actor node_excluder;
-  caf::actor check_coordinator;
-  caf::actor external_checker;
-  caf::actor lookups;
-  caf::actor problem_monitor;
-  caf::actor cluster_monitor;
   std::shared_ptr<copy_check> copies;  // of a server with a data directory
   std::shared_ptr<actors::node_directory> nodes = std::make_shared<actors::node_directory>();
-  actors::archive_keeper_actor archives;  // of a server
-  actors::state_restorer_actor restorer;
-  actors::snapshot_schedule_actor snapshot_schedule;  // none, if none is asked for
-  actors::pool_operator_actor pools;
-  actors::event_actor events;
-  actors::leaf_keeper_actor leaves;
-  actors::coordinate_sender_actor coordinate_sender;
-  std::vector<thread_readers> readers;                          // of each thread
-  std::vector<std::shared_ptr<actors::shared_answers>> shared;  // the same, of a server
-  std::vector<actors::router_actor> routers;
-  // For what the agent itself asks: it waits for a client agent's first server, too.
-  std::vector<actors::router_actor> own_routers;
-  actors::request_cache_actor cache;
-  actors::local_registry_actor registry;
+  std::vector<std::shared_ptr<actors::shared_answers>> shared;  // of each thread of a server
   std::shared_ptr<const actors::published_services> services;
   shared_mesh_actors mesh = std::make_shared<actors::latest<mesh_actors>>();
   actors::mesh_proxy::hosting_status hosting;
   std::atomic<bool> is_leaving = false;
   bool is_observed = false;  // other agents would report it if it stopped now
-  actors::agent_self_actor self;
-  actors::leader_duties_actor duties;
-  actors::node_actor keeper;
   std::shared_ptr<actors::latest<messages::AgentSelf>> reloaded_self =
       std::make_shared<actors::latest<messages::AgentSelf>>();
   std::shared_ptr<actors::latest<actors::reloaded_duties>> reloaded_duties =

@@ -14,7 +14,7 @@ void node::parts::start_peering() {
   auto& home = *threads.back();
   const auto* state = &storage.machine->state();
   const auto port = config.ports.grpc_tls;
-  peering = caf::actor_cast<caf::actor>(actors::peering::spawn_peering(
+  peering = caf::actor_cast<caf::actor>(supervisor.own(actors::peering::spawn_peering(
       *system, home,
       {.self = {.id = id,
                 .datacenter = config.datacenter,
@@ -39,7 +39,7 @@ void node::parts::start_peering() {
        .new_uuid = random_uuid,
        .primary_datacenter = config.primary_datacenter,
        .replication_token = [own = tokens] { return own->get(actors::agent_token::replication); },
-       .claim = peering_claim}));
+       .claim = peering_claim})));
 }
 
 }  // namespace troupe::agent

@@ -16,7 +16,7 @@ void node::parts::start_problem_monitor() {
         }
         return found;
       };
-  problem_monitor = actors::problems::spawn_problem_monitor(
+  problem_monitor = supervisor.own(actors::problems::spawn_problem_monitor(
       *system, {.datacenter = config.datacenter,
                 .node = config.node_name,
                 .access = access,
@@ -31,7 +31,7 @@ void node::parts::start_problem_monitor() {
                 .datacenters = other_servers().expected_datacenters,
                 .expected_voters = config.bootstrap_expect,
                 .has_mesh = config.connect_enabled,
-                .has_peering = peering != nullptr});
+                .has_peering = peering != nullptr}));
 }
 
 }  // namespace troupe::agent

@@ -92,7 +92,7 @@ actors::router::other_servers node::parts::other_servers() const {
 
 void node::parts::start_routers() {
   publish_facts(config, id);
-  lookups = actors::lookup::spawn_lookup(*system);
+  lookups = supervisor.own(actors::lookup::spawn_lookup(*system));
   const auto signing = std::make_shared<actors::signing_limit>();
   for (std::size_t i = 0; i < threads.size(); ++i) {
     actors::router::router_needs needs;
@@ -129,14 +129,14 @@ void node::parts::start_routers() {
     } else {
       needs.agent_token = [own = tokens] { return own_token(*own); };
     }
-    routers.push_back(actors::router::spawn_router(*system, *threads[i], needs));
+    routers.push_back(supervisor.own(actors::router::spawn_router(*system, *threads[i], needs)));
     if (config.server)
       readers[i].router->store(std::make_shared<const caf::weak_actor_ptr>(
           caf::actor_cast<caf::weak_actor_ptr>(routers.back())));
     needs.others.ever_knew_any = {};
-    own_routers.push_back(
-        config.server ? routers.back()
-                      : actors::router::spawn_router(*system, *threads[i], std::move(needs)));
+    own_routers.push_back(config.server ? routers.back()
+                                        : supervisor.own(actors::router::spawn_router(
+                                              *system, *threads[i], std::move(needs))));
   }
   caf::anon_send(lookups, routers.front());
 }
@@ -182,7 +182,7 @@ result<void> node::parts::start_links() {
   auto opened = actors::link::spawn_peer_links(*system, *control_thread, std::move(needs));
   if (!opened)
     return opened.error();
-  links = opened->actor;
+  links = supervisor.own(opened->actor);
   actors::servers::server_keeper_needs wishes;
   wishes.self = id;
   wishes.datacenter = config.datacenter;
@@ -193,7 +193,7 @@ result<void> node::parts::start_links() {
   wishes.raft_peer = raft.peer;
   wishes.find_server = raft_peer_finder();
   wishes.import_snapshot = snapshot_importer(*directory, config);
-  server_keeper = actors::servers::spawn_server_keeper(*system, std::move(wishes));
+  supervisor.own(actors::servers::spawn_server_keeper(*system, std::move(wishes)));
   return {};
 }
 

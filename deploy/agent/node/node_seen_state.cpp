@@ -73,7 +73,8 @@ void node::parts::start_cluster_monitor(std::function<void()> give_up) {
     if (config.bootstrap && (is_new_server || config.source.has_bootstrap_snapshot()))
       given.give_up = std::move(give_up);
   }
-  cluster_monitor = actors::cluster_monitor::spawn_cluster_monitor(*system, std::move(given));
+  cluster_monitor =
+      supervisor.own(actors::cluster_monitor::spawn_cluster_monitor(*system, std::move(given)));
 }
 
 }  // namespace troupe::agent

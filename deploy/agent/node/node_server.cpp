@@ -91,21 +91,26 @@ result<void> node::parts::start_servers_actors() {
   if (!group)
     return group.error();
   raft = std::move(*group);
-  sessions = actors::session::spawn_session_keeper(*system, {.state = &storage.machine->state(),
+  supervisor.own(raft.state_machine);
+  supervisor.own(raft.log_writer);
+  supervisor.own(raft.peer);
+  sessions = supervisor.own(
+      actors::session::spawn_session_keeper(*system, {.state = &storage.machine->state(),
+                                                      .raft_peer = raft.peer,
+                                                      .state_machine = raft.state_machine,
+                                                      .new_id = random_uuid,
+                                                      .ttl_min = config.session_ttl_min,
+                                                      .threads = raft_threads.get()}));
+  supervisor.own(actors::expiry::spawn_key_expirer(*system, {.state = &storage.machine->state(),
                                                              .raft_peer = raft.peer,
                                                              .state_machine = raft.state_machine,
-                                                             .new_id = random_uuid,
-                                                             .ttl_min = config.session_ttl_min,
-                                                             .threads = raft_threads.get()});
-  key_expirer = actors::expiry::spawn_key_expirer(*system, {.state = &storage.machine->state(),
-                                                            .raft_peer = raft.peer,
-                                                            .state_machine = raft.state_machine,
-                                                            .unix_now_ns = actors::unix_now_ns});
+                                                             .unix_now_ns = actors::unix_now_ns}));
   return {};
 }
 
 void node::parts::start_readers() {
-  coordinates = actors::coordinates::spawn_coordinate_batcher(*system, {.raft_peer = raft.peer});
+  coordinates = supervisor.own(
+      actors::coordinates::spawn_coordinate_batcher(*system, {.raft_peer = raft.peer}));
   const auto overviews = std::make_shared<actors::reads::kept_overviews>();
   const auto lists = std::make_shared<actors::reads::list_cache>();
   actors::reads::sweep_periodically(*threads.front(), lists, storage.machine->state());
@@ -124,9 +129,10 @@ void node::parts::start_readers() {
                                             .overviews = overviews,
                                             .lists = lists,
                                             .router = router};
-    readers.push_back({actors::reads::spawn_kv_shard(*system, *thread, needs),
-                       actors::reads::spawn_catalog(*system, *thread, needs),
-                       actors::reads::spawn_state_reader(*system, *thread, needs), router});
+    readers.push_back({supervisor.own(actors::reads::spawn_kv_shard(*system, *thread, needs)),
+                       supervisor.own(actors::reads::spawn_catalog(*system, *thread, needs)),
+                       supervisor.own(actors::reads::spawn_state_reader(*system, *thread, needs)),
+                       router});
   }
 }
 
@@ -141,17 +147,18 @@ void node::parts::start_autopilot() {
   needs.first = first_autopilot(config.autopilot);
   needs.state_check_interval = config.raft.state_check_interval;
   needs.new_cluster_id = actors::random_seed() | 1U;
-  autopilot = actors::autopilot::spawn_autopilot(*system, std::move(needs));
+  autopilot = supervisor.own(actors::autopilot::spawn_autopilot(*system, std::move(needs)));
 }
 
 void node::parts::start_archives() {
-  archives = actors::snapshots::spawn_archive_keeper(*system, {.machine = storage.machine,
-                                                               .folder = directory->path(),
-                                                               .raft_peer = raft.peer,
-                                                               .leads = &leads,
-                                                               .new_id = random_uuid,
-                                                               .unix_now_ns = actors::unix_now_ns,
-                                                               .datacenter = config.datacenter});
+  archives = supervisor.own(
+      actors::snapshots::spawn_archive_keeper(*system, {.machine = storage.machine,
+                                                        .folder = directory->path(),
+                                                        .raft_peer = raft.peer,
+                                                        .leads = &leads,
+                                                        .new_id = random_uuid,
+                                                        .unix_now_ns = actors::unix_now_ns,
+                                                        .datacenter = config.datacenter}));
 }
 
 result<void> node::parts::start_snapshot_schedule() {
@@ -161,13 +168,13 @@ result<void> node::parts::start_snapshot_schedule() {
   auto schedule = open_schedule(wanted, directory->path(), ends->descriptor());
   if (!schedule)
     return schedule.error();
-  snapshot_schedule =
+  supervisor.own(
       actors::snapshots::spawn_snapshot_schedule(*system, {.schedule = std::move(*schedule),
                                                            .datacenter = config.datacenter,
                                                            .machine = storage.machine,
                                                            .raft_peer = raft.peer,
                                                            .unix_now_ns = actors::unix_now_ns,
-                                                           .end = ends});
+                                                           .end = ends}));
   return {};
 }
 
@@ -196,7 +203,7 @@ void node::parts::start_federator() {
                         saved.error().detail);
     return saved.has_value();
   };
-  federator = actors::wan::spawn_wan_federator(
+  supervisor.own(actors::wan::spawn_wan_federator(
       *system,
       {.datacenter = config.datacenter,
        .node = config.node_name,
@@ -207,7 +214,7 @@ void node::parts::start_federator() {
        .known = datacenters,
        .saved = before->unseen,
        .saved_lifetime = config.reconnect_timeout_wan,
-       .save = save});
+       .save = save}));
 }
 
 void node::parts::start_replicators() {
@@ -225,16 +232,16 @@ void node::parts::start_replicators() {
         .state_machine = raft.state_machine};
   };
   for (const auto& block : config.replicate)
-    replicators.push_back(
+    supervisor.own(
         replication::spawn_kv_replicator(*system, between(block.from, block.to), block.prefix));
   if (is_primary())
     return;
   const auto from_primary = between(config.primary_datacenter, config.datacenter);
-  replicators.push_back(replication::spawn_entry_replicator(*system, from_primary));
+  supervisor.own(replication::spawn_entry_replicator(*system, from_primary));
   if (config.connect_enabled)
-    replicators.push_back(replication::spawn_authority_follower(*system, from_primary));
+    supervisor.own(replication::spawn_authority_follower(*system, from_primary));
   if (config.acl.enabled)
-    replicators.push_back(replication::spawn_acl_replicator(
+    supervisor.own(replication::spawn_acl_replicator(
         *system, from_primary, {config.acl.token_replication, acl_replication}));
 }
 
@@ -259,11 +266,11 @@ void node::parts::start_leader_duties() {
   // Servers that start from a snapshot may meet each other long before its agents find them.
   if (auto& hearing = settings_of_it.hearing; !config.snapshot_digest.empty())
     hearing.silence_max = hearing.silence_after_meeting = hearing.silence_after_restore;
-  duties = actors::spawn_leader_duties(
+  duties = supervisor.own(actors::spawn_leader_duties(
       *system, std::move(settings_of_it),
       {raft.peer, routers.front(), self, [] { return actors::unix_now_ns() / 1'000'000'000; },
        gossip->lan(), raft.state_machine,
-       [path = directory->path()] { return load_local_ca(path); }, reloaded_duties, random_uuid});
+       [path = directory->path()] { return load_local_ca(path); }, reloaded_duties, random_uuid}));
 }
 
 }  // namespace troupe::agent

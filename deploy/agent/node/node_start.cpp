@@ -48,11 +48,12 @@ result<void> node::parts::start_gossip() {
   if (!started)
     return started.error();
   gossip = std::move(*started);
-  pools = actors::pools::spawn_pool_operator(*system, {.datacenter = config.datacenter,
-                                                       .lan = gossip->lan(),
-                                                       .wan = gossip->wan(),
-                                                       .node = config.node_name,
-                                                       .access = access});
+  pools =
+      supervisor.own(actors::pools::spawn_pool_operator(*system, {.datacenter = config.datacenter,
+                                                                  .lan = gossip->lan(),
+                                                                  .wan = gossip->wan(),
+                                                                  .node = config.node_name,
+                                                                  .access = access}));
   return {};
 }
 
@@ -85,7 +86,8 @@ result<void> node::parts::start_registry() {
   needs.is_local_address = may_be_local_address;
   needs.is_leaving = [this] { return is_leaving.load(); };
   needs.on_proxies = proxy_reporter(mesh);
-  registry = actors::spawn_local_registry(*system, std::move(settings_of_it), std::move(needs));
+  registry = supervisor.own(
+      actors::spawn_local_registry(*system, std::move(settings_of_it), std::move(needs)));
   return {};
 }
 
@@ -102,15 +104,16 @@ void node::parts::start_events() {
         std::make_unique<actors::remote_exec::remote_executor>(*threads.front(), config.node_name);
     needs.run_job = [to = jobs.get()](std::string payload) { to->run(std::move(payload)); };
   }
-  events = actors::events::spawn_events(*system, std::move(needs));
+  events = supervisor.own(actors::events::spawn_events(*system, std::move(needs)));
 }
 
 void node::parts::start_restorer() {
-  restorer = actors::snapshots::spawn_state_restorer(*system, {.router = routers.front(),
-                                                               .new_id = random_uuid,
-                                                               .unix_now_ns = actors::unix_now_ns,
-                                                               .data_dir = directory->path(),
-                                                               .datacenter = config.datacenter});
+  restorer = supervisor.own(
+      actors::snapshots::spawn_state_restorer(*system, {.router = routers.front(),
+                                                        .new_id = random_uuid,
+                                                        .unix_now_ns = actors::unix_now_ns,
+                                                        .data_dir = directory->path(),
+                                                        .datacenter = config.datacenter}));
 }
 
 void node::parts::start_leaves() {
@@ -124,26 +127,26 @@ void node::parts::start_leaves() {
     needs.keep = [to = keeper](actors::m::OwnCredentials credentials) {
       caf::anon_send(to, std::move(credentials));
     };
-  leaves = actors::leaves::spawn_leaf_keeper(*system, std::move(needs));
+  leaves = supervisor.own(actors::leaves::spawn_leaf_keeper(*system, std::move(needs)));
 }
 
 // What this node tells of itself.
 result<void> node::parts::start_self() {
   if (config.coordinates_enabled)
-    coordinate_sender = actors::coordinates::spawn_coordinate_sender(
+    supervisor.own(actors::coordinates::spawn_coordinate_sender(
         *system,
         {.node = config.node_name,
          .lan = gossip->lan(),
          .router = own_routers.front(),
          .pool_members = [pools_of_it = gossip.get()] { return pools_of_it->lan_members(); },
-         .random_seed = actors::random_seed()});
+         .random_seed = actors::random_seed()}));
   actors::agent_self_needs needs{self_description(config, id), raft.peer, registry, gossip->lan(),
                                  gossip->wan()};
   if (auto given = give_telemetry(needs); !given)
     return given;
   needs.access = access;
   needs.reloaded = reloaded_self;
-  self = actors::spawn_agent_self(*system, std::move(needs));
+  self = supervisor.own(actors::spawn_agent_self(*system, std::move(needs)));
   return {};
 }
 
@@ -194,7 +197,7 @@ void node::parts::start_keeper(std::function<messages::result<void>()> on_leave)
     if (leader)
       caf::anon_send(leader, messages::DutyTick{});
   };
-  keeper = spawn_node_keeper(
+  keeper = supervisor.own(spawn_node_keeper(
       *system, {.config = config,
                 .registry = registry,
                 .apply = on_reload,
@@ -202,7 +205,7 @@ void node::parts::start_keeper(std::function<messages::result<void>()> on_leave)
                 .keep = [this](const actors::m::OwnCredentials& credentials,
                                const agent_config& current) { keep(credentials, current); },
                 .on_leave = std::move(on_leave),
-                .access = access});
+                .access = access}));
 }
 
 result<void> node::parts::start_http() {
