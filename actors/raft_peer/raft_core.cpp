@@ -97,6 +97,7 @@ void raft_core::tick(time_point now) {
       give_up_handover();
     return;
   }
+  extend_election_for_disk(now);
   if (now < election_due())
     return;
   // With a stalled disk it could not win, and its higher term would depose the next leader.
@@ -109,6 +110,7 @@ void raft_core::tick(time_point now) {
 
 void raft_core::on_persisted(write_number number, time_point now) {
   ensure(number < next_write_);
+  extend_election_for_disk(now);
   durable_write_ = std::max(durable_write_, number);
   const auto done = std::find_if(writes_.begin(), writes_.end(),
                                  [&](const auto& write) { return write.number > number; });

@@ -352,7 +352,9 @@ class raft_core {
 
   nanoseconds disk_stall_timeout() const;
   bool is_disk_stalled(time_point now) const;
+  nanoseconds prompt_write() const;
   void hand_over_if_disk_lags(time_point now);
+  void extend_election_for_disk(time_point now);
 
   // -- shared ----------------------------------------------------------------
 
@@ -389,7 +391,8 @@ class raft_core {
   write_number durable_write_{};
   std::vector<write_under_way> writes_;       // ascend
   raft_output output_;                        // collected since the last take_output()
-  std::optional<write_under_way> overtaken_;  // the followers committed it promptly on their own
+  std::optional<write_under_way> overtaken_;  // the followers committed it on their own
+  time_point hand_over_at_;
   ignored_counters ignored_;
 };
 

@@ -15,6 +15,11 @@ nanoseconds raft_core::disk_stall_timeout() const {
   return std::max(options_.election_timeout_max, options_.disk_stall_min);
 }
 
+// Two such writes fit into an election timeout.
+nanoseconds raft_core::prompt_write() const {
+  return options_.election_timeout_max * 3 / 8;
+}
+
 bool raft_core::is_disk_stalled(time_point now) const {
   return write_wait(now) >= disk_stall_timeout();
 }
@@ -22,19 +27,34 @@ bool raft_core::is_disk_stalled(time_point now) const {
 void raft_core::hand_over_if_disk_lags(time_point now) {
   if (overtaken_ && (overtaken_->number <= durable_write_ || is_handing_over()))
     overtaken_.reset();
-  // An election needs two syncs in a row, so slower followers could not elect anyone. A write also
-  // waits for at most two syncs, so a disk that is as fast as this never counts as stalled.
-  const auto prompt = options_.election_timeout_max * 3 / 8;
+  // A write waits for at most two syncs, so equally slow disks never differ by this factor.
+  constexpr int stall_factor = 4;
+  const auto slowest = disk_stall_timeout() * 3 / 2;
   const auto uncommitted = std::ranges::partition_point(
       writes_, [this](const auto& write) { return write.last.index <= commit_index_; });
   if (!overtaken_ && uncommitted != writes_.begin()) {
     const auto& newest = *std::prev(uncommitted);
-    if (newest.last.index > log_.durable_index() && now - newest.since <= prompt)
+    const auto took = now - newest.since;
+    if (newest.last.index > log_.durable_index() && took <= slowest) {
       overtaken_ = newest;
+      hand_over_at_ = newest.since + std::max(disk_stall_timeout(),
+                                              took > prompt_write() ? stall_factor * took : took);
+    }
   }
-  const bool is_quorum_slow = uncommitted != writes_.end() && now - uncommitted->since > prompt;
-  if (overtaken_ && now - overtaken_->since >= disk_stall_timeout() && !is_quorum_slow)
+  const auto tolerated = std::clamp(write_wait(now) / stall_factor, prompt_write(), slowest);
+  const bool is_quorum_slow = uncommitted != writes_.end() && now - uncommitted->since > tolerated;
+  if (overtaken_ && now >= hand_over_at_ && !is_quorum_slow)
     output_.hands_over_for_disk = transfer_leadership(std::nullopt, now).has_value();
+}
+
+// An election needs the candidate's sync and then a voter's, which may be as slow as this one.
+void raft_core::extend_election_for_disk(time_point now) {
+  const auto wait = write_wait(now);
+  if (wait <= prompt_write() || hard_state_is_durable() || is_disk_stalled(now) || status().leader)
+    return;
+  auto* stands = std::get_if<candidate>(&role_);
+  auto& due = stands != nullptr ? stands->election_due : std::get<follower>(role_).election_due;
+  due = draw_election_due(now + wait);
 }
 
 }  // namespace troupe::actors::raft

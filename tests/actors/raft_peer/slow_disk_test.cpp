@@ -120,6 +120,20 @@ TEST(slow_disk, a_stalled_leader_hands_over_once_and_catches_up_later) {
   }
 }
 
+TEST(slow_disk, a_stalled_leader_hands_over_to_followers_that_are_merely_slow) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    for (const auto sync : {250ms, 400ms, 600ms, 700ms}) {
+      three_servers all(seed);
+      all.set_sync_times(1h, sync);
+      all.run(2s + 16 * sync);
+      EXPECT_TRUE(all[1].leads() || all[2].leads()) << seed << " " << sync.count();
+      const auto term = all[1].term();
+      all.run(5s);
+      EXPECT_EQ(all[1].term(), term) << seed << " " << sync.count();
+    }
+  }
+}
+
 TEST(slow_disk, equally_slow_disks_cause_no_handover) {
   for (const auto sync : {100ms, 350ms, 500ms, 700ms, 1500ms, 4000ms, 60'000ms}) {
     three_servers all(sync.count());
@@ -149,7 +163,7 @@ TEST(slow_disk, a_short_stall_causes_no_handover_even_with_the_shortest_timeouts
 
 TEST(slow_disk, a_stalled_leader_stays_if_the_others_could_not_elect_one) {
   three_servers slow;
-  slow.set_sync_times(1h, 600ms);
+  slow.set_sync_times(1h, 1600ms);
   slow.run(10s);
   EXPECT_TRUE(slow[0].leads());
 
