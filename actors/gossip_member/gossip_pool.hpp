@@ -24,7 +24,6 @@
 #include "actors/gossip_member/exclusion/observer_core.hpp"
 #include "actors/gossip_member/packet_fill.hpp"
 #include "actors/gossip_member/pool_directory.hpp"
-#include "actors/gossip_member/pool_identity.hpp"
 #include "actors/gossip_member/serf/member_filter.hpp"
 #include "actors/gossip_member/serf/serf_core.hpp"
 #include "actors/gossip_member/swim/swim_core.hpp"
@@ -32,6 +31,7 @@
 #include "actors/gossip_member/wire/packet_writer.hpp"
 #include "actors/gossip_member/wire/push_pull.hpp"
 #include "actors/gossip_member/wire/stream_frame.hpp"
+#include "actors/runtime/pool_identity.hpp"
 #include "messages/network/allowed_networks.hpp"
 #include "messages/result.hpp"
 

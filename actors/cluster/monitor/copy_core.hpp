@@ -5,7 +5,7 @@
 #include <string>
 
 #include "actors/cluster/monitor/server_survey.hpp"
-#include "actors/gossip_member/pool_identity.hpp"
+#include "actors/runtime/pool_identity.hpp"
 
 namespace troupe::actors::cluster_monitor {
 

@@ -12,9 +12,9 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/gossip_member/interface.hpp"
-#include "actors/gossip_member/pool_identity.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "actors/runtime/latest.hpp"
+#include "actors/runtime/pool_identity.hpp"
 #include "deploy/agent/config/agent_config.hpp"
 #include "messages/result.hpp"
 
