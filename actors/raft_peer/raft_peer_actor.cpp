@@ -147,7 +147,10 @@ void raft_peer_state::on_raft_message(const m::RaftMessage& message) {
   core_->receive(message, at);
   if (const auto& sent = message.append_entries();
       message.has_append_entries() && sent.term() == core_->status().term.value) {
-    age_.observe_message({sent.term()}, {sent.leader_commit()}, sent.sent_at_ns(), now());
+    if (is_leader_unreachable_)
+      probe_leader(message.from());
+    else
+      age_.observe_message({sent.term()}, {sent.leader_commit()}, sent.sent_at_ns(), now());
     lag_.observe({sent.leader_commit()}, applied_, now());
     needs_->shared->set_behind(lag_.is_behind());
   }
@@ -374,6 +377,7 @@ void raft_peer_state::publish() {
   if (status.term == published_.term && leads == was_leader && status.leader == published_.leader)
     return;
   lag_ = {};
+  is_leader_unreachable_ = false;
   needs_->shared->set_behind(false);
   needs_->shared->leads(leads);
   needs_->shared->leader_is(status.leader ? status.leader->value : std::string());

@@ -158,6 +158,7 @@ struct raft_peer_state {
   void propose(held_proposal wanted);
   void ask_read(read wanted);
   void ask_leader(const std::string& leader, read wanted);
+  void probe_leader(const std::string& leader);
   void retry_forwarded_reads(const std::string& new_leader);
   void serve_held();
   void expire_held();
@@ -213,6 +214,8 @@ struct raft_peer_state {
   std::map<std::uint64_t, read> reads_;                      // by ticket
   std::multimap<messages::log_index, read> ready_reads_;     // once this is applied here
   std::map<std::uint64_t, forwarded_read> forwarded_reads_;  // by ticket
+  bool is_leader_unreachable_ = false;
+  bool is_probing_leader_ = false;
   std::uint64_t last_ticket_ = 0;
 
   std::string promised_to_;  // the server that may begin the datacenter until then

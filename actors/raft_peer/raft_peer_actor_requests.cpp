@@ -10,6 +10,7 @@
 #include "actors/raft_peer/low_space.hpp"
 #include "actors/raft_peer/raft_peer_actor.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/own_request.hpp"
 #include "actors/runtime/patience.hpp"
 #include "messages/cluster/feature_level.hpp"
 #include "messages/failure_text.hpp"
@@ -181,10 +182,23 @@ void raft_peer_state::ask_leader(const std::string& leader, read wanted) {
             answer_applied_reads();
             arm_timer();
           },
-          [this, again, ticket](const caf::error&) {
-            if (const auto sent = forwarded_reads_.extract(ticket))
+          [this, again, ticket](const caf::error& why) {
+            if (const auto sent = forwarded_reads_.extract(ticket)) {
+              is_leader_unreachable_ = from_caf(why).code == errc::not_sent;
               again(std::move(sent.mapped().wanted));
+            }
           });
+}
+
+// A follower that hears its leader but cannot reach it can confirm no read. Until a probe succeeds
+// it lets its state count as outdated, so that requests move.
+void raft_peer_state::probe_leader(const std::string& leader) {
+  const auto peer = needs_->find_server(leader);
+  if (!peer || std::exchange(is_probing_leader_, true))
+    return;
+  self_->request(*peer, caf::infinite, as_this_node<m::RaftStatusQuery>())
+      .then([this](const m::RaftStatus&) { is_probing_leader_ = is_leader_unreachable_ = false; },
+            [this](const caf::error&) { is_probing_leader_ = false; });
 }
 
 // A slow link to the previous leader times out long after the election, and each reader's later

@@ -102,7 +102,7 @@ messages::result<next_stop> router_state::next_hop(travelling_request& request,
   if (next && !next->bypassed.empty())
     probe(next->bypassed);
   // A server's own state is the last resort for a read that it has forwarded.
-  if (relays_read(request) && (!next || !tried.empty()))
+  if (relays_read(request) && (!next || tried.size() > (next->bypassed.empty() ? 0U : 1U)))
     next = next_stop{.id = {}, .to_the_leader = true};
   if (next && !next->router)
     next->router = caf::actor_cast<router_actor>(this);

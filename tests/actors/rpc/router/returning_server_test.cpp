@@ -73,6 +73,7 @@ class returning_server : public testing::Test {
           [](const m::ReadIndexQuery&) { return m::ReadIndexReply(); });
     });
     needs.others.find = [this](const auto& id) { return (id == "near" ? near_ : far_).router; };
+    needs.others.ids = [] { return std::vector<std::string>{"near"}; };
     needs.others.of = [](const auto&) { return std::vector<std::string>{"near", "far"}; };
     router_ = spawn_router(world_.system, home_, std::move(needs));
   }
