@@ -1,12 +1,13 @@
-"""A recovered copy beside a cluster that has a quorum, but not all of its nodes."""
+"""Copies of servers on networks that reach only a part of the original, or reach it late."""
 
+import contextlib
 import json
 import shutil
 import uuid
 
 import pytest
 
-from faults.chaos.api import Api
+from faults.chaos.api import Api, retry
 from faults.chaos.injection import dropping
 from support.agent import wait_for
 from support.problems import problem
@@ -36,3 +37,77 @@ def test_nodes_that_reach_only_the_copy_learn_from_it_that_their_cluster_is_live
     for node in (cut_off, client):
         wait_for(lambda node=node: node.get("/v1/kv/later").status == 200, 60, what="its own cluster")
     assert not (cut_off.disk / "data/damaged").exists()
+
+
+PLAIN = {"wait": False, "is_sealed": False, "acl": {"enabled": False}, "autopilot": {"cleanup_dead_servers": False}}
+
+
+def voters_at(server):
+    return {row["Address"].partition(":")[0] for row in retry([server], "GET", "/v1/operator/raft/configuration").json()["Servers"]}
+
+
+def three_copies(start_datacenter):
+    datacenter = start_datacenter(clients=3, **PLAIN)
+    originals, copies = datacenter.nodes[:3], datacenter.nodes[3:]
+    for original in originals:
+        original.start()
+    retry(originals, "PUT", "/v1/kv/key")
+    for original, copy in zip(originals, copies, strict=True):
+        retry([original], "GET", "/v1/kv/key")
+        original.pause()
+        shutil.copytree(original.disk / "data", copy.disk / "data")
+        original.go_on()
+        copy.configure(server=True, node_name=original.name)
+    return originals, copies
+
+
+@pytest.mark.safety
+@pytest.mark.parametrize("is_recovered", [False, True])
+def test_copies_that_start_without_a_network_stop_once_they_reach_the_originals(start_datacenter, is_recovered):
+    originals, copies = three_copies(start_datacenter)
+    voters = [{"id": (copy.disk / "data/node-id").read_text(), "address": f"{copy.address}:8300"} for copy in copies]
+    with contextlib.ExitStack() as rules:
+        for copy in copies:
+            if is_recovered:
+                (copy.disk / "data/raft/peers.json").write_text(json.dumps(voters))
+            rules.enter_context(dropping(copy, f"ip saddr {{ {', '.join(each.address for each in originals)} }}"))
+            copy.start()
+        for copy in copies:
+            retry([copy], "GET", "/v1/kv/key" if is_recovered else "/v1/status/leader")
+    for copy in copies:
+        assert copy.expect_end(60) == 1 and "this data directory is a copy" in copy.log_text()
+    originals[0].kill()
+    copies[0].start()
+    assert copies[0].expect_end(30) == 1
+    assert voters_at(originals[1]) == {each.address for each in originals}
+
+
+@pytest.mark.safety
+def test_servers_that_all_moved_at_once_outlive_the_start_of_a_former_host(start_datacenter):
+    former, moved = three_copies(start_datacenter)
+    for server in former + moved:
+        server.configure(retry_join=[each.address for each in moved])
+    for server in former:
+        server.kill()
+    for server in moved:
+        server.start()
+    wait_for(lambda: voters_at(moved[0]) == {each.address for each in moved}, 60, what="the move")
+    for server in former:
+        server.start()
+        assert server.expect_end(60) == 1
+    for server in moved:
+        retry([server], "PUT", "/v1/kv/key")
+
+
+@pytest.mark.parametrize("index", [0, 3], ids=["server", "client"])
+def test_a_node_that_advertises_another_of_its_addresses_is_no_copy(start_datacenter, index):
+    datacenter = start_datacenter(clients=1, **PLAIN)
+    datacenter.start()
+    node = datacenter.nodes[index]
+    node.network.run("ip", "address", "add", f"{datacenter.net}.99/24", "dev", "eth0")
+    node.configure(bind_addr="0.0.0.0", advertise_addr=f"{datacenter.net}.99", service={"name": "added"})
+    node.kill()
+    node.start()
+    retry([node], "GET", "/v1/catalog/service/added", until=lambda response: response.status == 200 and response.json())
+    datacenter.nodes[1].kill()
+    retry([node], "PUT", "/v1/kv/key")

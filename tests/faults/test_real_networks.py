@@ -144,6 +144,44 @@ def test_writes_in_flight_outlast_a_stall_of_their_server(start_datacenter):
     wait_for(lambda: not rpc_peers(server) & before, every=0.1, what="the end of the stalled connection")
 
 
+def test_requests_to_a_stalled_datacenter_wait_but_a_failover_does_not(start_datacenter):
+    common = {"servers": 1, "clients": 0, "is_sealed": False, "acl": {"enabled": False}, "performance": {"rpc_hold_timeout": "30s"}}
+    here, there = start_datacenter(net="10.77.1", **common), start_datacenter(datacenter="dc2", net="10.77.2", **common)
+    (local,), (remote,) = here.nodes, there.nodes
+    call(local, "POST", "query", {"Name": "q", "Service": {"Service": "web", "Failover": {"Datacenters": ["dc2"]}}})
+    with contextlib.closing(line(here, there, milliseconds=10)), concurrent.futures.ThreadPoolExecutor() as pool:
+        call(local, "PUT", f"agent/join/{remote.address}:8302?wan=1")
+        call(local, "PUT", "kv/key?dc=dc2", 1)
+        remote.pause()
+        wait_for(lambda: local.get("/v1/kv/key?dc=dc2&stale").status == 500, what="the link's timeout")
+        waiting = [pool.submit(local.put, "/v1/kv/new?dc=dc2&cas=0", 1, 30), pool.submit(local.get, "/v1/kv/key?dc=dc2&raw", 30)]
+        assert local.get("/v1/query/q/execute").json()["Failovers"] == 1
+        assert not concurrent.futures.wait(waiting, timeout=2).done
+        remote.go_on()
+        assert [each.result().text for each in waiting] == ["true", "1"]
+
+
+def test_every_kind_of_request_waits_for_rpc_hold_timeout(start_datacenter):
+    settings = {"performance": {"rpc_hold_timeout": "40s"}, "connect": {"enabled": True}}
+    datacenter = start_datacenter(servers=2, clients=0, **settings)
+    server, other = datacenter.nodes
+    wait_for(lambda: len(server.get("/v1/operator/autopilot/state").json()["Voters"]) == 2, 30)
+    other.pause()
+    wait_for(lambda: not server.get("/v1/status/leader").json(), what="the outage")
+
+    def status(path):
+        with contextlib.closing(server.connection(45)) as connection:
+            connection.request("GET", "/v1/" + path)
+            return connection.getresponse().status
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        paths = "catalog/nodes", "agent/connect/ca/leaf/web", "kv/a?stream", "health/service/web?cached"
+        waiting = [pool.submit(status, path) for path in paths]
+        concurrent.futures.wait(waiting, timeout=14)  # past every default timeout
+        other.go_on()
+        assert [each.result() for each in waiting] == [200] * 4
+
+
 def test_rpc_leaves_from_bind_addr_where_that_reaches_the_server(start_datacenter):
     datacenter = start_datacenter(servers=1, clients=1, is_sealed=False, wait=False)
     server, client = datacenter.nodes

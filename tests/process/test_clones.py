@@ -7,6 +7,7 @@ import pytest
 
 from support.agent import wait_for
 from support.certificates import authority
+from support.datacenter import peers
 from support.problems import all_clear, problem
 from support.recovery import read_keys, three_servers, write_keys
 
@@ -61,9 +62,13 @@ def test_agents_follow_the_only_server_to_another_host_unless_the_original_ran_b
     if original_returns:
         server.start()
         keys |= write_keys(client, ["after"])
-        (data / "server-address").unlink()  # as if the original had been unreachable at the start
-    copy = agents("-bind=127.0.0.9", f"-retry-join=127.0.0.2:{client.ports['serf_lan']}", data_dir=data)
+        shutil.rmtree(data / "serf")
+    flags = ["-bind=127.0.0.9", f"-retry-join=127.0.0.2:{client.ports['serf_lan']}"]
+    copy = agents(*flags, data_dir=data, wait=False)
     if original_returns:
+        expect_refusal(copy)
+        (data / "copy-check").unlink()  # now nothing tells it that it is a copy
+        copy.start()
         for agent in (copy, server):
             assert "127.0.0.9" in problem(agent, "node_conflict")["NextStep"]
         server.kill()
@@ -75,7 +80,7 @@ def test_agents_follow_the_only_server_to_another_host_unless_the_original_ran_b
 
 
 def expect_refusal(copy):
-    assert copy.process.wait(30) == 1 and "this data directory is a copy" in copy.log_text().splitlines()[-1]
+    assert copy.process.wait(30) == 1 and "this data directory is a copy" in "".join(copy.log_text().splitlines()[-5:])
 
 
 def test_a_copy_of_a_running_voter_does_not_start_even_while_that_one_restarts(agents, tmp_path):
@@ -90,9 +95,13 @@ def test_a_copy_of_a_running_voter_does_not_start_even_while_that_one_restarts(a
     original.kill()
     copy.start(wait=False)
     expect_refusal(copy)
-    (data / "server-address").unlink()
+    (data / "copy-check").unlink()
     copy.start(wait=False)
     wait_for(lambda: read_keys(copy) == keys, 90, what="the replacement")
+    wait_for(lambda: peers(copy)["s1"]["Address"].startswith("127.0.0.9:") and not (data / "copy-check").exists(), 30, what="the move")
+    original.start(wait=False)
+    expect_refusal(original)
+    assert read_keys(copy) == keys
 
 
 @pytest.mark.parametrize("case", ["detached", "address reused"])
@@ -108,4 +117,5 @@ def test_a_copy_starts_if_it_cannot_displace_the_original(agents, tmp_path, case
     if case == "detached":
         expect_refusal(agents("-bind=127.0.0.9", config=config, data_dir=data, wait=False))
         shutil.rmtree(data / "serf")
+        (data / "copy-check").unlink()
     assert read_keys(agents("-bind=127.0.0.9", config=config, data_dir=data)) == keys

@@ -100,8 +100,13 @@ def test_a_recovered_copy_with_the_id_of_a_voter_does_not_displace_it(agents, tm
     source.start()
     wait_until_healthy(source)
     keys = write_keys(three.client, ["before"])
-    (data / "server-address").unlink()  # as if the original had been unreachable at the start
+    (data / "serf").rename(tmp_path / "serf")
     copy = recover_copy(agents, three, data, name, keeps_id=True)
+    assert read_keys(copy) == {}
+    copy.stop()
+    shutil.copytree(tmp_path / "serf", data / "serf", dirs_exist_ok=True)
+    (data / "copy-check").unlink()  # or it would stop itself
+    copy.start()
     assert "127.0.0.9" in problem(copy, "node_conflict")["Title"] and "127.0.0.9" in problem(source, "node_conflict")["Title"]
     three.servers["s2"].kill()
     keys |= write_keys(three.client, ["after"])

@@ -10,7 +10,7 @@ import uuid
 
 from faults.chaos.api import RECOVERY_SECONDS, Api, retry
 from faults.chaos.availability import wait_for_redundancy
-from faults.chaos.injection import full_disk, killed, paused, resume_replication, saved, slow_disk, using
+from faults.chaos.injection import dropping, full_disk, killed, paused, resume_replication, saved, slow_disk, using
 from faults.chaos.lost_writes import losing_writes
 from faults.chaos.problems import wait_until_listed
 from faults.chaos.workers import Worker, running, suspended
@@ -144,15 +144,15 @@ def recovered_copy(run, node, fault):
         if fault.variant == "new ID":
             identity.write_text(str(uuid.uuid4()))
         (data_of(spare) / "raft/peers.json").write_text(json.dumps([{"id": identity.read_text(), "address": f"{spare.address}:8300"}]))
-        spare.start()
-        if fault.variant == "same ID":  # past the first guard, which a lossy link may defeat too
-            spare.process.expect_exit()
-            wait_for(lambda: spare.died() or spare.get("/").status, RECOVERY_SECONDS, 0.1, "the copy to start or exit")
-            spare.kill()
-            (data_of(spare) / "server-address").unlink()
+        if fault.variant == "same ID":  # with the network down at its start, so that the first check finds nothing
+            with dropping(spare, "ip protocol { tcp, udp }"):
+                spare.start()
+                retry([spare], "GET", "/", until=lambda response: response.status)
+            assert spare.expect_end(RECOVERY_SECONDS) == 1 and "this data directory is a copy" in spare.log_text()
+        else:
             spare.start()
-        wait_until_listed(node, "cluster_conflict" if fault.variant == "new ID" else "node_conflict")
-        if fault.variant == "new ID":  # a quorum that is lost before anyone has seen both is a real loss
+            wait_until_listed(node, "cluster_conflict")
+            # A quorum that is lost before anyone has seen both is a real loss.
             wait_until_listed(spare, "cluster_conflict", Severity="critical")
         with killed(run, [server for server in run.topology.servers_beside(node) if server is not node]):
             time.sleep(fault.seconds)
@@ -224,9 +224,9 @@ def shrink(run, node, fault):
 
 
 def lead_from_old_disk(run, node, others):
-    """It cannot know better, but no other agent may use it. A peered cluster may: peering carries no log position."""
+    """It cannot know better, but no other agent or peer may use it."""
     wait_for_redundancy(others)
-    with suspended(using(run, [node, run.peer.node])), run.reachability.obstructed([{node}]):
+    with suspended(using(run, [node])), run.reachability.obstructed([{node}]):
         with killed(run, [node]):
             return_to_image(node)
         for server in (node, *others):

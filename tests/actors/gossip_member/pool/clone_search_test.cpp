@@ -15,6 +15,7 @@ namespace {
 struct identity {
   std::string name;
   char id;
+  bool is_server = false;
 };
 
 class cloned_pool {
@@ -64,6 +65,8 @@ class cloned_pool {
     return has_joined && holder().empty() && known && known->where == clone_->where;
   }
 
+  gossip::id_status clone_status() const { return clone_->pool->identity().status; }
+
  private:
   static std::string uuid_of(char id) {
     return std::string("00000000-0000-0000-0000-00000000000") + id;
@@ -73,6 +76,10 @@ class cloned_pool {
     return world_.start(as.name, {}, [&](gossip::pool_settings& settings) {
       settings.serf.tags = {
           {"role", "node"}, {"dc", "dc1"}, {"build", "1.22.7"}, {"id", uuid_of(as.id)}};
+      if (as.is_server) {
+        settings.serf.tags["role"] = "consul";
+        settings.serf.tags.insert({{"port", "8300"}, {"vsn", "2"}});
+      }
       settings.filter = {gossip::serf::pool_kind::lan, as.name, uuid_of(as.id), "dc1"};
     });
   }
@@ -105,6 +112,22 @@ void search(const identity& clone, const std::string& actions) {
   for (const char action : {'s', 'b', 'o', 'l', 'k', 'w'}) {
     if (std::ssize(actions) < size(2, 3) && !testing::Test::HasFailure())
       search(clone, actions + action);
+  }
+}
+
+TEST(clone_search, a_server_learns_from_gossip_alone_that_its_id_is_taken) {
+  using enum gossip::id_status;
+  for (const auto* name : {"web", "other"}) {
+    cloned_pool pool({name, '3', true});
+    EXPECT_EQ(pool.clone_status(), uncontested);
+    for (const char action : {'s', 'b', 's'})
+      pool.act(action);
+    EXPECT_EQ(pool.clone_status(), contested) << name;
+    for (const char action : {'w', 's'})
+      pool.act(action);
+    EXPECT_EQ(pool.clone_status(), taken) << name;
+    ASSERT_TRUE(pool.clone_succeeds_a_dead_original());
+    EXPECT_EQ(pool.clone_status(), in_use) << name;
   }
 }
 

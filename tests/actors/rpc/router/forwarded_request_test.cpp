@@ -32,6 +32,8 @@ struct played_server {
   std::vector<failure> refusals;
   std::atomic<int> asked{0};
   std::atomic<bool> last_was_forwarded{false};
+  std::atomic<bool> last_had_choice{false};
+  std::atomic<bool> is_reachable{true};
   written_ptr list;
 
   std::optional<failure> next(bool forwarded) {
@@ -49,6 +51,11 @@ router_actor::behavior_type server_behavior(played_server* server) {
         m::KvEntries found;
         found.mutable_meta()->set_index(static_cast<std::uint64_t>(get.options().wait_ms()));
         return found;
+      },
+      [server](const m::DatacentersQuery&) -> caf::result<m::Datacenters> {
+        if (!server->is_reachable)
+          return to_caf(never_sent);
+        return m::Datacenters();
       },
       // The first row counts the requests. The third response is corrupt.
       [server](const m::ServiceHealthQuery& query) {
@@ -68,6 +75,7 @@ router_actor::behavior_type server_behavior(played_server* server) {
         return found;
       },
       [server](const m::Propose& request) -> caf::result<m::CommandResult> {
+        server->last_had_choice = request.context().needs_current();
         if (const auto why = server->next(request.context().to_leader()))
           return to_caf(*why);
         m::CommandResult done;
@@ -201,8 +209,32 @@ TEST_F(router_among_others, does_not_pass_on_what_was_passed_on_to_it) {
 TEST_F(router_among_others, repeats_a_write_that_was_refused_or_never_sent) {
   start_follower_of("b");
   servers_["b"].refusals = {{errc::not_leader, ""}, never_sent, {errc::no_leader, ""}};
+  servers_["a"].refusals.assign(100, never_sent);
   EXPECT_EQ(put()->index(), 5u);
   EXPECT_EQ(servers_["b"].asked, 4);
+}
+
+TEST_F(router_among_others, relays_writes_until_a_probe_reaches_the_leader) {
+  start_follower_of("b");
+  servers_["b"].refusals = {never_sent};
+  servers_["b"].is_reachable = false;
+  ASSERT_TRUE(put() && put());
+  EXPECT_EQ(servers_["a"].asked, 2);
+  EXPECT_TRUE(servers_["a"].last_had_choice && !servers_["a"].last_was_forwarded);
+  servers_["b"].is_reachable = true;
+  for (int n = 0; n < 1000 && servers_["b"].asked == 1; ++n)
+    ASSERT_TRUE(put());
+  EXPECT_EQ(servers_["b"].asked, 2);
+  EXPECT_FALSE(servers_["b"].last_had_choice);
+}
+
+TEST_F(router_among_others, does_not_relay_a_relayed_write) {
+  start_follower_of("b");
+  servers_["b"].refusals.assign(1000, never_sent);
+  m::Propose propose;
+  propose.mutable_context()->set_needs_current(true);
+  EXPECT_EQ(ask<m::CommandResult>(propose).error().code, errc::no_leader);
+  EXPECT_EQ(servers_["a"].asked, 0);
 }
 
 TEST_F(router_among_others, never_repeats_a_write_that_may_have_been_done) {

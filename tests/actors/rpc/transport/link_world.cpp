@@ -106,6 +106,7 @@ test_node::test_node(test_node_options options)
   link::peer_links_needs needs;
   needs.options = options_.links;
   needs.own.set_node_id(options_.id);
+  needs.own.set_gossip_address(options_.gossip_address);
   needs.own.set_node("node-" + options_.id);
   needs.own.set_datacenter("dc1");
   needs.own.set_server(options_.server);

@@ -40,6 +40,7 @@ struct test_node_options {
   std::uint16_t port = 0;
   bool server = true;
   link::link_options links;
+  std::string gossip_address = {};
 };
 
 // The router answers KvGet with an entry of the key asked for, whose value has as many bytes as

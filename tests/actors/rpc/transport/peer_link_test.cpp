@@ -167,6 +167,33 @@ TEST_F(peer_links_test, bring_raft_messages_to_the_raft_peer_in_order) {
   EXPECT_EQ(a.raft_status_to("b").one_way_dropped(), 0U);
 }
 
+TEST(peer_links, take_a_leader_at_a_new_address_only_while_there_is_no_other) {
+  actors::leadership server;
+  server.set_facts({.log = {10, 5, 1}});
+  const auto nodes = std::make_shared<actors::node_directory>();
+  auto options = quick_options();
+  options.server = &server;
+  options.nodes = nodes;
+  test_node follower({.id = "b", .links = options});
+  test_node leader({.id = "a", .links = quick_options(), .gossip_address = "127.0.0.9:8301"});
+  leader.knows({follower.as_known()});
+  const auto received_with = [&](const std::string& configured) {
+    nodes->set_configured({{"a", configured}});
+    m::RaftMessage message;
+    message.set_to("b");
+    message.mutable_append_entries();
+    link::raft_sender(leader.directory())(std::move(message));
+    // The first may overtake it while the link connects.
+    for (int n = 0; n < 2; ++n)
+      EXPECT_TRUE(leader.ask<m::RaftStatus>(leader.to("b").raft_peer, m::RaftStatusQuery()));
+    return follower.traffic().raft_messages.load();
+  };
+  EXPECT_EQ(received_with("127.0.0.1:8300"), 0U);
+  EXPECT_EQ(received_with("127.0.0.9:8300"), 1U);
+  server.set_current_at(actors::leadership::clock::now() - 3s);
+  EXPECT_EQ(received_with("127.0.0.1:8300"), 2U);
+}
+
 TEST(peer_links, give_raft_a_connection_that_other_requests_neither_share_nor_keep_out) {
   auto options = quick_options();
   options.inbound_per_address_max = 1;

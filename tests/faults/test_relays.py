@@ -1,0 +1,67 @@
+"""An agent that reaches any member of a working quorum can read, write and renew."""
+
+import itertools
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from faults.chaos.api import retry
+from faults.chaos.availability import wait_for_redundancy
+from faults.test_access import ask
+from faults.test_outdated_servers import block
+from support.agent import wait_for
+
+
+def check_requests(node, session, key):
+    # A write on a connection that has not timed out yet would wait for it; a renewal is repeated.
+    assert node.put(f"/v1/session/renew/{session}", None, 15).status == 200
+    assert [node.put(f"/v1/kv/{key}/{n}?acquire={session}", n, 15).text for n in range(5)] == ["true"] * 5
+    assert node.put(f"/v1/kv/{key}?cas=0", 1, 15).text == "true"
+    assert node.get(f"/v1/kv/{key}?raw&consistent", 15).text == "1"
+    assert ask(node, "PUT", "/v1/kv/denied", "anonymous").status == 403
+    assert node.put("/v1/agent/service/register", {"Name": key}, 15).status == 200
+    wait_for(lambda: node.get(f"/v1/catalog/service/{key}", 15).json(), what="the agent's own write")
+
+
+@pytest.fixture
+def datacenter(start_datacenter):
+    started = start_datacenter(clients=1)
+    retry(started.servers, "PUT", "/v1/kv/items/0")
+    wait_for_redundancy(started.servers)
+    return started
+
+
+def test_a_client_needs_only_one_server(datacenter):
+    client = datacenter.nodes[-1]
+    session = client.put("/v1/session/create", {"TTL": "60s"}).json()["ID"]
+    for count in (1, 2):
+        for number, unreachable in enumerate(itertools.combinations(datacenter.servers, count)):
+            block(client, *unreachable)
+            check_requests(client, session, f"cut-{count}-{number}")
+
+
+def blocking_queries(server):
+    return sum(row["Value"] for row in server.get("/v1/agent/metrics").json()["Gauges"] if row["Name"].endswith("queries_blocking"))
+
+
+@pytest.mark.parametrize("fault", ["cut from the leader", "cannot dial the leader", "stalled disk"])
+def test_a_follower_serves_its_own_api_through_the_others(datacenter, fault):
+    leader, follower = datacenter.leader(), datacenter.followers()[0]
+    session = retry([follower], "PUT", "/v1/session/create", {"TTL": "60s"}).json()["ID"]
+    leader.put("/v1/kv/key", 1)
+    path = f"/v1/kv/key?raw&wait=60s&index={follower.get('/v1/kv/key').headers['x-consul-index']}"
+    before = blocking_queries(follower)
+    with ThreadPoolExecutor() as pool:
+        watches = [pool.submit(follower.get, path + mode, 20) for mode in ("", "&consistent", "&stale")]
+        wait_for(lambda: blocking_queries(follower) >= before + 3, what="the watches")
+        if fault == "stalled disk":
+            follower.slow_disk(60_000)
+        else:
+            block(follower, *([leader] if fault == "cut from the leader" else []))
+            block(leader)
+            leader.network.run("nft", f"add rule ip rpc in ip saddr {follower.address} tcp dport 8300 drop")
+        leader.put("/v1/kv/key", 2)
+        assert follower.get("/v1/kv/key?raw", 20).text == "2"
+        assert [watch.result().text for watch in watches] == ["2"] * 3
+    follower.slow_disk(0)  # a registration needs its disk
+    check_requests(follower, session, "own")
