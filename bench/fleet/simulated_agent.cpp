@@ -132,7 +132,7 @@ void simulated_agent::forward(Request request, server_link::response_handler don
 void simulated_agent::send(const std::shared_ptr<forwarded>& request) {
   const auto now = steady_clock::now();
   request->schedule.on_sent(now);
-  const auto next = *servers_.find(request->options == nullptr, now);
+  const auto next = *servers_.find(request->options == nullptr, true, now);
   request->context->set_to_leader(next.to_the_leader);
   link_to(next.id).request(*request->content,
                            [this, request, by = next.id](m::result<std::string> response) {

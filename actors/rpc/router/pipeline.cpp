@@ -207,13 +207,15 @@ bool router_state::dispatch(routed_request& request) {
     make_response_promise().deliver(m::to_actor_message(std::move(**outcome)));
     return false;
   }
+  // During an election, Raft holds what it can: this server may win.
+  if (const auto* server = needs_.leads; server != nullptr && !server->leads() &&
+                                         type.context(request.message()).to_leader() &&
+                                         type.is_for_the_leader(request.message())) {
+    if (const auto leader = server->leader(); leader || type.is.responds_before_commit)
+      return refuse({m::errc::not_leader, leader ? *leader : ""});
+  }
   if (type.route(request.message(), *this))
     return false;
-  if (type.is.responds_before_commit && type.context(request.message()).to_leader() &&
-      needs_.leads != nullptr && !needs_.leads->leads()) {
-    const auto leader = needs_.leads->leader();
-    return refuse({m::errc::not_leader, leader ? *leader : ""});
-  }
   const auto& handler = needs_.handlers[type.is.by];
   if (!handler)
     return refuse(type.without_handler());

@@ -202,6 +202,8 @@ TEST_F(router_among_others, does_not_pass_on_what_was_passed_on_to_it) {
   m::Propose propose;
   propose.mutable_context()->set_to_leader(true);
   propose.mutable_command()->mutable_kv()->mutable_entry()->set_key("k");
+  EXPECT_EQ(ask<m::CommandResult>(propose).error().detail, "b");
+  leads_.leader_is("");
   EXPECT_EQ(ask<m::CommandResult>(propose)->index(), 77u);
   EXPECT_EQ(asked(), 0);
 }
