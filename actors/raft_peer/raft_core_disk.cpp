@@ -43,8 +43,12 @@ void raft_core::hand_over_if_disk_lags(time_point now) {
   }
   const auto tolerated = std::clamp(write_wait(now) / stall_factor, prompt_write(), slowest);
   const bool is_quorum_slow = uncommitted != writes_.end() && now - uncommitted->since > tolerated;
-  if (overtaken_ && now >= hand_over_at_ && !is_quorum_slow)
-    output_.hands_over_for_disk = transfer_leadership(std::nullopt, now).has_value();
+  if (!overtaken_ || now < hand_over_at_ || is_quorum_slow)
+    return;
+  output_.hands_over_for_disk = transfer_leadership(std::nullopt, now).has_value();
+  // The successor must catch up, and then store its vote.
+  if (auto& transfer = std::get<leader>(role_).handing_over; transfer && tolerated > prompt_write())
+    transfer->due += 2 * tolerated;
 }
 
 // An election needs the candidate's sync and then a voter's, which may be as slow as this one.
