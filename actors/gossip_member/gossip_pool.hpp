@@ -212,8 +212,7 @@ class gossip_pool {
   std::optional<pool_output::id_conflict> find_id_conflict(
       const std::vector<swim::remote_record>& records, bool is_joining) const;
   void note_name_holder(const std::vector<swim::remote_record>& records);
-  void note_id_holder(const std::vector<swim::remote_record>& records, bool is_join,
-                      swim::time_point now);
+  void note_id_holder(const std::vector<swim::remote_record>& records, bool is_join);
   void note_ping(const wire::ping& message);
   bool is_elsewhere(const swim::remote_record& record) const;
   void note_name_conflict(swim::member_number about, const endpoint& claimed, swim::time_point now);
@@ -261,8 +260,7 @@ class gossip_pool {
   pool_counters counters_;
   pool_identity identity_;
   bool tracks_id_ = serf::is_consul_server(settings_.serf.tags);
-  int id_sightings_ = 0;  // in a row
-  swim::time_point id_first_seen_;
+  std::optional<std::uint32_t> holder_ping_;
   std::optional<endpoint> name_holder_;
   std::uint32_t alias_ping_ = 0;
   struct {

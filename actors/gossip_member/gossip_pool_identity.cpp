@@ -74,24 +74,37 @@ void gossip_pool::note_name_holder(const std::vector<swim::remote_record>& recor
   put(ping, false);
 }
 
-void gossip_pool::note_id_holder(const std::vector<swim::remote_record>& records, bool is_join,
-                                 swim::time_point now) {
-  constexpr int sightings_min = 3;  // one member may have been paused
-  constexpr int probe_intervals_min = 55;
+void gossip_pool::note_id_holder(const std::vector<swim::remote_record>& records, bool is_join) {
   if (!tracks_id_)
     return;
-  const bool is_held = std::ranges::any_of(records, [this](const swim::remote_record& one) {
+  const auto holder = std::ranges::find_if(records, [this](const swim::remote_record& one) {
     return node_id_in(directory_.identity(one.identity).meta) == settings_.filter.node_id &&
            is_elsewhere(one);
   });
-  id_sightings_ = is_held ? id_sightings_ + 1 : 0;
-  if (id_sightings_ == 1)
-    id_first_seen_ = now;
-  if (identity_.status == id_status::uncontested && !(is_held && is_join))
+  if (identity_.status == id_status::uncontested && (holder == records.end() || !is_join))
     return;
-  const bool lasts = id_sightings_ >= sightings_min &&
-                     now - id_first_seen_ >= probe_intervals_min * settings_.swim.probe_interval;
-  identity_.status = lasts ? id_status::taken : id_status::contested;
+  if (identity_.status == id_status::uncontested || holder == records.end())
+    identity_.status = id_status::contested;
+  if (holder == records.end())
+    return;
+  // Through other members, since a firewall may keep a copy from its original alone.
+  constexpr int relays_max = 3;
+  wire::indirect_ping ping;
+  ping.sequence_number = holder_ping_.emplace(static_cast<std::uint32_t>(random_()));
+  ping.target = directory_.where(holder->identity);
+  ping.node = directory_.name(holder->about);
+  ping.source = settings_.advertise;
+  ping.source_node = name();
+  int relays = 0;
+  for (const auto& relay : records) {
+    if (!is_elsewhere(relay) || relay.about == holder->about || ++relays > relays_max)
+      continue;
+    pool_output::datagram request;
+    request.to = directory_.where(relay.identity);
+    writer_.start();
+    writer_.add(ping);
+    put(request, false);
+  }
 }
 
 void gossip_pool::note_ping(const wire::ping& message) {
@@ -102,6 +115,7 @@ void gossip_pool::note_ping(const wire::ping& message) {
   }
   if (!tracks_id_ || message.node != name())
     return;
+  holder_ping_.reset();  // this may be that ping
   const auto sender = serf_.find(message.source_node);
   if (sender && sender->tags.contains("dc") &&
       (!serf::is_consul_server(sender->tags) ||

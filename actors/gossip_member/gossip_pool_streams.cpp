@@ -186,7 +186,7 @@ result<std::uint32_t> gossip_pool::take_push_pull(std::string_view body, push_pu
   if (!reader || reader->failed())
     return failure{errc::bad_request, "failed to decode push/pull state"};
   if (!kind.is_inbound)
-    note_id_holder(records, kind.is_join, now);
+    note_id_holder(records, kind.is_join);
   if (kind.is_join) {
     auto why = filter_.refuse(candidates);
     if (const auto conflict = find_id_conflict(records, !kind.is_inbound)) {

@@ -10,7 +10,7 @@ namespace troupe::actors::gossip {
 enum class id_status : std::uint8_t {
   uncontested,
   contested,  // it has joined a pool that knew its ID at another address, as also after a move
-  taken,      // that address has stayed alive for longer than any failure goes unnoticed
+  taken,      // another process has acknowledged a ping there
   in_use,     // a client agent or another datacenter has probed it here; final
 };
 

@@ -59,6 +59,7 @@ class node:
     def __init__(self, name, address, home, settings, disk_megabytes, clock_ahead=0, sealing=None):
         self.sealing = sealing  # a folder of configuration
         self.name, self.address, self.home = name, address, home
+        (home / "log").touch()
         self.label = name  # in failure messages
         self.is_server = settings.get("server", False)
         self.network = namespaces.network()

@@ -99,6 +99,34 @@ def test_servers_that_all_moved_at_once_outlive_the_start_of_a_former_host(start
         retry([server], "PUT", "/v1/kv/key")
 
 
+@pytest.mark.safety
+def test_a_copy_that_reaches_all_but_its_original_stops(start_datacenter):
+    (original, *_), (copy, *_) = three_copies(start_datacenter)
+    with dropping(copy, f"ip saddr {original.address}"):
+        copy.start()
+        assert copy.expect_end(60) == 1 and "this data directory is a copy" in copy.log_text()
+
+
+@pytest.mark.safety
+def test_a_server_that_was_recovered_on_another_host_outlives_the_return_of_the_former_site(start_datacenter):
+    former, (recovered, *_) = three_copies(start_datacenter)
+    for server in former:
+        server.kill()
+    data = recovered.disk / "data"
+    (data / "raft/peers.json").write_text(json.dumps([{"id": (data / "node-id").read_text(), "address": f"{recovered.address}:8300"}]))
+    recovered.start()
+    retry([recovered], "PUT", "/v1/kv/after")
+    assert (data / "copy-check").exists()
+    with dropping(recovered, "ip protocol { tcp, udp }"):
+        for server in former:
+            server.start()
+        for server in former:
+            retry([server], "GET", "/v1/kv/key")
+    wait_for(lambda: not (data / "copy-check").exists(), 60, what="its decision")
+    problem(Api(recovered, 15), "cluster_conflict")
+    assert recovered.get("/v1/kv/after").status == 200 and not any(server.died() for server in former)
+
+
 @pytest.mark.parametrize("index", [0, 3], ids=["server", "client"])
 def test_a_node_that_advertises_another_of_its_addresses_is_no_copy(start_datacenter, index):
     datacenter = start_datacenter(clients=1, **PLAIN)

@@ -37,9 +37,13 @@ std::string copy_core::next_probe(const server_survey& survey, gossip::id_status
   const bool was_moving = std::exchange(is_moving_, !configured.empty() && configured != address_);
   was_live_ = was_live_ || survey.own.report().is_live();
   is_taken_ = status == taken;
-  if (status == in_use)
+  const auto servers = survey.own.status.configuration().servers_size();
+  if (first_servers_ == 0)
+    first_servers_ = servers;
+  if (status == in_use || servers > first_servers_)
     former_.clear();
   auto address = address_elsewhere(survey);
+  probes_former_ = address.empty() && !is_moving_;
   // Both may be probing while a move commits. The one that has moved then stops first.
   needs_second_probe_ = !address.empty() && !is_moving_;
   has_found_id_ = has_found_id_ && needs_second_probe_;
@@ -53,8 +57,14 @@ std::string copy_core::next_probe(const server_survey& survey, gossip::id_status
   return was_moving ? std::exchange(former_, {}) : former_;
 }
 
-bool copy_core::must_stop(bool has_found_id) {
-  const bool found_before = std::exchange(has_found_id_, has_found_id || is_taken_);
+bool copy_core::must_stop(found other) {
+  // This server may have writes of its own. If the former site has returned, the operator chooses.
+  if (probes_former_) {
+    if (other == found::newer_process)
+      former_.clear();
+    return other == found::older_process;
+  }
+  const bool found_before = std::exchange(has_found_id_, other != found::nothing || is_taken_);
   return has_found_id_ && (found_before || !needs_second_probe_);
 }
 

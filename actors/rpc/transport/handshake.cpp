@@ -204,16 +204,14 @@ void dial(asio::io_context& io, const dial_plan& plan,
   const auto target = parse_endpoint(plan.to);
   if (!target)
     return asio::post(io, [attempt, why = target.error().detail] { attempt->fail(why); });
-  const auto on_verdict = [attempt, shared_done, own = plan.own](std::string_view body) {
+  const auto on_verdict = [attempt, shared_done, tell = plan.on_verdict](std::string_view body) {
     const auto verdict = parse_verdict(body);
     if (!verdict)
       return attempt->fail(verdict.error().detail, messages::error_reason::handshake_failed);
+    if (tell)
+      tell(*verdict);
     if (!verdict->accepted())
-      return attempt->fail("refused: " + verdict->reason(),
-                           verdict->from().node_id() == own.node_id() &&
-                                   verdict->from().gossip_address() != own.gossip_address()
-                               ? messages::error_reason::node_conflict
-                               : messages::error_reason());
+      return attempt->fail("refused: " + verdict->reason());
     (*shared_done)(attempt->release(verdict->from()));
   };
   auto on_connected = [attempt, on_verdict, plan, began = steady_now()](const error_code& why,

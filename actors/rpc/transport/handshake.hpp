@@ -43,6 +43,7 @@ struct dial_plan {
   net::stream_maker make_stream = net::make_plain_stream;
   std::chrono::nanoseconds connect_time = std::chrono::nanoseconds::max();          // for TCP alone
   std::function<void(std::chrono::nanoseconds round_trip)> on_connected = nullptr;  // TCP has
+  std::function<void(const messages::LinkVerdict&)> on_verdict = nullptr;
 };
 
 // Calls `done` exactly once, later. Fails with errc::io and the end of a sentence as its detail:

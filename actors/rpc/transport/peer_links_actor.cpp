@@ -245,6 +245,8 @@ m::LinkVerdict peer_links::judge(const m::LinkGreeting& greeting,
                                  const net::peer_identity& peer) const {
   m::LinkVerdict verdict;
   *verdict.mutable_from() = needs_.own;
+  if (greeting.node_id() == needs_.own.node_id())
+    verdict.set_uptime_ms((steady_now() - started_) / std::chrono::milliseconds{1});
   const auto counted = inbound_by_address_.find(counted_as(greeting, peer.address));
   const auto from_there = counted == inbound_by_address_.end() ? 0 : counted->second;
   if (closed_ || porters_.empty() || (is_draining_ && !is_raft_peer(greeting)))

@@ -15,6 +15,7 @@
 
 #include "actors/rpc/transport/link_porter_actor.hpp"
 #include "actors/rpc/transport/peer_link_actor.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log_limit.hpp"
 
 namespace troupe::actors::link {
@@ -97,6 +98,7 @@ class peer_links : public io_actor<peer_links_actor> {
 
   peer_links_needs needs_;
   prng random_;
+  time_point started_ = steady_now();
   std::shared_ptr<const served_counts> counts_;
   std::vector<porter> porters_;
   std::unique_ptr<greeter> greeter_;

@@ -9,14 +9,20 @@
 #include "actors/rpc/transport/greeting.hpp"
 #include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/fatal.hpp"
+#include "actors/runtime/outside.hpp"
 #include "actors/telemetry/log.hpp"
-#include "messages/error_reason.hpp"
 #include "messages/network/host_port.hpp"
 #include "storage/data_dir/quorum_recovery.hpp"
 
 namespace troupe::agent {
 
 namespace {
+
+using actors::cluster_monitor::found;
+
+std::uint64_t wall_clock_ms() {
+  return static_cast<std::uint64_t>(actors::unix_now_ns() / 1'000'000);
+}
 
 // Covers one lost SYN. A moved server waits this long at its start.
 constexpr std::chrono::milliseconds probe_connect_timeout{1200};
@@ -70,14 +76,15 @@ messages::result<void> copy_check::at_start(
     if (auto loaded = load_tls(); !loaded)
       return loaded;
     boost::asio::io_context io;
-    probe(io, last, [&](bool has_found_id) {
-      is_there = has_found_id;
+    probe(io, last, [&](found other) {
+      is_there = other != found::nothing;
       io.stop();
     });
     io.run();
   }
   if (is_there)
     return refuse(last);
+  moved_at_ms_ = has_moved ? wall_clock_ms() : storage::number_field(known, "moved_at");
   core_ = {address_, has_moved ? last : known["former"], has_moved && !recovers};
   store_former();
   return {};
@@ -93,25 +100,35 @@ void copy_check::on_survey(boost::asio::io_context& io,
   is_probing_ = !address.empty();
   if (!is_probing_)
     return;
-  probe(io, address, [self = shared_from_this(), address](bool has_found_id) {
+  probe(io, address, [self = shared_from_this(), address](found other) {
     self->is_probing_ = false;
-    if (self->core_.must_stop(has_found_id))  // without a leave, which would remove the other
+    if (self->core_.must_stop(other))  // without a leave, which would remove the other
       actors::fatal(self->refuse(address).detail);
   });
 }
 
 void copy_check::probe(boost::asio::io_context& io, const std::string& address,
-                       std::function<void(bool)> done) {
+                       std::function<void(found)> done) {
   const auto parts = messages::cut_port(address);
   plan_.to = {std::string(parts.host), messages::parse_port(parts.port.value_or("")).value_or(0)};
-  actors::link::dial(io, plan_, [done = std::move(done)](const auto& made) {
-    done(!made && made.error().reason == messages::error_reason::node_conflict);
-  });
+  const auto other = std::make_shared<found>(found::nothing);
+  plan_.on_verdict = [other, own = plan_.own, moved_at = moved_at_ms_](const auto& verdict) {
+    // The address may still lead to this process.
+    if (verdict.from().node_id() != own.node_id() ||
+        verdict.from().gossip_address() == own.gossip_address())
+      return;
+    const bool is_newer =
+        verdict.has_uptime_ms() && moved_at + verdict.uptime_ms() < wall_clock_ms();
+    *other = is_newer ? found::newer_process : found::older_process;
+  };
+  actors::link::dial(io, plan_, [other, done = std::move(done)](const auto&) { done(*other); });
 }
 
 void copy_check::store_former() {
-  store(core_.former().empty() ? storage::checked_fields()
-                               : storage::checked_fields{{"former", core_.former()}});
+  store(core_.former().empty()
+            ? storage::checked_fields()
+            : storage::checked_fields{{"former", core_.former()},
+                                      {"moved_at", std::to_string(moved_at_ms_)}});
 }
 
 void copy_check::store(storage::checked_fields fields) {
@@ -132,9 +149,9 @@ messages::failure copy_check::refuse(const std::string& holder) {
   store({{"holder", holder}, {"id", plan_.own.node_id()}});
   return {messages::errc::conflict,
           fmt::format("this data directory is a copy or a former disk of the server that was found "
-                      "running at {}. Open it with -drill, or empty it and join with another "
-                      "node_name. If that server is gone for good, delete {}. See "
-                      "cluster-identity.md#cloned-nodes",
+                      "running at {}. To keep this one instead, stop that server for good and "
+                      "delete {}. Otherwise open it with -drill, or join with an empty data "
+                      "directory and another node_name. See cluster-identity.md#cloned-nodes",
                       holder, file_.string())};
 }
 

@@ -30,7 +30,7 @@ class copy_check : public std::enable_shared_from_this<copy_check> {
 
  private:
   void probe(boost::asio::io_context& io, const std::string& address,
-             std::function<void(bool has_found_id)> done);
+             std::function<void(actors::cluster_monitor::found)> done);
   void store_former();
   void store(storage::checked_fields fields);
   messages::failure refuse(const std::string& holder);
@@ -40,6 +40,7 @@ class copy_check : public std::enable_shared_from_this<copy_check> {
   actors::link::dial_plan plan_;
   actors::cluster_monitor::copy_core core_;
   storage::checked_fields stored_;
+  std::uint64_t moved_at_ms_ = 0;  // Unix time
   bool is_probing_ = false;
 };
 

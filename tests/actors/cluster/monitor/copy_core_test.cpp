@@ -41,7 +41,7 @@ TEST(copy_core, exactly_one_of_two_stops_and_not_the_one_that_follows_the_leader
       const bool both_respond = runs[0] && runs[1] && round >= meet;
       for (const std::size_t n : {0, 1}) {
         if (runs.at(n) && !cores.at(n).next_probe({own.at(n), {witness}}, contested).empty())
-          runs.at(n) = !cores.at(n).must_stop(both_respond);
+          runs.at(n) = !cores.at(n).must_stop(both_respond ? found::older_process : found::nothing);
       }
     }
     EXPECT_NE(runs[0], runs[1]) << choice;
@@ -66,9 +66,17 @@ TEST(copy_core, a_recovered_server_looks_for_its_original_from_a_join_until_it_h
   const server_survey survey{server("a", "new", true), {}};
   EXPECT_EQ(core.next_probe(survey, uncontested), "");
   EXPECT_EQ(core.next_probe(survey, contested), "old");
-  EXPECT_FALSE(core.must_stop(false));
+  EXPECT_FALSE(core.must_stop(found::nothing));
   EXPECT_EQ(core.next_probe(survey, taken), "old");
-  EXPECT_TRUE(core.must_stop(false));
+  EXPECT_FALSE(core.must_stop(found::nothing));
+  EXPECT_TRUE(core.must_stop(found::older_process));
+
+  auto returned = core;
+  EXPECT_FALSE(returned.must_stop(found::newer_process));
+  EXPECT_EQ(returned.next_probe(survey, taken), "");
+  auto grown = survey;
+  grown.own.status.mutable_configuration()->add_servers()->set_id("c");
+  EXPECT_EQ(copy_core(core).next_probe(grown, taken), "");
   EXPECT_EQ(core.next_probe(survey, in_use), "");
   EXPECT_EQ(core.former(), "");
 }

@@ -65,6 +65,7 @@ class cloned_pool {
     return has_joined && holder().empty() && known && known->where == clone_->where;
   }
 
+  void kill_original() { world_.kill(original_); }
   gossip::id_status clone_status() const { return clone_->pool->identity().status; }
 
  private:
@@ -120,14 +121,14 @@ TEST(clone_search, a_server_learns_from_gossip_alone_that_its_id_is_taken) {
   for (const auto* name : {"web", "other"}) {
     cloned_pool pool({name, '3', true});
     EXPECT_EQ(pool.clone_status(), uncontested);
-    for (const char action : {'s', 'b', 's'})
-      pool.act(action);
-    EXPECT_EQ(pool.clone_status(), contested) << name;
-    for (const char action : {'w', 's'})
-      pool.act(action);
+    pool.act('s');
     EXPECT_EQ(pool.clone_status(), taken) << name;
     ASSERT_TRUE(pool.clone_succeeds_a_dead_original());
     EXPECT_EQ(pool.clone_status(), in_use) << name;
+    cloned_pool moved({name, '3', true});
+    moved.kill_original();
+    moved.act('s');
+    EXPECT_EQ(moved.clone_status(), contested) << name;
   }
 }
 
