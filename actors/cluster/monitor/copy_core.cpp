@@ -33,7 +33,7 @@ std::string copy_core::address_elsewhere(const server_survey& survey) const {
 
 std::string copy_core::next_probe(const server_survey& survey, gossip::id_status status) {
   using enum gossip::id_status;
-  const auto configured = address_in(survey.own.status.configuration(), survey.own.id);
+  auto configured = address_in(survey.own.status.configuration(), survey.own.id);
   const bool was_moving = std::exchange(is_moving_, !configured.empty() && configured != address_);
   was_live_ = was_live_ || survey.own.report().is_live();
   is_taken_ = status == taken;
