@@ -230,9 +230,12 @@ def test_tokens_are_verified_by_the_provider_that_an_intention_names(agents, env
         permit(agent, *(allow(of(name), PathPrefix=f"/{name}") for name in ("remote", "stranger", "misnamed")))
         answered_with(403, port)
         reaches(port, back, "/remote", headers=bearer(other_key))
-        assert statuses(port, "/stranger", "/misnamed", headers=bearer(other_key)) == [401, 401]
-        for name, cause in (("stranger", "error"), ("misnamed", "san")):
-            assert int(envoys.admin("back", f"/stats?filter=jwks_cluster_{name}.ssl.fail_verify_{cause}").split()[1]) > 0
+
+        def has_failed_to_verify(name, cause):  # Envoy also responds with 401 while the provider's cluster is warming
+            assert statuses(port, "/stranger", "/misnamed", headers=bearer(other_key)) == [401, 401]
+            return int(envoys.admin("back", f"/stats?filter=jwks_cluster_{name}.ssl.fail_verify_{cause}").split()[1]) > 0
+
+        wait_for(lambda: has_failed_to_verify("stranger", "error") and has_failed_to_verify("misnamed", "san"), what="both TLS errors")
         provider("remote", local(key))
         answered_with(401, port, "/remote", headers=bearer(other_key))
         reaches(port, back, "/remote", headers=bearer())

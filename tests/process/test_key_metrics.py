@@ -68,6 +68,7 @@ def test_a_follower_with_a_slow_disk_stands_out_and_a_removed_one_disappears(age
     assert slow.put("/v1/agent/leave").status == 200
     eventually(lambda: value(leader, "raft_peers") == 2 and slow_id not in scrape(leader))
     assert fast_id in scrape(leader)
+    assert slow.process.wait(30) == 0
 
 
 def test_timeouts_are_counted_and_a_transfer_is_not(agents):

@@ -73,6 +73,7 @@ def test_who_joins_and_leaves_at_once_is_known_to_have_left(agents):
     wait_for(lambda: client.put(f"/v1/agent/join/127.0.0.1:{server.ports['serf_lan']}").status == 200, what="it to join")
     assert client.put("/v1/agent/leave").status == 200
     assert states_of(server)["n2"] == 3
+    assert client.process.wait(20) == 0
 
 
 @pytest.mark.parametrize("how", ["leave", signal.SIGTERM, signal.SIGINT])
