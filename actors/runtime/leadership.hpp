@@ -13,7 +13,6 @@
 #include "actors/runtime/elapsed_clock.hpp"
 #include "actors/runtime/latest.hpp"
 #include "messages/cluster/history.hpp"
-#include "messages/limits/freshness.hpp"
 
 namespace troupe::actors {
 
@@ -112,7 +111,7 @@ class leadership {
   // The lag of the state. It grows by itself, so also while the raft_peer is blocked.
   std::chrono::milliseconds last_contact(clock::time_point now = clock::now()) const {
     const auto current_at = current_at_.load();
-    if (current_at >= (leads() ? now - messages::limits::leader_lag_ignored : now))
+    if (current_at >= (leads() ? now - messages::leader_lag_ignored : now))
       return std::chrono::milliseconds{0};
     return std::chrono::duration_cast<std::chrono::milliseconds>(now - current_at);
   }

@@ -1,6 +1,7 @@
 // Names one line of writes. Indexes are comparable only within a history.
 #pragma once
 
+#include <chrono>
 #include <compare>
 #include <cstdint>
 #include <string>
@@ -8,6 +9,9 @@
 #include "messages/cluster/cluster_id.hpp"
 
 namespace troupe::messages {
+
+// A sound leader is always a heartbeat and a batch behind its proof, and clients expect a lag of 0.
+inline constexpr std::chrono::milliseconds leader_lag_ignored{500};
 
 struct history_id {
   std::uint64_t cluster = 0;  // 0: none yet

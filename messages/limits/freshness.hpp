@@ -9,8 +9,6 @@ using namespace std::chrono_literals;
 
 // Agents leave a server that lags by more, if another does not. Longer than a usual election.
 inline constexpr auto outdated_after = 2s;
-// A sound leader is always a heartbeat and a batch behind its proof, and clients expect a lag of 0.
-inline constexpr auto leader_lag_ignored = 500ms;
 // While every server is outdated, how often an agent looks for a current one.
 inline constexpr auto server_probe_interval = 1s;
 inline constexpr auto server_probe_interval_per_member = 500us;  // in a large pool

@@ -212,7 +212,7 @@ event history_core::observe_other(const report& from, instant now) {
   }
   if (std::ranges::count(from.ran_beside, known_.followed) > 0)
     reject(from.of, from.claim);
-  if (own_claim_ != 0 && other.live_at > own_claim_at_ + messages::limits::leader_lag_ignored &&
+  if (own_claim_ != 0 && other.live_at > own_claim_at_ + messages::leader_lag_ignored &&
       ran_beside_.size() < histories_max && std::ranges::count(ran_beside_, from.of) == 0)
     ran_beside_.push_back(from.of);
   return follow_if_due(now);
