@@ -18,6 +18,7 @@ from support.sidecar_hosts import hosts_of
 {marker}
 def test_a(agents, tmp_path):
     one = agents()
+    wait_for(lambda: "agent running" in one.log_text())  # a leader may be elected before that
     pid = one.process.pid
 {body}
 """
