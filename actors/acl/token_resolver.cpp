@@ -4,6 +4,7 @@
 
 #include "actors/runtime/freshness.hpp"
 #include "actors/runtime/hold_timeout.hpp"
+#include "actors/runtime/query_ticket.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "messages/limit_reached.hpp"
 #include "messages/limits.hpp"
@@ -28,9 +29,8 @@ constexpr auto short_idle_max = 10min;
 
 }  // namespace
 
-token_resolver::token_resolver(std::shared_ptr<told_access> target, std::uint64_t first_ticket,
-                               std::minstd_rand random)
-    : target_(std::move(target)), last_ticket_(first_ticket), random_(random) {
+token_resolver::token_resolver(std::shared_ptr<told_access> target, std::minstd_rand random)
+    : target_(std::move(target)), random_(random) {
   tokens_[""].exists = true;
 }
 
@@ -152,7 +152,7 @@ std::chrono::milliseconds token_resolver::wait_for(const std::string& secret) co
 
 void token_resolver::send(const std::string& secret, followed& token, time_point now) {
   const auto wait = token.index == 0 ? 0ms : wait_for(secret);
-  token.ticket = ++last_ticket_;
+  token.ticket = new_query_ticket();
   token.sent_at = now;
   token.due = now + with_most_jitter(wait) + timeout_after_hold(response_margin);
   in_flight_[token.ticket] = secret;

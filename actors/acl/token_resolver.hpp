@@ -31,9 +31,7 @@ class token_resolver {
     std::vector<std::function<void()>> ready;       // callbacks of resolve()
   };
 
-  // Tickets count up from `first_ticket`.
-  token_resolver(std::shared_ptr<told_access> target, std::uint64_t first_ticket,
-                 std::minstd_rand random);
+  token_resolver(std::shared_ptr<told_access> target, std::minstd_rand random);
 
   // `then` is ready once told_access can decide about the token.
   void resolve(const std::string& secret, std::function<void()> then, time_point now);
@@ -72,7 +70,6 @@ class token_resolver {
   void drop(table::iterator place);
 
   std::shared_ptr<told_access> target_;
-  std::uint64_t last_ticket_;
   std::minstd_rand random_;
   table tokens_;                                    // by secret
   std::map<std::uint64_t, std::string> in_flight_;  // secrets by ticket

@@ -14,6 +14,7 @@
 #include "actors/runtime/access_changes.hpp"
 #include "actors/runtime/cancelled.hpp"
 #include "actors/runtime/errors.hpp"
+#include "actors/runtime/follower.hpp"
 #include "actors/runtime/hold_timeout.hpp"
 #include "actors/runtime/next_tick.hpp"
 #include "actors/runtime/outside.hpp"
@@ -32,13 +33,11 @@ namespace troupe::actors::leaves {
 namespace {
 
 constexpr auto sign_margin = std::chrono::seconds{3};
-constexpr std::chrono::seconds roots_pause{3};  // after a query for them that failed
 constexpr std::chrono::seconds date_check_interval{5};
 // In the core this node stands among its services, by the name that none has.
 const std::string this_node;
 constexpr std::uint64_t own_question = 0;
-constexpr nanoseconds own_pause_min = std::chrono::seconds{1};  // after it got none
-constexpr nanoseconds own_pause_max = std::chrono::minutes{1};
+constexpr backoff own_backoff{std::chrono::seconds{1}, std::chrono::seconds{48}, 25};
 
 m::OwnCredentials authorities_of(const m::CaRoots& all) {
   m::OwnCredentials credentials;
@@ -154,11 +153,10 @@ class leaf_keeper_state {
     auto next = std::min(core_.next_deadline(), own_due_);
     if (!core_.is_empty())
       next = std::min(next, dates_due_);
-    if ((needs_.keep || !core_.is_empty()) && !asks_for_roots_) {
-      if (roots_due_ <= now())
+    if (needs_.keep || !core_.is_empty()) {
+      if (roots_.due() <= now())
         ask_for_roots();
-      else
-        next = std::min(next, roots_due_);
+      next = std::min(next, roots_.due());
     }
     tick_.send_at(self_, next);
   }
@@ -171,10 +169,10 @@ class leaf_keeper_state {
 
   void deliver(std::uint64_t id, messages::result<m::LeafCertificate> leaf) {
     if (id == own_question) {
-      own_pause_ = leaf ? nanoseconds{0} : std::clamp(own_pause_ * 2, own_pause_min, own_pause_max);
+      own_failures_ = leaf ? 0 : own_failures_ + 1;
       if (leaf)
         return ask_for_own(leaf->modify_index());
-      own_due_ = now() + own_pause_;
+      own_due_ = now() + own_backoff.delay(own_failures_ - 1, jitter_());
       return;
     }
     auto waiting = promises_.extract(id);
@@ -261,22 +259,19 @@ class leaf_keeper_state {
   }
 
   void ask_for_roots() {
-    asks_for_roots_ = true;
     auto query = as_this_node<m::CaRootsQuery>();
-    query.mutable_options()->set_min_index(roots_index_);
+    roots_.start(query);
     self_->request(needs_.router, caf::infinite, std::move(query))
         .then(
             [this](const m::CaRoots& all) {
-              asks_for_roots_ = false;
-              roots_index_ = all.meta().index();
+              roots_.on_response(position_of(all.meta()));
               core_.on_roots(all);
               if (needs_.keep)
                 needs_.keep(authorities_of(all));
               go_on();
             },
-            [this](const caf::error&) {
-              asks_for_roots_ = false;
-              roots_due_ = now() + roots_pause;
+            [this](const caf::error& why) {
+              roots_.on_failure(from_caf(why), now());
               go_on();
             });
   }
@@ -288,12 +283,10 @@ class leaf_keeper_state {
   leaf_core core_;
   std::map<std::uint64_t, promise> promises_;
   std::uint64_t last_id_ = 0;
-  std::uint64_t roots_index_ = 0;
-  bool asks_for_roots_ = false;
-  time_point roots_due_ = time_point::min();
+  follower<> roots_;
   time_point own_due_ = time_point::max();
   time_point dates_due_;
-  nanoseconds own_pause_{0};
+  int own_failures_ = 0;
   std::minstd_rand jitter_;
   next_tick<m::LeafTick> tick_;
   access_control::subscription access_changes_;

@@ -40,9 +40,6 @@ namespace troupe::actors::proxy_config {
 
 namespace {
 
-// Apart from the gateways' lanes and from the request cache's own tickets.
-constexpr std::uint64_t watch_tickets = (std::uint64_t{255} << 56) | (std::uint64_t{1} << 54);
-
 // A timer cannot be cancelled, so none is long.
 constexpr std::chrono::seconds timer_max{1};
 
@@ -348,7 +345,7 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
     for (auto& fetch : core_.watches().take_fetches())
       std::visit([&](auto& query) { start(fetch.id, query); }, fetch.request);
     for (const auto& ended : core_.watches().take_cancelled())
-      std::visit([&](const auto& query) { cancel_watch(ended.id, query); }, ended.request);
+      std::visit([&](const auto& query) { cancel_watch(query); }, ended.request);
     schedule();
   }
 
@@ -368,7 +365,6 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
 
   template <class Query>
   void start(watch_id id, Query& query) {
-    query.mutable_context()->set_ticket(watch_tickets | id);
     query.mutable_context()->set_takes_rows(std::is_same_v<Query, m::ServiceHealthQuery> ||
                                             std::is_same_v<Query, m::MeshEndpointsQuery>);
     if constexpr (std::is_same_v<Query, m::LeafQuery>)
@@ -384,9 +380,9 @@ class proxy_configs final : public io_actor<proxy_configs_actor> {
   }
 
   template <class Query>
-  void cancel_watch(watch_id id, const Query& /*query*/) {
+  void cancel_watch(const Query& query) {
     m::CancelQuery cancel;
-    cancel.set_ticket(watch_tickets | id);
+    cancel.set_ticket(query.context().ticket());
     if constexpr (is_leaf_query<Query>)
       send(needs_.leaves, std::move(cancel));
     else if constexpr (is_uncached<Query>)

@@ -1,10 +1,8 @@
 #include "actors/proxy_config/watch_table.hpp"
 
-#include <algorithm>
 #include <variant>
 
 #include "actors/rpc/cache/request_key.hpp"
-#include "actors/runtime/acl_outage.hpp"
 #include "messages/limits/freshness.hpp"
 
 namespace troupe::actors::proxy_config {
@@ -38,129 +36,90 @@ watch_id watch_table::subscribe(watch_request request, const std::string& token,
       request);
   const auto [known, is_new] = by_key_.try_emplace(key, last_id_ + 1);
   const auto id = known->second;
-  auto& entry = watches_[id];
+  auto& entry = is_new ? watches_.add(id, {}) : *watches_.find(id);
   entry.subscribers.insert(subscriber);
   if (is_new) {
     last_id_ = id;
     entry.key = std::move(key);
     entry.request = std::move(request);
-    fetch(id, entry);
+    on_time(time_point::min());
   }
   return id;
 }
 
 void watch_table::unsubscribe(watch_id id, subscriber_id subscriber) {
-  auto& entry = watches_.at(id);
+  auto& entry = *watches_.find(id);
   entry.subscribers.erase(subscriber);
   if (!entry.subscribers.empty())
     return;
-  if (entry.due)
-    due_.erase({*entry.due, id});
-  else
-    cancelled_.push_back({id, std::move(entry.request)});
   by_key_.erase(entry.key);
-  watches_.erase(id);
+  auto request = std::move(entry.request);
+  if (const auto ticket = watches_.erase(id); ticket != 0) {
+    std::visit([&](auto& query) { query.mutable_context()->set_ticket(ticket); }, request);
+    cancelled_.push_back({id, std::move(request)});
+  }
 }
 
 watched<google::protobuf::Message> watch_table::state_of(watch_id id) const {
-  const auto& entry = watches_.at(id);
-  return {entry.latest.content.get(), entry.failure ? &*entry.failure : nullptr};
+  const auto& entry = at(id);
+  return {entry.value() != nullptr ? entry.value()->content.get() : nullptr, entry.failure()};
 }
 
 time_point watch_table::outdated_since(watch_id id) const {
-  const auto& entry = watches_.at(id);
+  const auto& entry = at(id);
   return entry.is_outdated ? entry.failing_since : time_point::max();
 }
 
 void watch_table::on_response(watch_id id, watch_response response, time_point now) {
-  const auto found = watches_.find(id);
-  if (found == watches_.end())
-    return;
-  auto& entry = found->second;
-  // By content: an index may grow without a change, and go back in another cluster.
-  if (!entry.latest.content || !have_same_content(entry.latest, response)) {
-    for (const auto subscriber : entry.subscribers) {
-      if (std::holds_alternative<m::MeshEndpointsQuery>(entry.request) ||
-          (entry.latest.content && std::holds_alternative<m::ServiceHealthQuery>(entry.request)))
-        patches_[subscriber].insert(id);
-      else
-        outdated_.insert(subscriber);
+  watches_.update(id, [&](watch& entry) {
+    // By content: an index may grow without a change, and go back in another cluster.
+    const auto* before = entry.value();
+    if (before == nullptr || !have_same_content(*before, response)) {
+      for (const auto subscriber : entry.subscribers) {
+        if (std::holds_alternative<m::MeshEndpointsQuery>(entry.request) ||
+            (before != nullptr && std::holds_alternative<m::ServiceHealthQuery>(entry.request)))
+          patches_[subscriber].insert(id);
+        else
+          outdated_.insert(subscriber);
+      }
     }
-  }
-  if (std::exchange(entry.is_outdated, false))
-    outdated_.insert(entry.subscribers.begin(), entry.subscribers.end());
-  entry.latest = std::move(response);
-  entry.failure.reset();
-  entry.failures = 0;
-  if (is_polled(entry.request))
-    fetch_at(id, entry, now + poll_interval);
-  else
-    fetch(id, entry);
+    if (std::exchange(entry.is_outdated, false))
+      outdated_.insert(entry.subscribers.begin(), entry.subscribers.end());
+    const auto position = response.position;
+    entry.on_response(position, std::move(response),
+                      is_polled(entry.request) ? now + poll_interval : time_point::min());
+  });
+  on_time(time_point::min());
 }
 
 void watch_table::on_failure(watch_id id, m::failure why, time_point now) {
-  const auto found = watches_.find(id);
-  if (found == watches_.end())
-    return;
-  auto& entry = found->second;
-  why = unless_outage(std::move(why));
-  if (why.code == m::errc::forbidden)
-    entry.latest = {};
-  const bool is_repeated =
-      entry.failure && entry.failure->code == why.code && entry.failure->detail == why.detail;
-  if (!entry.failure)
-    entry.failing_since = now;
-  const bool is_outdated = (entry.latest.content || !is_conclusive(why)) &&
-                           now - entry.failing_since > m::limits::outdated_after;
-  if (std::exchange(entry.is_outdated, is_outdated) != is_outdated ||
-      (!entry.latest.content && !is_repeated))
-    outdated_.insert(entry.subscribers.begin(), entry.subscribers.end());
-  entry.failure = std::move(why);
-  constexpr int doublings_max = 8;
-  const auto delay = std::min(retry_min * (1 << entry.failures), retry_max);
-  entry.failures = std::min(entry.failures + 1, doublings_max);
-  // Spread out, or a rate limit would admit only one burst in each round.
-  constexpr int slots = 16;
-  fetch_at(id, entry, now + delay - delay * static_cast<int>(id % slots) / (2 * slots));
+  watches_.update(id, [&](watch& entry) {
+    const auto* before = entry.failure();
+    const bool is_repeated = before != nullptr && before->code == unless_outage(why).code &&
+                             before->detail == why.detail;
+    if (before == nullptr)
+      entry.failing_since = now;
+    entry.on_failure(std::move(why), now);
+    const bool is_outdated =
+        !entry.state().is_absent() && now - entry.failing_since > m::limits::outdated_after;
+    if (std::exchange(entry.is_outdated, is_outdated) != is_outdated ||
+        (entry.value() == nullptr && !is_repeated))
+      outdated_.insert(entry.subscribers.begin(), entry.subscribers.end());
+  });
 }
 
 void watch_table::on_time(time_point now) {
-  while (!due_.empty() && due_.begin()->first <= now) {
-    const auto id = due_.extract(due_.begin()).value().second;
-    auto& entry = watches_.at(id);
-    entry.due.reset();
-    fetch(id, entry);
-  }
-}
-
-time_point watch_table::next_deadline() const {
-  return due_.empty() ? time_point::max() : due_.begin()->first;
-}
-
-void watch_table::fetch(watch_id id, const watch& entry) {
-  auto request = entry.request;
-  if (entry.latest.content) {
+  watches_.start_due(now, [this](watch_id id, watch& entry) {
     std::visit(
         [&](auto& query) {
-          // No server responds from an older state.
-          set_position(*query.mutable_context()->mutable_seen(), entry.latest.position);
+          entry.start(query);
           if (is_polled(entry.request))
-            return;
-          // After a failure only a server's word counts, and it is wanted at once.
-          if (entry.failure)
+            query.mutable_options()->clear_min_index();
+          else if (entry.value() != nullptr && entry.failure() != nullptr)  // not from the cache
             query.mutable_options()->mutable_cache()->set_in_touch(true);
-          else
-            query.mutable_options()->set_min_index(
-                std::max<std::uint64_t>(entry.latest.position.index, 1));
         },
-        request);
-  }
-  fetches_.push_back({id, std::move(request)});
-}
-
-void watch_table::fetch_at(watch_id id, watch& entry, time_point due) {
-  entry.due = due;
-  due_.emplace(due, id);
+        fetches_.emplace_back(id, entry.request).request);
+  });
 }
 
 }  // namespace troupe::actors::proxy_config

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -13,7 +12,7 @@
 #include <vector>
 
 #include "actors/proxy_config/watch_source.hpp"
-#include "actors/runtime/freshness.hpp"
+#include "actors/runtime/follower_table.hpp"
 
 namespace troupe::actors::proxy_config {
 
@@ -37,22 +36,23 @@ class watch_table {
  public:
   // Prepared queries and the list of datacenters do not block.
   static constexpr std::chrono::seconds poll_interval{5};
-  static constexpr std::chrono::milliseconds retry_min{125};
-  static constexpr std::chrono::milliseconds retry_max{4000};
+  // At most, after a first failure and after many.
+  static constexpr std::chrono::microseconds retry_min{125'000};
+  static constexpr std::chrono::microseconds retry_max{4'000'000};
 
   // Starts the watch unless it exists.
   watch_id subscribe(watch_request request, const std::string& token, subscriber_id subscriber);
   // The last subscriber ends the watch.
   void unsubscribe(watch_id id, subscriber_id subscriber);
   watched<google::protobuf::Message> state_of(watch_id id) const;
-  const watch_request& request_of(watch_id id) const { return watches_.at(id).request; }
+  const watch_request& request_of(watch_id id) const { return at(id).request; }
   // Since when it has failed, once that has lasted limits::outdated_after; else time_point::max().
   time_point outdated_since(watch_id id) const;
 
   void on_response(watch_id id, watch_response response, time_point now);
   void on_failure(watch_id id, m::failure why, time_point now);
   void on_time(time_point now);
-  time_point next_deadline() const;
+  time_point next_deadline() const { return watches_.next_deadline(); }
 
   // Those whose inputs differ from what they last saw.
   std::set<subscriber_id> take_outdated() { return std::exchange(outdated_, {}); }
@@ -60,29 +60,25 @@ class watch_table {
   std::map<subscriber_id, std::set<watch_id>> take_patches() { return std::exchange(patches_, {}); }
   bool has_outdated() const { return !outdated_.empty() || !patches_.empty(); }
   std::vector<watch_fetch> take_fetches() { return std::exchange(fetches_, {}); }
-  // Ended watches whose request is still open.
+  // Ended watches whose request is still open, with its ticket.
   std::vector<watch_fetch> take_cancelled() { return std::exchange(cancelled_, {}); }
-  std::size_t size() const { return watches_.size(); }
+  std::size_t size() const { return watches_.entries().size(); }
 
  private:
-  struct watch {
+  struct watch : follower<watch_response> {
+    watch() : follower({.retry = {retry_min / 2, retry_max / 2}}) {}
+
     std::string key;
     watch_request request;
     std::set<subscriber_id> subscribers;
-    watch_response latest;
-    std::optional<m::failure> failure;
-    int failures = 0;
     time_point failing_since;
     bool is_outdated = false;
-    std::optional<time_point> due;  // unset: a request is open
   };
 
-  void fetch(watch_id id, const watch& entry);
-  void fetch_at(watch_id id, watch& entry, time_point due);
+  const watch& at(watch_id id) const { return watches_.entries().at(id); }
 
-  std::unordered_map<watch_id, watch> watches_;
+  follower_table<watch_id, watch> watches_;
   std::unordered_map<std::string, watch_id> by_key_;
-  std::set<std::pair<time_point, watch_id>> due_;
   std::set<subscriber_id> outdated_;
   std::map<subscriber_id, std::set<watch_id>> patches_;
   std::vector<watch_fetch> fetches_;

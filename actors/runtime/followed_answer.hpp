@@ -2,18 +2,14 @@
 // request cache asks the servers, once for all who follow the same; here it is only waited for.
 #pragma once
 
-#include <algorithm>
 #include <chrono>
-#include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <utility>
 
 #include "actors/rpc/cache/interface.hpp"
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/freshness.hpp"
-#include "messages/error_reason.hpp"
+#include "actors/runtime/follower.hpp"
 
 namespace troupe::actors {
 
@@ -34,65 +30,46 @@ class followed_answer {
         tell_(std::move(tell)) {}
 
   void ask() {
-    due_ = time_point::max();
-    request_.mutable_options()->set_min_index(index_);
+    follower_.start(request_);
     self_.request(cache_, caf::infinite, request_)
         .then([this](answer& found) { take(std::move(found)); },
-              [this](const caf::error& why) { fail(why); });
+              [this](const caf::error& why) {
+                why_ = text_of(why);
+                follower_.on_failure(from_caf(why), self_.now());
+                tell_();
+              });
   }
 
-  // Null: there was none yet.
-  const answer* latest() const { return latest_ ? &*latest_ : nullptr; }
-  int failures() const { return failures_; }  // since the latest answer
+  // Null: there was none yet, or it has been denied since.
+  const answer* latest() const { return follower_.value(); }
+  int failures() const { return follower_.failures(); }
   const std::string& why() const { return why_; }
-  bool lacks_servers() const { return failures_ > 0 && is_outage_; }
-  time_point due() const { return due_; }  // max(): it waits for the cache
+  bool lacks_servers() const { return follower_.is_in_outage(); }
+  // max(): it waits for the cache.
+  time_point due() const { return failures() > 0 ? follower_.due() : time_point::max(); }
 
  private:
-  static constexpr int quick_retries = 3;
-  static constexpr std::chrono::seconds retry_min{1};
-  static constexpr std::chrono::seconds retry_max{60};
-
   void take(answer found) {
-    // At least 1, so that the next query waits whatever was answered.
-    const auto index = std::max<std::uint64_t>(found.meta().index(), 1);
+    const auto position = position_of(found.meta());
+    found.clear_meta();
     // A change of permissions alters the rows and leaves the index.
-    if (latest_)
-      *latest_->mutable_meta() = found.meta();
-    const bool is_news = !latest_ || failures_ > 0 || index != index_ ||
-                         latest_->SerializeAsString() != found.SerializeAsString();
-    index_ = index;
-    failures_ = refusals_ = 0;
-    latest_ = std::move(found);
+    const bool is_news = latest() == nullptr || failures() > 0 ||
+                         position != follower_.position() ||
+                         latest()->SerializeAsString() != found.SerializeAsString();
+    follower_.on_response(position, std::move(found));
     if (is_news)
       tell_();
     ask();
-  }
-
-  // No backoff during an outage: the router paces these requests, and its end must show at once.
-  void fail(const caf::error& why) {
-    const auto failed = from_caf(why);
-    why_ = text_of(why);
-    is_outage_ = means_outage(failed) || failed.reason == messages::error_reason::acl_unavailable;
-    refusals_ = is_outage_ ? 0 : refusals_ + 1;
-    ++failures_;
-    index_ = 0;  // what it is now, not what comes next
-    const int doublings = std::clamp(refusals_ - quick_retries, 0, 6);
-    due_ = self_.now() + std::min(retry_min * (1 << doublings), retry_max);
-    tell_();
   }
 
   Self& self_;
   request_cache_actor cache_;
   Request request_;
   std::function<void()> tell_;
-  std::optional<answer> latest_;
-  std::uint64_t index_ = 0;
-  int failures_ = 0;
-  int refusals_ = 0;  // consecutive failures other than an outage
-  bool is_outage_ = false;
+  // The router paces these requests during an outage.
+  follower<answer> follower_{{.retry = {std::chrono::seconds{1}, std::chrono::seconds{48}, 25},
+                              .outage_delay = std::chrono::seconds{1}}};
   std::string why_;
-  time_point due_ = time_point::max();
 };
 
 }  // namespace troupe::actors

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/runtime/backoff.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -120,9 +122,7 @@ void anti_entropy_core::compare_soon(time_point now) {
 }
 
 anti_entropy_core::time_point anti_entropy_core::next_try(int& tries, time_point now) {
-  constexpr int doublings_max = 16;
-  const auto base = options_.retry_min * (1 << std::min(tries++, doublings_max));
-  return now + staggered(std::min(base, options_.retry_max));
+  return now + backoff{options_.retry_min, options_.retry_max}.delay(tries++, (*random_)());
 }
 
 anti_entropy_duties anti_entropy_core::take_output(time_point now) {

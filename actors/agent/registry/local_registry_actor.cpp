@@ -68,7 +68,6 @@ local_registry_actor::behavior_type local_registry_state::start(local_registry_s
                           .on_service_change = [this] { needs_.services->store(nullptr); }},
       random_);
   core_.emplace(settings_.anti_entropy, random_, now());
-  central_.emplace(random_);
   exposed_.emplace(settings_.expose_ports);
   reap_due_ = now() + settings_.reap_interval;
   subscribe_to_acl_changes();
@@ -460,7 +459,7 @@ void local_registry_state::answer_waiters() {
 }
 
 local_registry_state::time_point local_registry_state::next_deadline() const {
-  auto next = std::min({core_->next_deadline(), state_->next_deadline(), central_->next_deadline(),
+  auto next = std::min({core_->next_deadline(), state_->next_deadline(), central_.next_deadline(),
                         reap_due_, startup_ends_});
   for (const auto& waiter : waiters_)
     next = std::min({next, waiter.deadline, waiter.token_expires});

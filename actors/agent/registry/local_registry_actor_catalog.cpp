@@ -153,11 +153,11 @@ void local_registry_state::read_catalog_services(m::HealthChecks checks) {
             name_is_taken_ =
                 !services.node().id().empty() && services.node().id() != settings_.node.id();
             note_seen(checks);
-            watched_index_ = checks.meta().index();
+            catalog_watch_.on_response(position_of(checks.meta()));
             origin_ = origin_of(checks.meta());
             answer_waiters();  // tags may have been taken over
             if (!std::exchange(has_read_catalog_, true) || !core_->reaches_catalog())
-              central_->retry_all();
+              central_.retry_all();
             core_->on_catalog(true, needs_.cluster_nodes(), now());
             turn();
           },
@@ -192,13 +192,13 @@ void local_registry_state::note_seen(const m::HealthChecks& catalog) {
 void local_registry_state::watch_catalog() {
   auto query = as_this_node<m::NodeChecksQuery>();
   query.set_node(settings_.node.node());
-  query.mutable_options()->set_min_index(watched_index_);
+  catalog_watch_.start(query);
   query.set_known_checks(watched_digest_);
   // The router answers in any case.
   self_->request(needs_.router, caf::infinite, std::move(query))
       .then(
           [this](const m::HealthChecks& checks) {
-            watched_index_ = checks.meta().index();
+            catalog_watch_.on_response(position_of(checks.meta()));
             // A restored or replaced state may have other services, too.
             const bool is_another = origin_of(checks.meta()) != origin_;
             const bool is_news = is_another || orders_.has_new(checks) ||
@@ -209,7 +209,8 @@ void local_registry_state::watch_catalog() {
             core_->on_watched(is_news, needs_.cluster_nodes(), now());
             turn();
           },
-          [this](const caf::error&) {
+          [this](const caf::error& why) {
+            catalog_watch_.on_failure(from_caf(why), now());
             core_->on_unwatched(now());
             turn();
           });

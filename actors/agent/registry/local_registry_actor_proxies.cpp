@@ -25,22 +25,22 @@ void local_registry_state::follow_proxies() {
     unreported_.insert(id);
     exposed_->note_proxy(id);
     if (!state_->proxies().contains(id)) {
-      central_->forget(id);
+      central_.forget(id);
       sync_contexts_.erase(id);
     } else if (settings_.central_service_config) {
-      central_->follow(id, m::central_config_query(state_->registered_service(id)),
-                       contexts_for(state_->credential_of(id)));
+      central_.follow(id, m::central_config_query(state_->registered_service(id)),
+                      contexts_for(state_->credential_of(id)));
     }
-    state_->hold_service(id, central_->blocks_sync(id));
+    state_->hold_service(id, central_.blocks_sync(id));
   }
-  auto output = central_->take_output(now(), has_read_catalog_ && core_->reaches_catalog());
+  auto output = central_.take_output(now(), has_read_catalog_ && core_->reaches_catalog());
   for (const auto ticket : output.cancelled) {
     m::CancelQuery cancel;
     cancel.set_ticket(ticket);
     self_->send(needs_.router, std::move(cancel));
   }
-  for (auto& query : output.queries)
-    query_central_config(std::move(query));
+  for (auto& [id, query] : output.requests)
+    query_central_config(id, std::move(query));
   decide_ports();
   expose_checks();
   report_proxies();
@@ -65,32 +65,31 @@ void local_registry_state::expose_checks() {
 }
 
 // The router answers in any case.
-void local_registry_state::query_central_config(m::ServiceConfigQuery query) {
+void local_registry_state::query_central_config(const std::string& id,
+                                                m::ServiceConfigQuery query) {
   const auto ticket = query.context().ticket();
   self_->request(needs_.router, caf::infinite, std::move(query))
       .then(
-          [this, ticket](m::ServiceConfigEntries& entries) {
-            const auto id = central_->on_response(ticket, entries.meta().index());
-            if (!id)
-              return;
-            const bool is_changed = state_->set_central_config(*id, std::move(entries));
-            on_central_config(*id, is_changed);
+          [this, id, ticket](m::ServiceConfigEntries& entries) {
+            if (central_.on_response(id, ticket, position_of(entries.meta())))
+              on_central_config(id, state_->set_central_config(id, std::move(entries)));
           },
-          [this, ticket](const caf::error& why) {
-            const auto code = from_caf(why).code;
-            const auto failed = central_->on_failure(ticket, code, now());
-            if (!failed)
+          [this, id, ticket](const caf::error& error) {
+            using enum central_config_core::failed;
+            const auto why = from_caf(error);
+            const auto failed = central_.on_failure(id, ticket, why, now());
+            if (failed == not_yet)
               return turn();
             // Servers that do not know the request have no entries to merge.
-            if (failed->is_first && code != m::errc::unknown_request)
-              log::warn("agent: Failed to fetch central configuration: service={} error={}",
-                        failed->id, text_of(why));
-            on_central_config(failed->id, false);
+            if (failed == first && why.code != m::errc::unknown_request)
+              log::warn("agent: Failed to fetch central configuration: service={} error={}", id,
+                        text_of(error));
+            on_central_config(id, false);
           });
 }
 
 void local_registry_state::on_central_config(const std::string& id, bool is_changed) {
-  const bool is_released = state_->is_held(id) && !central_->blocks_sync(id);
+  const bool is_released = state_->is_held(id) && !central_.blocks_sync(id);
   if (is_released) {
     state_->hold_service(id, false);
     unreported_.insert(id);
@@ -117,7 +116,7 @@ void local_registry_state::note_sync_context(const sync_step& step,
       continue;
     sync_contexts_[mark.id] = accepted;
     unreported_.insert(mark.id);
-    central_->retry(mark.id);  // a token that was denied may be valid by now
+    central_.retry(mark.id);  // a token that was denied may be valid by now
   }
 }
 
@@ -127,7 +126,7 @@ m::LocalProxy local_registry_state::local_proxy(const std::string& id) const {
   exposed_->add_paths(*proxy.mutable_service());
   if (const auto lost = ports_->conflicts().find(id); lost != ports_->conflicts().end())
     proxy.set_refusal(lost->second.text(true));
-  proxy.set_lacks_central_config(central_->blocks_sync(id));
+  proxy.set_lacks_central_config(central_.blocks_sync(id));
   *proxy.mutable_registered() = state_->registered_service(id).proxy();
   const auto candidates = contexts_for(state_->credential_of(id));
   *proxy.mutable_caller() = candidates.front();
@@ -143,11 +142,11 @@ m::LocalProxy local_registry_state::local_proxy(const std::string& id) const {
 void local_registry_state::report_proxies() {
   if (!needs_.on_proxies)
     unreported_.clear();
-  if (!needs_.on_proxies || (!has_reported_ && central_->has_pending()))
+  if (!needs_.on_proxies || (!has_reported_ && central_.has_pending()))
     return;
   m::LocalProxies report;
   std::erase_if(unreported_, [&](const std::string& id) {
-    if (central_->is_pending(id))
+    if (central_.is_pending(id))
       return false;
     if (!state_->proxies().contains(id)) {
       if (reported_.erase(id) != 0)

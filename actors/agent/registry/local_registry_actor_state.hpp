@@ -224,7 +224,7 @@ class local_registry_state {
 
   void follow_proxies();
   void expose_checks();
-  void query_central_config(m::ServiceConfigQuery query);
+  void query_central_config(const std::string& id, m::ServiceConfigQuery query);
   // Its query was answered or has failed.
   void on_central_config(const std::string& id, bool is_changed);
   void note_sync_context(const sync_step& step, const m::RequestContext& accepted);
@@ -280,7 +280,7 @@ class local_registry_state {
   std::mt19937_64 random_;
   std::optional<local_state> state_;
   std::optional<anti_entropy_core> core_;
-  std::optional<central_config_core> central_;
+  central_config_core central_;
   std::optional<exposed_checks> exposed_;
   std::optional<port_owners> ports_;
   m::KeptPorts kept_ports_;
@@ -304,9 +304,9 @@ class local_registry_state {
   std::map<std::string, prober> probers_;  // by check
   std::vector<hash_waiter> waiters_;
   std::vector<change_waiter> change_waiters_;  // rounds ascend
-  std::uint64_t watched_index_ = 0;
-  std::string watched_digest_;  // of the checks at that index; empty after a write
-  state_position origin_;       // the history and last restore of the state that was read last
+  follower<> catalog_watch_;                   // anti_entropy_core decides when it is due
+  std::string watched_digest_;                 // of the checks at its index; empty after a write
+  state_position origin_;  // the history and last restore of the state that was read last
   sending sending_;
   std::uint64_t rounds_ = 0;  // of commands, begun so far
   bool sending_now_ = false;

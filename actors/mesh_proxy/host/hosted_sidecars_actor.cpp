@@ -19,6 +19,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/outside.hpp"
+#include "actors/runtime/query_ticket.hpp"
 #include "actors/telemetry/log.hpp"
 #include "messages/command.pb.h"
 #include "messages/failure_text.hpp"
@@ -221,7 +222,7 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
     // A host that is adopted later would have missed the configuration.
     if (!hosts_->adoption())
       return on_failure(id, entry.ticket, hosts_->adoption().error());
-    entry.ticket = ++last_ticket_;
+    entry.ticket = new_query_ticket();
     const auto ask = [this, id, ticket = entry.ticket] { ask_for_config(id, ticket); };
     if (!needs_.access || !needs_.access->needs_resolution(entry.token))
       return ask();
@@ -381,8 +382,6 @@ class hosted_sidecars final : public io_actor<hosted_sidecars_actor> {
   std::optional<host_supervisor> hosts_;
   std::optional<config_store> store_;
   bool is_tick_scheduled_ = false;
-  // Apart from the tickets of the gateways' lanes.
-  std::uint64_t last_ticket_ = std::uint64_t{255} << 56;
 };
 
 }  // namespace

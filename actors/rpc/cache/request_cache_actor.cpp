@@ -30,14 +30,6 @@ using std::chrono::seconds;
 // A timer cannot be taken back: none is set for longer, so that few are left over.
 constexpr seconds tick_interval_max{1};
 
-// The gateways' tickets begin with their lane's number, which is less than this one.
-constexpr std::uint64_t ticket_space = std::uint64_t{255} << 56;
-constexpr std::uint64_t resolver_tickets = ticket_space | (std::uint64_t{1} << 55);
-
-std::uint64_t ticket_of(fetch_id id) {
-  return ticket_space | id.value;
-}
-
 // Serialised, a message is about half of what it is in memory.
 constexpr std::size_t memory_factor = 2;
 
@@ -176,8 +168,7 @@ request_cache_state::request_cache_state(caf::actor_config& config, io_thread& h
 request_cache_state::behavior_type request_cache_state::make_behavior() {
   if (auto client = std::dynamic_pointer_cast<tokens::told_access>(needs_.access)) {
     resolver_ = std::make_unique<tokens::token_resolver>(
-        std::move(client), resolver_tickets,
-        std::minstd_rand(static_cast<std::uint32_t>(needs_.random_seed)));
+        std::move(client), std::minstd_rand(static_cast<std::uint32_t>(needs_.random_seed)));
     tick_later();
   }
   if (needs_.access)
@@ -369,7 +360,7 @@ void request_cache_state::carry_out(const cache_output& output) {
     start(order, cached_requests{});
   for (const auto id : output.cancelled) {
     m::CancelQuery cancel;
-    cancel.set_ticket(ticket_of(id));
+    cancel.set_ticket(id.value);
     send(needs_.router, std::move(cancel));
   }
   tick_later();
@@ -388,7 +379,7 @@ void request_cache_state::fetch(const fetch_order& order) {
   auto& options = *query.mutable_options();
   options.set_min_index(order.min_index);
   options.set_wait_ms(std::chrono::duration_cast<milliseconds>(order.wait).count());
-  query.mutable_context()->set_ticket(ticket_of(order.id));
+  query.mutable_context()->set_ticket(order.id.value);
   if (order.seen.cluster_id != 0)
     set_position(*query.mutable_context()->mutable_seen(), order.seen);
   if constexpr (std::is_same_v<Request, m::NodeChecksQuery>) {

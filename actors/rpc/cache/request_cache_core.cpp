@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "actors/runtime/backoff.hpp"
+#include "actors/runtime/query_ticket.hpp"
 #include "actors/runtime/query_time.hpp"
 #include "messages/ensure.hpp"
 #include "messages/limit_reached.hpp"
@@ -109,7 +111,8 @@ void request_cache_core::fetch_failed(fetch_id id, const failure& why, time_poin
     kept->contact_lost_at = now;
   ++kept->failures;
   if (kept->refreshes)
-    kept->refresh_at = now + retry_after(kept->failures);
+    kept->refresh_at = now + backoff{options_.retry_min, options_.retry_max, 50}.delay(
+                                 kept->failures - 1, random_());
   set_due(*kept);
   shrink();
 }
@@ -259,7 +262,7 @@ void request_cache_core::shrink() {
 
 void request_cache_core::start_fetch(entry& kept, time_point now) {
   fetch next;
-  next.id = {++last_id_};
+  next.id = {new_query_ticket()};
   next.started_at = now;
   fetch_order order{.id = next.id,
                     .asked = kept.asked,
@@ -339,17 +342,6 @@ void request_cache_core::refresh_next(entry& kept, const fetch& last, time_point
     return start_fetch(kept, now);
   kept.refresh_at = earliest;
   set_due(kept);
-}
-
-// Exponential, with a draw so that the entries of many nodes do not come back together.
-duration request_cache_core::retry_after(int failures) {
-  constexpr int doublings_max = 20;
-  auto wait = options_.retry_min;
-  for (int i = 1; i < std::min(failures, doublings_max) && wait < options_.retry_max; ++i)
-    wait *= 2;
-  wait = std::min(wait, options_.retry_max);
-  std::uniform_int_distribution<std::int64_t> more(0, wait.count() / 2);
-  return wait + duration(more(random_));
 }
 
 void request_cache_core::end_overdue(time_point now) {

@@ -114,7 +114,7 @@ struct fetched_answer {
 };
 
 struct fetch_order {
-  fetch_id id;  // also a ticket, unique among this cache's fetches
+  fetch_id id;  // also its ticket
   message_ptr asked;
   std::uint64_t min_index = 0;  // 0: answer at once
   duration wait{};
@@ -204,7 +204,6 @@ class request_cache_core {
   bool is_good(const entry& kept, const cache_request& request, time_point now) const;
   duration age_of(const entry& kept, time_point now) const;
   duration wait_of(const cache_request& request);
-  duration retry_after(int failures);
 
   void use(entry& kept, time_point now);
   void start_fetch(entry& kept, time_point now);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/runtime/backoff.hpp"
 #include "messages/limits/rpc.hpp"
 
 namespace troupe::actors::link {
@@ -81,7 +82,7 @@ void link_core::on_pong(time_point now) {
 void link_core::on_lost(time_point now) {
   dial_timed_out_ = state_ == link_state::dialling && now >= dialed_ + usual_dial_time();
   if (state_ == link_state::up && now - up_since_ > options_.backoff_max)
-    backoff_ = nanoseconds{0};  // one that stood is no sign of a node that cannot be reached
+    failures_ = 0;  // one that stood is no sign of a node that cannot be reached
   if (state_ != link_state::idle && state_ != link_state::backing_off)
     back_off(now);
 }
@@ -118,7 +119,7 @@ void link_core::tick(time_point now, bool awaited) {
     return;
   if (now - last_wanted_ >= options_.idle_timeout) {
     state_ = link_state::idle;
-    backoff_ = nanoseconds{0};
+    failures_ = 0;
     output_.hang_up = link_output::reason::unused;
     return;
   }
@@ -180,13 +181,11 @@ void link_core::give_up(link_output::reason why, time_point now) {
   output_.hang_up = why;
 }
 
-// Doubling with jitter: nodes that lost the same peer at once do not come back at once.
 void link_core::back_off(time_point now) {
-  backoff_ = std::clamp(backoff_ * 2, options_.backoff_min, options_.backoff_max);
-  std::uniform_int_distribution<std::int64_t> jitter(0, backoff_.count() / 2);
   state_ = link_state::backing_off;
   wanted_again_ = false;
-  due_ = now + backoff_ + nanoseconds{jitter(*random_)};
+  due_ = now +
+         backoff{options_.backoff_min, options_.backoff_max, 50}.delay(failures_++, (*random_)());
 }
 
 }  // namespace troupe::actors::link

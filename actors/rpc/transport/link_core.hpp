@@ -121,7 +121,7 @@ class link_core {
   time_point slow_until_{};        // more pings may go unanswered
   bool sent_since_ping_ = false;
   time_point last_wanted_{};
-  nanoseconds backoff_{0};  // of the last failure; 0 after a success that lasted
+  int failures_ = 0;  // since a success that lasted
   time_point up_since_{};
   link_output output_;
 };

@@ -16,6 +16,7 @@
 #include "actors/gossip_member/wire/keyring.hpp"
 #include "actors/net/tls_stream.hpp"
 #include "actors/rpc/transport/enrolling.hpp"
+#include "actors/runtime/backoff.hpp"
 #include "actors/runtime/failed_sync.hpp"
 #include "actors/runtime/node_certificate.hpp"
 #include "actors/runtime/outside.hpp"
@@ -51,8 +52,7 @@ using messages::result;
 
 namespace {
 
-constexpr std::chrono::milliseconds pause_min = 1s;
-constexpr std::chrono::milliseconds pause_max = 30s;
+constexpr actors::backoff enrollment_backoff{1s, 24s, 25};
 constexpr std::chrono::seconds answer_timeout{5};
 
 // Renewals in quick succession must not displace the last certificate from before a clock jump.
@@ -452,7 +452,7 @@ result<void> keep_credentials(const fs::path& data_dir,
 
 result<void> enroll(const agent_config& config, const enrollment_pause& wait) {
   const auto is_stopped = stop_request_of(wait);
-  for (auto pause = pause_min;; pause = std::min(2 * pause, pause_max)) {
+  for (int failures = 0;; ++failures) {
     restore_previous_certificate(config);
     if (!has_to_enroll(config))  // the clock has been corrected
       return {};
@@ -467,7 +467,8 @@ result<void> enroll(const agent_config& config, const enrollment_pause& wait) {
       return stopped_before_enrollment();
     actors::log::error("agent: failed to obtain a TLS certificate from the servers; retrying: {}",
                        with_remedy(enrolled.error(), *attempt));
-    if (!wait(pause))
+    const auto pause = enrollment_backoff.delay(failures, actors::random_seed());
+    if (!wait(std::chrono::ceil<std::chrono::milliseconds>(pause)))
       return stopped_before_enrollment();
   }
 }

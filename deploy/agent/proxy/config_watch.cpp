@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "actors/runtime/backoff.hpp"
+#include "actors/runtime/outside.hpp"
 #include "messages/json/json_codec.hpp"
 
 namespace troupe::agent {
@@ -9,7 +11,7 @@ namespace troupe::agent {
 namespace {
 
 constexpr std::chrono::milliseconds poll_retry_min{100};
-constexpr std::chrono::milliseconds poll_retry_max{2'000};
+constexpr actors::backoff poll_backoff{poll_retry_min, std::chrono::milliseconds{1600}, 25};
 constexpr std::chrono::seconds poll_timeout{330};  // the wait of 5m, and the agent's jitter
 
 messages::result<messages::ProxyConfig> poll_config(agent_requests& agent, proxy_subject& subject,
@@ -53,7 +55,7 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
   std::string logged_failure;
   bool has_started = false;
   bool is_registered = false;
-  auto pause = poll_retry_min;
+  int failures = 0;
   while (true) {
     const auto ready = is_registered ? messages::result<void>() : events.register_gateway();
     auto config = ready ? poll_config(agent, subject, version, has_started) : ready.error();
@@ -65,7 +67,7 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
         events.log(actors::log_level::info,
                    "proxy: configuration updates from the agent have resumed");
       has_started = true;
-      pause = poll_retry_min;
+      failures = 0;
       if (std::exchange(version, config->version()) == config->version()) {
         agent.pause(poll_retry_min);
       } else if (!config->has_patch()) {
@@ -92,8 +94,8 @@ void watch_proxy_config(agent_requests& agent, proxy_subject subject, const conf
                              has_started ? "keeping the last one and retrying" : "retrying", why));
       events.on_outage();
     }
-    agent.pause(pause);
-    pause = std::min(pause * 2, poll_retry_max);
+    agent.pause(std::chrono::ceil<std::chrono::milliseconds>(
+        poll_backoff.delay(failures++, actors::random_seed())));
   }
 }
 

@@ -1,6 +1,4 @@
 // hashicorp.consul.connectca.ConnectCAService
-#include <algorithm>
-
 #include "actors/ca/requests.hpp"
 #include "actors/runtime/own_request.hpp"
 #include "actors/runtime/spiffe_id.hpp"
@@ -38,21 +36,20 @@ dataplane::Roots public_roots(const messages::CaRoots& from) {
 }
 
 // One blocking query serves all watchers.
-void follow_roots(services_actor& self, std::uint64_t index) {
+void follow_roots(services_actor& self) {
   auto query = actors::as_this_node<messages::CaRootsQuery>();
   query.mutable_options()->set_consistency(messages::STALE);
-  query.mutable_options()->set_min_index(index);
-  actors::set_position(*query.mutable_context()->mutable_seen(), self.seen_roots);
+  self.roots_query.start(query);
   self.ask(std::move(query), [&self](const messages::result<messages::CaRoots>& roots) {
     if (!roots || roots->roots().empty()) {
-      self.follows_roots = false;
+      self.roots_query.on_failure(roots ? messages::failure{} : roots.error(), self.clock().now());
       return self.roots.fail(
           roots ? status{status_code::failed_precondition, "Connect CA is not yet initialized"}
                 : status_of(roots.error()));
     }
-    self.seen_roots = actors::position_of(roots->meta());
+    self.roots_query.on_response(actors::position_of(roots->meta()));
     self.roots.publish(public_roots(*roots).SerializeAsString());
-    follow_roots(self, std::max<std::uint64_t>(roots->meta().index(), 1));
+    follow_roots(self);
   });
 }
 
@@ -61,8 +58,8 @@ void watch_roots(services_actor& self, const call_ptr& rpc, const dataplane::Emp
     return;
   self.authenticate(rpc, services_actor::token_rule::must_be_named, [&self, rpc] {
     self.watch(self.roots, rpc);
-    if (!std::exchange(self.follows_roots, true))
-      follow_roots(self, 0);
+    if (self.roots_query.ticket() == 0)
+      follow_roots(self);
   });
 }
 

@@ -51,23 +51,21 @@ dataplane::Servers ready_servers(const messages::ServiceHealth& health,
 }
 
 void fail_server_watches(services_actor& self, const messages::failure& why) {
-  self.follows_servers = false;
+  self.servers_query.on_failure(why, self.clock().now());
   self.lan_servers.fail(status_of(why));
   self.wan_servers.fail(status_of(why));
 }
 
 // One blocking query serves all watchers.
-void follow_servers(services_actor& self, std::uint64_t index) {
+void follow_servers(services_actor& self) {
   auto query = actors::as_this_node<messages::ServiceHealthQuery>();
   query.mutable_selection()->set_service("consul");
   query.mutable_options()->set_consistency(messages::STALE);
-  query.mutable_options()->set_min_index(index);
-  actors::set_position(*query.mutable_context()->mutable_seen(), self.seen_servers);
+  self.servers_query.start(query);
   query.mutable_options()->set_wait_ms(voters_poll_ms);
   self.ask(std::move(query), [&self](const messages::result<messages::ServiceHealth>& found) {
     if (!found)
       return fail_server_watches(self, found.error());
-    self.seen_servers = actors::position_of(found->meta());
     auto voters = actors::as_this_node<messages::RaftServersQuery>();
     voters.set_stale(true);
     self.ask(std::move(voters),
@@ -80,7 +78,8 @@ void follow_servers(services_actor& self, std::uint64_t index) {
                  self.lan_servers.publish(lan.SerializeAsString());
                  self.wan_servers.publish(ready_servers(health, *raft, true).SerializeAsString());
                }
-               follow_servers(self, std::max<std::uint64_t>(health.meta().index(), 1));
+               self.servers_query.on_response(actors::position_of(health.meta()));
+               follow_servers(self);
              });
   });
 }
@@ -90,8 +89,8 @@ void watch_servers(services_actor& self, const call_ptr& rpc,
   self.authenticate(rpc, services_actor::token_rule::must_be_named,
                     [&self, rpc, wan = request.wan()] {
                       self.watch(wan ? self.wan_servers : self.lan_servers, rpc);
-                      if (!std::exchange(self.follows_servers, true))
-                        follow_servers(self, 0);
+                      if (self.servers_query.ticket() == 0)
+                        follow_servers(self);
                     });
 }
 

@@ -13,7 +13,7 @@
 #include <caf/event_based_actor.hpp>
 
 #include "actors/runtime/errors.hpp"
-#include "actors/runtime/freshness.hpp"
+#include "actors/runtime/follower.hpp"
 #include "actors/runtime/io_actor.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "gateway/grpc/services/services.hpp"
@@ -64,11 +64,9 @@ class services_actor : public actors::io_actor<caf::actor, caf::event_based_acto
   watch_feed roots;
   watch_feed lan_servers;
   watch_feed wan_servers;
-  bool follows_roots = false;
-  bool follows_servers = false;
-  // Of the last published results, so that no watcher gets an older one.
-  actors::state_position seen_roots;
-  actors::state_position seen_servers;
+  // A failure ends the watches, and the next watch starts the query again.
+  actors::follower<> roots_query;
+  actors::follower<> servers_query;
 
  private:
   void tick_later();

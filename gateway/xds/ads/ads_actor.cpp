@@ -17,6 +17,7 @@
 #include "actors/runtime/errors.hpp"
 #include "actors/runtime/isolation.hpp"
 #include "actors/runtime/own_request.hpp"
+#include "actors/runtime/query_ticket.hpp"
 #include "actors/runtime/seen_state.hpp"
 #include "gateway/xds/ads/ads_stream.hpp"
 #include "gateway/xds/ads/catalog_records.hpp"
@@ -33,8 +34,6 @@ namespace {
 namespace m = messages;
 using namespace std::chrono_literals;
 
-// Apart from the tickets of the gateways' lanes, the request cache and the proxies' watches.
-constexpr std::uint64_t ads_tickets = (std::uint64_t{255} << 56) | (std::uint64_t{1} << 51);
 // Then the thread's connections have their turn.
 constexpr std::size_t builds_per_turn = 16;
 constexpr auto ads_tick_interval = 1s;
@@ -169,7 +168,6 @@ class ads final : public ads_base {
       cancel(needs_.configs, ticket);
     review_tokens();
     shed_if_outdated();
-    catalog_.retry_failed();
     watch_catalog();
     for (const auto id : std::exchange(retrying_, {}))
       isolate(id, [&] { advance(id); });
@@ -285,7 +283,7 @@ class ads final : public ads_base {
   void watch_catalog() {
     for (const auto ticket : catalog_.take_cancelled())
       cancel(needs_.router, ticket);
-    for (auto& query : catalog_.take_queries()) {
+    for (auto& query : catalog_.take_queries(now())) {
       const auto node = query.node();
       const auto ticket = query.context().ticket();
       request(needs_.router, caf::infinite, std::move(query))
@@ -295,7 +293,9 @@ class ads final : public ads_base {
                   isolate(id, [&] { on_catalog_change(id); });
                 watch_catalog();
               },
-              [this, node, ticket](const caf::error&) { catalog_.on_failure(node, ticket); });
+              [this, node, ticket](const caf::error& why) {
+                catalog_.on_failure(node, ticket, actors::from_caf(why), now());
+              });
     }
   }
 
@@ -354,7 +354,7 @@ class ads final : public ads_base {
     if (entry.ticket != 0)
       cancel(needs_.configs, entry.ticket);
     entry.phase = stage::following;
-    entry.ticket = ++last_ticket_;
+    entry.ticket = actors::new_query_ticket();
     m::ProxyUpdateQuery update;
     update.set_takes_endpoints(entry.stream.takes_endpoints());
     auto& query = *update.mutable_query();
@@ -477,7 +477,7 @@ class ads final : public ads_base {
   actors::access_control::subscription access_changes_;
   resource_pool pool_;
   rejection_reports reports_;
-  catalog_records catalog_{ads_tickets};
+  catalog_records catalog_;
   std::map<stream_id, served> streams_;
   stream_tokens tokens_{*this, needs_,
                         [this](stream_id id, const auto& who) { is_authorized(id, who); }};
@@ -486,7 +486,6 @@ class ads final : public ads_base {
   std::set<stream_id> waiting_;  // for an ACK or a time
   std::vector<std::uint64_t> cancelled_;
   stream_id last_id_ = 0;
-  std::uint64_t last_ticket_ = ads_tickets;
   bool is_tick_due_ = false;
   bool is_review_due_ = false;
   bool is_build_due_ = false;

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/freshness.hpp"
+#include "actors/runtime/follower_table.hpp"
 #include "messages/catalog/catalog.pb.h"
 
 namespace troupe::gateway::xds {
@@ -18,8 +18,7 @@ using record_ptr = std::shared_ptr<const messages::NodeService>;
 
 class catalog_records {
  public:
-  // Tickets count up from `first_ticket`.
-  explicit catalog_records(std::uint64_t first_ticket) : last_ticket_(first_ticket) {}
+  using time_point = std::chrono::steady_clock::time_point;
 
   void subscribe(const std::string& node, const std::string& proxy_id, stream_id stream);
   void unsubscribe(const std::string& node, stream_id stream);
@@ -31,27 +30,24 @@ class catalog_records {
   // Returns the streams whose record has appeared, changed or gone.
   std::vector<stream_id> on_response(const std::string& node, std::uint64_t ticket,
                                      messages::NodeServices response);
-  void on_failure(const std::string& node, std::uint64_t ticket);
-  void retry_failed();
+  void on_failure(const std::string& node, std::uint64_t ticket, messages::failure why,
+                  time_point now);
 
-  std::vector<messages::NodeServicesQuery> take_queries() { return std::exchange(queries_, {}); }
+  std::vector<messages::NodeServicesQuery> take_queries(time_point now);
   std::vector<std::uint64_t> take_cancelled() { return std::exchange(cancelled_, {}); }
 
  private:
-  struct watched_node {
+  using records = std::map<std::string, record_ptr>;
+  struct watched_node : actors::follower<records> {
+    // The owner's tick paces the retries.
+    watched_node()
+        : follower({.retry = {std::chrono::milliseconds{250}, std::chrono::milliseconds{500}}}) {}
+
     std::map<stream_id, std::string> proxy_ids;
-    std::map<std::string, record_ptr> records;
-    std::uint64_t ticket = 0;  // 0: the last query failed
-    actors::state_position seen;
-    bool is_known = false;
   };
 
-  void query(const std::string& node, watched_node& entry, std::uint64_t min_index);
-
-  std::map<std::string, watched_node> nodes_;
-  std::vector<messages::NodeServicesQuery> queries_;
+  actors::follower_table<std::string, watched_node> nodes_;
   std::vector<std::uint64_t> cancelled_;
-  std::uint64_t last_ticket_;
 };
 
 }  // namespace troupe::gateway::xds

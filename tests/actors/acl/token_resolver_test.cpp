@@ -21,7 +21,7 @@ class client_acls : public testing::Test {
   }
   void start() {
     told = std::make_shared<told_access>(own, options);
-    resolver = std::make_unique<token_resolver>(told, 0, std::minstd_rand(1));
+    resolver = std::make_unique<token_resolver>(told, std::minstd_rand(1));
     pass(0s);
   }
   void start_with_token() {

@@ -22,26 +22,38 @@ messages::NodeServices proxies_at(std::uint64_t index, const std::vector<int>& p
 
 TEST(catalog_records, one_query_serves_a_node_and_wakes_only_the_affected_streams) {
   using streams = std::vector<stream_id>;
-  catalog_records records(0);
+  catalog_records records;
+  catalog_records::time_point now;
+  std::uint64_t ticket = 0;
+  const auto next_index = [&] {
+    const auto queries = records.take_queries(now);
+    EXPECT_EQ(queries.size(), 1);
+    ticket = queries.at(0).context().ticket();
+    return queries.at(0).options().min_index();
+  };
   records.subscribe("n", "1", 1);
   records.subscribe("n", "2", 2);
-  EXPECT_EQ(records.take_queries().size(), 1);
-  EXPECT_EQ(records.on_response("n", 1, proxies_at(9, {10, 20})), (streams{1, 2}));
-  records.take_queries();
-  EXPECT_EQ(records.on_response("n", 2, proxies_at(4, {10, 21})), streams{2});
-  EXPECT_EQ(records.take_queries().at(0).options().min_index(), 4);
+  EXPECT_EQ(next_index(), 0);
+  EXPECT_EQ(records.on_response("n", ticket, proxies_at(9, {10, 20})), (streams{1, 2}));
+  const auto earlier = ticket;
+  EXPECT_EQ(next_index(), 9);
+  EXPECT_EQ(records.on_response("n", earlier, proxies_at(10, {})), streams{});
+  EXPECT_EQ(records.on_response("n", ticket, proxies_at(4, {10, 21})), streams{2});
+  EXPECT_EQ(next_index(), 4);
 
-  records.on_failure("n", 3);
+  records.on_failure("n", ticket, {messages::errc::no_leader, ""}, now);
   EXPECT_EQ(records.find("n", "2")->port(), 21);
-  records.retry_failed();
-  EXPECT_EQ(records.take_queries().at(0).options().min_index(), 0);
-  EXPECT_EQ(records.on_response("n", 4, proxies_at(5, {10})), streams{2});
+  EXPECT_TRUE(records.take_queries(now).empty());
+  now += std::chrono::seconds{1};
+  EXPECT_EQ(next_index(), 0);
+  EXPECT_EQ(records.on_response("n", ticket, proxies_at(5, {10})), streams{2});
   EXPECT_EQ(records.find("n", "2"), nullptr);
+  EXPECT_EQ(next_index(), 5);
 
   records.unsubscribe("n", 1);
   EXPECT_TRUE(records.take_cancelled().empty());
   records.unsubscribe("n", 2);
-  EXPECT_EQ(records.take_cancelled(), std::vector<std::uint64_t>{5});
+  EXPECT_EQ(records.take_cancelled(), std::vector<std::uint64_t>{ticket});
 }
 
 }  // namespace

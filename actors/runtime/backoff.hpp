@@ -1,0 +1,26 @@
+// Exponential backoff with jitter, so that nodes that fail together do not retry together. Pure.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+
+namespace troupe::actors {
+
+struct backoff {
+  std::chrono::nanoseconds first;
+  std::chrono::nanoseconds longest;  // without the jitter
+  int jitter_percent = 100;          // up to this much is added
+
+  // `earlier`: the consecutive failures before this one.
+  constexpr std::chrono::nanoseconds delay(int earlier, std::uint64_t random) const {
+    auto base = first;
+    for (; earlier > 0 && base > base.zero() && base < longest; --earlier)
+      base *= 2;
+    base = std::min(base, longest);
+    constexpr std::int64_t steps = 997;  // a prime, so that the draw may have few or regular bits
+    return base + base * jitter_percent / 100 / steps * static_cast<std::int64_t>(random % steps);
+  }
+};
+
+}  // namespace troupe::actors
